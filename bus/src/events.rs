@@ -87,10 +87,7 @@ impl EventReader {
     /// From what is published after this call on.
     pub fn from_now(readers: &Readers) -> Result<EventReader> {
         let published = readers.cursors.position(CursorKind::Published);
-        let mut reader = EventReader::open(readers, From::Position(published))?;
-        // The hash of the events is compared all the same.
-        reader.reader.follow();
-        Ok(reader)
+        EventReader::open(readers, From::Position(published))
     }
 
     /// From the frame that begins at this position.
@@ -209,7 +206,11 @@ impl EventReader {
                 let end = view.offset + view.bytes.len();
                 see(Seen { event, command, record: view.bytes, hashed: &hashed, end })?;
             }
-            self.hash = hashed.up_to(frame.payload.len());
+            self.hash = match frame.header.flags.is_hashed() {
+                // The store has compared it before any event was shown.
+                true => RollingHash(frame.header.hash),
+                false => hashed.up_to(frame.payload.len()),
+            };
             anyhow::ensure!(
                 self.hash.0 == frame.header.hash,
                 "event log: the hash of the frame at position {} is not that of its events",

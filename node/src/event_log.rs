@@ -146,7 +146,7 @@ impl EventLog {
         self.hash_events();
         let meta = FrameMeta {
             kind: FrameKind::Events,
-            flags,
+            flags: FrameFlags(flags.0 | FrameFlags::HASHED.0),
             count: self.count,
             term: 0,
             first_sequence: self.first_sequence,

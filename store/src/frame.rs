@@ -5,6 +5,8 @@
 //! is valid only behind the very history that it was written behind: a frame that was cut off can
 //! not come back to life when other frames take its predecessors' place.
 
+use protocol::RollingHash;
+
 use crate::bytes::{Fields, FieldsMut};
 
 /// Bytes of a frame's header.
@@ -49,6 +51,12 @@ pub struct FrameFlags(pub u16);
 impl FrameFlags {
     /// The frame ends where a command's events end. A frame of the command log always has it.
     pub const ENDS_COMMAND: FrameFlags = FrameFlags(1);
+    /// The checksum covers the header alone, and the hash in it the payload. Only in event logs.
+    pub const HASHED: FrameFlags = FrameFlags(2);
+
+    pub fn is_hashed(self) -> bool {
+        self.0 & Self::HASHED.0 != 0
+    }
 
     pub fn ends_command(self) -> bool {
         self.0 & Self::ENDS_COMMAND.0 != 0
@@ -87,7 +95,8 @@ pub struct FrameMeta {
 /// ```
 ///
 /// `length` counts header and payload and is a multiple of 16; 0 says that the segment ends here.
-/// `crc32c` covers all of the frame but itself, seeded by the predecessor's.
+/// `crc32c` covers all of the frame but itself, seeded by the predecessor's; of a frame with
+/// [`FrameFlags::HASHED`] only the header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(C)]
 pub struct FrameHeader {
@@ -204,11 +213,18 @@ pub enum Parsed<'a> {
     Bad(&'static str),
 }
 
+/// What a frame's sums go on from: those of its predecessor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Seed {
+    pub checksum: u32,
+    pub hash: u64,
+}
+
 /// Reads the frame at the start of `bytes`, which end at the segment's end or at a cursor.
 ///
-/// With `seed` the checksum is verified as a successor of that predecessor; without it is not.
+/// With `seed` the frame is verified as a successor of that predecessor; without it is not.
 #[inline]
-pub fn parse(bytes: &[u8], seed: Option<u32>) -> Parsed<'_> {
+pub fn parse(bytes: &[u8], seed: Option<Seed>) -> Parsed<'_> {
     let Some(head) = bytes.first_chunk::<FRAME_HEADER_LENGTH>() else { return Parsed::End };
     let Some(length) = Fields::new(head).u32() else { return Parsed::End };
     if length == 0 {
@@ -224,15 +240,26 @@ pub fn parse(bytes: &[u8], seed: Option<u32>) -> Parsed<'_> {
     let Some(header) = FrameHeader::from_bytes(head) else {
         return Parsed::Bad("the kind of the frame is unknown");
     };
-    if seed.is_some_and(|seed| checksum(seed, frame) != header.checksum) {
+    let payload = frame.get(FRAME_HEADER_LENGTH..).unwrap_or_default();
+    let Some(seed) = seed else { return Parsed::Frame(header, payload) };
+    if checksum(seed.checksum, header.flags, frame) != header.checksum {
         return Parsed::Bad("the checksum of the frame does not follow from the one before");
     }
-    Parsed::Frame(header, frame.get(FRAME_HEADER_LENGTH..).unwrap_or_default())
+    if header.flags.is_hashed() {
+        let mut hash = RollingHash(seed.hash);
+        hash.add(payload);
+        if hash.0 != header.hash {
+            return Parsed::Bad("the events of the frame do not come to its checksum");
+        }
+    }
+    Parsed::Frame(header, payload)
 }
 
 /// The checksum of a whole frame behind the predecessor whose checksum is `seed`.
 #[inline]
-pub(crate) fn checksum(seed: u32, frame: &[u8]) -> u32 {
+pub(crate) fn checksum(seed: u32, flags: FrameFlags, frame: &[u8]) -> u32 {
+    let header = frame.get(..FRAME_HEADER_LENGTH).filter(|_| flags.is_hashed());
+    let frame = header.unwrap_or(frame);
     let (length, rest) = frame.split_at_checked(4).unwrap_or_default();
     let covered = rest.get(4..).unwrap_or_default();
     crc32c::crc32c_append(crc32c::crc32c_append(seed, length), covered)
@@ -262,11 +289,19 @@ mod tests {
         }
     }
 
+    fn behind(checksum: u32) -> Option<Seed> {
+        Some(Seed { checksum, hash: 5 })
+    }
+
     /// A whole frame of one record behind a predecessor.
     fn frame(seed: u32) -> Vec<u8> {
-        let header = FrameHeader::new(&meta(), 80, 0x1F1E_1D1C_1B1A_1918);
+        frame_of(&meta(), seed)
+    }
+
+    fn frame_of(meta: &FrameMeta, seed: u32) -> Vec<u8> {
+        let header = FrameHeader::new(meta, 80, 0x1F1E_1D1C_1B1A_1918);
         let mut bytes = [&header.to_bytes()[..], &[0xEE; 16]].concat();
-        let sum = checksum(seed, &bytes);
+        let sum = checksum(seed, meta.flags, &bytes);
         bytes[4..8].copy_from_slice(&sum.to_le_bytes());
         bytes
     }
@@ -285,10 +320,26 @@ mod tests {
     #[test]
     fn a_frame_is_good_behind_its_predecessor_only() {
         let bytes = frame(7);
-        let Parsed::Frame(header, payload) = parse(&bytes, Some(7)) else { panic!("refused") };
+        let Parsed::Frame(header, payload) = parse(&bytes, behind(7)) else { panic!("refused") };
         assert_eq!((header.meta(), payload), (meta(), &[0xEE; 16][..]));
-        assert!(matches!(parse(&bytes, Some(8)), Parsed::Bad(_)));
+        assert!(matches!(parse(&bytes, behind(8)), Parsed::Bad(_)));
         assert!(matches!(parse(&bytes, None), Parsed::Frame(..)));
+    }
+
+    #[test]
+    fn any_flipped_bit_is_found_whichever_sum_covers_the_payload() {
+        let mut hash = RollingHash(5);
+        hash.add(&[0xEE; 16]);
+        let hashed = frame_of(&FrameMeta { flags: FrameFlags::HASHED, hash: hash.0, ..meta() }, 7);
+        assert!(matches!(parse(&hashed, Some(Seed { checksum: 7, hash: 6 })), Parsed::Bad(_)));
+        for mut bytes in [frame(7), hashed] {
+            assert!(matches!(parse(&bytes, behind(7)), Parsed::Frame(..)));
+            for bit in 0..bytes.len() * 8 {
+                bytes[bit / 8] ^= 1 << (bit % 8);
+                assert!(matches!(parse(&bytes, behind(7)), Parsed::Bad(_)), "{bit}");
+                bytes[bit / 8] ^= 1 << (bit % 8);
+            }
+        }
     }
 
     #[test]
@@ -303,7 +354,7 @@ mod tests {
     #[test]
     fn zeros_and_too_few_bytes_are_the_end() {
         for bytes in [&[][..], &[0; 63], &[0; 64], &[0; 1000], &frame(7)[..63]] {
-            assert!(matches!(parse(bytes, Some(7)), Parsed::End), "{} bytes", bytes.len());
+            assert!(matches!(parse(bytes, behind(7)), Parsed::End), "{} bytes", bytes.len());
         }
     }
 
@@ -317,7 +368,7 @@ mod tests {
                 bytes[at] = random.number() as u8;
             }
             bytes.truncate(random.below(81) as usize);
-            let _ = (parse(&bytes, Some(7)), parse(&bytes, None));
+            let _ = (parse(&bytes, behind(7)), parse(&bytes, None));
         }
     }
 }

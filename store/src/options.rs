@@ -72,6 +72,7 @@ impl LogOptions {
     /// The header of a segment that begins at `tail`.
     pub(crate) fn header(&self, tail: &Tail, number: u64, epoch: u64) -> SegmentHeader {
         let mut header = SegmentHeader {
+            format: self.kind.format(),
             kind: self.kind,
             identity: self.identity,
             starts_command: tail.ends_command,

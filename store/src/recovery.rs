@@ -288,7 +288,7 @@ fn scan(
     let (mut tail, mut offset, mut broken) = (header.tail(), SEGMENT_HEADER_LENGTH, None);
     while until != Some(tail.position) {
         let rest = pieces.frame_at(offset)?;
-        let (frame, payload) = match parse(rest, Some(tail.checksum)) {
+        let (frame, payload) = match parse(rest, Some(tail.seed())) {
             Parsed::Frame(frame, payload) => (frame, payload),
             Parsed::End => break,
             Parsed::Bad(what) => {

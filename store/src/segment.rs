@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use crate::bytes::{Fields, FieldsMut, seal, sealed};
 use crate::error::Error;
-use crate::frame::FrameHeader;
+use crate::frame::{FrameHeader, Seed};
 use crate::storage::Storage;
 
 /// Bytes before a segment's first frame: one page, so that frames begin page-aligned.
 pub const SEGMENT_HEADER_LENGTH: usize = 4096;
-/// The format that this build writes, and the newest that it reads.
-pub const SEGMENT_FORMAT: u32 = 1;
+/// The newest format that this build reads. From 2 on frames may be [`crate::FrameFlags::HASHED`].
+pub const SEGMENT_FORMAT: u32 = 2;
 /// A segment's size unless the options say otherwise.
 pub const SEGMENT_BYTES: u64 = 64 << 20;
 
@@ -33,6 +33,14 @@ impl LogKind {
             LogKind::Commands => "commands",
             LogKind::Events => "events",
             LogKind::Feed => "feed",
+        }
+    }
+
+    /// The format in which its segments are written: the oldest that has all it needs.
+    pub fn format(self) -> u32 {
+        match self {
+            LogKind::Events => 2,
+            LogKind::Commands | LogKind::Feed => 1,
         }
     }
 
@@ -113,6 +121,11 @@ impl Default for Tail {
 }
 
 impl Tail {
+    #[inline]
+    pub(crate) fn seed(&self) -> Seed {
+        Seed { checksum: self.checksum, hash: self.hash }
+    }
+
     /// The tail after one more frame.
     #[inline]
     pub(crate) fn after(&self, frame: &FrameHeader) -> Tail {
@@ -161,6 +174,7 @@ impl Tail {
 /// the first frame's; magic, format and crc32c keep their places in every format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SegmentHeader {
+    pub format: u32,
     pub kind: LogKind,
     pub identity: Identity,
     pub starts_command: bool,
@@ -226,7 +240,7 @@ impl SegmentHeader {
         let mut bytes = [0; SEGMENT_HEADER_LENGTH];
         FieldsMut::new(&mut bytes)
             .put(MAGIC)
-            .u32(SEGMENT_FORMAT)
+            .u32(self.format)
             .u32(self.kind as u32)
             .u128(self.identity.cluster)
             .u32(self.identity.node)
@@ -260,15 +274,16 @@ impl SegmentHeader {
         if !sealed(bytes) {
             return Err(damaged("the checksum of the segment's header is wrong"));
         }
-        match fields.u32() {
-            Some(SEGMENT_FORMAT) => {}
+        let format = match fields.u32() {
+            Some(format @ 1..=SEGMENT_FORMAT) => format,
             Some(found) => return Err(BadHeader::Newer(found)),
             None => return Err(damaged("the header is not all there")),
-        }
-        Self::parse_fields(fields, bytes).ok_or(damaged("a field of the segment's header is wrong"))
+        };
+        Self::parse_fields(format, fields, bytes)
+            .ok_or(damaged("a field of the segment's header is wrong"))
     }
 
-    fn parse_fields(mut fields: Fields<'_>, bytes: &[u8]) -> Option<SegmentHeader> {
+    fn parse_fields(format: u32, mut fields: Fields<'_>, bytes: &[u8]) -> Option<SegmentHeader> {
         let kind = LogKind::from_u32(fields.u32()?)?;
         let identity = Identity { cluster: fields.u128()?, node: fields.u32()? };
         let starts_command = fields.u32()? & STARTS_COMMAND != 0;
@@ -281,6 +296,7 @@ impl SegmentHeader {
         let previous_hash = fields.u64()?;
         let checksum = u32::from_le_bytes(*bytes.last_chunk::<4>()?);
         Some(SegmentHeader {
+            format,
             kind,
             identity,
             starts_command,
@@ -396,7 +412,7 @@ mod tests {
     fn a_header_is_read_as_it_was_written() {
         let bytes = header().to_bytes();
         assert_eq!(SegmentHeader::parse(&bytes), Ok(header()));
-        let places = [(8, 1), (12, 2), (16, 2), (32, 3), (36, 1), (40, 4), (48, 13), (56, 12)];
+        let places = [(8, 2), (12, 2), (16, 2), (32, 3), (36, 1), (40, 4), (48, 13), (56, 12)];
         for (at, value) in places {
             assert_eq!(bytes[at], value, "byte {at}");
         }

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use store::frame::{FRAME_HEADER_LENGTH, Parsed, parse};
+use store::frame::{FRAME_HEADER_LENGTH, Parsed, Seed, parse};
 use store::reader::From;
 use store::segment::SEGMENT_HEADER_LENGTH;
 use store::slots::SLOT_LENGTH;
@@ -66,7 +66,7 @@ fn corpus() -> Vec<Vec<u8>> {
 fn headers(data: &[u8]) {
     let (seed, bytes) = data.split_at(data.len().min(4));
     let seed = seed.try_into().map_or(0, u32::from_le_bytes);
-    if let Parsed::Frame(header, payload) = parse(bytes, Some(seed)) {
+    if let Parsed::Frame(header, payload) = parse(bytes, Some(Seed { checksum: seed, hash: 0 })) {
         note("a frame behind this very predecessor");
         check_frame(bytes, &header, payload);
     }
