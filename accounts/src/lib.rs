@@ -6,6 +6,7 @@
 #[macro_use]
 extern crate protocol;
 
+mod index;
 mod lists;
 mod order;
 mod snapshot;
@@ -29,6 +30,11 @@ use protocol::{
     OrderListId, Price, Quantity, Side, Stamp, TradeId,
 };
 use rustc_hash::{FxHashMap, FxSeededState};
+
+use index::{Names, Orders};
+
+/// The order that was closed first is mostly among so many of the oldest.
+const OLDEST: usize = 256;
 
 part! {
     /// One side's view of a trade, for its owner.
@@ -97,10 +103,9 @@ pub struct Activity {
     /// Of all kept orders, by id.
     orders: VecDeque<OrderId>,
     open: BTreeMap<OrderId, ()>,
-    /// In the order in which they were closed.
-    closed: VecDeque<OrderId>,
-    // Seeded: clients choose these ids.
-    by_client_order_id: HashMap<ClientOrderId, OrderId, FxSeededState>,
+    /// In the order in which they were closed, with the hashes of their names.
+    closed: VecDeque<(OrderId, u64)>,
+    names: Names,
     pub fills: VecDeque<Fill>,
     pub prevented: VecDeque<Prevented>,
     pub amendments: VecDeque<Amendment>,
@@ -113,7 +118,7 @@ impl Activity {
             orders: VecDeque::new(),
             open: BTreeMap::new(),
             closed: VecDeque::new(),
-            by_client_order_id: HashMap::with_hasher(FxSeededState::with_seed(seed)),
+            names: Names::new(seed),
             fills: VecDeque::new(),
             prevented: VecDeque::new(),
             amendments: VecDeque::new(),
@@ -132,6 +137,19 @@ impl Activity {
 
     pub fn open_count(&self) -> usize {
         self.open.len()
+    }
+
+    /// Forgets the order that was closed first.
+    fn forget_oldest(&mut self, orders: &mut Orders) {
+        let Some((id, name)) = self.closed.pop_front() else { return };
+        self.names.take(name, id);
+        if let Some(gone) = orders.remove(id) {
+            self.gone.order(&gone);
+        }
+        let early = self.orders.iter().take(OLDEST).position(|it| *it == id);
+        if let Some(place) = early.or_else(|| self.orders.binary_search(&id).ok()) {
+            self.orders.remove(place);
+        }
     }
 
     fn add_fill(&mut self, fill: Fill, fills_max: usize) {
@@ -163,6 +181,11 @@ impl Account {
 
     pub fn on(&self, instrument: InstrumentId) -> Option<&Activity> {
         self.activity.get(&instrument)
+    }
+
+    fn activity(&mut self, instrument: InstrumentId, seed: usize) -> &mut Activity {
+        let begin = || Activity::new(seed, Gone::before(self.known_from));
+        self.activity.entry(instrument).or_insert_with(begin)
     }
 
     /// What is not kept any more of what it did on an instrument.
@@ -245,8 +268,7 @@ pub struct Accounts {
     accounts: BTreeMap<AccountId, Account>,
     names: HashMap<AccountName, AccountId>,
     pub keys: HashMap<ApiKey, Key, FxSeededState>,
-    // Boxed: the map then moves little when it grows.
-    orders: FxHashMap<OrderId, Box<Order>>,
+    orders: Orders,
     fees: Fees,
     pub limits: VenueLimits,
     /// Where more closed orders are kept than may be, until the command is over.
@@ -264,7 +286,7 @@ impl Accounts {
             accounts: BTreeMap::new(),
             names: HashMap::new(),
             keys: HashMap::with_hasher(FxSeededState::with_seed(seed)),
-            orders: FxHashMap::default(),
+            orders: Orders::default(),
             fees: Fees::default(),
             limits: VenueLimits::default(),
             overfull: Vec::new(),
@@ -286,7 +308,7 @@ impl Accounts {
     }
 
     pub fn order(&self, id: OrderId) -> Option<&Order> {
-        self.orders.get(&id).map(AsRef::as_ref)
+        self.orders.get(id)
     }
 
     /// An account's order on an instrument, if it is kept.
@@ -308,7 +330,7 @@ impl Accounts {
         name: &ClientOrderId,
     ) -> Option<&Order> {
         let activity = self.accounts.get(&account)?.on(instrument)?;
-        self.order(*activity.by_client_order_id.get(name)?)
+        self.order(activity.names.find(name, &self.orders)?)
     }
 
     /// The list that an order is of, if it is kept.
@@ -406,16 +428,15 @@ impl Accounts {
     /// Puts an open order back that was accepted before the events begin that are still there.
     pub fn restore(&mut self, order: Order) {
         let (id, name) = (order.id, order.client_order_id);
-        if order.is_of_list()
-            && let Some(account) = self.accounts.get_mut(&order.account)
-        {
+        let Some(account) = self.accounts.get_mut(&order.account) else { return };
+        if order.is_of_list() {
             account.lists.named(order.list, id, name, order.updated);
         }
-        let Some(activity) = self.activity(order.account, order.instrument) else { return };
+        let activity = account.activity(order.instrument, self.seed);
         activity.orders.push_back(id);
         activity.open.insert(id, ());
-        activity.by_client_order_id.insert(name, id);
-        self.orders.insert(id, Box::new(order));
+        activity.names.give(&name, id, &self.orders);
+        self.orders.insert(order);
     }
 
     /// Puts an open order list back. Its orders follow.
@@ -456,13 +477,11 @@ impl Accounts {
     }
 
     fn activity(&mut self, account: AccountId, instrument: InstrumentId) -> Option<&mut Activity> {
-        let account = self.accounts.get_mut(&account)?;
-        let begin = || Activity::new(self.seed, Gone::before(account.known_from));
-        Some(account.activity.entry(instrument).or_insert_with(begin))
+        Some(self.accounts.get_mut(&account)?.activity(instrument, self.seed))
     }
 
     fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Order)) {
-        if let Some(order) = self.orders.get_mut(&order) {
+        if let Some(order) = self.orders.get_mut(order) {
             change(order);
         }
     }
@@ -475,7 +494,7 @@ impl Accounts {
     }
 
     fn order_filled(&mut self, event: &OrderFilled, stamp: Stamp) {
-        let Some(order) = self.orders.get_mut(&event.order) else { return };
+        let Some(order) = self.orders.get_mut(event.order) else { return };
         let quote = event.cumulative_quote - order.executed_quote;
         order.fill(event, stamp);
         let (is_open, list) = (order.is_open(), order.list);
@@ -501,7 +520,7 @@ impl Accounts {
     }
 
     fn order_closed(&mut self, event: &OrderClosed, stamp: Stamp) {
-        let Some(order) = self.orders.get_mut(&event.order) else { return };
+        let Some(order) = self.orders.get_mut(event.order) else { return };
         order.close(event, stamp);
         self.closed(event.account, event.instrument, event.order);
     }
@@ -511,8 +530,9 @@ impl Accounts {
     fn closed(&mut self, account: AccountId, instrument: InstrumentId, order: OrderId) {
         let Some(of) = self.accounts.get_mut(&account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
+        let Some(closed) = self.orders.get(order) else { return };
         activity.open.remove(&order);
-        activity.closed.push_back(order);
+        activity.closed.push_back((order, activity.names.hash(&closed.client_order_id)));
         if activity.closed.len() > self.kept.closed_orders_max {
             self.overfull.push((account, instrument));
         }
@@ -530,32 +550,22 @@ impl Accounts {
             let activity =
                 self.accounts.get_mut(&account).and_then(|it| it.activity.get_mut(&instrument));
             let Some(activity) = activity else { continue };
-            while activity.closed.len() > kept
-                && let Some(oldest) = activity.closed.pop_front()
-            {
-                // Mostly it is the first: then nothing is moved.
-                if let Ok(place) = activity.orders.binary_search(&oldest) {
-                    activity.orders.remove(place);
-                }
-                forget(&mut self.orders, activity, oldest);
+            while activity.closed.len() > kept {
+                activity.forget_oldest(&mut self.orders);
             }
         }
     }
 
     fn order_amended(&mut self, event: &OrderAmended, stamp: Stamp) {
-        let Some(order) = self.orders.get_mut(&event.order) else { return };
+        let Some(order) = self.orders.get_mut(event.order) else { return };
         order.amend(event, stamp);
         let list = order.list;
-        if let Some(account) = self.accounts.get_mut(&event.account) {
-            account.lists.named(list, event.order, event.client_order_id, stamp);
-        }
+        let Some(account) = self.accounts.get_mut(&event.account) else { return };
+        account.lists.named(list, event.order, event.client_order_id, stamp);
         let kept = self.kept.fills_max;
-        let Some(activity) = self.activity(event.account, event.instrument) else { return };
-        let before = event.client_order_id_before;
-        if activity.by_client_order_id.get(&before) == Some(&event.order) {
-            activity.by_client_order_id.remove(&before);
-        }
-        activity.by_client_order_id.insert(event.client_order_id, event.order);
+        let activity = account.activity(event.instrument, self.seed);
+        activity.names.take(activity.names.hash(&event.client_order_id_before), event.order);
+        activity.names.give(&event.client_order_id, event.order, &self.orders);
         push_bounded(&mut activity.amendments, Amendment { event: *event, stamp }, kept);
     }
 
@@ -571,14 +581,6 @@ impl Accounts {
                 push_bounded(&mut activity.prevented, Prevented { event: *event, stamp }, kept);
             }
         }
-    }
-}
-
-fn forget(orders: &mut FxHashMap<OrderId, Box<Order>>, activity: &mut Activity, id: OrderId) {
-    let Some(gone) = orders.remove(&id) else { return };
-    activity.gone.order(&gone);
-    if activity.by_client_order_id.get(&gone.client_order_id) == Some(&id) {
-        activity.by_client_order_id.remove(&gone.client_order_id);
     }
 }
 

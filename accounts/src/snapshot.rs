@@ -175,10 +175,10 @@ impl Accounts {
             let Gone { placed, closed, filled } = activity.gone;
             let instrument = *instrument;
             writer.write(&GoneState { account, instrument, placed, closed, filled });
-            let closed = activity.closed.iter().copied();
+            let closed = activity.closed.iter().map(|(id, _)| *id);
             for order in activity.open().chain(closed).filter_map(|id| self.order(id)) {
                 let is_named =
-                    activity.by_client_order_id.get(&order.client_order_id) == Some(&order.id);
+                    activity.names.find(&order.client_order_id, &self.orders) == Some(order.id);
                 writer.write(&order_state(order, is_named));
                 if let Some(event) = &order.prevention {
                     writer.write(&PreventionState { order: order.id, event: **event });
@@ -229,7 +229,7 @@ impl Accounts {
             OrderState::KIND => self.load_order(&view.decode()?),
             PreventionState::KIND => {
                 let PreventionState { order, event } = view.decode()?;
-                let order = self.orders.get_mut(&order);
+                let order = self.orders.get_mut(order);
                 order.map(|it| it.prevention = Some(Box::new(event))).is_some()
             }
             FillState::KIND => {
@@ -285,25 +285,26 @@ impl Accounts {
 
     fn load_order(&mut self, state: &OrderState) -> bool {
         let (order, id) = (order_of(state), state.order);
-        if self.orders.contains_key(&id) {
+        if self.orders.get(id).is_some() {
             return false;
         }
         let closed_max = self.kept.closed_orders_max;
-        let Some(activity) = self.activity(state.account, state.instrument) else { return false };
+        let Some(account) = self.accounts.get_mut(&state.account) else { return false };
+        let activity = account.activity(state.instrument, self.seed);
         let place = activity.orders.partition_point(|it| *it < id);
         activity.orders.insert(place, id);
         if state.is_named {
-            activity.by_client_order_id.insert(state.client_order_id, id);
+            activity.names.give(&state.client_order_id, id, &self.orders);
         }
         if order.is_open() {
             activity.open.insert(id, ());
         } else {
-            activity.closed.push_back(id);
+            activity.closed.push_back((id, activity.names.hash(&state.client_order_id)));
             if activity.closed.len() > closed_max {
                 self.overfull.push((state.account, state.instrument));
             }
         }
-        self.orders.insert(id, Box::new(order));
+        self.orders.insert(order);
         true
     }
 
