@@ -4,6 +4,7 @@
 //! plain buffer, nothing nests, and a name is one piece with what stands around it.
 
 use std::io::Write as _;
+use std::ops::Range;
 
 use protocol::{Amount, Price, Quantity, SCALE, Stamp};
 
@@ -54,8 +55,8 @@ impl Decimal for Amount {
 const DIGITS: usize = 8;
 /// Most texts fit without growing.
 const ROOM: usize = 1_024;
-/// Digits of a time in milliseconds, from 2001 to 2286.
-const TIME_DIGITS: usize = 13;
+/// Times in milliseconds that have 13 digits: from 2001 to 2286.
+const USUAL_TIMES: Range<u64> = 1_000_000_000_000..10_000_000_000_000;
 /// Longer names are written in pieces.
 const NAME_MAX: usize = 28;
 
@@ -64,19 +65,19 @@ const NAME_MAX: usize = 28;
 pub struct Json {
     out: Vec<u8>,
     unit: TimeUnit,
-    /// The time written last, and its digits: most texts say the same one several times.
-    time: (u64, [u8; TIME_DIGITS]),
+    /// The time written last, and its digits with their comma: most texts say the same one several times.
+    time: (u64, [u64; 2]),
 }
 
 impl Json {
     pub fn new(unit: TimeUnit) -> Json {
-        Json { out: Vec::with_capacity(ROOM), unit, time: (0, [0; TIME_DIGITS]) }
+        Json { out: Vec::with_capacity(ROOM), unit, time: (0, [0; 2]) }
     }
 
     /// Writes into a buffer that was used before.
     pub fn over(mut buffer: Vec<u8>, unit: TimeUnit) -> Json {
         buffer.clear();
-        Json { out: buffer, unit, time: (0, [0; TIME_DIGITS]) }
+        Json { out: buffer, unit, time: (0, [0; 2]) }
     }
 
     /// Goes on behind a text whose last array or object is still open.
@@ -270,19 +271,18 @@ impl Json {
 
     pub fn time(&mut self, stamp: Stamp) {
         let time = self.unit.of(stamp);
-        // Nothing was written yet: 0.
-        if time == 0 || time != self.time.0 {
-            let start = self.out.len();
-            self.number(time);
-            // With its comma: another number of digits is not kept.
-            if let Some((digits, b",")) = self.out[start..].split_first_chunk() {
-                self.time = (time, *digits);
-            }
-            return;
+        if !USUAL_TIMES.contains(&time) {
+            return self.number(time);
         }
-        let digits = self.time.1;
-        self.put(&digits);
-        self.put(b",");
+        if time != self.time.0 {
+            // Made in registers: read back from the text, digits would wait for their own stores.
+            let (first, last) = (eight_digits(time / SCALE), eight_digits(time % SCALE));
+            self.time = (time, [first >> 24 | last << 40, last >> 24 | u64::from(b',') << 40]);
+        }
+        for half in self.time.1 {
+            self.put(&half.to_le_bytes());
+        }
+        self.out.truncate(self.out.len() - 2);
     }
 
     // Fields of an object.
@@ -376,6 +376,9 @@ const ASCII_ZEROS: u64 = 0x3030_3030_3030_3030;
 fn whole(number: u64, out: &mut Vec<u8>) {
     if number >= SCALE * SCALE {
         return out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+    }
+    if number < 10 {
+        return out.push(b'0' + number as u8);
     }
     let (first, last) = (number / SCALE, number % SCALE);
     let front = if first > 0 { first } else { last };
