@@ -12,7 +12,7 @@ use gateway::exchange_info;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
-use node::{NodeFile, NodeOptions, Seat, StageTimes, Threads, Waiting};
+use node::{NodeFile, NodeOptions, Seat, Threads, Waiting};
 use replication::{Clock, Durability, SystemClock};
 use simulation::{Answers, Lockstep, Planner, Shape, Simulation, Summary, run};
 use story::plain::shown;
@@ -198,7 +198,7 @@ pub(crate) fn threads(local: &Local) -> Threads {
         strict_pinning: local.strict_pinning,
         on_published: None,
         on_snapshot: None,
-        times: local.measures_latency.then(StageTimes::default),
+        times: None,
     }
 }
 

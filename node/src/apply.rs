@@ -10,7 +10,7 @@ use super::event_log::EventLog;
 use super::executed::ExecutedSlots;
 use super::ingest::stalls;
 use super::keeper::Keeper;
-use super::times::{Applied, StageTimes};
+use super::times::{Applied, StageTimes, monotonic_ns};
 use super::{Shared, Standing};
 
 /// The records of a frame; those that nodes of a cluster write for themselves have none.
@@ -160,7 +160,7 @@ impl Apply {
         let published = match times {
             None => events.publish(cursors, |_| ()),
             Some(times) => {
-                let applied = times.now();
+                let applied = monotonic_ns();
                 events.publish(cursors, |last| times.published(last, applied))
             }
         };

@@ -215,6 +215,11 @@ impl Node {
         self.shared.readers()
     }
 
+    /// The folder that it shares with other processes; none on the disk of a test.
+    pub fn runtime_folder(&self) -> Option<&Path> {
+        self.shared.runtime.as_ref().map(|runtime| runtime.directory())
+    }
+
     /// The first part of a clean end: everything proposed is applied, a snapshot is taken.
     pub fn settle(&mut self) -> Result<SnapshotFacts> {
         match self.ingest.links() {

@@ -29,6 +29,8 @@ pub enum Error {
     Truncated { file: PathBuf, length: u64, expected: u64 },
     /// A segment that must be there is not: a directory copied by halves.
     MissingSegment { file: PathBuf, position: u64, what: &'static str },
+    /// A file that processes share is not what they made. It holds nothing that a start needs.
+    SharedFile { file: PathBuf, what: &'static str },
     /// Another process holds the data folder; pid 0 when it has not said its own yet.
     Locked { file: PathBuf, pid: u32 },
     /// What the reader wants was retired; it may go on from here, having missed the rest.
@@ -130,6 +132,12 @@ impl fmt::Display for Error {
                 f,
                 "{} is missing (position {position} at offset 0): {what}; copy the whole folder \
                  again or restore it from a backup",
+                file.display()
+            ),
+            Error::SharedFile { file, what } => write!(
+                f,
+                "the shared file {} {what}: start the node again, then what runs beside it, all of one \
+                 version; nothing acknowledged is lost",
                 file.display()
             ),
             Error::Locked { file, pid: 0 } => {

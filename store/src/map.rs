@@ -13,6 +13,8 @@ use std::sync::atomic::{AtomicU64, Ordering, fence};
 
 use memmap2::{MmapOptions, MmapRaw};
 
+use crate::memory::{Memory, Words};
+
 /// What a process ends with when memory that it maps is gone: `EX_TEMPFAIL`, start it again.
 pub const MEMORY_GONE: i32 = 75;
 
@@ -61,15 +63,16 @@ impl Map {
     pub fn bytes(&self, offset: usize, length: usize) -> Option<&[u8]> {
         slice(&self.memory, offset, length)
     }
+}
 
-    /// Loads the word at `offset` so that what was written before it was stored is seen.
+impl Words for Map {
+    /// Always as with acquire, in the form that read-only memory allows.
     #[inline]
-    pub fn load(&self, offset: usize) -> Option<u64> {
-        let word = word(&self.memory, offset)?;
-        // A relaxed load and a fence: the form of an acquire load that read-only memory allows.
+    fn load(&self, offset: usize, _: Ordering) -> u64 {
+        let word = word(&self.memory, offset).expect("the word lies inside the map");
         let value = word.load(Ordering::Relaxed);
         fence(Ordering::Acquire);
-        Some(value)
+        value
     }
 }
 
@@ -120,6 +123,30 @@ impl MapMut {
     #[inline]
     pub(crate) fn word(&self, offset: usize) -> &AtomicU64 {
         word(&self.memory, offset).expect("the word lies inside the map")
+    }
+}
+
+impl Words for MapMut {
+    #[inline]
+    fn load(&self, offset: usize, order: Ordering) -> u64 {
+        self.word(offset).load(order)
+    }
+}
+
+impl Memory for MapMut {
+    #[inline]
+    fn store(&self, offset: usize, value: u64, order: Ordering) {
+        self.word(offset).store(value, order);
+    }
+
+    #[inline]
+    fn write(&self, offset: usize, bytes: &[u8]) {
+        MapMut::write(self, offset, bytes);
+    }
+
+    #[inline]
+    fn read<R>(&self, offset: usize, length: usize, read: impl FnOnce(&[u8]) -> R) -> R {
+        read(self.bytes(offset, length).unwrap_or_default())
     }
 }
 

@@ -6,22 +6,30 @@
 //! committed. New orders fill three quarters of a ring at most; the rest is for cancels and admin.
 
 use std::fmt;
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{Ordering, fence};
 
 use crate::bytes::{Fields, FieldsMut};
 use crate::error::Error;
 use crate::frame::padded;
-
-#[cfg(loom)]
-use loom::sync::atomic::Ordering;
-#[cfg(not(loom))]
-use std::sync::atomic::Ordering;
+use crate::map::MapMut;
+use crate::memory::Memory;
+use crate::storage::{Disk, Storage};
 
 /// Bytes before a record's own.
 pub const RECORD_HEADER_LENGTH: usize = 16;
 /// The format of ring files.
-pub const RING_FORMAT: u32 = 1;
+pub const RING_FORMAT: u32 = 2;
+
+const MAGIC: [u8; 8] = *b"OUTCRYRG";
+/// Where the three words lie, and the records.
+const HEAD: usize = 128;
+const TAKEN: usize = 256;
+const RELEASED: usize = 384;
+const DATA: usize = 512;
+/// Ends the file. Of a file that is cut short the rest of the last page reads as zeros, which could pass
+/// for the end of a record.
+const END: u64 = u64::from_le_bytes(MAGIC);
 
 /// Stands in a record's length: nothing more fits before the end, go on at the start.
 const WRAP: u32 = u32::MAX;
@@ -61,13 +69,26 @@ fn record_header(length: u32, position: u64) -> [u8; RECORD_HEADER_LENGTH] {
 
 /// A ring within this process. The capacity is a power of two, 128 at least.
 pub fn anonymous(capacity: usize) -> Result<(Producer, Consumer), Error> {
-    let memory = Arc::new(Memory::anonymous(capacity)?);
-    Ok((Producer::over(Arc::clone(&memory))?, Consumer::over(memory)?))
+    check_capacity(capacity)?;
+    let path = Path::new("(ring in memory)");
+    let memory = MapMut::anonymous(file_length(capacity)).map_err(Error::io("map", path))?;
+    ends(memory, capacity, path)
+}
+
+/// Both ends of a new ring in memory that is zeros.
+fn ends<M: Memory>(
+    memory: M,
+    capacity: usize,
+    path: &Path,
+) -> Result<(Producer<M>, Consumer<M>), Error> {
+    memory.store(DATA + capacity, END, Ordering::Relaxed);
+    let ring = Ring { memory, capacity, path: path.to_owned() };
+    Ok((Producer::over(ring.clone())?, Consumer::over(ring)?))
 }
 
 /// The end that puts records in. There is one per ring at a time.
-pub struct Producer {
-    memory: Arc<Memory>,
+pub struct Producer<M = MapMut> {
+    ring: Ring<M>,
     head: u64,
     /// The last `released` seen.
     released: u64,
@@ -75,20 +96,20 @@ pub struct Producer {
 
 impl Producer {
     /// Makes a ring file, in place of one that has the name; the consumer opens it.
-    #[cfg(not(loom))]
     pub fn create(path: &Path, capacity: usize) -> Result<Producer, Error> {
-        Producer::over(Arc::new(Memory::create(path, capacity)?))
+        Producer::over(Ring::create(path, capacity)?)
     }
 
     /// Opens a ring file behind its last record.
-    #[cfg(not(loom))]
     pub fn open(path: &Path) -> Result<Producer, Error> {
-        Producer::over(Arc::new(Memory::open(path)?))
+        Producer::over(Ring::open(path)?)
     }
+}
 
-    fn over(memory: Arc<Memory>) -> Result<Producer, Error> {
-        let (head, _, released) = memory.check_words()?;
-        Ok(Producer { memory, head, released })
+impl<M: Memory> Producer<M> {
+    fn over(ring: Ring<M>) -> Result<Producer<M>, Error> {
+        let (head, _, released) = ring.check_words()?;
+        Ok(Producer { ring, head, released })
     }
 
     /// Puts one record in and publishes it, or says `Full` and changes nothing.
@@ -96,25 +117,25 @@ impl Producer {
     /// A record with its header of 16 bytes takes a quarter of the ring at most; more is a bug.
     #[inline]
     pub fn push(&mut self, bytes: &[u8], class: Class) -> Result<(), Full> {
-        let capacity = self.memory.capacity();
+        let capacity = self.ring.capacity;
         let length = RECORD_HEADER_LENGTH + padded(bytes.len());
         assert!(length <= capacity / 4, "a record larger than a quarter of its ring");
-        let offset = self.memory.offset(self.head);
+        let offset = self.ring.offset(self.head);
         let left = capacity - offset;
         let skipped = if length > left { left } else { 0 };
         if !self.has_room(skipped + length, class) {
             return Err(Full);
         }
         if skipped > 0 {
-            self.memory.write(offset, &record_header(WRAP, self.head));
+            self.ring.memory.write(DATA + offset, &record_header(WRAP, self.head));
             self.head += skipped as u64;
         }
-        let offset = self.memory.offset(self.head);
-        self.memory.write(offset, &record_header(bytes.len() as u32, self.head));
-        self.memory.write(offset + RECORD_HEADER_LENGTH, bytes);
+        let offset = self.ring.offset(self.head);
+        self.ring.memory.write(DATA + offset, &record_header(bytes.len() as u32, self.head));
+        self.ring.memory.write(DATA + offset + RECORD_HEADER_LENGTH, bytes);
         self.head += length as u64;
         // Publishes the bytes above.
-        self.memory.head().store(self.head, Ordering::Release);
+        self.ring.memory.store(HEAD, self.head, Ordering::Release);
         Ok(())
     }
 
@@ -131,7 +152,7 @@ impl Producer {
 
     #[inline]
     fn has_room(&mut self, length: usize, class: Class) -> bool {
-        let capacity = self.memory.capacity() as u64;
+        let capacity = self.ring.capacity as u64;
         let bound = match class {
             Class::Order => capacity / 4 * 3,
             Class::Urgent => capacity,
@@ -147,7 +168,7 @@ impl Producer {
     /// Reads the consumer's word; it counts only if it can be true, whatever the other process did.
     fn look_at_released(&mut self) {
         // Pairs with the consumer's store: it has done with the bytes that will be overwritten.
-        let released = self.memory.released().load(Ordering::Acquire);
+        let released = self.ring.memory.load(RELEASED, Ordering::Acquire);
         if (self.released..=self.head).contains(&released) {
             self.released = released;
         }
@@ -155,53 +176,58 @@ impl Producer {
 }
 
 /// The end that takes records out. There is one per ring at a time.
-pub struct Consumer {
-    memory: Arc<Memory>,
+pub struct Consumer<M = MapMut> {
+    ring: Ring<M>,
     taken: u64,
     released: u64,
 }
 
 impl Consumer {
     /// Opens a ring file at its `released` word: what was not committed is taken again.
-    #[cfg(not(loom))]
     pub fn open(path: &Path) -> Result<Consumer, Error> {
-        Consumer::over(Arc::new(Memory::open(path)?))
+        Consumer::over(Ring::open(path)?)
     }
+}
 
-    fn over(memory: Arc<Memory>) -> Result<Consumer, Error> {
-        let (_, _, released) = memory.check_words()?;
-        Ok(Consumer { memory, taken: released, released })
+impl<M: Memory> Consumer<M> {
+    fn over(ring: Ring<M>) -> Result<Consumer<M>, Error> {
+        let (_, _, released) = ring.check_words()?;
+        Ok(Consumer { ring, taken: released, released })
     }
 
     /// Takes up to `count` records, oldest first; gives how many. They stay in the ring until
     /// released.
     ///
-    /// Errors: `Corrupt` when the producer's process has put nonsense into the ring.
+    /// Errors: `Corrupt` when the producer's process has put nonsense into the ring, or its file was
+    /// cut short. What was taken in this call does not count then.
     #[inline]
     pub fn poll(&mut self, count: usize, mut take: impl FnMut(&[u8])) -> Result<usize, Error> {
         // Pairs with the producer's store: the bytes below are in place.
-        let head = self.memory.head().load(Ordering::Acquire);
+        let head = self.ring.memory.load(HEAD, Ordering::Acquire);
         if head == self.taken {
             return Ok(0);
         }
         let waiting = head.checked_sub(self.released);
-        if head < self.taken || waiting.is_none_or(|bytes| bytes > self.memory.capacity() as u64) {
+        if head < self.taken || waiting.is_none_or(|bytes| bytes > self.ring.capacity as u64) {
             return Err(self.corrupt("the head is where it cannot be"));
         }
         let mut polled = 0;
         while self.taken < head && polled < count {
             polled += usize::from(self.take_one(head, &mut take)?);
         }
-        self.memory.taken().store(self.taken, Ordering::Release);
+        if !self.ring.is_whole() {
+            return Err(self.corrupt("the ring was cut short"));
+        }
+        self.ring.memory.store(TAKEN, self.taken, Ordering::Release);
         Ok(polled)
     }
 
     /// Takes one record or a wrap marker; true for a record.
     #[inline]
     fn take_one(&mut self, head: u64, take: &mut impl FnMut(&[u8])) -> Result<bool, Error> {
-        let offset = self.memory.offset(self.taken);
-        let left = self.memory.capacity() - offset;
-        let header = self.memory.read(offset, RECORD_HEADER_LENGTH, |bytes| {
+        let offset = self.ring.offset(self.taken);
+        let left = self.ring.capacity - offset;
+        let header = self.ring.memory.read(DATA + offset, RECORD_HEADER_LENGTH, |bytes| {
             let mut fields = Fields::new(bytes);
             Some((fields.u32()?, fields.u32()?, fields.u64()?))
         });
@@ -220,7 +246,7 @@ impl Consumer {
             return Err(self.corrupt("a record is longer than what was put"));
         }
         if length != WRAP {
-            self.memory.read(offset + RECORD_HEADER_LENGTH, length as usize, take);
+            self.ring.memory.read(DATA + offset + RECORD_HEADER_LENGTH, length as usize, take);
         }
         self.taken = end;
         Ok(length != WRAP)
@@ -228,7 +254,7 @@ impl Consumer {
 
     /// Whether the producer has put something that was not taken yet.
     pub fn has_work(&self) -> bool {
-        self.memory.head().load(Ordering::Acquire) != self.taken
+        self.ring.memory.load(HEAD, Ordering::Acquire) != self.taken
     }
 
     /// Where the next record will be taken; what lies below can be released once committed.
@@ -246,40 +272,60 @@ impl Consumer {
         if position > self.released {
             self.released = position;
             // The reads of these bytes come before whatever the producer writes there next.
-            self.memory.released().store(position, Ordering::Release);
+            self.ring.memory.store(RELEASED, position, Ordering::Release);
         }
     }
 
     /// Takes everything that was not released again, after a change of leader.
     pub fn rewind_to_released(&mut self) {
         self.taken = self.released;
-        self.memory.taken().store(self.taken, Ordering::Release);
+        self.ring.memory.store(TAKEN, self.taken, Ordering::Release);
     }
 
     #[cold]
     fn corrupt(&self, what: &'static str) -> Error {
-        Error::corrupt(self.memory.path(), self.taken, what)
+        Error::corrupt(&self.ring.path, self.taken, what)
     }
 }
 
-impl Memory {
+/// The bytes of a ring.
+///
+/// ```text
+///   0            8        12  16         24  128      256       384          512
+///   | "OUTCRYRG" | format | 0 | capacity | … | head … | taken … | released … | records | "OUTCRYRG"
+/// ```
+#[derive(Clone)]
+struct Ring<M> {
+    memory: M,
+    capacity: usize,
+    path: PathBuf,
+}
+
+impl<M: Memory> Ring<M> {
+    #[inline]
+    fn is_whole(&self) -> bool {
+        // Looked at after the records.
+        fence(Ordering::Acquire);
+        self.memory.load(DATA + self.capacity, Ordering::Relaxed) == END
+    }
+
     /// Where in the data a position lies.
     #[inline]
     fn offset(&self, position: u64) -> usize {
-        (position & (self.capacity() as u64 - 1)) as usize
+        (position & (self.capacity as u64 - 1)) as usize
     }
 
     /// Head, taken and released, if they can be true.
     fn check_words(&self) -> Result<(u64, u64, u64), Error> {
-        let released = self.released().load(Ordering::Acquire);
-        let taken = self.taken().load(Ordering::Acquire);
-        let head = self.head().load(Ordering::Acquire);
+        let released = self.memory.load(RELEASED, Ordering::Acquire);
+        let taken = self.memory.load(TAKEN, Ordering::Acquire);
+        let head = self.memory.load(HEAD, Ordering::Acquire);
         let used = head.checked_sub(released);
         let aligned = (head | released).is_multiple_of(RECORD_HEADER_LENGTH as u64);
         // No ring has come that far; from there on sums could wrap.
         let is_absurd = head > u64::MAX / 2;
-        if !aligned || is_absurd || used.is_none_or(|used| used > self.capacity() as u64) {
-            return Err(Error::corrupt(self.path(), HEAD as u64, "the words of the ring disagree"));
+        if !aligned || is_absurd || used.is_none_or(|used| used > self.capacity as u64) {
+            return Err(Error::corrupt(&self.path, HEAD as u64, "the words of the ring disagree"));
         }
         Ok((head, taken, released))
     }
@@ -292,230 +338,78 @@ fn check_capacity(capacity: usize) -> Result<(), Error> {
     Err(Error::Options { what: "the capacity of a ring must be a power of two, 128 at least" })
 }
 
-const HEAD: usize = 128;
+const fn file_length(capacity: usize) -> usize {
+    capacity.saturating_add(DATA + size_of::<u64>())
+}
 
-#[cfg(not(loom))]
-use shared::Memory;
-
-/// Memory of a file or of this process.
-#[cfg(not(loom))]
-mod shared {
-    use std::path::PathBuf;
-    use std::sync::atomic::AtomicU64;
-
-    use super::*;
-    use crate::map::MapMut;
-    use crate::storage::{Disk, Storage};
-
-    const MAGIC: [u8; 8] = *b"OUTCRYRG";
-    const TAKEN: usize = 256;
-    const RELEASED: usize = 384;
-    const DATA: usize = 512;
-
-    /// The bytes of a ring.
-    ///
-    /// ```text
-    ///   0                8        12      16         24      128      256      384        512
-    ///   | "OUTCRYRG"     | format | 0     | capacity | …     | head … | taken …| released…| records
-    /// ```
-    pub(super) struct Memory {
-        map: MapMut,
-        capacity: usize,
-        path: PathBuf,
+impl Ring<MapMut> {
+    fn create(path: &Path, capacity: usize) -> Result<Ring<MapMut>, Error> {
+        check_capacity(capacity)?;
+        let new = path.with_added_extension("new");
+        // Left over from a process that died in the middle, if it is there.
+        let _ = Disk.unlink(&new);
+        let length = file_length(capacity) as u64;
+        let file = Disk.create(&new, length).map_err(Error::io("create", &new))?;
+        let mut header = [0; 24];
+        FieldsMut::new(&mut header).put(MAGIC).u32(RING_FORMAT).u32(0).u64(capacity as u64);
+        file.write_at(&header, 0).map_err(Error::io("write", &new))?;
+        file.write_at(&MAGIC, (DATA + capacity) as u64).map_err(Error::io("write", &new))?;
+        Disk.rename(&new, path).map_err(Error::io("rename", &new))?;
+        Ring::open(path)
     }
 
-    impl Memory {
-        pub(super) fn anonymous(capacity: usize) -> Result<Memory, Error> {
-            check_capacity(capacity)?;
-            let path = PathBuf::from("(ring in memory)");
-            let map = MapMut::anonymous(DATA + capacity).map_err(Error::io("map", &path))?;
-            Ok(Memory { map, capacity, path })
+    fn open(path: &Path) -> Result<Ring<MapMut>, Error> {
+        let file = Disk.open(path, true).map_err(Error::io("open", path))?;
+        let length = file.length().map_err(Error::io("look at", path))?;
+        let short = |expected| Error::Truncated { file: path.to_owned(), length, expected };
+        let mut header = [0; 24];
+        if length < DATA as u64 {
+            return Err(short(DATA as u64));
         }
-
-        pub(super) fn create(path: &Path, capacity: usize) -> Result<Memory, Error> {
-            check_capacity(capacity)?;
-            let mut new = path.as_os_str().to_owned();
-            new.push(".new");
-            let new = PathBuf::from(new);
-            // Left over from a process that died in the middle, if it is there.
-            let _ = Disk.unlink(&new);
-            let length = (DATA + capacity) as u64;
-            let file = Disk.create(&new, length).map_err(Error::io("create", &new))?;
-            let mut header = [0; 24];
-            FieldsMut::new(&mut header).put(MAGIC).u32(RING_FORMAT).u32(0).u64(capacity as u64);
-            file.write_at(&header, 0).map_err(Error::io("write", &new))?;
-            Disk.rename(&new, path).map_err(Error::io("rename", &new))?;
-            Memory::open(path)
+        file.read_at(&mut header, 0).map_err(Error::io("read", path))?;
+        let capacity = capacity_in(&header, path)?;
+        check_capacity(capacity)?;
+        let memory = file.map_mut().map_err(Error::io("map", path))?;
+        if memory.length() < file_length(capacity) {
+            return Err(short(file_length(capacity) as u64));
         }
-
-        pub(super) fn open(path: &Path) -> Result<Memory, Error> {
-            let file = Disk.open(path, true).map_err(Error::io("open", path))?;
-            let length = file.length().map_err(Error::io("look at", path))?;
-            let short = |expected| Error::Truncated { file: path.to_owned(), length, expected };
-            let mut header = [0; 24];
-            if length < DATA as u64 {
-                return Err(short(DATA as u64));
-            }
-            file.read_at(&mut header, 0).map_err(Error::io("read", path))?;
-            let capacity = capacity_in(&header, path)?;
-            check_capacity(capacity)?;
-            let expected = (DATA as u64).saturating_add(capacity as u64);
-            if length < expected {
-                return Err(short(expected));
-            }
-            let map = file.map_mut().map_err(Error::io("map", path))?;
-            Ok(Memory { map, capacity, path: path.to_owned() })
-        }
-
-        pub(super) fn path(&self) -> &Path {
-            &self.path
-        }
-
-        #[inline]
-        pub(super) fn capacity(&self) -> usize {
-            self.capacity
-        }
-
-        #[inline]
-        pub(super) fn head(&self) -> &AtomicU64 {
-            self.map.word(HEAD)
-        }
-
-        #[inline]
-        pub(super) fn taken(&self) -> &AtomicU64 {
-            self.map.word(TAKEN)
-        }
-
-        #[inline]
-        pub(super) fn released(&self) -> &AtomicU64 {
-            self.map.word(RELEASED)
-        }
-
-        /// The producer's: bytes between `head` and `released` plus the capacity.
-        #[inline]
-        pub(super) fn write(&self, offset: usize, bytes: &[u8]) {
-            self.map.write(DATA + offset, bytes);
-        }
-
-        /// The consumer's: bytes between `released` and `head`.
-        #[inline]
-        pub(super) fn read<R>(
-            &self,
-            offset: usize,
-            length: usize,
-            read: impl FnOnce(&[u8]) -> R,
-        ) -> R {
-            read(self.map.bytes(DATA + offset, length).unwrap_or_default())
-        }
-    }
-
-    fn capacity_in(header: &[u8; 24], path: &Path) -> Result<usize, Error> {
-        let mut fields = Fields::new(header);
-        if fields.take() != Some(MAGIC) {
-            return Err(Error::corrupt(path, 0, "this is no ring"));
-        }
-        let format = fields.u32().unwrap_or(0);
-        if format != RING_FORMAT {
-            let (file, supported) = (path.to_owned(), RING_FORMAT);
-            return Err(Error::NewerFormat { file, offset: 8, found: format, supported });
-        }
-        let _ = fields.u32();
-        Ok(fields.u64().and_then(|capacity| usize::try_from(capacity).ok()).unwrap_or(0))
+        Ok(Ring { memory, capacity, path: path.to_owned() })
     }
 }
 
-#[cfg(loom)]
-use model::Memory;
-
-/// The same memory under loom, which sees every access to every cell of 16 bytes.
-#[cfg(loom)]
-#[allow(unsafe_code)]
-mod model {
-    use loom::cell::UnsafeCell;
-    use loom::sync::atomic::AtomicU64;
-
-    use super::*;
-
-    const CELL: usize = 16;
-
-    pub(super) struct Memory {
-        head: AtomicU64,
-        taken: AtomicU64,
-        released: AtomicU64,
-        cells: Vec<UnsafeCell<[u8; CELL]>>,
+fn capacity_in(header: &[u8; 24], path: &Path) -> Result<usize, Error> {
+    let mut fields = Fields::new(header);
+    if fields.take() != Some(MAGIC) {
+        return Err(Error::corrupt(path, 0, "this is no ring"));
     }
-
-    // SAFETY: producer and consumer touch disjoint cells, which the words keep apart: this is what
-    // the model checks; loom panics when they ever meet.
-    unsafe impl Sync for Memory {}
-
-    impl Memory {
-        pub(super) fn anonymous(capacity: usize) -> Result<Memory, Error> {
-            check_capacity(capacity)?;
-            let words = [0; 3].map(AtomicU64::new);
-            let [head, taken, released] = words;
-            let cells = (0..capacity / CELL).map(|_| UnsafeCell::new([0; CELL])).collect();
-            Ok(Memory { head, taken, released, cells })
-        }
-
-        pub(super) fn path(&self) -> &Path {
-            Path::new("(ring in a model)")
-        }
-
-        pub(super) fn capacity(&self) -> usize {
-            self.cells.len() * CELL
-        }
-
-        pub(super) fn head(&self) -> &AtomicU64 {
-            &self.head
-        }
-
-        pub(super) fn taken(&self) -> &AtomicU64 {
-            &self.taken
-        }
-
-        pub(super) fn released(&self) -> &AtomicU64 {
-            &self.released
-        }
-
-        pub(super) fn write(&self, offset: usize, bytes: &[u8]) {
-            for (cell, part) in self.cells[offset / CELL..].iter().zip(bytes.chunks(CELL)) {
-                // SAFETY: the producer alone writes here now; loom checks it.
-                cell.with_mut(|cell| unsafe { (&mut *cell)[..part.len()].copy_from_slice(part) });
-            }
-        }
-
-        pub(super) fn read<R>(
-            &self,
-            offset: usize,
-            length: usize,
-            read: impl FnOnce(&[u8]) -> R,
-        ) -> R {
-            let cells = &self.cells[offset / CELL..][..length.div_ceil(CELL)];
-            // SAFETY: nobody writes here now; loom checks it.
-            let copies = cells.iter().map(|cell| cell.with(|cell| unsafe { *cell }));
-            let bytes: Vec<u8> = copies.flatten().collect();
-            read(&bytes[..length])
-        }
+    if fields.u32() != Some(RING_FORMAT) {
+        return Err(Error::corrupt(path, 8, "this is a ring of another version"));
     }
+    let _ = fields.u32();
+    Ok(fields.u64().and_then(|capacity| usize::try_from(capacity).ok()).unwrap_or(0))
 }
 
 #[cfg(all(test, loom))]
 mod model_tests {
     use super::*;
+    use crate::memory::model::{Model, check};
+
+    fn ring() -> (Producer<Model>, Consumer<Model>) {
+        ends(Model::new(file_length(128)), 128, Path::new("model")).unwrap()
+    }
 
     /// Records of a quarter of the ring, so that the fifth overwrites the first.
     fn record(number: u8) -> [u8; 16] {
         [number; 16]
     }
 
-    fn push_or_yield(producer: &mut Producer, number: u8, class: Class) {
+    fn push_or_yield(producer: &mut Producer<Model>, number: u8, class: Class) {
         while producer.push(&record(number), class).is_err() {
             loom::thread::yield_now();
         }
     }
 
-    fn take_in_order(consumer: &mut Consumer, count: u8) {
+    fn take_in_order(consumer: &mut Consumer<Model>, count: u8) {
         let mut next = 0;
         while next < count {
             let polled = consumer.poll(2, |bytes| {
@@ -529,16 +423,10 @@ mod model_tests {
         }
     }
 
-    fn model(test: impl Fn() + Sync + Send + 'static) {
-        let mut builder = loom::model::Builder::new();
-        builder.preemption_bound = Some(2);
-        builder.check(test);
-    }
-
     #[test]
     fn ring_records_arrive_whole_and_in_order_also_over_the_wrap() {
-        model(|| {
-            let (mut producer, mut consumer) = anonymous(128).unwrap();
+        check(|| {
+            let (mut producer, mut consumer) = ring();
             let thread = loom::thread::spawn(move || {
                 (0..6).for_each(|number| push_or_yield(&mut producer, number, Class::Urgent));
             });
@@ -549,8 +437,8 @@ mod model_tests {
 
     #[test]
     fn ring_records_can_be_taken_again_until_released() {
-        model(|| {
-            let (mut producer, mut consumer) = anonymous(128).unwrap();
+        check(|| {
+            let (mut producer, mut consumer) = ring();
             let thread = loom::thread::spawn(move || {
                 (0..4).for_each(|number| push_or_yield(&mut producer, number, Class::Order));
             });
@@ -668,6 +556,33 @@ mod tests {
         // Made anew it is empty.
         Producer::create(&path, 4096).unwrap();
         assert_eq!(taken(&mut Consumer::open(&path).unwrap()).len(), 0);
+    }
+
+    #[test]
+    fn what_a_killed_producer_left_half_written_is_never_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("ring");
+        for written in 0..=RECORD_HEADER_LENGTH + 64 {
+            let mut killed = Producer::create(&path, 1024).unwrap();
+            let mut consumer = Consumer::open(&path).unwrap();
+            killed.push(b"whole", Class::Order).unwrap();
+            let record = [&record_header(64, killed.head)[..], &[7; 64]].concat();
+            killed.ring.memory.write(DATA + killed.head as usize, &record[..written]);
+            assert_eq!(taken(&mut consumer), [b"whole"]);
+            Producer::open(&path).unwrap().push(b"next", Class::Order).unwrap();
+            assert_eq!(taken(&mut consumer), [b"next"]);
+        }
+    }
+
+    #[test]
+    fn a_record_whose_end_was_cut_off_with_the_file_does_not_count() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("ring");
+        Producer::create(&path, 1024).unwrap().push(&[7; 64], Class::Order).unwrap();
+        let mut consumer = Consumer::open(&path).unwrap();
+        let file = std::fs::File::options().write(true).open(&path).unwrap();
+        file.set_len(DATA as u64 + 50).unwrap();
+        assert!(matches!(consumer.poll(1, |_| {}), Err(Error::Corrupt { .. })));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+use std::sync::Arc;
 
 use rustix::fs::Access;
 
@@ -15,27 +15,29 @@ use crate::bytes::{Fields, FieldsMut};
 use crate::error::Error;
 use crate::leftovers;
 use crate::map::{Map, MapMut};
-use crate::storage::{Disk, Storage};
+use crate::storage::{Disk, Storage, StorageFile};
+use crate::times::{TIMES_BYTES, Times};
 
+mod cursors;
 mod readers;
 
+pub use cursors::{CursorKind, Cursors, CursorsReader, Place};
 pub use readers::{Process, ReaderFacts, ReaderSlot, ReaderSlots};
 
 /// Cursors and slots stand this far apart: two cache lines, since lines are fetched in pairs.
 pub const LINE: usize = 128;
 /// Reader slots.
 pub const READER_SLOTS: usize = 64;
-/// The format of both files.
+/// The format of its files.
 pub const RUNTIME_FORMAT: u32 = 1;
 
-const CURSORS_NAME: &str = "cursors";
-const READERS_NAME: &str = "readers";
-const CURSORS_MAGIC: [u8; 8] = *b"OUTCRYRC";
-const READERS_MAGIC: [u8; 8] = *b"OUTCRYRR";
-const CURSORS_BYTES: usize = 4096;
-const READERS_BYTES: usize = 12_288;
-const _: () = assert!(CURSORS_BYTES >= LINE * (CURSORS + 2));
-const _: () = assert!(READERS_BYTES >= LINE * (READER_SLOTS + 1));
+const CURSORS_FILE: SharedFile = SharedFile { name: "cursors", magic: *b"OUTCRYRC", bytes: 4096 };
+const READERS_FILE: SharedFile = SharedFile { name: "readers", magic: *b"OUTCRYRR", bytes: 12_288 };
+const TIMES_FILE: SharedFile =
+    SharedFile { name: "times", magic: *b"OUTCRYRT", bytes: LINE + STAGES * TIMES_BYTES };
+/// Stages whose times are noted.
+const STAGES: usize = 3;
+const _: () = assert!(READERS_FILE.bytes >= LINE * (READER_SLOTS + 1));
 
 /// Where a runtime folder is looked for and made.
 #[derive(Clone, Debug)]
@@ -62,7 +64,7 @@ impl RuntimeOptions {
             log_id,
             node: None,
             boot_id: crate::durable::boot_id(),
-            bytes_needed: 64 << 10,
+            bytes_needed: 512 << 10,
         }
     }
 }
@@ -132,6 +134,9 @@ impl Runtime {
             signed.map_err(Error::io("write into", &runtime.home))?;
         }
         runtime.prepare()?;
+        if !runtime.is_valid(TIMES_FILE) {
+            runtime.make(TIMES_FILE)?;
+        }
         Ok(runtime)
     }
 
@@ -164,7 +169,7 @@ impl Runtime {
 
     /// The cursors, to move them.
     pub fn cursors(&self) -> Result<Cursors, Error> {
-        Ok(Cursors { map: self.map(CURSORS_NAME)? })
+        Ok(Cursors { map: CURSORS_FILE.map_mut(&self.directory)? })
     }
 
     /// The reader slots.
@@ -200,22 +205,21 @@ impl Runtime {
             .mode(0o700)
             .create(&self.directory)
             .map_err(Error::io("create", &self.directory))?;
-        self.make(CURSORS_NAME, CURSORS_MAGIC, CURSORS_BYTES)?;
-        self.make(READERS_NAME, READERS_MAGIC, READERS_BYTES)
+        self.make(CURSORS_FILE)?;
+        self.make(READERS_FILE)
     }
 
     /// Whether both files are there, of this log and this boot.
     fn is_whole(&self) -> bool {
-        self.is_valid(CURSORS_NAME, CURSORS_MAGIC, CURSORS_BYTES)
-            && self.is_valid(READERS_NAME, READERS_MAGIC, READERS_BYTES)
+        self.is_valid(CURSORS_FILE) && self.is_valid(READERS_FILE)
     }
 
-    fn is_valid(&self, name: &str, magic: [u8; 8], length: usize) -> bool {
+    fn is_valid(&self, SharedFile { name, magic, bytes: length }: SharedFile) -> bool {
         let Ok(bytes) = fs::read(self.directory.join(name)) else { return false };
         bytes.len() == length && bytes.starts_with(&self.header(magic))
     }
 
-    /// Starts both files.
+    /// Starts each file.
     ///
     /// ```text
     ///   0              8        12     16                   32                   48        128
@@ -232,19 +236,21 @@ impl Runtime {
         bytes
     }
 
-    fn make(&self, name: &str, magic: [u8; 8], length: usize) -> Result<(), Error> {
+    fn make(&self, SharedFile { name, magic, bytes: length }: SharedFile) -> Result<(), Error> {
         let path = self.directory.join(name);
         let new = self.directory.join(format!("{name}.new"));
+        // Left over from a process that died in the middle, if it is there.
+        let _ = Disk.unlink(&new);
         let file = Disk.create(&new, length as u64).map_err(Error::io("create", &new))?;
         file.write_at(&self.header(magic), 0).map_err(Error::io("write", &new))?;
         fs::rename(&new, &path).map_err(Error::io("rename", &new))
     }
+}
 
-    fn map(&self, name: &str) -> Result<MapMut, Error> {
-        let path = self.directory.join(name);
-        let file = Disk.open(&path, true).map_err(Error::io("open", &path))?;
-        file.map_mut().map_err(Error::io("map", &path))
-    }
+/// When batches passed one of the stages, counted from 0.
+pub fn times<const N: usize>(directory: &Path, stage: usize) -> Result<Times<N>, Error> {
+    assert!(stage < STAGES, "there is no stage {stage}");
+    Ok(Times::at(TIMES_FILE.map_mut(directory)?, LINE + stage * TIMES_BYTES))
 }
 
 fn shared_memory_warning(options: &RuntimeOptions) -> Option<Warning> {
@@ -261,158 +267,41 @@ fn shared_memory_warning(options: &RuntimeOptions) -> Option<Warning> {
     (!enough).then_some(Warning::SmallSharedMemory { path, free_bytes, needed_bytes })
 }
 
-/// The cursors of the writers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CursorKind {
-    /// Command log: written by `replication`, whether durable or not.
-    Appended = 0,
-    /// Command log: `apply` may go up to here.
-    Committed = 1,
-    /// Command log: the engine has applied up to here.
-    Applied = 2,
-    /// Event log: readers may go up to here; moves at ends of commands.
-    Published = 3,
-    /// Command log: on disk up to here.
-    Durable = 4,
-    /// Event log: on disk up to here.
-    EventsDurable = 5,
-}
-
-const CURSORS: usize = 6;
-const CUTS_OFFSET: usize = LINE * (CURSORS + 1);
-
-impl CursorKind {
-    /// Each cursor, in the order of the file.
-    pub const ALL: [CursorKind; CURSORS] = [
-        CursorKind::Appended,
-        CursorKind::Committed,
-        CursorKind::Applied,
-        CursorKind::Published,
-        CursorKind::Durable,
-        CursorKind::EventsDurable,
-    ];
-
-    fn offset(self) -> usize {
-        LINE * (self as usize + 1)
-    }
-}
-
-/// A cursor's value: a position in its log and the last command up to there.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Place {
-    pub position: u64,
-    pub sequence: u64,
-}
-
-/// The cursors' file for those who move them. Each cursor has one mover.
-///
-/// ```text
-///   0        128               256                                     896
-///   | header | appended        | committed | applied | published | …   | cuts            | …
-///              position u64      position                                count u64
-///              sequence u64      sequence                                last common u64
-/// ```
-#[derive(Clone, Debug)]
-pub struct Cursors {
-    map: MapMut,
-}
-
-impl Cursors {
-    /// Cursors of this process alone, for tests and tools.
-    pub fn anonymous() -> io::Result<Cursors> {
-        Ok(Cursors { map: MapMut::anonymous(CURSORS_BYTES)? })
-    }
-
-    /// Publishes: everything written before this call is seen by whoever reads the cursor after.
-    #[inline]
-    pub fn publish(&self, kind: CursorKind, position: u64, sequence: u64) {
-        self.map.word(kind.offset() + 8).store(sequence, Ordering::Release);
-        self.map.word(kind.offset()).store(position, Ordering::Release);
-    }
-
-    #[inline]
-    pub fn position(&self, kind: CursorKind) -> u64 {
-        self.map.word(kind.offset()).load(Ordering::Acquire)
-    }
-
-    /// The position, and a sequence that belongs to it or to a later one.
-    #[inline]
-    pub fn place(&self, kind: CursorKind) -> Place {
-        let position = self.position(kind);
-        let sequence = self.map.word(kind.offset() + 8).load(Ordering::Acquire);
-        Place { position, sequence }
-    }
-
-    /// Tells readers that the event log was cut after this sequence.
-    pub fn note_cut(&self, last_common: u64) {
-        self.map.word(CUTS_OFFSET + 8).store(last_common, Ordering::Release);
-        self.map.word(CUTS_OFFSET).fetch_add(1, Ordering::Release);
-    }
-
-    /// The same cursors, only to be read.
-    pub fn reader(&self) -> CursorsReader {
-        CursorsReader { map: self.map.share() }
-    }
-}
-
-/// The cursors' file mapped read-only, for any process.
-#[derive(Clone, Debug)]
-pub struct CursorsReader {
-    map: Map,
-}
-
-impl CursorsReader {
-    /// Maps the cursors in a runtime folder.
-    pub fn open(directory: &Path) -> Result<CursorsReader, Error> {
-        let path = directory.join(CURSORS_NAME);
-        let file = Disk.open(&path, false).map_err(Error::io("open", &path))?;
-        check_file(file.as_ref(), &path, CURSORS_MAGIC, CURSORS_BYTES)?;
-        Ok(CursorsReader { map: file.map().map_err(Error::io("map", &path))? })
-    }
-
-    #[inline]
-    pub fn position(&self, kind: CursorKind) -> u64 {
-        self.map.load(kind.offset()).unwrap_or(0)
-    }
-
-    /// The position, and a sequence that belongs to it or to a later one.
-    #[inline]
-    pub fn place(&self, kind: CursorKind) -> Place {
-        let position = self.position(kind);
-        let sequence = self.map.load(kind.offset() + 8).unwrap_or(0);
-        Place { position, sequence }
-    }
-
-    /// How often the event log was cut since this boot, and the last common sequence of the last.
-    pub fn cuts(&self) -> (u64, u64) {
-        let count = self.map.load(CUTS_OFFSET).unwrap_or(0);
-        (count, self.map.load(CUTS_OFFSET + 8).unwrap_or(0))
-    }
-}
-
-fn check_file(
-    file: &dyn crate::storage::StorageFile,
-    path: &Path,
+/// A file of the folder.
+#[derive(Clone, Copy)]
+struct SharedFile {
+    name: &'static str,
     magic: [u8; 8],
-    expected: usize,
-) -> Result<(), Error> {
-    let length = file.length().map_err(Error::io("look at", path))?;
-    let expected = expected as u64;
-    if length < expected {
-        return Err(Error::Truncated { file: path.to_owned(), length, expected });
+    bytes: usize,
+}
+
+impl SharedFile {
+    fn map(self, directory: &Path) -> Result<Map, Error> {
+        let path = directory.join(self.name);
+        self.open(&path, false)?.map().map_err(Error::io("map", &path))
     }
-    let mut bytes = [0; LINE];
-    file.read_at(&mut bytes, 0).map_err(Error::io("read", path))?;
-    let mut fields = Fields::new(&bytes);
-    if fields.take() != Some(magic) {
-        return Err(Error::corrupt(path, 0, "this is no file of a runtime folder"));
+
+    fn map_mut(self, directory: &Path) -> Result<MapMut, Error> {
+        let path = directory.join(self.name);
+        self.open(&path, true)?.map_mut().map_err(Error::io("map", &path))
     }
-    match fields.u32() {
-        Some(RUNTIME_FORMAT) => Ok(()),
-        found => {
-            let (file, found) = (path.to_owned(), found.unwrap_or(0));
-            Err(Error::NewerFormat { file, offset: 8, found, supported: RUNTIME_FORMAT })
+
+    fn open(self, path: &Path, write: bool) -> Result<Arc<dyn StorageFile>, Error> {
+        let refused = |what| Err(Error::SharedFile { file: path.to_owned(), what });
+        let file = Disk.open(path, write).map_err(Error::io("open", path))?;
+        if file.length().map_err(Error::io("look at", path))? < self.bytes as u64 {
+            return refused("was cut short");
         }
+        let mut bytes = [0; LINE];
+        file.read_at(&mut bytes, 0).map_err(Error::io("read", path))?;
+        let mut fields = Fields::new(&bytes);
+        if fields.take() != Some(self.magic) {
+            return refused("is no file of ours");
+        }
+        if fields.u32() != Some(RUNTIME_FORMAT) {
+            return refused("was made by another version of outcry");
+        }
+        Ok(file)
     }
 }
 
@@ -528,8 +417,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let options = options(folder.path());
         let runtime = Runtime::open(&options).unwrap();
-        let path = runtime.directory().join(CURSORS_NAME);
-        for bytes in [&b"short"[..], &[0; CURSORS_BYTES]] {
+        let path = runtime.directory().join(CURSORS_FILE.name);
+        for bytes in [&b"short"[..], &[0; CURSORS_FILE.bytes]] {
             fs::write(&path, bytes).unwrap();
             assert!(CursorsReader::open(runtime.directory()).is_err());
             Runtime::open(&options).unwrap();

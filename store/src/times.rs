@@ -6,10 +6,10 @@
 //!   … | first, last, at … | first, last, at … |  being written  | …
 //! ```
 
-#[cfg(loom)]
-use loom::sync::atomic::{AtomicU64, Ordering};
-#[cfg(not(loom))]
 use std::sync::atomic::{AtomicU64, Ordering};
+
+use crate::map::MapMut;
+use crate::memory::Memory;
 
 /// Batches that are kept: more than a writer makes in 20 ms, for readers who look so often.
 #[cfg(not(loom))]
@@ -17,23 +17,22 @@ pub const BATCHES: u64 = 1 << 12;
 #[cfg(loom)]
 pub const BATCHES: u64 = 2;
 
-/// **Invariants:** batches from `begun` on rise by their numbers.
+/// Words: batches ever written; the first of them that is not void. Then the batches.
+const WRITTEN: usize = 0;
+const BEGUN: usize = 8;
+const FIRST_BATCH: usize = 128;
+const BATCH_BYTES: usize = 32;
+/// Memory that the times of one stage take.
+pub const TIMES_BYTES: usize = FIRST_BATCH + BATCHES as usize * BATCH_BYTES;
+
+/// **Invariants:** batches that are not void rise by their numbers.
 ///
-/// Each batch has `N` times.
-pub struct Times<const N: usize> {
-    batches: Box<[Batch<N>]>,
-    /// Batches ever written.
-    written: AtomicU64,
-    /// Older ones are void.
-    begun: AtomicU64,
+/// Each batch has `N` times, two at most.
+pub struct Times<const N: usize, M = MapMut> {
+    memory: M,
+    offset: usize,
     /// Where something was found last: readers ask for one number after the other.
     near: AtomicU64,
-}
-
-struct Batch<const N: usize> {
-    first: AtomicU64,
-    last: AtomicU64,
-    at: [AtomicU64; N],
 }
 
 /// The batch of a record.
@@ -45,45 +44,45 @@ pub struct Passed<const N: usize> {
     pub at: [u64; N],
 }
 
-impl<const N: usize> Default for Times<N> {
-    fn default() -> Times<N> {
-        let none = || AtomicU64::new(0);
-        let batch = |_| Batch { first: none(), last: none(), at: std::array::from_fn(|_| none()) };
-        Times {
-            batches: (0..BATCHES).map(batch).collect(),
-            written: none(),
-            begun: none(),
-            near: none(),
-        }
+impl<const N: usize, M: Memory> Times<N, M> {
+    /// In the [`TIMES_BYTES`] from `offset` on.
+    pub fn at(memory: M, offset: usize) -> Times<N, M> {
+        const { assert!(16 + 8 * N <= BATCH_BYTES) };
+        Times { memory, offset, near: AtomicU64::new(0) }
     }
-}
 
-impl<const N: usize> Times<N> {
+    /// Where a word of a batch lies: first, last, then its times.
+    #[inline]
+    fn word(&self, place: u64, word: usize) -> usize {
+        self.offset + FIRST_BATCH + (place % BATCHES) as usize * BATCH_BYTES + 8 * word
+    }
+
     /// Notes that the records `first ..= last` have passed. There is one writer.
     #[inline]
     pub fn note(&self, first: u64, last: u64, at: [u64; N]) {
-        let place = self.written.load(Ordering::Relaxed);
-        let Some(batch) = self.batches.get((place % BATCHES) as usize) else { return };
+        let place = self.memory.load(self.offset + WRITTEN, Ordering::Relaxed);
         // Whoever sees one of these sees also that the batch before was written, and so that what stood
         // here is gone.
-        batch.first.store(first, Ordering::Release);
-        batch.last.store(last, Ordering::Release);
-        for (kept, at) in batch.at.iter().zip(at) {
-            kept.store(at, Ordering::Release);
+        for (word, value) in [first, last].into_iter().chain(at).enumerate() {
+            self.memory.store(self.word(place, word), value, Ordering::Release);
         }
-        self.written.store(place + 1, Ordering::Release);
+        self.memory.store(self.offset + WRITTEN, place + 1, Ordering::Release);
     }
 
     /// Numbers begin anew: what was noted before counts no more.
     pub fn begin(&self) {
-        self.begun.store(self.written.load(Ordering::Relaxed), Ordering::Release);
+        self.memory.store(
+            self.offset + BEGUN,
+            self.memory.load(self.offset + WRITTEN, Ordering::Relaxed),
+            Ordering::Release,
+        );
     }
 
     /// The batch of a record, if it is kept.
     #[inline]
     pub fn find(&self, number: u64) -> Option<Passed<N>> {
-        let written = self.written.load(Ordering::Acquire);
-        let begun = self.begun.load(Ordering::Acquire);
+        let written = self.memory.load(self.offset + WRITTEN, Ordering::Acquire);
+        let begun = self.memory.load(self.offset + BEGUN, Ordering::Acquire);
         let oldest = (written + 1).saturating_sub(BATCHES).max(begun);
         let near = self.near.load(Ordering::Relaxed);
         let is_kept = |place: &u64| (oldest..written).contains(place);
@@ -101,8 +100,7 @@ impl<const N: usize> Times<N> {
     fn search(&self, mut from: u64, mut to: u64, number: u64) -> u64 {
         while from < to {
             let middle = from + (to - from) / 2;
-            let batch = self.batches.get((middle % BATCHES) as usize);
-            match batch.is_some_and(|batch| batch.last.load(Ordering::Acquire) < number) {
+            match self.memory.load(self.word(middle, 1), Ordering::Acquire) < number {
                 true => from = middle + 1,
                 false => to = middle,
             }
@@ -112,27 +110,24 @@ impl<const N: usize> Times<N> {
 
     /// The batch of this place, if it has the number and is whole.
     fn read(&self, place: u64, number: u64) -> Option<Passed<N>> {
-        let batch = self.batches.get((place % BATCHES) as usize)?;
-        let first = batch.first.load(Ordering::Acquire);
-        let last = batch.last.load(Ordering::Acquire);
-        let at = std::array::from_fn(|it| batch.at[it].load(Ordering::Acquire));
-        let is_whole = self.written.load(Ordering::Relaxed) < place + BATCHES;
+        let load = |word| self.memory.load(self.word(place, word), Ordering::Acquire);
+        let (first, last, at) = (load(0), load(1), std::array::from_fn(|it| load(2 + it)));
+        let is_whole = self.memory.load(self.offset + WRITTEN, Ordering::Relaxed) < place + BATCHES;
         (is_whole && (first..=last).contains(&number)).then_some(Passed { first, at })
     }
 }
 
 #[cfg(test)]
 #[cfg(loom)]
-mod ring_interleavings {
+mod model_tests {
     use super::*;
-    use loom::sync::Arc;
+    use crate::memory::model::{Model, check};
+    use std::sync::Arc;
 
     #[test]
     fn what_is_found_was_noted_as_it_is() {
-        let mut builder = loom::model::Builder::new();
-        builder.preemption_bound = Some(2);
-        builder.check(|| {
-            let times = Arc::new(Times::default());
+        check(|| {
+            let times = Arc::new(Times::at(Model::new(TIMES_BYTES), 0));
             times.note(1, 1, [10]);
             times.note(2, 3, [20]);
             let writer = Arc::clone(&times);
@@ -156,7 +151,7 @@ mod tests {
 
     #[test]
     fn a_record_is_found_in_its_batch_as_long_as_that_is_kept() {
-        let times = Times::default();
+        let times = Times::at(MapMut::anonymous(TIMES_BYTES).unwrap(), 0);
         assert!(times.find(1).is_none());
         for batch in 1..=20_000 {
             times.note(batch * 10, batch * 10 + 4, [batch]);
@@ -175,7 +170,7 @@ mod tests {
 
     #[test]
     fn what_came_before_numbers_began_anew_is_void() {
-        let times = Times::default();
+        let times = Times::at(MapMut::anonymous(TIMES_BYTES).unwrap(), 0);
         times.note(1, 9, [1]);
         times.begin();
         assert_eq!(times.find(5), None);

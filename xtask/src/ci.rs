@@ -17,7 +17,7 @@ const FUZZ_AT_ONCE: usize = 2;
 /// Links to private items hold, since these are documented too.
 const DOCS_FLAGS: &str = "-D warnings -A rustdoc::private-intra-doc-links";
 const LOOM_MEND: &str =
-    "RUSTFLAGS='--cfg loom' cargo test -p store --lib --target-dir target/loom ring";
+    "RUSTFLAGS='--cfg loom' cargo test -p store --lib --target-dir target/loom model_tests";
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     let mut steps = Steps { done: Vec::new(), started: Instant::now() };
@@ -41,7 +41,7 @@ fn all(root: &Path, steps: &mut Steps) -> Result<()> {
     steps.step("tests", tests, || {
         call(as_from_a_shell(Command::new("sh")).current_dir(root).args(["-c", tests]))
     })?;
-    steps.step("loom: rings", LOOM_MEND, || loom(root))?;
+    steps.step("loom: rings, cursors", LOOM_MEND, || loom(root))?;
     steps.cargo(root, "fuzz: build", "build -p fuzz", "cargo build -p fuzz")?;
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
     for pair in fuzz_targets(root)?.chunks(FUZZ_AT_ONCE) {
@@ -71,10 +71,10 @@ fn packages(root: &Path) -> Result<()> {
     call(&mut deny(&["check", "--disable-fetch", "advisories"]))
 }
 
-/// Every interleaving of a ring's two ends, as far as the models go. Its own target folder: the
-/// flag would rebuild everything else.
+/// Every interleaving of the ends of rings and cursors, as far as the models go. Its own target
+/// folder: the flag would rebuild everything else.
 fn loom(root: &Path) -> Result<()> {
-    let arguments = ["test", "-p", "store", "--lib", "--target-dir", "target/loom", "ring"];
+    let arguments = ["test", "-p", "store", "--lib", "--target-dir", "target/loom", "model_tests"];
     call(cargo(root).env("RUSTFLAGS", "--cfg loom").args(arguments))
 }
 

@@ -8,10 +8,9 @@ use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The modules that may say `unsafe`: the one that maps memory, the one that is the ring, the one that asks
-/// memory for a line ahead of its use, and the one that tells the C library how to look up names.
-const UNSAFE_ALLOWED: &[&str] =
-    &["store/src/map.rs", "store/src/ring.rs", "engine/src/prefetch.rs", "app/src/names.rs"];
+/// The modules that may say `unsafe`: the one that maps memory, the one that asks memory for a line ahead of
+/// its use, and the one that tells the C library how to look up names.
+const UNSAFE_ALLOWED: &[&str] = &["store/src/map.rs", "engine/src/prefetch.rs", "app/src/names.rs"];
 /// Where floats show progress or statistics and never a price, a quantity or money.
 const FLOATS_ALLOWED: &[&str] = &[
     "xtask/",

@@ -4,10 +4,9 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use super::{LINE, READER_SLOTS, READERS_BYTES, READERS_MAGIC, READERS_NAME, check_file};
+use super::{LINE, READER_SLOTS, READERS_FILE};
 use crate::error::Error;
 use crate::map::MapMut;
-use crate::storage::{Disk, Storage};
 
 /// A process that cannot be confused with a later one of the same pid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,10 +79,7 @@ pub struct ReaderFacts {
 impl ReaderSlots {
     /// Maps the slots in a runtime folder.
     pub fn open(directory: &Path) -> Result<ReaderSlots, Error> {
-        let path = directory.join(READERS_NAME);
-        let file = Disk.open(&path, true).map_err(Error::io("open", &path))?;
-        check_file(file.as_ref(), &path, READERS_MAGIC, READERS_BYTES)?;
-        Ok(ReaderSlots { map: file.map_mut().map_err(Error::io("map", &path))? })
+        Ok(ReaderSlots { map: READERS_FILE.map_mut(directory)? })
     }
 
     /// Takes a slot for this process, standing at `position`.
@@ -216,7 +212,7 @@ mod tests {
     }
 
     fn slots() -> ReaderSlots {
-        ReaderSlots { map: MapMut::anonymous(READERS_BYTES).unwrap() }
+        ReaderSlots { map: MapMut::anonymous(READERS_FILE.bytes).unwrap() }
     }
 
     #[test]

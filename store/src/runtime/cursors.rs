@@ -1,0 +1,174 @@
+//! The live cursors: how far each stage has come.
+
+use std::io;
+use std::path::Path;
+use std::sync::atomic::Ordering;
+
+use super::{CURSORS_FILE, LINE};
+use crate::error::Error;
+use crate::map::{Map, MapMut};
+use crate::memory::{Memory, Words};
+
+/// The cursors of the writers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CursorKind {
+    /// Command log: written by `replication`, whether durable or not.
+    Appended = 0,
+    /// Command log: `apply` may go up to here.
+    Committed = 1,
+    /// Command log: the engine has applied up to here.
+    Applied = 2,
+    /// Event log: readers may go up to here; moves at ends of commands.
+    Published = 3,
+    /// Command log: on disk up to here.
+    Durable = 4,
+    /// Event log: on disk up to here.
+    EventsDurable = 5,
+}
+
+const CURSORS: usize = 6;
+const CUTS_OFFSET: usize = LINE * (CURSORS + 1);
+const _: () = assert!(CURSORS_FILE.bytes >= CUTS_OFFSET + LINE);
+
+impl CursorKind {
+    /// Each cursor, in the order of the file.
+    pub const ALL: [CursorKind; CURSORS] = [
+        CursorKind::Appended,
+        CursorKind::Committed,
+        CursorKind::Applied,
+        CursorKind::Published,
+        CursorKind::Durable,
+        CursorKind::EventsDurable,
+    ];
+
+    fn offset(self) -> usize {
+        LINE * (self as usize + 1)
+    }
+}
+
+/// A cursor's value: a position in its log and the last command up to there.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Place {
+    pub position: u64,
+    pub sequence: u64,
+}
+
+/// The cursors' file for those who move them. Each cursor has one mover.
+///
+/// ```text
+///   0        128               256                                     896
+///   | header | appended        | committed | applied | published | …   | cuts            | …
+///              position u64      position                                count u64
+///              sequence u64      sequence                                last common u64
+/// ```
+#[derive(Clone, Debug)]
+pub struct Cursors {
+    pub(super) map: MapMut,
+}
+
+impl Cursors {
+    /// Cursors of this process alone, for tests and tools.
+    pub fn anonymous() -> io::Result<Cursors> {
+        Ok(Cursors { map: MapMut::anonymous(CURSORS_FILE.bytes)? })
+    }
+
+    /// Publishes: everything written before this call is seen by whoever reads the cursor after.
+    #[inline]
+    pub fn publish(&self, kind: CursorKind, position: u64, sequence: u64) {
+        publish(&self.map, kind, Place { position, sequence });
+    }
+
+    #[inline]
+    pub fn position(&self, kind: CursorKind) -> u64 {
+        position(&self.map, kind)
+    }
+
+    /// The position, and a sequence that belongs to it or to a later one.
+    #[inline]
+    pub fn place(&self, kind: CursorKind) -> Place {
+        place(&self.map, kind)
+    }
+
+    /// Tells readers that the event log was cut after this sequence.
+    pub fn note_cut(&self, last_common: u64) {
+        self.map.word(CUTS_OFFSET + 8).store(last_common, Ordering::Release);
+        self.map.word(CUTS_OFFSET).fetch_add(1, Ordering::Release);
+    }
+
+    /// The same cursors, only to be read.
+    pub fn reader(&self) -> CursorsReader {
+        CursorsReader { map: self.map.share() }
+    }
+}
+
+/// The cursors' file mapped read-only, for any process.
+#[derive(Clone, Debug)]
+pub struct CursorsReader {
+    map: Map,
+}
+
+impl CursorsReader {
+    /// Maps the cursors in a runtime folder.
+    pub fn open(directory: &Path) -> Result<CursorsReader, Error> {
+        Ok(CursorsReader { map: CURSORS_FILE.map(directory)? })
+    }
+
+    #[inline]
+    pub fn position(&self, kind: CursorKind) -> u64 {
+        position(&self.map, kind)
+    }
+
+    /// The position, and a sequence that belongs to it or to a later one.
+    #[inline]
+    pub fn place(&self, kind: CursorKind) -> Place {
+        place(&self.map, kind)
+    }
+
+    /// How often the event log was cut since this boot, and the last common sequence of the last.
+    pub fn cuts(&self) -> (u64, u64) {
+        let count = self.map.load(CUTS_OFFSET, Ordering::Acquire);
+        (count, self.map.load(CUTS_OFFSET + 8, Ordering::Acquire))
+    }
+}
+
+#[inline]
+fn publish(memory: &impl Memory, kind: CursorKind, place: Place) {
+    memory.store(kind.offset() + 8, place.sequence, Ordering::Release);
+    memory.store(kind.offset(), place.position, Ordering::Release);
+}
+
+#[inline]
+fn position(words: &impl Words, kind: CursorKind) -> u64 {
+    words.load(kind.offset(), Ordering::Acquire)
+}
+
+#[inline]
+fn place(words: &impl Words, kind: CursorKind) -> Place {
+    let position = position(words, kind);
+    Place { position, sequence: words.load(kind.offset() + 8, Ordering::Acquire) }
+}
+
+#[cfg(all(test, loom))]
+mod model_tests {
+    use super::*;
+    use crate::memory::model::{Model, check};
+
+    #[test]
+    fn a_position_brings_its_bytes_and_its_sequence_along() {
+        const KIND: CursorKind = CursorKind::Appended;
+        check(|| {
+            let (cursors, log) = (Model::new(2 * LINE), Model::new(32));
+            let (moved, written) = (cursors.clone(), log.clone());
+            let writer = loom::thread::spawn(move || {
+                for sequence in 1..=2 {
+                    written.write(16 * (sequence as usize - 1), &[7; 16]);
+                    publish(&moved, KIND, Place { position: 16 * sequence, sequence });
+                }
+            });
+            let seen = place(&cursors, KIND);
+            assert!(16 * seen.sequence >= seen.position);
+            log.read(0, seen.position as usize, |bytes| assert!(bytes.iter().all(|it| *it == 7)));
+            writer.join().unwrap();
+        });
+    }
+}
