@@ -6,7 +6,9 @@
 #[macro_use]
 extern crate protocol;
 
+pub mod ids;
 mod index;
+pub mod limits;
 mod lists;
 mod order;
 mod snapshot;

@@ -12,8 +12,8 @@ use store::Tail;
 use store::recovery::Recovery;
 use store::segment::{self, Identity, LogKind};
 
-use super::files::{self, Opened, Place};
-use super::{Links, NodeOptions, Seat, Shared};
+use super::files::{self, Opened};
+use super::{Links, NodeOptions, Place, Seat, Shared};
 use crate::seal::random_bytes;
 
 /// So long a new cluster looks for nodes that know another one: they dial each half a second.

@@ -32,11 +32,11 @@ pub mod venue;
 
 pub use apply::Apply;
 pub use apply::{apply_each, commands_in, each_command};
+pub use bus::{NodeFile, Place, runtime_folder};
 pub use command_log::begin_cluster;
 pub use copy::{Part, copy};
 pub use event_log::{Divergence, EventLog};
 pub use fetch::Behind;
-pub use files::{NodeFile, Place, runtime_folder};
 pub use hashing::EventsHash;
 pub use health::Health;
 pub use ingest::Ingest;

@@ -82,7 +82,7 @@ impl Binance {
     pub fn draw_client_order_id(&self) -> ClientOrderId {
         let (seed, count) = self.ids.get();
         self.ids.set((seed, count.wrapping_add(1)));
-        ids::id_from(seed, count)
+        accounts::ids::id_from(seed, count)
     }
 }
 

@@ -132,16 +132,6 @@ impl Views {
             Event::RateLimitSet(it) => {
                 self.limits.rules.set(it);
             }
-            Event::OrderAccepted(it) => {
-                self.limits.orders.accepted(&self.limits.rules, it.request.account, stamp);
-            }
-            Event::OrderAcceptedWithTerms(it) => {
-                self.limits.orders.accepted(&self.limits.rules, it.request.account, stamp);
-            }
-            Event::OrderFilled(it) if it.cumulative_quantity == it.quantity => {
-                let Limits { rules, orders, .. } = &mut self.limits;
-                orders.first_filled(rules, it.account, it.is_maker, stamp);
-            }
             Event::Trade(_) | Event::OrderClosed(_) | Event::OrderListDone(_) => {
                 self.made_history = command.sequence;
             }
@@ -149,6 +139,7 @@ impl Views {
             Event::KeyRemoved(it) => self.verifiers.remove(&it.key),
             _ => {}
         }
+        self.limits.orders.apply(&self.limits.rules, event, stamp);
         if command.sequence > self.market_holds {
             self.market.apply(event, stamp);
         }

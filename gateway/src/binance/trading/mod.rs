@@ -376,10 +376,8 @@ pub(super) fn client_order_id(
     name: &str,
 ) -> Result<Option<ClientOrderId>, ApiError> {
     let Some(text) = params.get(name) else { return Ok(None) };
-    let is_plain =
-        |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':' | b'/');
     match ClientOrderId::new(text) {
-        Ok(id) if text.bytes().all(is_plain) => Ok(Some(id)),
+        Ok(id) if accounts::ids::is_allowed(&id) => Ok(Some(id)),
         _ => Err(ApiError::illegal(name, CLIENT_ORDER_ID_RANGE)),
     }
 }

@@ -2,6 +2,7 @@
 //! (rest-api.md, "Additional mandatory parameters" and "Pegged Orders"). What depends on the state of
 //! the market, or on what a symbol allows, is refused by the engine.
 
+use accounts::ids::STRATEGY_TYPE_MIN;
 use marketdata::Instrument;
 use protocol::command::{ListedOrder, OrderRequest, OrderTerms, PEG_LEVEL_MAX};
 use protocol::{
@@ -15,9 +16,6 @@ use crate::binance::endpoint::Call;
 use crate::binance::executions::{PRICE_LEVEL, ResponseKind};
 use crate::binance::params::Params;
 use crate::error::ApiError;
-
-/// `strategyType` below this is the venue's own.
-const STRATEGY_TYPE_MIN: u64 = 1_000_000;
 
 /// What an order's own parameters are called; empty where a request has no such parameter.
 pub(super) struct Names {

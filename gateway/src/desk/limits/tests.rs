@@ -6,6 +6,9 @@ use protocol::AccountId;
 use protocol::command::ApiKey;
 use protocol::random::Random;
 
+use protocol::event::RateLimitSet;
+use protocol::{MINUTE_NS, RateLimitInterval, RateLimitKind, SECOND_NS, Stamp};
+
 use super::recent::Recent;
 use super::*;
 

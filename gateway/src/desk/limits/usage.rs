@@ -8,8 +8,7 @@ use protocol::command::ApiKey;
 use protocol::{MINUTE_NS, RateLimitKind, Stamp};
 
 use super::recent::Recent;
-use super::windows::Windows;
-use super::{DAY_NS, RateLimitStatus, Rule, Rules, Statuses, seconds_until};
+use super::{DAY_NS, RateLimitStatus, Rule, Rules, Statuses, Windows, seconds_until};
 
 /// Clients whose counts are remembered.
 pub const CLIENTS_MAX: usize = 32_768;

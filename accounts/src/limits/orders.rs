@@ -7,7 +7,7 @@
 //! copied: the venue tells no numbers.
 
 use protocol::saved::{LoadError, Writer, load};
-use protocol::{AccountId, RateLimitInterval, RateLimitKind, Record, Stamp, record};
+use protocol::{AccountId, Event, RateLimitInterval, RateLimitKind, Record, Stamp, record};
 use rustc_hash::FxHashMap;
 
 use super::windows::Windows;
@@ -86,6 +86,19 @@ impl OrderCounts {
             Ok(true)
         })?;
         Ok(counts)
+    }
+
+    /// Folds one event.
+    #[inline]
+    pub fn apply(&mut self, rules: &Rules, event: &Event, stamp: Stamp) {
+        match event {
+            Event::OrderAccepted(it) => self.accepted(rules, it.request.account, stamp),
+            Event::OrderAcceptedWithTerms(it) => self.accepted(rules, it.request.account, stamp),
+            Event::OrderFilled(it) if it.cumulative_quantity == it.quantity => {
+                self.first_filled(rules, it.account, it.is_maker, stamp);
+            }
+            _ => {}
+        }
     }
 
     /// An order was accepted; each leg of a list counts.

@@ -7,7 +7,7 @@ use super::{RULES_PER_KIND_MAX, Rule};
 /// **Invariants:** windows only move forward. What comes with an earlier time counts in the window
 /// reached.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Windows {
+pub struct Windows {
     slots: [Window; RULES_PER_KIND_MAX],
 }
 
@@ -21,38 +21,38 @@ struct Window {
 
 impl Windows {
     /// Counts `cost` and returns what the window holds then.
-    pub(super) fn add(&mut self, rule: &Rule, cost: u32, now: Stamp) -> u32 {
+    pub fn add(&mut self, rule: &Rule, cost: u32, now: Stamp) -> u32 {
         let window = self.current(rule, now);
         window.count = window.count.saturating_add(cost);
         window.count
     }
 
     /// Takes back from the current window, not below 0.
-    pub(super) fn subtract(&mut self, rule: &Rule, cost: u32, now: Stamp) {
+    pub fn subtract(&mut self, rule: &Rule, cost: u32, now: Stamp) {
         let window = self.current(rule, now);
         window.count = window.count.saturating_sub(cost);
     }
 
     /// Takes back what was counted at `then`, unless its window is over.
-    pub(super) fn give_back(&mut self, rule: &Rule, cost: u32, then: Stamp) {
+    pub fn give_back(&mut self, rule: &Rule, cost: u32, then: Stamp) {
         let window = &mut self.slots[rule.slot];
         if window.number == rule.window(then) {
             window.count = window.count.saturating_sub(cost);
         }
     }
 
-    pub(super) fn count(&self, rule: &Rule, now: Stamp) -> u32 {
+    pub fn count(&self, rule: &Rule, now: Stamp) -> u32 {
         let window = &self.slots[rule.slot];
         if window.is_over(rule, rule.window(now)) { 0 } else { window.count }
     }
 
     /// The window of this rule that was counted last, and its count.
-    pub(super) fn last(&self, rule: &Rule) -> Option<(u64, u32)> {
+    pub fn last(&self, rule: &Rule) -> Option<(u64, u32)> {
         let window = &self.slots[rule.slot];
         (window.rule == rule.id).then_some((window.number, window.count))
     }
 
-    pub(super) fn set(&mut self, rule: &Rule, (number, count): (u64, u32)) {
+    pub fn set(&mut self, rule: &Rule, (number, count): (u64, u32)) {
         self.slots[rule.slot] = Window { rule: rule.id, count, number };
     }
 

@@ -1,0 +1,39 @@
+//! The marks that owners put on their orders: which are allowed, and ids for orders that come without.
+
+use protocol::command::ClientOrderId;
+
+/// Lower strategy types are the venue's own.
+pub const STRATEGY_TYPE_MIN: u64 = 1_000_000;
+
+/// Has it only characters that a client may choose?
+pub fn is_allowed(id: &ClientOrderId) -> bool {
+    let is_plain = |byte: &u8| {
+        byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':' | b'/')
+    };
+    id.as_bytes().iter().all(is_plain)
+}
+
+/// Characters of the ids that the venue makes, and how many of them.
+const ID_LENGTH: usize = 22;
+const ID_CHARACTERS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+
+/// An id of 22 letters and digits, drawn from two numbers.
+pub fn id_from(first: u64, second: u64) -> ClientOrderId {
+    let mut text = [0u8; ID_LENGTH];
+    for (half, seed) in [first, second].into_iter().enumerate() {
+        let mut bits = mix(seed.wrapping_add(mix(first ^ second.rotate_left(32) ^ half as u64)));
+        for place in text.iter_mut().skip(half * ID_LENGTH / 2).take(ID_LENGTH / 2) {
+            *place = ID_CHARACTERS[(bits % 62) as usize];
+            bits /= 62;
+        }
+    }
+    let text = std::str::from_utf8(&text).unwrap_or_default();
+    ClientOrderId::new(text).unwrap_or(ClientOrderId::EMPTY)
+}
+
+/// The finaliser of SplitMix64.
+fn mix(mut bits: u64) -> u64 {
+    bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    bits ^ (bits >> 31)
+}

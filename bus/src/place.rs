@@ -1,0 +1,156 @@
+//! What lies where in a data folder.
+//!
+//! ```text
+//! DIR/node          whose folder this is, and whether its logs lie on disk or in memory
+//! DIR/lock          held by the process that writes
+//! DIR/log/          segments of both logs, `durable`
+//! DIR/snapshots/
+//! DIR/reporters/    what readers have read that retention waits for
+//! DIR/secret.key    seals API secrets, and proves links between nodes
+//! ```
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail};
+use store::Storage;
+use store::runtime::home_name;
+use store::segment::Identity;
+
+/// The file that makes a folder a data folder.
+pub const NODE_NAME: &str = "node";
+/// Longer is no file of ours.
+const NODE_LENGTH_MAX: u64 = 4096;
+
+/// Where the parts of a node lie.
+#[derive(Debug, Clone)]
+pub struct Place {
+    /// Segments of both logs.
+    pub log: PathBuf,
+    /// The segments lie in memory (durability `memory`).
+    pub in_memory: bool,
+    /// The durable facts; always on disk.
+    pub durable: PathBuf,
+    pub snapshots: PathBuf,
+    /// Where readers stand that retention waits for.
+    pub reporters: PathBuf,
+}
+
+impl Place {
+    pub fn of(data: &Path, file: &NodeFile) -> Place {
+        let durable = data.join("log");
+        let log = file.memory_log.clone().unwrap_or_else(|| durable.clone());
+        let in_memory = file.memory_log.is_some();
+        let (snapshots, reporters) = (data.join("snapshots"), data.join("reporters"));
+        Place { log, in_memory, durable, snapshots, reporters }
+    }
+
+    /// The parts of a folder that is only looked at.
+    pub fn existing(data: &Path) -> Result<(Place, NodeFile)> {
+        let file = NodeFile::read(&store::Disk, data)?;
+        let place = Place::of(data, &file);
+        if !place.log.exists() {
+            bail!("the logs of {} are gone: there is no {}", data.display(), place.log.display());
+        }
+        Ok((place, file))
+    }
+}
+
+/// `DIR/node`: four lines of text, written when the folder is begun; a fifth in a cluster.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeFile {
+    pub identity: Identity,
+    /// With durability `memory`: where the segments lie, wherever later starts find room.
+    pub memory_log: Option<PathBuf>,
+    /// The tmpfs that the node was last started with.
+    pub shared_memory: PathBuf,
+    /// Other nodes have the same log.
+    pub in_cluster: bool,
+}
+
+const IN_CLUSTER: &str = "in a cluster";
+
+impl NodeFile {
+    fn text(&self) -> String {
+        let Identity { cluster, node } = self.identity;
+        let log = match &self.memory_log {
+            Some(log) => format!("memory {}", log.display()),
+            None => "disk".to_owned(),
+        };
+        let shared = self.shared_memory.display();
+        let last = if self.in_cluster { format!("{IN_CLUSTER}\n") } else { String::new() };
+        format!("cluster {cluster:032x}\nnode {node}\nlog {log}\nshared {shared}\n{last}")
+    }
+
+    fn parse(text: &str) -> Option<NodeFile> {
+        let mut lines = text.lines();
+        let cluster = lines.next()?.strip_prefix("cluster ")?;
+        let node = lines.next()?.strip_prefix("node ")?;
+        let memory_log = match lines.next()?.strip_prefix("log ")? {
+            "disk" => None,
+            log => Some(log.strip_prefix("memory ")?.into()),
+        };
+        let shared_memory = lines.next()?.strip_prefix("shared ")?.into();
+        let in_cluster = lines.next() == Some(IN_CLUSTER);
+        let cluster = u128::from_str_radix(cluster, 16).ok()?;
+        let identity = Identity { cluster, node: node.parse().ok()? };
+        Some(NodeFile { identity, memory_log, shared_memory, in_cluster })
+    }
+
+    /// Is this a data folder?
+    pub fn exists(data: &Path) -> bool {
+        data.join(NODE_NAME).exists()
+    }
+
+    /// Reads the file of an existing data folder.
+    pub fn read(storage: &dyn Storage, data: &Path) -> Result<NodeFile> {
+        let path = data.join(NODE_NAME);
+        let file = storage.open(&path, false).with_context(|| {
+            format!("{} is no data folder: cannot open {}", data.display(), path.display())
+        })?;
+        let length = file.length()?;
+        if length > NODE_LENGTH_MAX {
+            bail!("{} has {length} bytes; it is no file of ours", path.display());
+        }
+        let mut bytes = vec![0; length as usize];
+        file.read_at(&mut bytes, 0)?;
+        let text = String::from_utf8_lossy(&bytes);
+        NodeFile::parse(&text).with_context(|| {
+            format!(
+                "{} at offset 0: expected `cluster HEX`, `node NUMBER`, `log disk` or `log memory PATH`, \
+                 `shared PATH`; restore it from a backup",
+                path.display()
+            )
+        })
+    }
+
+    /// What tells the nodes of a cluster apart.
+    pub fn node_in_cluster(&self) -> Option<u32> {
+        self.in_cluster.then_some(self.identity.node)
+    }
+
+    pub fn write(&self, storage: &dyn Storage, data: &Path) -> Result<()> {
+        storage.create_directory(data)?;
+        let (new, path) = (data.join("node.new"), data.join(NODE_NAME));
+        let text = self.text();
+        // Left over from a start that did not get to its end, if it is there.
+        let _ = storage.unlink(&new);
+        let file = storage.create(&new, text.len() as u64)?;
+        file.write_at(text.as_bytes(), 0)?;
+        file.sync_data()?;
+        storage.rename(&new, &path)?;
+        storage.sync_directory(data)?;
+        Ok(())
+    }
+}
+
+/// Where a node's runtime folder may be: shared memory, or the data folder itself.
+fn runtime_homes(data: &Path, file: &NodeFile) -> [PathBuf; 2] {
+    let name = home_name(file.identity.cluster, file.node_in_cluster());
+    [file.shared_memory.join(name), data.to_owned()]
+}
+
+/// The folder of live cursors, if a node runs on the data folder or was killed there.
+pub fn runtime_folder(data: &Path, file: &NodeFile) -> Option<PathBuf> {
+    let folders = runtime_homes(data, file).map(|home| home.join("run"));
+    folders.into_iter().find(|run| run.exists())
+}
