@@ -33,7 +33,9 @@ impl Shadow {
     ///
     /// Errors: [`Differs`], and what else makes a snapshot fail.
     pub(super) fn snapshot(&self, stop: &AtomicBool) -> Result<Option<SnapshotFacts>> {
-        let published = self.cursors.place(CursorKind::Published);
+        // The cursor's own sequence may belong to a later position: the log says which is of this one.
+        let position = self.cursors.position(CursorKind::Published);
+        let published = *self.open(LogKind::Events, position, position)?.tail();
         let (mut engine, before) = self.newest(published.sequence)?;
         if before.sequence == published.sequence {
             return Ok(None);
@@ -52,10 +54,9 @@ impl Shadow {
                 Ok(())
             })?;
         }
-        let hash = self.open(LogKind::Events, published.position, published.position)?.tail().hash;
         let place = (published.position, events.hash());
         let facts = self.keeper.facts(&engine, commands.tail(), place);
-        if hash != facts.events_hash || facts.sequence != published.sequence {
+        if published.hash != facts.events_hash || facts.sequence != published.sequence {
             self.keeper.keep_evidence("replayed", &facts, &engine)?;
             return Err(Differs { from: before.sequence, to: published.sequence }.into());
         }
