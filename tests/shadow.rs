@@ -19,7 +19,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Runs on, and tells of each snapshot.
 fn run(node: Node) -> (Running, Receiver<SnapshotFacts>) {
     let (sender, taken) = channel();
-    let on_snapshot = move |facts: &SnapshotFacts, _: &AtomicBool| {
+    let on_snapshot = move |facts: &SnapshotFacts, _: &engine::Engine, _: &AtomicBool| {
         sender.send(*facts).unwrap();
         Ok(())
     };

@@ -5,6 +5,7 @@
 //! DIR/lock          held by the process that writes
 //! DIR/log/          segments of both logs, `durable`
 //! DIR/snapshots/
+//! DIR/views/        snapshots of the views
 //! DIR/reporters/    what readers have read that retention waits for
 //! DIR/secret.key    seals API secrets, and proves links between nodes
 //! ```
@@ -31,6 +32,8 @@ pub struct Place {
     /// The durable facts; always on disk.
     pub durable: PathBuf,
     pub snapshots: PathBuf,
+    /// Snapshots of the views.
+    pub views: PathBuf,
     /// Where readers stand that retention waits for.
     pub reporters: PathBuf,
 }
@@ -41,7 +44,7 @@ impl Place {
         let log = file.memory_log.clone().unwrap_or_else(|| durable.clone());
         let in_memory = file.memory_log.is_some();
         let (snapshots, reporters) = (data.join("snapshots"), data.join("reporters"));
-        Place { log, in_memory, durable, snapshots, reporters }
+        Place { log, in_memory, durable, snapshots, views: data.join("views"), reporters }
     }
 
     /// The parts of a folder that is only looked at.

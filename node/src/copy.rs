@@ -26,8 +26,6 @@ use crate::{NodeFile, Place};
 const BATCH_BYTES: usize = 1 << 20;
 /// Of a node alone: nobody was elected.
 const TERM: u64 = 0;
-/// What is kept of the views; it counts only where the event log is the one it was made of.
-const VIEWS: &str = "views";
 
 /// What is copied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -133,10 +131,10 @@ fn fill(from: &Folder, data: &Path, part: Part, into: &Path, cluster: u128) -> R
         commands_begin.sequence,
         part.last
     );
-    let views = data.join(VIEWS);
+    let views = &from.place.views;
     if views.exists() {
-        let views = Snapshots::open(Arc::clone(&from.storage), &views, from.node.identity)?;
-        copy_snapshots(&views, &storage, &into.join(VIEWS), identity, &is_in)?;
+        let views = Snapshots::open(Arc::clone(&from.storage), views, from.node.identity)?;
+        copy_snapshots(&views, &storage, &place.views, identity, &is_in)?;
     }
     let durable = DurableFacts {
         identity,

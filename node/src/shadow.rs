@@ -32,7 +32,7 @@ impl Shadow {
     /// A snapshot of all that is published now. None: there is one, or `stop` was set.
     ///
     /// Errors: [`Differs`], and what else makes a snapshot fail.
-    pub(super) fn snapshot(&self, stop: &AtomicBool) -> Result<Option<SnapshotFacts>> {
+    pub(super) fn snapshot(&self, stop: &AtomicBool) -> Result<Option<(SnapshotFacts, Engine)>> {
         // The cursor's own sequence may belong to a later position: the log says which is of this one.
         let position = self.cursors.position(CursorKind::Published);
         let published = *self.open(LogKind::Events, position, position)?.tail();
@@ -61,7 +61,7 @@ impl Shadow {
             return Err(Differs { from: before.sequence, to: published.sequence }.into());
         }
         self.keeper.keep(&facts, &engine)?;
-        Ok(Some(facts))
+        Ok(Some((facts, engine)))
     }
 
     /// The newest state that there is of this log, not behind `last`.

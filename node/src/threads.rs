@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 use bus::Waker;
+use engine::Engine;
 use replication::NodeId;
 use store::{CursorKind, CursorsReader, Error, SnapshotFacts};
 
@@ -20,7 +21,7 @@ pub type OnPublished = Arc<dyn Fn() + Send + Sync>;
 
 /// Called when a snapshot was written, on the thread that did it: it may take its time, until the flag is
 /// set. A failure is told, and no reason to stop.
-pub type OnSnapshot = Arc<dyn Fn(&SnapshotFacts, &AtomicBool) -> Result<()> + Send + Sync>;
+pub type OnSnapshot = Arc<dyn Fn(&SnapshotFacts, &Engine, &AtomicBool) -> Result<()> + Send + Sync>;
 
 /// A stage spins for this long before it waits.
 const SPIN: Duration = Duration::from_micros(50);
@@ -507,15 +508,15 @@ fn make_snapshots(shadow: &Shadow, stage: &Stage, on_snapshot: Option<&OnSnapsho
             continue;
         }
         let stop = &stage.requests.stop;
-        let facts = match shadow.snapshot(stop) {
+        let made = match shadow.snapshot(stop) {
             Err(error) if error.downcast_ref().is_some_and(Error::is_retryable) => {
                 eprintln!("outcry: {error:#}");
                 continue;
             }
             made => made?,
         };
-        if let Some((tell, facts)) = on_snapshot.zip(facts)
-            && let Err(error) = tell(&facts, stop)
+        if let Some((tell, (facts, engine))) = on_snapshot.zip(made)
+            && let Err(error) = tell(&facts, &engine, stop)
             && !stage.is_stopped()
         {
             eprintln!("outcry: {error:#}");

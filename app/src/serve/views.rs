@@ -1,34 +1,25 @@
 //! How a gateway's views are rebuilt at a start: from the event log's first event; or, where that is
-//! gone or far away, from a snapshot of the engine, the history that was kept with it in `DIR/views`, and
-//! what came after both.
+//! gone or far away, from what was kept in `DIR/views` and what came after. What is missing there comes from a
+//! snapshot of the engine.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result, ensure};
-use bus::{EventReader, Readers, Seen};
+use bus::{EventReader, KeptViews, Parts, Readers, Seen};
 use engine::Engine;
 use gateway::{Host, Options, Views};
 use marketdata::{Bucket, Market};
 use protocol::event::{BookChanged, CommandBegan};
-use protocol::{Event, LevelQuantity, Origin, Sequence, Side};
+use protocol::{Event, LevelQuantity, Origin, Sequence, Side, Stamp};
 use store::segment::LogKind;
-use store::{CursorKind, SnapshotFacts, Snapshots};
+use store::{CursorKind, SnapshotFacts};
 
 use node::offline::{Folder, load};
 use node::venue::VenueState;
 
 use crate::standing::{Standing, balances, open_orders, snapshot};
-
-/// Tell what is kept of the views from a state of the engine; the bytes have formats of their own.
-/// First the market stood alone, then the accounts were kept, too, then the counts of orders.
-const VIEWS_SCHEMA: u64 = 0x0056_6965_7773_0003;
-const ACCOUNTS_SCHEMA: u64 = 0x0056_6965_7773;
-const MARKET_SCHEMA: u64 = 0x4d61_726b_6574;
-const VIEWS_FOLDER: &str = "views";
-/// An exchange that dies while it writes the newest one still has the one before.
-const VIEWS_KEPT: usize = 2;
 
 /// Where a start begins to read.
 pub(super) struct Rebuild<'a> {
@@ -38,12 +29,6 @@ pub(super) struct Rebuild<'a> {
     pub(super) replay_bytes_max: u64,
     /// Kept history is gone on with, however short the log.
     pub(super) prefers_kept: bool,
-}
-
-/// History as it was after some command.
-struct Kept {
-    facts: SnapshotFacts,
-    bytes: Vec<u8>,
 }
 
 impl Rebuild<'_> {
@@ -56,9 +41,14 @@ impl Rebuild<'_> {
         if wanted == 0 && !self.prefers_kept {
             return EventReader::from_start(self.readers);
         }
-        let kept = self.kept(&folder, begins_at);
+        let kept = KeptViews::newest(self.data, self.readers);
+        if let Some(kept) = &kept
+            && load_whole(kept, views, state).is_some()
+        {
+            return EventReader::from_position(self.readers, kept.facts.events_position);
+        }
         // With a snapshot of the same moment nothing is missing.
-        let whole = kept.as_ref().filter(|kept| kept.facts.schema != MARKET_SCHEMA);
+        let whole = kept.as_ref().filter(|kept| kept.parts().accounts.is_some());
         let whole = whole.and_then(|kept| folder.snapshots.read(kept.facts.sequence).ok());
         let found = match whole {
             Some((facts, bytes)) => Some((load(&facts, &bytes)?, facts)),
@@ -75,59 +65,50 @@ impl Rebuild<'_> {
         };
         restore(&engine, views, state);
         if let Some(kept) = kept.filter(|it| it.facts.events_position >= facts.events_position) {
-            kept.put_into(views, kept.facts.sequence == facts.sequence);
+            load_parts(&kept, views);
         }
         EventReader::from_position(self.readers, facts.events_position)
     }
+}
 
-    /// The newest history that is of this very log and not older than `from`.
-    fn kept(&self, folder: &Folder, from: u64) -> Option<Kept> {
-        let is_of_it = |facts: &SnapshotFacts| {
-            let hash = |reader: EventReader| reader.hash();
-            [VIEWS_SCHEMA, ACCOUNTS_SCHEMA, MARKET_SCHEMA].contains(&facts.schema)
-                && facts.events_position >= from
-                && EventReader::from_position(self.readers, facts.events_position).map(hash).ok()
-                    == Some(facts.events_hash)
-        };
-        let kept = kept_views(folder).and_then(|kept| Ok(kept.newest_good(u64::MAX, is_of_it)?));
-        kept.ok()?.good.map(|(facts, bytes)| Kept { facts, bytes })
+/// Puts all that was kept into empty views; none: a part is missing, and nothing was put.
+fn load_whole(kept: &KeptViews, views: &mut Views, state: &mut VenueState) -> Option<()> {
+    let parts = kept.parts();
+    let venue = parts.venue()?;
+    let market = Market::load(parts.market?, views.history).ok()?;
+    let accounts = views.load_accounts(parts.accounts?).ok()?;
+    venue.iter().for_each(|event| state.apply(event));
+    begin_with(&venue, Sequence(kept.facts.sequence), Stamp(kept.facts.stamp), views);
+    (views.market, views.accounts) = (market, accounts);
+    load_order_counts(&parts, views);
+    Some(())
+}
+
+/// Puts what was kept into views that a snapshot has given, of the same command or an earlier one.
+fn load_parts(kept: &KeptViews, views: &mut Views) {
+    let (parts, sequence) = (kept.parts(), Sequence(kept.facts.sequence));
+    if let Some(Ok(market)) = parts.market.map(|it| Market::load(it, views.history)) {
+        (views.market, views.market_holds) = (market, sequence);
+    }
+    if let Some(Ok(accounts)) = parts.accounts.map(|it| views.load_accounts(it)) {
+        (views.accounts, views.accounts_hold) = (accounts, sequence);
+    }
+    if sequence == views.sequence {
+        load_order_counts(&parts, views);
     }
 }
 
-impl Kept {
-    /// `is_now`: the views are those after the same command.
-    fn put_into(&self, views: &mut Views, is_now: bool) {
-        let Kept { facts, bytes } = self;
-        let [market, accounts, counts] = match facts.schema {
-            MARKET_SCHEMA => [Some(&bytes[..]), None, None],
-            ACCOUNTS_SCHEMA => {
-                let (market, accounts) = part(bytes);
-                [market, Some(accounts), None]
-            }
-            _ => {
-                let (market, rest) = part(bytes);
-                let (accounts, counts) = part(rest);
-                [market, accounts, Some(counts)]
-            }
-        };
-        if let Some(Ok(market)) = market.map(|it| Market::load(it, views.history)) {
-            (views.market, views.market_holds) = (market, Sequence(facts.sequence));
-        }
-        if let Some(Ok(accounts)) = accounts.map(|it| views.load_accounts(it)) {
-            (views.accounts, views.accounts_hold) = (accounts, Sequence(facts.sequence));
-        }
-        if let Some(counts) = counts.filter(|_| is_now) {
-            // Without them accounts have placed no order yet in this window.
-            let _ = views.limits.load_orders(counts);
-        }
-    }
+fn load_order_counts(parts: &Parts<'_>, views: &mut Views) {
+    // Without them accounts have placed no order yet in this window.
+    let _ = parts.order_counts.map(|counts| views.limits.load_orders(counts));
 }
 
-/// A part whose length stands before it, and the rest.
-fn part(bytes: &[u8]) -> (Option<&[u8]>, &[u8]) {
-    let Some((length, rest)) = bytes.split_first_chunk::<8>() else { return (None, &[]) };
-    let length = usize::try_from(u64::from_le_bytes(*length)).unwrap_or(usize::MAX);
-    rest.split_at_checked(length).map_or((None, &[]), |(part, rest)| (Some(part), rest))
+/// Empty views become what these events tell, as after the command `sequence`.
+fn begin_with(events: &[Event], sequence: Sequence, stamp: Stamp, views: &mut Views) {
+    let origin = Origin::default();
+    let command = CommandBegan { sequence, stamp, origin, session: 0, request: 0, kind: 0 };
+    events.iter().for_each(|event| views.apply(event, &command));
+    (views.sequence, views.stamp, views.made_history) = (sequence, stamp, sequence);
 }
 
 /// Where the oldest event lies that is kept.
@@ -138,23 +119,17 @@ pub(super) fn begins_at(folder: &Folder) -> Result<u64> {
     Ok(events.map(|it| it.first_position).min().unwrap_or(0))
 }
 
-fn kept_views(folder: &Folder) -> Result<Snapshots> {
-    let path: PathBuf = folder.place.snapshots.with_file_name(VIEWS_FOLDER);
-    Ok(Snapshots::open(Arc::clone(&folder.storage), &path, folder.node.identity)?)
-}
-
-/// Keeps the history as it is after the command of `facts`, for the next start.
-pub(super) fn keep(data: &Path, facts: &SnapshotFacts, views: &Views) -> Result<()> {
-    let mut bytes = Vec::new();
-    for part in [views.market.save(), views.accounts.save()] {
-        bytes.extend((part.len() as u64).to_le_bytes());
-        bytes.extend(part);
-    }
-    bytes.extend(views.limits.save_orders());
-    let kept = kept_views(&Folder::open(data)?)?;
-    kept.write(&SnapshotFacts { schema: VIEWS_SCHEMA, ..*facts }, &bytes)?;
-    kept.keep(VIEWS_KEPT)?;
-    Ok(())
+/// Keeps the views as they are after the command of `facts`, for the next start. `engine`: as it is then.
+pub(super) fn keep(
+    data: &Path,
+    facts: &SnapshotFacts,
+    engine: &Engine,
+    views: &Views,
+) -> Result<()> {
+    let mut venue = Vec::new();
+    engine.describe(&mut venue);
+    let views = [views.market.save(), views.accounts.save(), views.limits.save_orders()];
+    KeptViews::write(data, facts, views, &venue)
 }
 
 /// What a gateway is made of, to make its history again beside it.
@@ -167,7 +142,12 @@ pub(super) struct Historian {
 
 impl Historian {
     /// Brings the history that is kept up to a snapshot that was just written, unless it is told to stop.
-    pub(super) fn keep_up(&self, facts: &SnapshotFacts, stop: &AtomicBool) -> Result<()> {
+    pub(super) fn keep_up(
+        &self,
+        facts: &SnapshotFacts,
+        engine: &Engine,
+        stop: &AtomicBool,
+    ) -> Result<()> {
         let Historian { data, readers, options, host } = self;
         let mut views = Views::new(options, Arc::clone(host));
         let rebuild = Rebuild { data, readers, replay_bytes_max: u64::MAX, prefers_kept: true };
@@ -182,7 +162,7 @@ impl Historian {
             seen.context("history that is kept for the next start")?;
         }
         views.settle();
-        keep(data, facts, &views)
+        keep(data, facts, engine, &views)
     }
 }
 
@@ -195,24 +175,12 @@ pub(super) fn restore(engine: &Engine, views: &mut Views, state: &mut VenueState
     balances(engine, state, &mut events);
     books(engine, state, &mut events);
     let stamp = engine.now();
-    let command = CommandBegan {
-        sequence: engine.last_sequence(),
-        stamp,
-        origin: Origin::default(),
-        session: 0,
-        request: 0,
-        kind: 0,
-    };
-    for event in &events {
-        views.apply(event, &command);
-    }
+    begin_with(&events, engine.last_sequence(), stamp, views);
     let Standing { orders, lists } = open_orders(engine);
     lists.into_iter().for_each(|list| views.accounts.restore_list(list));
     orders.into_iter().for_each(|order| views.accounts.restore(order));
     views.accounts.begin_after(stamp, engine.last_order_list());
     references(engine, state, &mut views.market);
-    (views.sequence, views.stamp) = (engine.last_sequence(), stamp);
-    views.made_history = views.sequence;
 }
 
 fn references(engine: &Engine, state: &VenueState, market: &mut Market) {

@@ -1,0 +1,114 @@
+//! `DIR/views`: views as they were after some command, so that a reader need not begin with the log's first
+//! event. What the parts mean is the business of whoever saved them.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::Result;
+use protocol::{Event, Records};
+use store::{Disk, SnapshotFacts, Snapshots};
+
+use crate::{EventReader, Place, Readers};
+
+/// Of files with one, two, three and four parts. Each part but the last has its length before it.
+const SCHEMAS: [u64; 4] =
+    [0x4d61_726b_6574, 0x0056_6965_7773, 0x0056_6965_7773_0003, 0x0056_6965_7773_0004];
+/// An exchange that dies while it writes the newest one still has the one before.
+const FILES_KEPT: usize = 2;
+
+/// One file.
+pub struct KeptViews {
+    pub facts: SnapshotFacts,
+    bytes: Vec<u8>,
+}
+
+/// What is in a file; those of older versions lack the last parts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Parts<'a> {
+    pub market: Option<&'a [u8]>,
+    pub accounts: Option<&'a [u8]>,
+    pub order_counts: Option<&'a [u8]>,
+    venue: Option<&'a [u8]>,
+}
+
+impl Parts<'_> {
+    /// Events that would set the venue up as it is.
+    pub fn venue(&self) -> Option<Vec<Event>> {
+        Records::new(self.venue?).map(|view| Event::decode(&view.ok()?).ok()).collect()
+    }
+}
+
+impl KeptViews {
+    /// The newest that are of this very log, which goes on from them.
+    pub fn newest(data: &Path, readers: &Readers) -> Option<KeptViews> {
+        let is_of_it = |facts: &SnapshotFacts| {
+            let reader = || EventReader::from_position(readers, facts.events_position);
+            SCHEMAS.contains(&facts.schema)
+                && reader().is_ok_and(|it| it.hash() == facts.events_hash)
+        };
+        let newest = files(data).ok()?.newest_good(u64::MAX, is_of_it).ok()?;
+        newest.good.map(|(facts, bytes)| KeptViews { facts, bytes })
+    }
+
+    /// Keeps market, accounts and counts of orders as they are after the command of `facts`.
+    pub fn write(
+        data: &Path,
+        facts: &SnapshotFacts,
+        views: [Vec<u8>; 3],
+        venue: &[Event],
+    ) -> Result<()> {
+        let mut bytes = Vec::new();
+        for part in views {
+            bytes.extend((part.len() as u64).to_le_bytes());
+            bytes.extend(part);
+        }
+        venue.iter().for_each(|event| event.encode(&mut bytes));
+        let ([.., schema], files) = (SCHEMAS, files(data)?);
+        files.write(&SnapshotFacts { schema, ..*facts }, &bytes)?;
+        files.keep(FILES_KEPT)?;
+        Ok(())
+    }
+
+    pub fn parts(&self) -> Parts<'_> {
+        let mut rest = Some(&self.bytes[..]);
+        let [market, accounts, order_counts, venue] = SCHEMAS.map(|schema| {
+            let bytes = rest.take()?;
+            if schema == self.facts.schema {
+                return Some(bytes);
+            }
+            let (length, bytes) = bytes.split_first_chunk()?;
+            let (part, behind) =
+                bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
+            rest = Some(behind);
+            Some(part)
+        });
+        Parts { market, accounts, order_counts, venue }
+    }
+}
+
+fn files(data: &Path) -> Result<Snapshots> {
+    let (place, file) = Place::existing(data)?;
+    Ok(Snapshots::open(Arc::new(Disk), &place.views, file.identity)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_of_every_version_fall_into_their_parts() {
+        let check = |schema, bytes: &[u8], expected: &[&str]| {
+            let facts = SnapshotFacts { schema, ..SnapshotFacts::default() };
+            let kept = KeptViews { facts, bytes: bytes.to_vec() };
+            let Parts { market, accounts, order_counts, venue } = kept.parts();
+            let expected = std::array::from_fn(|at| expected.get(at).map(|it| it.as_bytes()));
+            assert_eq!([market, accounts, order_counts, venue], expected);
+        };
+        let counted = |parts: &str| parts.replace('1', "\x01\0\0\0\0\0\0\0").into_bytes();
+        check(0x4d61_726b_6574, b"m", &["m"]);
+        check(0x0056_6965_7773, &counted("1ma"), &["m", "a"]);
+        check(0x0056_6965_7773_0003, &counted("1m1ac"), &["m", "a", "c"]);
+        check(0x0056_6965_7773_0004, &counted("1m1a1cv"), &["m", "a", "c", "v"]);
+        check(0x0056_6965_7773_0004, &counted("1m1"), &["m"]);
+    }
+}
