@@ -22,6 +22,7 @@ mod past;
 mod power;
 mod random_market;
 mod report_page;
+mod retention;
 mod rules;
 mod serve;
 mod shadow;

@@ -36,6 +36,8 @@ fn options(data: &Path, storage: Arc<dyn Storage>, durability: Durability) -> No
         uncommitted_bytes_max: 4 << 20,
         snapshots_kept: 2,
         retention_bytes_max: 0,
+        reader_behind_bytes_max: 1 << 30,
+        archive: node::Archive::Off,
         cluster: 7,
         seat: None,
         storage,

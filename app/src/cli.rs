@@ -133,6 +133,12 @@ pub enum Command {
         #[arg(value_parser = path_parser())]
         to: PathBuf,
     },
+    /// Put back into the logs what `log.archive` has kept of them
+    Unarchive {
+        /// Data folder, which nobody serves
+        #[arg(value_parser = path_parser())]
+        data: PathBuf,
+    },
     /// Tell the life of an order: checks, place in the queue, fills, why it was not filled
     Explain {
         /// Data folder

@@ -152,6 +152,8 @@ pub(crate) fn node_options(local: &Local) -> Result<NodeOptions> {
         uncommitted_bytes_max: local.uncommitted_bytes_max,
         snapshots_kept: local.snapshots_kept as usize,
         retention_bytes_max: local.retention_bytes_max,
+        reader_behind_bytes_max: local.reader_behind_bytes_max,
+        archive: local.archive,
         cluster: u128::from_le_bytes(random_bytes()?),
         seat: seat(local)?,
         storage: store::Disk::shared(),

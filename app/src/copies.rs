@@ -32,3 +32,10 @@ pub fn backup(data: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
 pub fn restore(from: &Path, to: &Path, out: &mut dyn Write) -> Result<()> {
     backup(from, to, out).with_context(|| format!("cannot restore {}", from.display()))
 }
+
+/// `outcry unarchive`: the logs reach back as far as their archive.
+pub fn unarchive(data: &Path, out: &mut dyn Write) -> Result<()> {
+    let behind =
+        node::unarchive(data, &mut |file| eprintln!("outcry: unpacking {}", file.display()))?;
+    Ok(writeln!(out, "the log of {} begins with command {}", data.display(), behind + 1)?)
+}

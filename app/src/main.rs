@@ -116,6 +116,7 @@ fn run(command: Command) -> Result<bool> {
         Command::Diff { one, other } => diff::diff(&one, &other, out)?,
         Command::Backup { data, to } => copies::backup(&data, &to, out).map(|()| true)?,
         Command::Restore { from, to } => copies::restore(&from, &to, out).map(|()| true)?,
+        Command::Unarchive { data } => copies::unarchive(&data, out).map(|()| true)?,
         Command::Explain { data, order, all, json } => {
             explain::explain(&data, &order, Form { all, json }, out).map(|()| true)?
         }

@@ -6,6 +6,7 @@
 //! DIR/log/          segments of both logs, `durable`
 //! DIR/snapshots/
 //! DIR/views/        snapshots of the views
+//! DIR/archive/      what retention has removed
 //! DIR/reporters/    what readers have read that retention waits for
 //! DIR/secret.key    seals API secrets, and proves links between nodes
 //! ```
@@ -34,6 +35,8 @@ pub struct Place {
     pub snapshots: PathBuf,
     /// Snapshots of the views.
     pub views: PathBuf,
+    /// What retention has removed, compressed.
+    pub archive: PathBuf,
     /// Where readers stand that retention waits for.
     pub reporters: PathBuf,
 }
@@ -44,7 +47,8 @@ impl Place {
         let log = file.memory_log.clone().unwrap_or_else(|| durable.clone());
         let in_memory = file.memory_log.is_some();
         let (snapshots, reporters) = (data.join("snapshots"), data.join("reporters"));
-        Place { log, in_memory, durable, snapshots, views: data.join("views"), reporters }
+        let (views, archive) = (data.join("views"), data.join("archive"));
+        Place { log, in_memory, durable, snapshots, views, archive, reporters }
     }
 
     /// The parts of a folder that is only looked at.

@@ -8,6 +8,8 @@ use store::{CursorsReader, ReaderSlot, ReaderSlots, Storage};
 /// All that is needed to read a node's logs.
 #[derive(Clone)]
 pub struct Readers {
+    /// What people call whoever reads.
+    pub name: String,
     pub storage: Arc<dyn Storage>,
     pub log: PathBuf,
     pub cursors: CursorsReader,
@@ -18,9 +20,14 @@ pub struct Readers {
 }
 
 impl Readers {
-    /// A slot for one reader, so that others see how far it is; none when all are taken, which
+    /// The same for somebody else.
+    pub fn named(&self, name: &str) -> Readers {
+        Readers { name: name.to_owned(), ..self.clone() }
+    }
+
+    /// A slot for one reader, so that retention waits for it; none when all are taken, which
     /// takes nothing from the reader but that.
     pub fn claim(&self, position: u64) -> Option<ReaderSlot> {
-        self.slots.as_ref()?.claim(position).ok()
+        self.slots.as_ref()?.claim(position).ok().inspect(|slot| slot.call(&self.name))
     }
 }

@@ -253,8 +253,8 @@ fn inspect_cursors(data: &Path, folder: &Folder, out: &mut dyn Write) -> Result<
         let (slot, pid) = (reader.slot, reader.process.pid);
         writeln!(
             out,
-            "  reader {slot} (process {pid}): position {} sequence {}",
-            reader.position, reader.sequence
+            "  reader {slot} (process {pid}): position {} sequence {} {}",
+            reader.position, reader.sequence, reader.name
         )?;
     }
     Ok(())

@@ -101,7 +101,7 @@ impl Apply {
 
     /// Others are asked what they have of the log before anything of it goes.
     pub(super) fn stand_among(&mut self, standing: &Standing) {
-        self.keeper.standing = Some(standing.clone());
+        self.keeper.retention.standing = Some(standing.clone());
     }
 
     /// For snapshots on another thread.

@@ -1,17 +1,15 @@
-//! Snapshots as a node writes them, and what each of them makes superfluous.
+//! Snapshots as a node writes them.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result};
 use engine::Engine;
 use replication::Settler;
-use store::segment::{LogKind, Tail};
+use store::segment::Tail;
 use store::{CursorKind, SnapshotFacts, Snapshots, Syncer};
 
-use super::{NodeOptions, Shared, Standing};
-
-/// While a node of the cluster is away, the logs may take so many times what they may else.
-const ABSENT_FACTOR: u64 = 2;
+use super::retention::Retention;
+use super::{NodeOptions, Shared};
 
 /// Where two states go that differ and should not, beside the snapshots.
 pub(crate) const DIFFERS_FOLDER: &str = "differs";
@@ -24,11 +22,7 @@ pub(crate) struct Keeper {
     settler: Settler,
     /// Of the event log.
     syncer: Syncer,
-    snapshots_kept: usize,
-    retention_bytes_max: u64,
-    /// Other nodes, and where it is told how they stand; 0 and none: it is alone.
-    others: usize,
-    pub(crate) standing: Option<Standing>,
+    pub(crate) retention: Retention,
     /// One snapshot at a time.
     turn: Arc<Mutex<()>>,
 }
@@ -46,10 +40,7 @@ impl Keeper {
             snapshots,
             settler,
             syncer,
-            snapshots_kept: options.snapshots_kept,
-            retention_bytes_max: options.retention_bytes_max,
-            others: options.seat.as_ref().map_or(0, |seat| seat.others().len()),
-            standing: None,
+            retention: Retention::new(options),
             turn: Arc::default(),
         }
     }
@@ -85,7 +76,7 @@ impl Keeper {
         self.settler.settle(events_position)?;
         self.shared.cursors.publish(CursorKind::EventsDurable, events_position, 0);
         self.snapshots.write(facts, &state(engine)).context("snapshot")?;
-        self.retire()
+        self.retention.retire(&self.shared, &self.snapshots)
     }
 
     /// Keeps a state that differs from another one, for whoever looks for the reason.
@@ -100,46 +91,6 @@ impl Keeper {
         let (storage, identity) = (Arc::clone(&self.shared.storage), self.shared.identity);
         let kept = Snapshots::open(storage, &folder.join(whose), identity)?;
         Ok(kept.write(facts, &state(engine))?)
-    }
-
-    /// Lets go of old snapshots, and of segments below the kept ones when the logs take too much.
-    fn retire(&self) -> Result<()> {
-        self.snapshots.keep(self.snapshots_kept)?;
-        let oldest = self.snapshots.list()?.first().copied();
-        let Some(oldest) = oldest.filter(|_| self.retention_bytes_max > 0) else { return Ok(()) };
-        let (storage, log) = (self.shared.storage.as_ref(), &self.shared.place.log);
-        let segments = store::inspect(storage, log)?.segments;
-        let bytes: u64 = segments.iter().map(|segment| segment.length).sum();
-        if bytes > self.retention_bytes_max {
-            // A damaged one holds nothing back and nothing up: `verify` tells of it.
-            let Ok((facts, _)) = self.snapshots.read(oldest) else { return Ok(()) };
-            // Whoever is away finds the log where it left off, unless that takes too much.
-            let is_needed = |it: &Standing| !it.others_have(self.others, facts.index);
-            let may_wait = bytes / ABSENT_FACTOR <= self.retention_bytes_max;
-            if may_wait && self.standing.as_ref().is_some_and(is_needed) {
-                return Ok(());
-            }
-            let (commands, events) = self.read_by_all(&facts);
-            store::retire(storage, log, LogKind::Commands, commands)?;
-            store::retire(storage, log, LogKind::Events, events)?;
-        }
-        Ok(())
-    }
-
-    /// What a registered reporter has not read stays, whether it runs or not.
-    fn read_by_all(&self, oldest: &SnapshotFacts) -> (u64, u64) {
-        let (storage, directory) = (self.shared.storage.as_ref(), &self.shared.place.reporters);
-        let reporters = match store::reporters::reporters(storage, directory) {
-            Ok(reporters) => reporters,
-            Err(error) => {
-                eprintln!("outcry: nothing of the log is removed: {error}");
-                return (0, 0);
-            }
-        };
-        let whole = (oldest.commands_position, oldest.events_position);
-        reporters.iter().fold(whole, |(commands, events), it| {
-            (commands.min(it.commands_position), events.min(it.events_position))
-        })
     }
 }
 

@@ -7,6 +7,7 @@
 //! on its own. Everybody else reads the event log through a [`bus::EventReader`].
 
 mod apply;
+mod archive;
 mod command_log;
 mod copy;
 mod event_log;
@@ -22,6 +23,7 @@ mod links;
 mod notices;
 pub mod offline;
 mod recover;
+mod retention;
 pub mod seal;
 mod set_aside;
 mod shadow;
@@ -32,6 +34,7 @@ pub mod venue;
 
 pub use apply::Apply;
 pub use apply::{apply_each, commands_in, each_command};
+pub use archive::{Archive, unarchive};
 pub use bus::{NodeFile, Place, runtime_folder};
 pub use command_log::begin_cluster;
 pub use copy::{Part, copy};
@@ -74,6 +77,9 @@ pub struct NodeOptions {
     pub snapshots_kept: usize,
     /// Segments below the oldest kept snapshot go when the logs take more than this; 0 keeps all.
     pub retention_bytes_max: u64,
+    /// Retention does not wait for a reader that is further behind than this.
+    pub reader_behind_bytes_max: u64,
+    pub archive: Archive,
     /// Given to a log that does not exist yet.
     pub cluster: u128,
     /// Among other nodes with the same log; none: the node is alone.
@@ -281,6 +287,7 @@ fn lock(data: &Path) -> Result<Lock, Error> {
 impl Shared {
     fn readers(&self) -> Readers {
         Readers {
+            name: "node".to_owned(),
             storage: Arc::clone(&self.storage),
             log: self.place.log.clone(),
             cursors: self.cursors.reader(),

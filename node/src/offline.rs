@@ -133,7 +133,7 @@ impl Folder {
             Some((facts, state)) => (load(&facts, &state)?, facts.commands_position),
             None if log_begins.position > 0 => bail!(
                 "the log begins behind command {}, and no snapshot from there on is of command {last} or \
-                 before",
+                 before: name a later one, or let `outcry unarchive` bring back what `log.archive` has kept",
                 log_begins.sequence
             ),
             None => (Engine::new(), 0),

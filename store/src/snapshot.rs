@@ -125,6 +125,14 @@ impl Snapshots {
         self.storage.rename(new, &path).map_err(Error::io("rename", new))
     }
 
+    /// What a snapshot was taken of; its payload is not looked at.
+    pub fn facts(&self, sequence: u64) -> Result<SnapshotFacts, Error> {
+        let (path, mut header) = (self.path(sequence), [0; SNAPSHOT_HEADER_LENGTH]);
+        let read = self.storage.open(&path, false).and_then(|file| file.read_at(&mut header, 0));
+        read.map_err(Error::io("read", &path))?;
+        Ok(decode(&header, &path)?.0)
+    }
+
     /// Reads one snapshot and checks all of it.
     pub fn read(&self, sequence: u64) -> Result<(SnapshotFacts, Vec<u8>), Error> {
         let path = self.path(sequence);
@@ -240,7 +248,8 @@ pub struct Newest {
     pub passed_over: Vec<(u64, Error)>,
 }
 
-fn sequence_of(file_name: &str) -> Option<u64> {
+/// Of the snapshot with this name, if it is the name of one.
+pub fn sequence_of(file_name: &str) -> Option<u64> {
     let digits = file_name.strip_prefix("snapshot-")?;
     let plain = digits.len() == 20 && digits.bytes().all(|byte| byte.is_ascii_digit());
     if plain { digits.parse().ok() } else { None }

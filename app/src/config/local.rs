@@ -11,6 +11,7 @@ pub use forms::{
     Waiting,
 };
 pub(crate) use layers::Layers;
+use node::Archive;
 use values::*;
 
 /// Belongs to the venue, and stands here for its name's sake.
@@ -349,6 +350,17 @@ pub const SETTINGS: &[Setting] = &[
         },
     },
     Setting {
+        key: "log.archive",
+        default: "off",
+        allowed: "must, may, off",
+        about: "Compresses what retention removes into `DIR/archive`. If that fails, `must` keeps the \
+                segment and `may` removes it: [operate.md](operate.md#archive).",
+        put: |local, text| {
+            one_of(text, &[("must", Archive::Must), ("may", Archive::May), ("off", Archive::Off)])
+                .map(|word| local.archive = word)
+        },
+    },
+    Setting {
         key: "threads.cores",
         default: "",
         allowed: "a list of different cores by their numbers in the operating system, 0 to 1023, \
@@ -432,6 +444,14 @@ pub const SETTINGS: &[Setting] = &[
         about: "Size of both logs together. After a snapshot a larger log loses the segments below \
                 the oldest kept snapshot: [operate.md](operate.md#disk-usage).",
         put: |local, text| whole(text, 0, 1 << 60).map(|bytes| local.retention_bytes_max = bytes),
+    },
+    Setting {
+        key: "limits.reader_behind_bytes_max",
+        default: "4294967296",
+        allowed: "0 to 1152921504606846976 bytes",
+        about: "Retention waits for a reader that is at most so many bytes of events behind, and for \
+                every report.",
+        put: |local, text| whole(text, 0, 1 << 60).map(|it| local.reader_behind_bytes_max = it),
     },
     Setting {
         key: "cluster.node",

@@ -21,6 +21,9 @@ use crate::cli;
 use crate::commands::load;
 use crate::config::local::ReportSettings;
 
+/// Of a report among the readers of a log.
+const NAME: &str = "report";
+
 /// Where there is less to read nobody is told how far it is.
 const LONG_WAY_BYTES: u64 = 64 << 20;
 
@@ -88,6 +91,7 @@ fn live(data: &Path, place: &Place, file: &NodeFile) -> Result<Readers> {
     let run = run.with_context(|| format!("{} is starting: try again", data.display()))?;
     let slots = ReaderSlots::open(&run).context("the exchange's cursors")?;
     Ok(Readers {
+        name: NAME.to_owned(),
         storage: Disk::shared(),
         log: place.log.clone(),
         cursors: CursorsReader::open(&run).context("the exchange's cursors")?,
@@ -110,6 +114,7 @@ fn ended(data: &Path) -> Result<Readers> {
     cursors.publish(CursorKind::Published, end.0, end.1);
     cursors.publish(CursorKind::Committed, commands, end.1);
     Ok(Readers {
+        name: NAME.to_owned(),
         storage: folder.storage,
         log: folder.place.log,
         cursors: cursors.reader(),

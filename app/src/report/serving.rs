@@ -46,7 +46,7 @@ impl Reporting {
         let target = target(settings, data).context("report.url")?;
         let (place, file) = Place::existing(data)?;
         let source = Source {
-            readers: readers.clone(),
+            readers: readers.named(super::NAME),
             identity: file.identity,
             is_over: false,
             in_memory: place.in_memory,

@@ -112,6 +112,8 @@ fn open(clock: &VirtualClock, seed: u64) -> Node {
         uncommitted_bytes_max: 4 << 20,
         snapshots_kept: 2,
         retention_bytes_max: 0,
+        reader_behind_bytes_max: 1 << 30,
+        archive: crate::Archive::Off,
         cluster: 7,
         seat: None,
         storage: SimDisk::new().shared(),

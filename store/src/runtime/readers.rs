@@ -40,6 +40,10 @@ fn start_time(pid: u32) -> Option<u64> {
     (state != "Z" && state != "X").then_some(start & START_MASK)
 }
 
+/// Where in a slot the name lies, and its longest form; more is cut off.
+const NAME: usize = 32;
+const NAME_BYTES: usize = LINE - NAME;
+
 const FREE: u64 = 0;
 const STATE_MASK: u64 = 3;
 const CLAIMING: u64 = 1;
@@ -53,7 +57,7 @@ const START_MASK: u64 = (1 << (64 - START_SHIFT)) - 1;
 ///
 /// ```text
 ///   0        128                                                              256
-///   | header | owner u64 | position u64 | sequence u64 | hash u64 | zeros …   | the next slot …
+///   | header | owner u64 | position u64 | sequence u64 | hash u64 | name …    | the next slot …
 ///
 ///   owner:  63                          24                2       0
 ///           | start time of the process | pid             | state |    0 free, 1 claimed, 2 live
@@ -67,8 +71,10 @@ pub struct ReaderSlots {
 }
 
 /// What a slot says.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReaderFacts {
+    /// What people call it.
+    pub name: String,
     pub slot: usize,
     pub process: Process,
     pub position: u64,
@@ -143,11 +149,15 @@ impl ReaderSlots {
         let field = |at: usize| self.map.word(offset + at).load(Ordering::Acquire);
         let process = process_of(owner);
         let (sequence, hash) = (field(16), field(24));
+        let name = (NAME..LINE).step_by(8).flat_map(|at| field(at).to_le_bytes());
+        let name = name.filter(|byte| (b' '..=b'~').contains(byte)).map(char::from).collect();
         match owner & STATE_MASK {
             FREE => None,
             // Its position is still that of the slot's last owner: it may need everything.
-            CLAIMING => Some(ReaderFacts { slot, process, position: 0, sequence: 0, hash: 0 }),
-            _ => Some(ReaderFacts { slot, process, position: field(8), sequence, hash }),
+            CLAIMING => {
+                Some(ReaderFacts { name, slot, process, position: 0, sequence: 0, hash: 0 })
+            }
+            _ => Some(ReaderFacts { name, slot, process, position: field(8), sequence, hash }),
         }
     }
 }
@@ -177,6 +187,17 @@ pub struct ReaderSlot {
 impl ReaderSlot {
     pub fn number(&self) -> usize {
         self.slot
+    }
+
+    /// Says what people call this reader, in ASCII.
+    pub fn call(&self, name: &str) {
+        let mut bytes = [0; NAME_BYTES];
+        bytes.iter_mut().zip(name.bytes()).for_each(|(to, byte)| *to = byte);
+        for (word, at) in bytes.as_chunks().0.iter().zip((NAME..).step_by(8)) {
+            self.map
+                .word(slot_offset(self.slot) + at)
+                .store(u64::from_le_bytes(*word), Ordering::Release);
+        }
     }
 
     /// Says that nothing below `position` is needed any more.
@@ -224,7 +245,9 @@ mod tests {
         assert_eq!((one.number(), two.number(), slots.lowest_position()), (0, 1, Some(300)));
         two.stand_at(900, 9, 0xAA);
         assert_eq!(slots.lowest_position(), Some(500));
-        let facts = slots.list()[1];
+        two.call("gateway \x1b2");
+        let facts = &slots.list()[1];
+        assert_eq!(facts.name, "gateway 2");
         assert_eq!((facts.position, facts.sequence, facts.hash), (900, 9, 0xAA));
         assert_eq!(facts.process, Process::current());
         drop(one);

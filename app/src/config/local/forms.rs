@@ -58,6 +58,8 @@ pub struct Local {
     pub snapshots_kept: u32,
     /// 0: nothing is ever removed.
     pub retention_bytes_max: u64,
+    pub reader_behind_bytes_max: u64,
+    pub archive: node::Archive,
     /// The other nodes that share the log; none: this one is alone.
     pub cluster: ClusterSettings,
     /// Of the admin API; none switches it off.

@@ -34,6 +34,8 @@ impl Layers {
             frame_bytes_max: 0,
             uncommitted_bytes_max: 0,
             snapshots_kept: 0,
+            reader_behind_bytes_max: 0,
+            archive: node::Archive::Off,
             retention_bytes_max: 0,
             cluster: ClusterSettings::default(),
             admin_token: None,

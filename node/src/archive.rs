@@ -1,0 +1,140 @@
+//! `DIR/archive`: segments that retention has removed, and snapshots to go on from, each a file of zstd.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use bus::Place;
+use store::segment::{self, LogKind, Opened};
+use store::{Disk, SegmentHeader, Storage};
+
+/// The quickest of the usual ones: it has to keep up with the exchange.
+const LEVEL: i32 = 1;
+const EXTENSION: &str = "zst";
+
+/// Whether segments are archived before they go.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Archive {
+    /// One that cannot be archived stays.
+    Must,
+    /// One that cannot be archived goes all the same.
+    May,
+    Off,
+}
+
+impl Archive {
+    /// Archives the segments that end at or below a position, and with them the snapshot behind them.
+    /// Gives the position below which segments may go.
+    pub(crate) fn keep(
+        self,
+        place: &Place,
+        kind: LogKind,
+        below: u64,
+        snapshot: &Path,
+    ) -> Result<u64> {
+        if self == Archive::Off {
+            return Ok(below);
+        }
+        let name = Path::new(snapshot.file_name().unwrap_or_default()).with_extension(EXTENSION);
+        let mut snapshot =
+            Some((snapshot.to_owned(), place.archive.join(name))).filter(|it| !it.1.exists());
+        let mut archived = 0;
+        for next in segment::list(&Disk, &place.log, kind)?.into_iter().skip(1) {
+            let Some(next) = header(place, kind, next)?.filter(|it| it.first_position <= below)
+            else {
+                break;
+            };
+            let mut files = snapshot.take().into_iter().chain([before(place, &next)]);
+            if let Err(error) = files.try_for_each(|(plain, packed)| pack(&plain, &packed)) {
+                let (then, below) = match self {
+                    Archive::Must => {
+                        ("the log grows until that works (log.archive = must)", archived)
+                    }
+                    _ => ("old segments go all the same (log.archive = may)", below),
+                };
+                eprintln!("outcry: {error:#}; {then}");
+                return Ok(below);
+            }
+            archived = next.first_position;
+        }
+        Ok(archived)
+    }
+}
+
+/// Puts back what was archived of a folder that nobody serves, and names each file. Gives the command behind
+/// which the log begins then.
+///
+/// The newest segment comes first, so the log has no gap wherever this ends.
+pub fn unarchive(data: &Path, tell: &mut dyn FnMut(&Path)) -> Result<u64> {
+    let (place, _) = Place::existing(data)?;
+    let archive = place.archive.display();
+    ensure!(place.archive.is_dir(), "there is no {archive}: `log.archive` makes one");
+    let _lock = crate::lock(data)?;
+    for kind in [LogKind::Events, LogKind::Commands] {
+        let first = segment::list(&Disk, &place.log, kind)?.first().copied().unwrap_or(0);
+        for number in (2..=first).rev() {
+            let files = header(&place, kind, number)?.map(|next| before(&place, &next));
+            let Some((plain, packed)) = files.filter(|it| it.1.exists()) else { break };
+            tell(&packed);
+            unpack(&packed, &plain)?;
+        }
+    }
+    let begins = |kind| segment::first_tail(&Disk, &place.log, kind).map(|tail| tail.sequence);
+    let begins = begins(LogKind::Commands)?.max(begins(LogKind::Events)?);
+    for name in Disk.list(&place.archive)? {
+        let (packed, plain) = (place.archive.join(&name), Path::new(&name).with_extension(""));
+        let sequence = plain.to_str().and_then(store::snapshot::sequence_of);
+        if sequence.is_some_and(|sequence| sequence >= begins) {
+            tell(&packed);
+            unpack(&packed, &place.snapshots.join(plain))?;
+        }
+    }
+    Ok(begins)
+}
+
+fn header(place: &Place, kind: LogKind, number: u64) -> Result<Option<SegmentHeader>> {
+    Ok(match segment::open_header(&Disk, &place.log, kind, number)? {
+        Opened::Good(header) => Some(header),
+        Opened::Damaged(_) => None,
+    })
+}
+
+/// The segment before this one, in the log and in the archive. There its name has the checksum of its last
+/// frame: a log that is made anew gives the same numbers to other segments.
+fn before(place: &Place, next: &SegmentHeader) -> (PathBuf, PathBuf) {
+    let name = next.kind.file_name(next.number.saturating_sub(1));
+    let packed = format!("{name}.{:08x}.{EXTENSION}", next.previous_checksum);
+    (place.log.join(name), place.archive.join(packed))
+}
+
+fn pack(plain: &Path, packed: &Path) -> Result<()> {
+    let written = write_whole(packed, |file| {
+        let mut encoder = zstd::Encoder::new(file, LEVEL)?;
+        encoder.include_checksum(true)?;
+        io::copy(&mut File::open(plain)?, &mut encoder)?;
+        encoder.finish().map(drop)
+    });
+    written.with_context(|| format!("cannot write {}", packed.display()))
+}
+
+fn unpack(packed: &Path, plain: &Path) -> Result<()> {
+    let written = write_whole(plain, |file| zstd::stream::copy_decode(File::open(packed)?, file));
+    written.with_context(|| {
+        format!("cannot unpack {}; what came back before it stays", packed.display())
+    })
+}
+
+/// The file is there whole and durably, or not at all.
+fn write_whole(path: &Path, write: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+    let (folder, new) =
+        (path.parent().unwrap_or(Path::new(".")), path.with_file_name("archive.new"));
+    Disk.create_directory(folder)?;
+    let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
+    let written =
+        write(&file).and_then(|()| file.sync_data()).and_then(|()| fs::rename(&new, path));
+    // The first error is the one that matters.
+    written.inspect_err(|_| drop(fs::remove_file(&new)))?;
+    Disk.sync_directory(folder)
+}

@@ -1,0 +1,132 @@
+//! What a snapshot makes superfluous. A segment goes when the oldest kept snapshot, the other nodes, the
+//! reports and the readers are past it.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use store::segment::{LogKind, first_tail};
+use store::{CursorKind, SnapshotFacts, Snapshots};
+
+use super::archive::Archive;
+use super::{NodeOptions, Shared, Standing};
+
+/// While a node of the cluster is away, the logs may take so many times what they may else.
+const ABSENT_FACTOR: u64 = 2;
+
+#[derive(Clone)]
+pub(crate) struct Retention {
+    snapshots_kept: usize,
+    bytes_max: u64,
+    reader_behind_bytes_max: u64,
+    archive: Archive,
+    /// Other nodes, and where it is told how they stand; 0 and none: it is alone.
+    others: usize,
+    pub(crate) standing: Option<Standing>,
+}
+
+/// Somebody who needs the event log from a position on.
+struct Holder {
+    name: String,
+    position: u64,
+}
+
+impl Retention {
+    pub(crate) fn new(options: &NodeOptions) -> Retention {
+        Retention {
+            snapshots_kept: options.snapshots_kept,
+            bytes_max: options.retention_bytes_max,
+            reader_behind_bytes_max: options.reader_behind_bytes_max,
+            archive: options.archive,
+            others: options.seat.as_ref().map_or(0, |seat| seat.others().len()),
+            standing: None,
+        }
+    }
+
+    /// Lets go of old snapshots, and of segments below the kept ones when the logs take too much.
+    pub(crate) fn retire(&self, shared: &Shared, snapshots: &Snapshots) -> Result<()> {
+        snapshots.keep(self.snapshots_kept)?;
+        let Some(oldest) = self.superfluous_below(shared, snapshots)? else { return Ok(()) };
+        let (storage, log) = (shared.storage.as_ref(), &shared.place.log);
+        let begins_at = || first_tail(storage, log, LogKind::Events).map(|tail| tail.position);
+        let (began_at, published) = (begins_at()?, shared.cursors.position(CursorKind::Published));
+        let holders = readers(shared).into_iter().chain(kept_views(shared));
+        let (near, far): (Vec<_>, Vec<_>) = holders
+            .filter(|it| it.position >= began_at)
+            .partition(|it| published.saturating_sub(it.position) <= self.reader_behind_bytes_max);
+        let (commands, events) = reported(shared, &oldest);
+        let events = near.iter().map(|it| it.position).fold(events, u64::min);
+        let snapshot = snapshots.path(oldest.sequence);
+        for (kind, below) in [(LogKind::Commands, commands), (LogKind::Events, events)] {
+            let below = self.archive.keep(&shared.place, kind, below, &snapshot)?;
+            store::retire(storage, log, kind, below)?;
+        }
+        let begins_at = begins_at()?;
+        for Holder { name, position } in far.iter().filter(|it| it.position < begins_at) {
+            eprintln!(
+                "outcry: {name} is {} bytes behind, more than limits.reader_behind_bytes_max, and is \
+                 dropped: it has to begin again at a snapshot",
+                published - position
+            );
+        }
+        Ok(())
+    }
+
+    /// The oldest snapshot, if the logs take too much and no node needs what lies below it.
+    fn superfluous_below(
+        &self,
+        shared: &Shared,
+        snapshots: &Snapshots,
+    ) -> Result<Option<SnapshotFacts>> {
+        let oldest = snapshots.list()?.first().copied();
+        let Some(oldest) = oldest.filter(|_| self.bytes_max > 0) else { return Ok(None) };
+        let segments = store::inspect(shared.storage.as_ref(), &shared.place.log)?.segments;
+        let bytes: u64 = segments.iter().map(|segment| segment.length).sum();
+        if bytes <= self.bytes_max {
+            return Ok(None);
+        }
+        // A damaged one holds nothing back and nothing up: `verify` tells of it.
+        let Ok((facts, _)) = snapshots.read(oldest) else { return Ok(None) };
+        // Whoever is away finds the log where it left off, unless that takes too much.
+        let is_needed = |it: &Standing| !it.others_have(self.others, facts.index);
+        let waits = bytes / ABSENT_FACTOR <= self.bytes_max
+            && self.standing.as_ref().is_some_and(is_needed);
+        Ok((!waits).then_some(facts))
+    }
+}
+
+/// Those who run, in any process.
+fn readers(shared: &Shared) -> Vec<Holder> {
+    let Some(slots) = shared.readers().slots else { return Vec::new() };
+    slots.reap();
+    let holder = |it: store::runtime::ReaderFacts| Holder {
+        name: format!("the reader `{}` of process {}", it.name, it.process.pid),
+        position: it.position,
+    };
+    slots.list().into_iter().map(holder).collect()
+}
+
+/// Whoever starts next reads on from the newest snapshot of the views.
+fn kept_views(shared: &Shared) -> Option<Holder> {
+    let folder = &shared.place.views;
+    // A folder that was never served gets none.
+    shared.storage.list(folder).ok()?;
+    let kept = Snapshots::open(Arc::clone(&shared.storage), folder, shared.identity).ok()?;
+    let position = kept.facts(*kept.list().ok()?.last()?).ok()?.events_position;
+    Some(Holder { name: format!("the history in {}", folder.display()), position })
+}
+
+/// How far all reports have read both logs, whether they run or not; at most up to the snapshot.
+fn reported(shared: &Shared, oldest: &SnapshotFacts) -> (u64, u64) {
+    let reporters =
+        match store::reporters::reporters(shared.storage.as_ref(), &shared.place.reporters) {
+            Ok(reporters) => reporters,
+            Err(error) => {
+                eprintln!("outcry: nothing of the log is removed: {error}");
+                return (0, 0);
+            }
+        };
+    let whole = (oldest.commands_position, oldest.events_position);
+    reporters.iter().fold(whole, |(commands, events), it| {
+        (commands.min(it.commands_position), events.min(it.events_position))
+    })
+}
