@@ -14,9 +14,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use store::Storage;
+use store::leftovers::is_of_another;
 use store::runtime::home_name;
 use store::segment::Identity;
+use store::{CursorsReader, Storage};
 
 /// The file that makes a folder a data folder.
 pub const NODE_NAME: &str = "node";
@@ -150,14 +151,13 @@ impl NodeFile {
     }
 }
 
-/// Where a node's runtime folder may be: shared memory, or the data folder itself.
-fn runtime_homes(data: &Path, file: &NodeFile) -> [PathBuf; 2] {
-    let name = home_name(file.identity.cluster, file.node_in_cluster());
-    [file.shared_memory.join(name), data.to_owned()]
-}
-
-/// The folder of live cursors, if a node runs on the data folder or was killed there.
+/// The folder of live cursors, if a node runs on the data folder or was killed there. It lies in the data
+/// folder itself or in shared memory.
 pub fn runtime_folder(data: &Path, file: &NodeFile) -> Option<PathBuf> {
-    let folders = runtime_homes(data, file).map(|home| home.join("run"));
-    folders.into_iter().find(|run| run.exists())
+    let id = file.identity.cluster;
+    let shared = file.shared_memory.join(home_name(id, file.node_in_cluster()));
+    let beside = Some(data.join("run")).filter(|run| CursorsReader::open(run).is_ok());
+    beside.or_else(|| {
+        Some(shared.join("run")).filter(|run| run.exists() && !is_of_another(&shared, data, id))
+    })
 }

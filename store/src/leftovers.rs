@@ -31,6 +31,17 @@ pub(crate) fn sign(home: &Path, data: &Path) -> std::io::Result<()> {
     fs::write(home.join(OWNER_NAME), signature)
 }
 
+/// Does the folder belong to another data folder with the same log: the one that `data` is a backup of?
+pub fn is_of_another(home: &Path, data: &Path, log_id: u128) -> bool {
+    let signature = fs::read_to_string(home.join(OWNER_NAME)).unwrap_or_default();
+    let Some(owner) = signature.split_once(' ').map(|(_, owner)| Path::new(owner)) else {
+        return false;
+    };
+    let which = |folder: &Path| fs::metadata(folder).map(|it| (it.dev(), it.ino())).ok();
+    let node = fs::read_to_string(owner.join("node")).unwrap_or_default();
+    which(owner) != which(data) && node.contains(&format!("{log_id:032x}"))
+}
+
 /// Removes the folder when nothing but the signature is left in it.
 pub(crate) fn remove_if_empty(home: &Path) {
     let names = fs::read_dir(home).into_iter().flatten().flatten().map(|entry| entry.file_name());

@@ -83,6 +83,8 @@ pub enum Warning {
     NoSharedMemory { path: PathBuf },
     ClosedSharedMemory { path: PathBuf },
     SmallSharedMemory { path: PathBuf, free_bytes: u64, needed_bytes: u64 },
+    TakenSharedMemory { path: PathBuf },
+    BegunElsewhere,
 }
 
 impl std::fmt::Display for Warning {
@@ -91,6 +93,15 @@ impl std::fmt::Display for Warning {
             Warning::NoSharedMemory { path } => {
                 write!(f, "there is no {}; cursors and rings go to the data folder", path.display())
             }
+            Warning::TakenSharedMemory { path } => write!(
+                f,
+                "{} belongs to another copy of this exchange; cursors and rings go to the data folder",
+                path.display()
+            ),
+            Warning::BegunElsewhere => write!(
+                f,
+                "cursors and rings stay in the data folder until all processes have stopped"
+            ),
             Warning::ClosedSharedMemory { path } => write!(
                 f,
                 "this user may not write into {}; cursors and rings go to the data folder",
@@ -123,8 +134,20 @@ impl Runtime {
     pub fn open(options: &RuntimeOptions) -> Result<Runtime, Error> {
         let shared = options.shared_memory.join(home_name(options.log_id, options.node));
         let shared = Runtime::at(shared, options, None);
-        // What this boot has begun there goes on there, however little room it has left.
-        let warning = if shared.is_whole() { None } else { shared_memory_warning(options) };
+        let beside = Runtime::at(options.fallback.clone(), options, None);
+        // What this boot has begun in one place goes on there, however little room it has left: other
+        // processes may be attached.
+        let warning = if leftovers::is_of_another(&shared.home, &options.fallback, options.log_id) {
+            Some(Warning::TakenSharedMemory { path: shared.home.clone() })
+        } else if beside.is_whole() {
+            shared_memory_warning(options).or(Some(Warning::BegunElsewhere))
+        } else {
+            // Of another boot: readers look there first.
+            if CursorsReader::open(&beside.directory).is_ok() {
+                beside.remove()?;
+            }
+            shared_memory_warning(options).filter(|_| !shared.is_whole())
+        };
         let runtime = match warning {
             None => shared,
             warning => Runtime::at(options.fallback.clone(), options, warning),
@@ -194,12 +217,7 @@ impl Runtime {
         if self.is_whole() {
             return Ok(());
         }
-        match fs::remove_dir_all(&self.directory) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                return Err(Error::io("remove", &self.directory)(error));
-            }
-            _ => {}
-        }
+        self.remove()?;
         DirBuilder::new()
             .recursive(true)
             .mode(0o700)
@@ -207,6 +225,13 @@ impl Runtime {
             .map_err(Error::io("create", &self.directory))?;
         self.make(CURSORS_FILE)?;
         self.make(READERS_FILE)
+    }
+
+    fn remove(&self) -> Result<(), Error> {
+        match fs::remove_dir_all(&self.directory) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed.map_err(Error::io("remove", &self.directory)),
+        }
     }
 
     /// Whether both files are there, of this log and this boot.
@@ -395,6 +420,22 @@ mod tests {
         let later = RuntimeOptions { bytes_needed: u64::MAX, ..options };
         let after = Runtime::open(&later).unwrap();
         assert_eq!((after.directory(), after.warning()), (before.directory(), None));
+    }
+
+    #[test]
+    fn a_backup_beside_its_original_has_cursors_of_its_own() {
+        let folder = tempfile::tempdir().unwrap();
+        let open = |name| {
+            let fallback = folder.path().join(name);
+            fs::create_dir_all(&fallback).unwrap();
+            fs::write(fallback.join("node"), format!("cluster {:032x}\n", 0xABC)).unwrap();
+            Runtime::open(&RuntimeOptions { fallback, ..options(folder.path()) }).unwrap()
+        };
+        let (original, backup) = (open("original"), open("backup"));
+        assert_ne!(original.directory(), backup.directory());
+        assert_eq!(open("original").directory(), original.directory());
+        original.close().unwrap();
+        assert_eq!(open("backup").directory(), backup.directory());
     }
 
     #[test]
