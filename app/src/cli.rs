@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use chronicle::moment::Moment;
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use console::open::path_parser;
 
@@ -230,8 +230,49 @@ pub struct Serve {
 
 #[derive(Debug, Subcommand)]
 pub enum Run {
+    /// Sequencer, replication and engine, for gateways and co-located programs beside them
+    Node(RunNode),
+    /// A gateway beside the node of a data folder; gateways may come and go
+    Gateway(RunGateway),
     /// Write what happens into tables of a database; of a stopped exchange, all that has happened
     Report(RunReport),
+}
+
+#[derive(Debug, Args)]
+pub struct RunNode {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// The demo's venue; `run gateway --demo` brings its bots and writes its keys down
+    #[arg(long)]
+    pub demo: bool,
+    /// Written when it takes commands: {"pid":…}
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub ready_file: Option<PathBuf>,
+    /// Stop when standard input ends, as it does with a process that started this one
+    #[arg(long)]
+    pub with_parent: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct RunGateway {
+    #[command(flatten)]
+    pub serve: Serve,
+    /// What it serves
+    #[arg(long, value_enum, default_value_t = Role::All)]
+    pub role: Role,
+    /// Its place at the node, 2 to 25; by default the first that is free
+    #[arg(long)]
+    pub slot: Option<u8>,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum Role {
+    /// Everything, and the page
+    All,
+    /// REST, WebSocket API and admin API
+    Api,
+    /// Streams of market data
+    Streams,
 }
 
 #[derive(Debug, Args)]

@@ -49,6 +49,7 @@ fn main() -> ExitCode {
 fn code_of(error: &anyhow::Error) -> u8 {
     match error.downcast_ref::<operations::Error>() {
         Some(operations::Error::Invalid { .. }) => BAD_INPUT,
+        _ if serve::is_of_shared_file(error) => store::map::MEMORY_GONE as u8,
         _ => 1,
     }
 }
@@ -75,11 +76,14 @@ fn run(command: Command) -> Result<bool> {
             true
         }
         Command::Serve(args) => {
-            let signals = signals()?;
-            if args.with_parent {
-                stop_with_parent(&signals);
-            }
-            serve::serve(&args, &signals).map(|()| true)?
+            serve::serve(&args, &signals_and_parent(args.with_parent)?).map(|()| true)?
+        }
+        Command::Run(Run::Node(args)) => {
+            serve::run_node(&args, &signals_and_parent(args.with_parent)?).map(|()| true)?
+        }
+        Command::Run(Run::Gateway(args)) => {
+            serve::run_gateway(&args, &signals_and_parent(args.serve.with_parent)?)
+                .map(|()| true)?
         }
         Command::Run(Run::Report(args)) => report::run(&args, &signals()?).map(|_| true)?,
         Command::Cluster(cluster) => match &cluster.command {
@@ -170,6 +174,14 @@ fn end_when_asked_again() -> std::io::Result<()> {
         }
     });
     Ok(())
+}
+
+fn signals_and_parent(with_parent: bool) -> Result<Signals> {
+    let signals = signals()?;
+    if with_parent {
+        stop_with_parent(&signals);
+    }
+    Ok(signals)
 }
 
 /// Standard input is a pipe that ends with the process that holds its other side.

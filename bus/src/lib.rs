@@ -1,16 +1,25 @@
 //! How every part of the exchange speaks and listens: commands go in through a [`Slot`], and what
-//! happened is read from the event log by an [`EventReader`].
+//! happened is read from the event log by an [`EventReader`]. A process beside the node finds its [`Bus`] and
+//! becomes a [`Guest`].
 
+mod bell;
 mod events;
+mod guest;
 mod kept;
 mod place;
 mod readers;
+mod shared;
 mod slot;
 mod waker;
+mod wills;
 
+pub use bell::{Bell, Bells};
 pub use events::{EventReader, OtherHistory, Seen};
+pub use guest::{GUEST_SLOTS, Guest, ring_file};
 pub use kept::{KeptViews, Parts};
 pub use place::{NODE_NAME, NodeFile, Place, runtime_folder};
 pub use readers::Readers;
+pub use shared::Bus;
 pub use slot::{Executions, Slot, places_an_order};
 pub use waker::Waker;
+pub use wills::Wills;

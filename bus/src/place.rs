@@ -8,6 +8,7 @@
 //! DIR/views/        snapshots of the views
 //! DIR/archive/      what retention has removed
 //! DIR/reporters/    what readers have read that retention waits for
+//! DIR/slots/        which process has which slot, and its will
 //! DIR/secret.key    seals API secrets, and proves links between nodes
 //! ```
 

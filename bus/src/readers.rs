@@ -1,9 +1,12 @@
 //! What a reader of a node's logs needs.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use store::{CursorsReader, ReaderSlot, ReaderSlots, Storage};
+use anyhow::Result;
+use store::{CursorsReader, Disk, ReaderSlot, ReaderSlots, Storage};
+
+use crate::Place;
 
 /// All that is needed to read a node's logs.
 #[derive(Clone)]
@@ -20,6 +23,19 @@ pub struct Readers {
 }
 
 impl Readers {
+    /// Of a node in another process.
+    pub fn open(data: &Path, runtime: &Path, name: &str) -> Result<Readers> {
+        let (place, file) = Place::existing(data)?;
+        Ok(Readers {
+            name: name.to_owned(),
+            storage: Disk::shared(),
+            log: place.log,
+            cursors: CursorsReader::open(runtime)?,
+            node: u8::try_from(file.identity.node)?,
+            slots: Some(Arc::new(ReaderSlots::open(runtime)?)),
+        })
+    }
+
     /// The same for somebody else.
     pub fn named(&self, name: &str) -> Readers {
         Readers { name: name.to_owned(), ..self.clone() }

@@ -82,13 +82,17 @@ impl Slot {
         waker: Waker,
     ) -> Result<(Slot, Consumer)> {
         let (ring, consumer) = anonymous(capacity)?;
+        Ok((Slot::over(ring, slot, readers, waker)?, consumer))
+    }
+
+    pub(crate) fn over(ring: Producer, slot: u8, readers: &Readers, waker: Waker) -> Result<Slot> {
         let reader = EventReader::from_now(readers)?;
         let origin = Origin { node: readers.node, slot, incarnation: 0, number: 0 };
         let (buffer, patience) = (Vec::new(), ANSWER_TIMEOUT);
-        Ok((Slot { ring, reader, waker, origin, buffer, patience }, consumer))
+        Ok(Slot { ring, reader, waker, origin, buffer, patience })
     }
 
-    /// Among other nodes an answer takes until there are enough of them.
+    /// Among other processes an answer takes until there are enough of them.
     pub fn wait_for_others(&mut self) {
         self.patience = Duration::MAX;
     }
@@ -129,7 +133,7 @@ impl Slot {
         let began = Instant::now();
         let (mut incarnation, own) = (None, (self.origin.node, self.origin.slot));
         let mut asked = began;
-        self.ask_to_join(first, nonce)?;
+        self.ask_to_join(first, nonce);
         while incarnation.is_none() {
             turn()?;
             self.reader.poll(|seen| {
@@ -148,7 +152,7 @@ impl Slot {
                 // Only the answer to the last one counts.
                 nonce = nonce.wrapping_mul(NONCE_FACTOR).wrapping_add(1);
                 asked = Instant::now();
-                self.ask_to_join(first, nonce)?;
+                self.ask_to_join(first, nonce);
             }
         }
         self.origin.incarnation = incarnation.unwrap_or_default();
@@ -156,11 +160,12 @@ impl Slot {
         Ok(())
     }
 
-    fn ask_to_join(&mut self, first: &[Command], nonce: u64) -> Result<(), Full> {
-        first.iter().try_for_each(|command| self.push(command))?;
+    fn ask_to_join(&mut self, first: &[Command], nonce: u64) {
         let origin = Origin { number: 0, ..self.origin };
-        let envelope = Envelope { origin, ..Envelope::INTERNAL };
-        self.push(&GatewayJoined { envelope, nonce }.into())
+        let join =
+            GatewayJoined { envelope: Envelope { origin, ..Envelope::INTERNAL }, nonce }.into();
+        // What finds the ring full is asked for again, like what is lost.
+        let _ = first.iter().chain([&join]).try_for_each(|command| self.push(command));
     }
 
     /// Sends a command as this gateway's next. `Full`: nothing was sent, try again later.

@@ -3,11 +3,16 @@
 use std::sync::atomic::{AtomicBool, Ordering, fence};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, Thread};
+use std::time::Duration;
+
+use store::runtime::Board;
 
 /// Wakes a parked stage. Producers call it after a push.
 #[derive(Clone, Default)]
 pub struct Waker {
     parked: Arc<Parked>,
+    /// Of a stage that other processes wake, too.
+    board: Option<Board>,
 }
 
 #[derive(Default)]
@@ -21,8 +26,16 @@ struct Parked {
 type Alarm = Box<dyn Fn() + Send + Sync>;
 
 impl Waker {
+    /// Of the first stage of a node that takes guests, in any process.
+    pub fn of_node(board: Board) -> Waker {
+        Waker { board: Some(board), ..Waker::default() }
+    }
+
     #[inline]
     pub fn wake(&self) {
+        if let Some(board) = &self.board {
+            return board.wake_node();
+        }
         // Orders the push before the look; pairs with the fence in `sleep`.
         fence(Ordering::SeqCst);
         if !self.parked.is_parked.load(Ordering::Relaxed) {
@@ -44,6 +57,14 @@ impl Waker {
     /// The stage sleeps in a way of its own, and this ends it.
     pub fn set_alarm(&self, alarm: impl Fn() + Send + Sync + 'static) {
         let _ = self.parked.alarm.set(Box::new(alarm));
+    }
+
+    /// Sleeps for at most so long, unless `has_work` says that something came in the meantime.
+    pub fn park(&self, has_work: impl FnOnce() -> bool, longest: Duration) {
+        match &self.board {
+            Some(board) => board.park_node(has_work, longest),
+            None => self.sleep(has_work, || thread::park_timeout(longest)).unwrap_or_default(),
+        }
     }
 
     /// Sleeps; unless `has_work` says that something came in the meantime, then there is no answer.

@@ -249,7 +249,8 @@ fn inspect_cursors(data: &Path, folder: &Folder, out: &mut dyn Write) -> Result<
         let place = cursors.place(kind);
         writeln!(out, "  {kind:?}: position {} sequence {}", place.position, place.sequence)?;
     }
-    for reader in ReaderSlots::open(&runtime)?.list() {
+    // Others only keep the folder.
+    for reader in ReaderSlots::open(&runtime)?.list().iter().filter(|it| it.position != u64::MAX) {
         let (slot, pid) = (reader.slot, reader.process.pid);
         writeln!(
             out,

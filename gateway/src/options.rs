@@ -11,9 +11,21 @@ pub struct OutboxLimits {
     pub bytes_max: usize,
 }
 
+/// What a gateway serves, beside its health and its figures.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Role {
+    /// What both others do, and the page, which needs both.
+    All,
+    /// REST, the WebSocket API and the admin API.
+    Api,
+    /// Streams, over WebSockets and over HTTP.
+    Streams,
+}
+
 /// How a gateway serves.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
+    pub role: Role,
     /// Open sockets of all kinds; above, only health and the admin API are answered.
     pub sockets_max: usize,
     /// Open WebSocket connections and streams over HTTP; more are refused.
@@ -73,6 +85,7 @@ pub struct Options {
 impl Default for Options {
     fn default() -> Options {
         Options {
+            role: Role::All,
             sockets_max: 8_192,
             connections_max: 4_096,
             connects_per_five_minutes: 300,

@@ -71,7 +71,7 @@ pub fn unarchive(data: &Path, tell: &mut dyn FnMut(&Path)) -> Result<u64> {
     let (place, _) = Place::existing(data)?;
     let archive = place.archive.display();
     ensure!(place.archive.is_dir(), "there is no {archive}: `log.archive` makes one");
-    let _lock = crate::lock(data)?;
+    let _lock = store::Lock::acquire_soon(data)?;
     for kind in [LogKind::Events, LogKind::Commands] {
         let first = segment::list(&Disk, &place.log, kind)?.first().copied().unwrap_or(0);
         for number in (2..=first).rev() {

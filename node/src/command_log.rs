@@ -98,7 +98,7 @@ fn cluster_options(seat: &Seat, log: CommandLogOptions) -> Result<ClusterOptions
 /// Makes a data folder, new or old, the first node of a new cluster: all of its log counts.
 pub fn begin_cluster(options: &NodeOptions, key: LinkKey, now: Reading) -> Result<()> {
     let seat = options.seat.as_ref().context("set cluster.node and cluster.nodes first")?;
-    let _lock = super::lock(&options.data)?;
+    let _lock = store::Lock::acquire_soon(&options.data)?;
     ensure!(
         !Links::open(seat, key, 0)?.is_answered(LOOK_FOR_OTHERS)?,
         "another node of the configuration runs and belongs to a cluster: stop it first, or join it \

@@ -1,6 +1,7 @@
 //! The first stage: rings → sequencer → replication → command log.
 
 use anyhow::{Result, bail};
+use bus::Waker;
 use replication::{Clock, FrameEnd, ProposeError, Reign, Replication, Status};
 use sequencer::Sequencer;
 use store::Error;
@@ -9,6 +10,7 @@ use store::{CursorKind, Cursors};
 
 use super::executed::ExecutedSlots;
 use super::fetch::Giver;
+use super::guest_rings::GuestRings;
 use super::standing::Reporter;
 use super::times::{Ingested, StageTimes};
 use super::{Links, Standing};
@@ -23,6 +25,8 @@ const TAKE_AGAIN_NS: u64 = 10_000_000;
 /// Takes commands in and commits them.
 pub struct Ingest {
     sequencer: Sequencer,
+    /// None: only this process sends commands.
+    guests: Option<GuestRings>,
     replication: Box<dyn Replication>,
     /// To the other nodes with the same log.
     links: Option<Links>,
@@ -67,6 +71,7 @@ impl Ingest {
         let losses = Losses { reign: replication.status().reign, ..Losses::default() };
         Ingest {
             sequencer,
+            guests: None,
             replication,
             links,
             reporter: None,
@@ -91,7 +96,23 @@ impl Ingest {
 
     /// Adds a producer's ring.
     pub fn attach(&mut self, consumer: Consumer) {
+        assert!(self.guests.is_none(), "the rings of guests come last");
         self.sequencer.attach(consumer);
+    }
+
+    pub(super) fn take_guests(&mut self, guests: GuestRings) {
+        assert!(self.links.is_none(), "a guest cannot wake a node that waits for others");
+        self.guests = Some(guests);
+    }
+
+    /// Guests do not stop with the node: what they send from here on waits for its next start.
+    pub(super) fn leave_guests(&mut self) {
+        self.sequencer.detach(self.guests.take().map_or(0, |guests| guests.count()));
+    }
+
+    /// What wakes this stage.
+    pub(super) fn waker(&self) -> Waker {
+        self.guests.as_ref().map_or_else(Waker::default, |it| Waker::of_node(it.board.clone()))
     }
 
     /// Does it wait for room on the disk?
@@ -112,6 +133,9 @@ impl Ingest {
         }
         if let Some(reporter) = &mut self.reporter {
             reporter.ask(self.replication.as_mut());
+        }
+        if let Some(guests) = self.guests.as_mut().filter(|guests| guests.has_new()) {
+            guests.open_new(|ring| self.sequencer.attach(ring));
         }
         let now = self.clock.read();
         if !self.is_stalled {
@@ -174,6 +198,7 @@ impl Ingest {
     pub(super) fn has_work(&self) -> bool {
         let waits_for_others = self.is_kept && self.links.is_some();
         self.sequencer.has_work() && !waits_for_others
+            || self.guests.as_ref().is_some_and(GuestRings::has_new)
     }
 
     /// Was anything asked for here that was not executed?
@@ -187,7 +212,11 @@ impl Ingest {
 
     /// Proposes what the rings hold; false when there is nothing or it has to wait.
     fn propose(&mut self) -> Result<bool> {
-        let Some(batch) = self.sequencer.collect()? else { return Ok(false) };
+        let collected = self.sequencer.collect().map_err(|error| match &self.guests {
+            Some(guests) => guests.blame(error),
+            None => error,
+        });
+        let Some(batch) = collected? else { return Ok(false) };
         let proposed = self.replication.propose(batch.records, batch.count);
         self.is_kept = proposed.is_err();
         match proposed {

@@ -15,6 +15,7 @@ mod executed;
 mod fetch;
 mod fetched;
 mod files;
+mod guest_rings;
 mod hashing;
 mod health;
 mod ingest;
@@ -53,17 +54,18 @@ pub use times::{CommandTimes, StageTimes};
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use bus::Readers;
 use replication::{Clock, Durability};
+use store::runtime::{Board, Notice, Watch};
 use store::segment::{Identity, LogKind};
-use store::{Cursors, Error, Lock, Runtime, SnapshotFacts, Snapshots, Storage};
+use store::{Cursors, Lock, Runtime, SnapshotFacts, Snapshots, Storage};
 
 use command_log::CommandLog;
 use executed::ExecutedSlots;
+use guest_rings::GuestRings;
 
 /// Where a node lives and how it writes. Nothing here influences an event.
 #[derive(Clone)]
@@ -146,7 +148,7 @@ impl Node {
     ) -> Result<(Node, Recovered)> {
         let lock = match options.is_simulated {
             true => None,
-            false => Some(Arc::new(lock(&options.data)?)),
+            false => Some(Arc::new(Lock::acquire_soon(&options.data)?)),
         };
         let storage = &options.storage;
         let files::Opened { file, runtime, is_new } = files::open(storage.as_ref(), options)?;
@@ -156,6 +158,11 @@ impl Node {
             Some(runtime) => runtime.cursors()?,
             None => Cursors::anonymous()?,
         };
+        if let Some(runtime) = &runtime {
+            let board = Board::open(runtime.directory())?;
+            board.put(Notice::IsOpen, 0);
+            board.put(Notice::Starts, board.read(Notice::Starts).wrapping_add(1));
+        }
         let shared = Shared {
             storage: Arc::clone(storage),
             place,
@@ -226,10 +233,22 @@ impl Node {
         self.shared.runtime.as_ref().map(|runtime| runtime.directory())
     }
 
+    /// From here on processes beside this node may send commands, too. Gives the files that it shares
+    /// with them.
+    pub fn take_guests(&mut self) -> Result<Watch> {
+        let runtime = self.runtime_folder().context("a simulated node has no guests")?;
+        let watch = Watch::of(runtime)?;
+        self.ingest.take_guests(GuestRings::new(runtime, watch.clone())?);
+        Ok(watch)
+    }
+
     /// The first part of a clean end: everything proposed is applied, a snapshot is taken.
     pub fn settle(&mut self) -> Result<SnapshotFacts> {
         match self.ingest.links() {
-            None => while self.poll()? {},
+            None => {
+                self.ingest.leave_guests();
+                while self.poll()? {}
+            }
             Some(_) => self.settle_among_others()?,
         }
         self.apply.snapshot()
@@ -269,20 +288,6 @@ fn number_of(identity: &Identity) -> Result<u8> {
 
 /// What was asked of a leader that is gone may be answered by the next one, or never.
 const SETTLE: Duration = Duration::from_millis(500);
-
-/// A process that was killed a moment ago may still be on its way out and hold the lock.
-const LOCK_WAIT: Duration = Duration::from_millis(500);
-const LOCK_LOOK: Duration = Duration::from_millis(10);
-
-fn lock(data: &Path) -> Result<Lock, Error> {
-    let began = Instant::now();
-    loop {
-        match Lock::acquire(data) {
-            Err(Error::Locked { .. }) if began.elapsed() < LOCK_WAIT => thread::sleep(LOCK_LOOK),
-            outcome => return outcome,
-        }
-    }
-}
 
 impl Shared {
     fn readers(&self) -> Readers {

@@ -63,7 +63,7 @@ pub struct Threads {
     pub cores: Vec<usize>,
     /// A core that cannot be had is an error, not a warning.
     pub strict_pinning: bool,
-    /// For readers in this process that sleep.
+    /// For readers that sleep.
     pub on_published: Option<OnPublished>,
     /// For what belongs to a snapshot and is not the node's.
     pub on_snapshot: Option<OnSnapshot>,
@@ -274,7 +274,7 @@ impl Running {
             ingest.note_in(times);
             apply.note_in(times);
         }
-        let [waker, apply_waker, snapshot_waker] = <[Waker; 3]>::default();
+        let (waker, [apply_waker, snapshot_waker]) = (ingest.waker(), <[Waker; 2]>::default());
         let requests = Arc::new(Requests::default());
         let cursors = shared.cursors.reader();
         if let Some(links) = ingest.links() {
@@ -447,7 +447,7 @@ impl Stage {
 
     /// Sleeps for a while, unless something came in the meantime.
     fn park(&self, has_work: impl FnOnce() -> bool) {
-        self.waker.sleep(has_work, || thread::park_timeout(PARK));
+        self.waker.park(has_work, PARK);
     }
 
     /// Tells readers that sleep; after a turn that published something.

@@ -4,6 +4,7 @@
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
@@ -13,6 +14,10 @@ use crate::storage::create_directory;
 
 /// The file's name in the data folder.
 pub const LOCK_NAME: &str = "lock";
+
+/// A process that was killed a moment ago may still be on its way out and hold the lock.
+const WAIT: Duration = Duration::from_millis(500);
+const LOOK: Duration = Duration::from_millis(10);
 
 /// Held until dropped.
 #[derive(Debug)]
@@ -40,6 +45,25 @@ impl Lock {
         file.set_len(0).map_err(Error::io("write", &path))?;
         file.write_all_at(text.as_bytes(), 0).map_err(Error::io("write", &path))?;
         Ok(Lock { _file: file })
+    }
+
+    /// The same, but waits a moment for a holder that is about to let go.
+    pub fn acquire_soon(directory: &Path) -> Result<Lock, Error> {
+        let began = Instant::now();
+        loop {
+            match Lock::acquire(directory) {
+                Err(Error::Locked { .. }) if began.elapsed() < WAIT => std::thread::sleep(LOOK),
+                outcome => return outcome,
+            }
+        }
+    }
+
+    /// Does a living process hold it?
+    pub fn is_held(directory: &Path) -> bool {
+        let file = File::open(directory.join(LOCK_NAME));
+        file.is_ok_and(|it| {
+            flock(&it, FlockOperation::NonBlockingLockShared) == Err(Errno::WOULDBLOCK)
+        })
     }
 }
 

@@ -9,7 +9,7 @@
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering, fence};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering, fence};
 
 use memmap2::{MmapOptions, MmapRaw};
 
@@ -117,6 +117,14 @@ impl MapMut {
             let to = self.memory.as_mut_ptr().add(offset);
             std::ptr::copy_nonoverlapping(bytes.as_ptr(), to, bytes.len());
         }
+    }
+
+    /// The first half of the word at `offset`, which nobody uses as a whole: what a thread can sleep on.
+    #[inline]
+    pub(crate) fn futex(&self, offset: usize) -> &AtomicU32 {
+        // SAFETY: the four bytes lie inside an aligned word of the map and live as long as it does. Every
+        // process accesses them atomically and with this size alone (the caller's promise).
+        unsafe { AtomicU32::from_ptr(self.word(offset).as_ptr().cast()) }
     }
 
     /// The shared word at `offset`; a bug when it is not aligned or not inside.

@@ -1,4 +1,4 @@
-//! The runtime folder: live cursors and reader slots in shared memory.
+//! The runtime folder: live cursors, reader slots, the board and rings in shared memory.
 //!
 //! It is made anew at each boot of the machine, kept over restarts of processes and removed at the
 //! last clean shutdown. What it says is never evidence after a crash: recovery looks at the logs.
@@ -18,11 +18,15 @@ use crate::map::{Map, MapMut};
 use crate::storage::{Disk, Storage, StorageFile};
 use crate::times::{TIMES_BYTES, Times};
 
+mod board;
 mod cursors;
 mod readers;
+mod watch;
 
+pub use board::{Board, Notice, SLOTS, slots_in};
 pub use cursors::{CursorKind, Cursors, CursorsReader, Place};
 pub use readers::{Process, ReaderFacts, ReaderSlot, ReaderSlots};
+pub use watch::Watch;
 
 /// Cursors and slots stand this far apart: two cache lines, since lines are fetched in pairs.
 pub const LINE: usize = 128;
@@ -33,6 +37,7 @@ pub const RUNTIME_FORMAT: u32 = 1;
 
 const CURSORS_FILE: SharedFile = SharedFile { name: "cursors", magic: *b"OUTCRYRC", bytes: 4096 };
 const READERS_FILE: SharedFile = SharedFile { name: "readers", magic: *b"OUTCRYRR", bytes: 12_288 };
+const BOARD_FILE: SharedFile = SharedFile { name: "board", magic: *b"OUTCRYRB", bytes: 4096 };
 const TIMES_FILE: SharedFile =
     SharedFile { name: "times", magic: *b"OUTCRYRT", bytes: LINE + STAGES * TIMES_BYTES };
 /// Stages whose times are noted.
@@ -157,8 +162,8 @@ impl Runtime {
             signed.map_err(Error::io("write into", &runtime.home))?;
         }
         runtime.prepare()?;
-        if !runtime.is_valid(TIMES_FILE) {
-            runtime.make(TIMES_FILE)?;
+        for file in [TIMES_FILE, BOARD_FILE].into_iter().filter(|it| !runtime.is_valid(*it)) {
+            runtime.make(file)?;
         }
         Ok(runtime)
     }
@@ -203,14 +208,7 @@ impl Runtime {
     /// Ends a clean shutdown: removes `run`, unless a living reader is still attached; true when
     /// removed. Logs in memory stay.
     pub fn close(self) -> Result<bool, Error> {
-        let readers = self.readers()?;
-        readers.reap();
-        if !readers.list().is_empty() {
-            return Ok(false);
-        }
-        fs::remove_dir_all(&self.directory).map_err(Error::io("remove", &self.directory))?;
-        leftovers::remove_if_empty(&self.home);
-        Ok(true)
+        remove_unless_read(&self.directory)
     }
 
     fn prepare(&self) -> Result<(), Error> {
@@ -270,6 +268,19 @@ impl Runtime {
         file.write_at(&self.header(magic), 0).map_err(Error::io("write", &new))?;
         fs::rename(&new, &path).map_err(Error::io("rename", &new))
     }
+}
+
+/// Removes a runtime folder unless a living reader is attached; true when removed. The caller holds the data
+/// folder's [`crate::Lock`].
+pub fn remove_unless_read(directory: &Path) -> Result<bool, Error> {
+    let readers = ReaderSlots::open(directory)?;
+    readers.reap();
+    if !readers.list().is_empty() {
+        return Ok(false);
+    }
+    fs::remove_dir_all(directory).map_err(Error::io("remove", directory))?;
+    directory.parent().into_iter().for_each(leftovers::remove_if_empty);
+    Ok(true)
 }
 
 /// When batches passed one of the stages, counted from 0.

@@ -4,7 +4,6 @@ mod beginning;
 pub(crate) mod serving;
 
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result};
@@ -15,7 +14,7 @@ use node::offline::Folder;
 use node::{NodeFile, Place, lower_priority, runtime_folder};
 use report::{Beginning, Done, Order, Source, Target, Watch, follow};
 use store::segment::LogKind;
-use store::{CursorKind, Cursors, CursorsReader, Disk, Lock, ReaderSlots};
+use store::{CursorKind, Cursors, Disk, Lock};
 
 use crate::cli;
 use crate::commands::load;
@@ -72,9 +71,9 @@ fn forget(data: &Path, target: &Target) -> Result<()> {
 /// The logs of a data folder, whether somebody serves it or not.
 fn source(data: &Path) -> Result<Source> {
     let (place, file) = Place::existing(data)?;
-    let is_served = matches!(Lock::acquire(data), Err(store::Error::Locked { .. }));
+    let is_served = Lock::is_held(data);
     let readers = match is_served {
-        true => live(data, &place, &file)?,
+        true => live(data, &file)?,
         false => ended(data)?,
     };
     Ok(Source {
@@ -86,18 +85,10 @@ fn source(data: &Path) -> Result<Source> {
     })
 }
 
-fn live(data: &Path, place: &Place, file: &NodeFile) -> Result<Readers> {
+fn live(data: &Path, file: &NodeFile) -> Result<Readers> {
     let run = runtime_folder(data, file);
     let run = run.with_context(|| format!("{} is starting: try again", data.display()))?;
-    let slots = ReaderSlots::open(&run).context("the exchange's cursors")?;
-    Ok(Readers {
-        name: NAME.to_owned(),
-        storage: Disk::shared(),
-        log: place.log.clone(),
-        cursors: CursorsReader::open(&run).context("the exchange's cursors")?,
-        node: u8::try_from(file.identity.node)?,
-        slots: Some(Arc::new(slots)),
-    })
+    Readers::open(data, &run, NAME)
 }
 
 /// Nobody moves the cursors of these logs: they stand where the last whole command ends.

@@ -133,6 +133,7 @@ pub(super) fn keep(
 }
 
 /// What a gateway is made of, to make its history again beside it.
+#[derive(Clone)]
 pub(super) struct Historian {
     pub(super) data: PathBuf,
     pub(super) readers: Readers,

@@ -137,6 +137,13 @@ pub enum Ran {
 impl Request<'_> {
     /// Runs the request. `reply` is asked for when the answer has to wait.
     pub fn run(&self, desk: &mut Desk, reply: impl FnOnce() -> Reply) -> Ran {
+        // Another gateway may just have answered that the key was made, or deleted.
+        if self.credentials.key.is_some() && desk.link.has_news() && desk.catch_up().is_err() {
+            return Ran::Now(Answer {
+                result: Err(ApiError::shutting_down()),
+                used: Used::NOTHING,
+            });
+        }
         let now = desk.now();
         let (client, is_unlimited) = self.client(desk);
         let weight = (self.endpoint.weight)(self.params);

@@ -252,7 +252,7 @@ pub trait Host: Send + Sync {
         None
     }
 
-    /// Has nobody led for a second? What is sent now may wait for long.
+    /// Has nobody led for a second, or is the node's process long gone? What is sent now may wait for long.
     fn is_leaderless(&self) -> bool {
         false
     }
@@ -328,13 +328,20 @@ pub struct NodeState {
 }
 
 /// Wakes the gateway when events were published; the node's thread rings it.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub struct Alarm {
+    /// Tells a node in another process that the gateway is about to sleep.
+    ask: Option<Box<dyn Fn() + Send + Sync>>,
     is_waiting: AtomicBool,
     notify: Notify,
 }
 
 impl Alarm {
+    /// One that is rung only when `ask` was called.
+    pub fn asking(ask: impl Fn() + Send + Sync + 'static) -> Alarm {
+        Alarm { ask: Some(Box::new(ask)), ..Alarm::default() }
+    }
+
     /// Something was published. Costs a fence and a load unless the gateway sleeps.
     #[inline]
     pub fn ring(&self) {
@@ -348,6 +355,7 @@ impl Alarm {
     /// Sleeps until the next ring, unless `has_news` says that it came already.
     pub async fn wait(&self, has_news: impl Fn() -> bool) {
         self.is_waiting.store(true, Ordering::Relaxed);
+        self.ask.iter().for_each(|ask| ask());
         fence(Ordering::SeqCst);
         if has_news() {
             self.is_waiting.store(false, Ordering::Relaxed);

@@ -1,0 +1,156 @@
+//! `outcry run gateway`: a gateway as a guest of a node in another process. Either may die and come back.
+
+use std::os::fd::AsFd;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use bus::{Bus, Guest};
+use console::Signals;
+use gateway::{Alarm, Role, Views};
+use node::StageTimes;
+use node::seal::Sealer;
+use node::venue::VenueState;
+use store::runtime::Notice;
+
+use super::edge::{Edge, Joined, gateway_options};
+use super::link::{NodeLink, Process, SlotLink};
+use super::port::Port;
+use super::porter::DURABILITIES;
+use super::{Start, demo, remove_ready_file, views, write_ready_file};
+use crate::cli;
+
+/// How often it looks at signals, at the node and at the files that they share.
+const LOOK: Duration = Duration::from_millis(20);
+/// A node that was started at the same moment has made its folders by then.
+const FOLDERS_MADE: Duration = Duration::from_secs(3);
+/// Requests wait for a node that is away for less than this. It is less than a request waits for its answer, so
+/// whoever is told that nobody knows cannot ask for the order before somebody does.
+const AWAY_MAX: Duration = Duration::from_secs(8);
+
+/// Serves until it is told to stop.
+pub fn run_gateway(args: &cli::RunGateway, signals: &Signals) -> Result<()> {
+    let mut start = Start::read(&args.serve, true)?;
+    start.config.local.gateway.role = match args.role {
+        cli::Role::All => Role::All,
+        cli::Role::Api => Role::Api,
+        cli::Role::Streams => Role::Streams,
+    };
+    let port = Port::take(&start)?;
+    if let Some(bus) = find_node(&start, signals)?.map(Arc::new) {
+        let served = serve(&mut start, port, &bus, args.slot, signals);
+        remove_ready_file(start.args);
+        // A shared file that has gone bad is the cause of whatever was met.
+        served.or_else(|error| bus.watch.check().map_err(Into::into).and(Err(error)))?;
+    }
+    eprintln!("outcry: stopped");
+    Ok(())
+}
+
+/// Waits until the node is open; none: it was told to stop before.
+fn find_node(start: &Start<'_>, signals: &Signals) -> Result<Option<Bus>> {
+    let (mut quiet_since, mut has_told, data) = (Instant::now(), false, start.data().display());
+    while !signals.stop.load(Ordering::Acquire) {
+        match Bus::find(start.data(), "gateway") {
+            Ok(Some(bus)) => return Ok(Some(bus)),
+            Ok(None) => quiet_since = Instant::now(),
+            Err(error) if quiet_since.elapsed() > FOLDERS_MADE => return Err(error),
+            Err(_) => {}
+        }
+        if !std::mem::replace(&mut has_told, true) {
+            eprintln!("outcry: waiting for the node: `outcry run node --data {data}` starts it");
+        }
+        thread::sleep(LOOK);
+    }
+    Ok(None)
+}
+
+fn serve(
+    start: &mut Start<'_>,
+    port: Port,
+    bus: &Arc<Bus>,
+    slot: Option<u8>,
+    signals: &Signals,
+) -> Result<()> {
+    let guest = Arc::new(Guest::take(bus, slot)?);
+    let durability = DURABILITIES.get(bus.board.read(Notice::Durability) as usize);
+    start.config.local.durability = *durability.context("the node is of another version")?;
+    if start.demo.is_some() && start.admin_token.is_none() {
+        start.admin_token = Some(demo::admin_token(start.data())?);
+    }
+    let sealer =
+        Sealer::open(start.data())?.context("secret.key is missing: put it back from a backup")?;
+    let (sealer, is_long_gone) = (Arc::new(sealer), Arc::<AtomicBool>::default());
+    let node = NodeLink::Beside { bus: Arc::clone(bus), is_long_gone: Arc::clone(&is_long_gone) };
+    let joined = match join(start, bus, &guest, node, &sealer, &signals.stop) {
+        Err(_) if signals.stop.load(Ordering::Acquire) => return Ok(()),
+        joined => joined?,
+    };
+    let mut edge = Edge::open(start, port, joined, &sealer)?;
+    edge.announce(start, false)?;
+    eprintln!("  slot           {}, beside the node", guest.number);
+    write_ready_file(start.args, Some(edge.address))?;
+    let mut away_since = None;
+    while !signals.stop.load(Ordering::Acquire) && edge.look_after().is_ok() {
+        bus.watch.check()?;
+        if signals.snapshot.swap(false, Ordering::AcqRel) {
+            bus.request_snapshot();
+        }
+        away_since = follow_node(bus, away_since);
+        is_long_gone.store(away_since.is_some_and(|it| it.elapsed() > AWAY_MAX), Ordering::Relaxed);
+        thread::sleep(LOOK);
+    }
+    remove_ready_file(start.args);
+    let bots = edge.stop_bots();
+    edge.stop().context("this gateway cannot go on; start it again").and(bots)
+}
+
+fn join(
+    start: &Start<'_>,
+    bus: &Bus,
+    guest: &Arc<Guest>,
+    node: NodeLink,
+    sealer: &Arc<Sealer>,
+    stop: &AtomicBool,
+) -> Result<Joined> {
+    let local = &start.config.local;
+    let times = local.measures_latency.then(|| StageTimes::open(&bus.runtime)).transpose()?;
+    let mut slot = guest.join(bus, usize::try_from(local.ring_bytes)?, || {
+        ensure!(!stop.load(Ordering::Acquire), "stopped while it was starting");
+        Ok(())
+    })?;
+    let host = Arc::new(Process::new(start, sealer, node.clone(), times));
+    let (mut views, mut state) = (Views::new(&gateway_options(start), host), VenueState::default());
+    let readers = bus.readers.named(&format!("gateway in slot {}", guest.number));
+    let mut reader = start.rebuild(&readers).begin(&mut views, &mut state)?;
+    views::catch_up(&mut reader, &mut views, &mut state, stop)?;
+    slot.read_with(reader);
+    let (sleeper, bell) = (Arc::clone(guest), guest.bell.as_fd().try_clone_to_owned()?);
+    let alarm = Arc::new(Alarm::asking(move || sleeper.bell.expect()));
+    Ok(Joined {
+        link: SlotLink::new(slot, node, views.stamp),
+        views,
+        state,
+        alarm,
+        bell: Some(bell),
+    })
+}
+
+/// Says when the node goes and comes; gives since when it is away.
+fn follow_node(bus: &Bus, away_since: Option<Instant>) -> Option<Instant> {
+    match (bus.is_open(), away_since) {
+        (true, Some(since)) => {
+            eprintln!("outcry: the node is back after {} ms", since.elapsed().as_millis());
+            None
+        }
+        (false, None) => {
+            eprintln!(
+                "outcry: the node is gone: orders wait {AWAY_MAX:?} for it, then they get -1008"
+            );
+            Some(Instant::now())
+        }
+        (_, away_since) => away_since,
+    }
+}

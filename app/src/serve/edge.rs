@@ -1,0 +1,199 @@
+//! A gateway on a thread of its own, in the node's process or beside it; in the demo with its bots.
+
+use std::net::SocketAddr;
+use std::os::fd::OwnedFd;
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use anyhow::{Result, anyhow, ensure};
+use feed::log::FeedReader;
+use gateway::binance::{Binance, Desk};
+use gateway::{Alarm, Gateway, Options, Role, Views, Visits};
+use node::seal::Sealer;
+use node::venue::VenueState;
+use store::Lock;
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpListener;
+use tokio::net::unix::pipe;
+use tokio::sync::watch;
+
+use super::bots::Bots;
+use super::link::{FeedLog, SlotLink};
+use super::port::Port;
+use super::{Start, demo, joined, page, past, runtime, spawn};
+use crate::admin::reachable;
+use crate::config::Durability;
+
+/// In the data folder. Whoever holds its lock runs the demo's bots and has its address in `demo.env`.
+const DEMO_FOLDER: &str = "slots/demo";
+
+/// A gateway that has joined and read all there is.
+pub(super) struct Joined {
+    pub(super) link: SlotLink,
+    pub(super) views: Views,
+    pub(super) state: VenueState,
+    pub(super) alarm: Arc<Alarm>,
+    /// Has bytes when a node in another process wants the alarm rung.
+    pub(super) bell: Option<OwnedFd>,
+}
+
+/// A gateway that serves.
+pub(super) struct Edge {
+    thread: JoinHandle<Result<Arc<Gateway>>>,
+    stop: watch::Sender<bool>,
+    visits: Arc<Visits>,
+    bots: Option<Bots>,
+    demo: Option<(demo::Keys, Lock)>,
+    pub(super) address: SocketAddr,
+}
+
+impl Edge {
+    pub(super) fn open(
+        start: &Start<'_>,
+        port: Port,
+        joined: Joined,
+        sealer: &Sealer,
+    ) -> Result<Edge> {
+        let Joined { link, views, state, alarm, bell } = joined;
+        let (options, host) = (gateway_options(start), Arc::clone(&views.host));
+        let may_run_demo = start.demo.is_some() && options.role != Role::Streams;
+        let demo = match may_run_demo.then(|| Lock::acquire(&start.data().join(DEMO_FOLDER))) {
+            None | Some(Err(store::Error::Locked { .. })) => None,
+            Some(lock) => Some((demo::keys(&state, sealer)?, lock?)),
+        };
+        let binance = Binance::new(&options, host.as_ref()).map_err(|it| anyhow!(it))?;
+        let mut desk = Desk::new(Box::new(link), views, binance, options);
+        desk.follow_feed(Box::new(FeedLog(FeedReader::new(start.data()))));
+        desk.past = past::link(start.data(), &start.config.local.report)?;
+        let (stop, stopping) = watch::channel(false);
+        let gateway = Gateway::new(desk, host, alarm, stopping);
+        let visits = Arc::clone(&gateway.turns.visits);
+        let listener = port.open()?;
+        let mut address = listener.local_addr()?;
+        if start.demo.is_some() {
+            address = reachable(address);
+        }
+        let thread = spawn("gateway", move || run(gateway, listener, bell))?;
+        let bots = match (&start.demo, &demo) {
+            (Some(venue), Some((keys, _))) if !start.args.no_bots => {
+                Some(Bots::start(venue, vec![format!("ws://{address}")], keys, start.args.seed)?)
+            }
+            _ => None,
+        };
+        Ok(Edge { thread, stop, visits, bots, demo, address })
+    }
+
+    /// The banner and `demo.env`. `has_new_keys`: the demo's were drawn by this start.
+    pub(super) fn announce(&self, start: &Start<'_>, has_new_keys: bool) -> Result<()> {
+        let address = self.address;
+        let local = &start.config.local;
+        if let (Some(_), Some(token), Role::All) =
+            (&start.demo, &start.page_token, local.gateway.role)
+        {
+            eprintln!("{}", page::link(address, token));
+        }
+        eprintln!("outcry {} serves on http://{address}", env!("CARGO_PKG_VERSION"));
+        let admin = if start.admin_token.is_some() { "/admin/v1" } else { " off (admin.token)" };
+        let lines = [
+            (Role::Api, format!("REST           http://{address}/api/v3")),
+            (Role::Api, format!("WebSocket API  ws://{address}/ws-api/v3")),
+            (Role::Streams, format!("streams        ws://{address}/ws  ws://{address}/stream")),
+            (
+                Role::Streams,
+                format!("over HTTP      http://{address}/stream/sse?streams=btcusdt@trade"),
+            ),
+            (Role::All, format!("page           http://{address}/")),
+            (Role::Api, format!("admin API      http://{address}{admin}")),
+        ];
+        for (_, line) in lines.iter().filter(|it| [it.0, Role::All].contains(&local.gateway.role)) {
+            eprintln!("  {line}");
+        }
+        let durability = format!("{:?}", local.durability).to_lowercase();
+        eprintln!("  durability     {durability}, data in {}", start.data().display());
+        if !local.listen.ip().is_loopback() {
+            eprintln!(
+                "  remote         other machines can reach it: trading and user data need keys"
+            );
+        }
+        if let Some((keys, _)) = &self.demo {
+            self.announce_demo(start, keys, has_new_keys)?;
+        }
+        Ok(())
+    }
+
+    fn announce_demo(
+        &self,
+        start: &Start<'_>,
+        keys: &demo::Keys,
+        has_new_keys: bool,
+    ) -> Result<()> {
+        let address = self.address.to_string();
+        let token = start.admin_token.as_deref().unwrap_or("");
+        let reference = start.demo.as_ref().map_or_else(String::new, demo::reference_price);
+        let path =
+            demo::write_env(start.data(), std::slice::from_ref(&address), keys, &reference, token)?;
+        eprintln!("  demo           keys and addresses in {} (`. FILE`)", path.display());
+        if has_new_keys {
+            for (name, pair) in [("A", &keys.a), ("B", &keys.b)] {
+                eprintln!("    account {name}    key {}  secret {}", pair.key, pair.secret);
+            }
+        }
+        eprintln!(
+            "  ccxt           ex.urls['api'] = json.loads(re.sub(r'(http|ws)s?://[^/\"]+', \
+             r'\\1://{address}', json.dumps(ex.urls['api'])))"
+        );
+        Ok(())
+    }
+
+    /// Now and then. Errors: the gateway has ended, and [`Edge::stop`] says why.
+    pub(super) fn look_after(&mut self) -> Result<()> {
+        ensure!(!self.thread.is_finished(), "the gateway failed");
+        if let Some(bots) = &mut self.bots {
+            bots.look_around(self.visits.all(), self.visits.open());
+        }
+        Ok(())
+    }
+
+    pub(super) fn stop_bots(&mut self) -> Result<()> {
+        self.bots.take().map_or(Ok(()), Bots::stop)
+    }
+
+    /// No new requests, and what is under way is answered. Gives the gateway, whose views are still good.
+    pub(super) fn stop(self) -> Result<Arc<Gateway>> {
+        self.stop.send_replace(true);
+        joined(self.thread)
+    }
+}
+
+pub(super) fn gateway_options(start: &Start<'_>) -> Options {
+    let local = &start.config.local;
+    let (admin_token, page_token) = (start.admin_token.clone(), start.page_token.clone());
+    let mut options = Options { admin_token, page_token, ..local.gateway.clone() };
+    if local.durability == Durability::Sync || local.cluster.node > 0 {
+        // Answers wait for a disk or for other nodes, the more at once the better.
+        options.unanswered_max = options.pending_max;
+    }
+    options
+}
+
+fn run(
+    gateway: Gateway,
+    listener: std::net::TcpListener,
+    bell: Option<OwnedFd>,
+) -> Result<Arc<Gateway>> {
+    let gateway = Arc::new(gateway);
+    runtime()?.block_on(async {
+        if let Some(bell) = bell {
+            tokio::spawn(pass_on(pipe::Receiver::from_owned_fd(bell)?, Arc::clone(&gateway.alarm)));
+        }
+        gateway::server::serve(Arc::clone(&gateway), TcpListener::from_std(listener)?).await?;
+        anyhow::Ok(())
+    })?;
+    Ok(gateway)
+}
+
+async fn pass_on(mut bell: pipe::Receiver, alarm: Arc<Alarm>) {
+    while let Ok(1..) = bell.read(&mut [0; 256]).await {
+        alarm.ring();
+    }
+}

@@ -1,0 +1,101 @@
+//! What a node does for its guests off the path of commands: it tells how it stands, hears their wishes, and
+//! cancels the orders of those that died.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result};
+use bus::{Bus, Guest, Wills};
+use node::NodeHandle;
+use store::runtime::{Board, Notice, Watch};
+
+use super::Start;
+use crate::config::Durability;
+
+/// As the board numbers them.
+pub(super) const DURABILITIES: [Durability; 3] =
+    [Durability::Memory, Durability::Async, Durability::Sync];
+
+/// Between two looks at files: so long the orders of a dead program may stay.
+const ROUND: Duration = Duration::from_millis(20);
+/// The same while no guest has come, and after a will that could not be carried out.
+const SLOW_ROUND: Duration = Duration::from_secs(1);
+
+/// Guests are let in as long as this exists.
+pub(super) struct Porter {
+    bus: Bus,
+    /// Of all files that the node shares.
+    watch: Watch,
+    /// Without guests a node with a gateway inside does not need those files.
+    shares: bool,
+    ring_bytes: usize,
+    looked: Option<Instant>,
+    has_failed: bool,
+}
+
+impl Porter {
+    pub(super) fn open(start: &Start<'_>, runtime: &Path, watch: Watch) -> Result<Porter> {
+        let (board, local) = (Board::open(runtime)?, &start.config.local);
+        let durability = DURABILITIES.iter().position(|it| *it == local.durability);
+        board.put(Notice::Durability, durability.unwrap_or_default() as u64);
+        board.put(Notice::Disk, 0);
+        board.put(Notice::IsOpen, 1);
+        let bus =
+            Bus::find(start.data(), "node")?.context("the runtime folder is gone: start again")?;
+        let (ring_bytes, shares) = (usize::try_from(local.ring_bytes)?, !start.has_gateway);
+        Ok(Porter { bus, watch, shares, ring_bytes, looked: None, has_failed: false })
+    }
+
+    /// Now and then. It waits for the node until `may_wait` fails.
+    pub(super) fn look_after(
+        &mut self,
+        node: &NodeHandle,
+        may_wait: impl Fn() -> Result<()>,
+    ) -> Result<()> {
+        let board = &self.bus.board;
+        board.put(Notice::Disk, u64::from(node.is_short()) + u64::from(node.is_stalled()));
+        if board.put(Notice::Snapshot, 0) != 0 {
+            node.request_snapshot();
+        }
+        self.shares |= board.rings() != 0;
+        let round = if self.shares && !self.has_failed { ROUND } else { SLOW_ROUND };
+        if self.looked.is_some_and(|looked| looked.elapsed() < round) {
+            return Ok(());
+        }
+        self.looked = Some(Instant::now());
+        if self.shares {
+            self.check()?;
+        }
+        let had_failed = std::mem::take(&mut self.has_failed);
+        for slot in Wills::of(&self.bus.data).due().filter(|_| !node.is_stalled()) {
+            // Whoever has taken the slot meanwhile does it.
+            let Ok(heir) = Guest::take(&self.bus, Some(slot)) else { continue };
+            let joined = heir.join(&self.bus, self.ring_bytes, &may_wait);
+            self.has_failed |= joined.is_err();
+            match joined {
+                Ok(_) => {
+                    eprintln!("outcry: the program in slot {slot} is gone: its orders are canceled")
+                }
+                Err(_) if had_failed => {}
+                Err(error) => {
+                    eprintln!("outcry: the orders of slot {slot} are not canceled yet: {error:#}")
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Errors: a shared file has gone bad.
+    pub(super) fn check(&self) -> Result<()> {
+        Ok(self.watch.check()?)
+    }
+}
+
+impl Drop for Porter {
+    fn drop(&mut self) {
+        // A file that was cut short would end the process here, without its name.
+        if self.check().is_ok() {
+            self.bus.board.put(Notice::IsOpen, 0);
+        }
+    }
+}

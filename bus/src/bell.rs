@@ -1,0 +1,97 @@
+//! How a node wakes its guests: by a byte in a named pipe, for which a guest can wait together with its
+//! sockets. The pipe outlives both of them.
+
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::fs::{CWD, Mode, OFlags, mkfifoat};
+use store::runtime::{Board, SLOTS, Watch, slots_in};
+
+fn file(runtime: &Path, slot: u8) -> PathBuf {
+    runtime.join(format!("bell-{slot}"))
+}
+
+/// Both ways, so that neither end notices when the other is gone.
+fn open(file: &Path, watch: &Watch) -> Result<OwnedFd> {
+    watch.add(file)?;
+    let pipe =
+        rustix::fs::open(file, OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty());
+    pipe.with_context(|| format!("cannot open {}", file.display()))
+}
+
+/// A guest's end.
+pub struct Bell {
+    pipe: OwnedFd,
+    board: Board,
+    slot: u8,
+}
+
+impl Bell {
+    pub(crate) fn hang(runtime: &Path, slot: u8, board: Board, watch: &Watch) -> Result<Bell> {
+        let file = file(runtime, slot);
+        if !file.exists() {
+            let made = mkfifoat(CWD, &file, Mode::RUSR | Mode::WUSR);
+            made.with_context(|| format!("cannot make {}", file.display()))?;
+        }
+        Ok(Bell { pipe: open(&file, watch)?, board, slot })
+    }
+
+    /// It is to ring once, when events are published next. The caller looks for news after this.
+    #[inline]
+    pub fn expect(&self) {
+        self.board.add_sleeper(self.slot);
+    }
+
+    /// Sleeps until events are published or for so long, unless `has_news` says that some came.
+    pub fn wait(&self, has_news: impl FnOnce() -> bool, longest: Duration) {
+        self.expect();
+        let mut pipe = [PollFd::new(&self.pipe, PollFlags::IN)];
+        if !has_news() && poll(&mut pipe, longest.try_into().ok().as_ref()) == Ok(1) {
+            // What is left wakes it once in vain.
+            let _ = rustix::io::read(&self.pipe, &mut [0; 256]);
+        }
+    }
+}
+
+/// It has bytes when the bell has rung.
+impl AsFd for Bell {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.pipe.as_fd()
+    }
+}
+
+/// The node's end of all of them.
+pub struct Bells {
+    runtime: PathBuf,
+    board: Board,
+    watch: Watch,
+    pipes: [OnceLock<OwnedFd>; SLOTS as usize],
+}
+
+impl Bells {
+    pub fn of(runtime: &Path, watch: Watch) -> Result<Bells> {
+        let (board, pipes) = (Board::open(runtime)?, [const { OnceLock::new() }; SLOTS as usize]);
+        Ok(Bells { runtime: runtime.to_owned(), board, watch, pipes })
+    }
+
+    /// Events were published. Never waits; costs a fence and a load unless somebody sleeps.
+    #[inline]
+    pub fn ring(&self) {
+        for pipe in slots_in(self.board.take_sleepers()).filter_map(|slot| self.pipe(slot)) {
+            // One that is full has rung.
+            let _ = rustix::io::write(pipe, &[1]);
+        }
+    }
+
+    fn pipe(&self, slot: u8) -> Option<&OwnedFd> {
+        let known = &self.pipes[usize::from(slot)];
+        known.get().or_else(|| {
+            let pipe = open(&file(&self.runtime, slot), &self.watch).ok()?;
+            Some(known.get_or_init(|| pipe))
+        })
+    }
+}

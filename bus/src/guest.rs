@@ -1,0 +1,138 @@
+//! A guest: a process beside the node that holds a slot, with a ring in shared memory.
+//!
+//! The slot is a lock that the system frees when the process dies. The ring stays, so all that a guest has
+//! sent is executed before anything of the next one.
+
+use std::hash::{BuildHasher, RandomState};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use protocol::command::MassCancel;
+use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause, Stamp};
+use store::runtime::{Notice, READER_SLOTS};
+use store::{Error, Lock, Producer};
+
+use crate::{Bell, Bus, Executions, Slot, Waker, Wills};
+
+/// Lower ones belong to the node's own process.
+pub const GUEST_SLOTS: RangeInclusive<u8> = 2..=25;
+// Each guest has two reader slots, and the node needs some.
+const _: () = assert!(2 * *GUEST_SLOTS.end() as usize + 8 <= READER_SLOTS);
+
+/// Between two looks for an answer of the node.
+const LOOK: Duration = Duration::from_millis(1);
+
+pub fn ring_file(runtime: &Path, slot: u8) -> PathBuf {
+    runtime.join(format!("ring-{slot}"))
+}
+
+/// Holds a slot until it is dropped.
+pub struct Guest {
+    pub number: u8,
+    pub bell: Bell,
+    wills: Wills,
+    _lock: Lock,
+}
+
+impl Guest {
+    /// Takes a slot, or the first that is free.
+    pub fn take(bus: &Bus, wanted: Option<u8>) -> Result<Guest> {
+        let wills = Wills::of(&bus.data);
+        let (first, last, data) = (GUEST_SLOTS.start(), GUEST_SLOTS.end(), bus.data.display());
+        ensure!(
+            wanted.is_none_or(|it| GUEST_SLOTS.contains(&it)),
+            "slots are numbered from {first} to {last}"
+        );
+        for number in wanted.map_or(GUEST_SLOTS, |it| it..=it) {
+            let acquire = if wanted.is_some() { Lock::acquire_soon } else { Lock::acquire };
+            let lock = match acquire(&wills.folder(number)) {
+                Err(Error::Locked { .. }) if wanted.is_none() => continue,
+                Err(Error::Locked { pid, .. }) => {
+                    bail!("slot {number} of {data} is in use by process {pid}: stop that first")
+                }
+                lock => lock?,
+            };
+            let bell = Bell::hang(&bus.runtime, number, bus.board.clone(), &bus.watch)?;
+            return Ok(Guest { number, bell, wills, _lock: lock });
+        }
+        bail!(
+            "all slots of {data} are in use, {first} to {last}: stop a gateway or a co-located program"
+        )
+    }
+
+    /// Joins the node, and carries out the will of whoever had the slot before. `ring_bytes` counts if the
+    /// slot has no ring yet. It waits for the node until `may_wait` fails.
+    pub fn join(
+        &self,
+        bus: &Bus,
+        ring_bytes: usize,
+        mut may_wait: impl FnMut() -> Result<()>,
+    ) -> Result<Slot> {
+        let ring = self.ring(bus, ring_bytes)?;
+        let mut slot =
+            Slot::over(ring, self.number, &bus.readers, Waker::of_node(bus.board.clone()))?;
+        slot.wait_for_others();
+        loop {
+            let starts = bus.board.read(Notice::Starts);
+            slot.join(RandomState::new().hash_one(starts), || pause(bus, &mut may_wait))?;
+            // A node that died in between may have logged the join and left it in the ring. Then it is
+            // executed twice, and the incarnation that was seen is over.
+            if bus.board.read(Notice::Starts) == starts {
+                break;
+            }
+        }
+        self.carry_out_will(bus, &mut slot, may_wait)?;
+        Ok(slot)
+    }
+
+    fn ring(&self, bus: &Bus, ring_bytes: usize) -> Result<Producer> {
+        let file = ring_file(&bus.runtime, self.number);
+        let what = "is no whole ring of this version";
+        let ring = match bus.board.rings() >> self.number & 1 {
+            0 => Producer::create(&file, ring_bytes)?,
+            _ => {
+                Producer::open(&file).map_err(|_| Error::SharedFile { file: file.clone(), what })?
+            }
+        };
+        bus.watch.add(&file)?;
+        bus.board.add_ring(self.number);
+        Ok(ring)
+    }
+
+    /// When this guest is gone, however it goes, all open orders of the account are canceled.
+    pub fn make_will(&self, account: AccountId) -> Result<()> {
+        self.wills.write(self.number, account)
+    }
+
+    /// Cancels what the slot's will names, behind all that is in its ring, and waits until that is done.
+    pub fn carry_out_will(
+        &self,
+        bus: &Bus,
+        slot: &mut Slot,
+        mut may_wait: impl FnMut() -> Result<()>,
+    ) -> Result<()> {
+        let Some(account) = self.wills.read(self.number) else { return Ok(()) };
+        let (instrument, cause) = (InstrumentId::NONE, MassCancelCause::Disconnect);
+        let cancel = MassCancel { envelope: Envelope::INTERNAL, account, instrument, cause };
+        while slot.send(cancel.into(), Stamp::NEVER).is_err() {
+            pause(bus, &mut may_wait)?;
+        }
+        let (mut executions, mut answered) = (Executions::of(slot), 0);
+        while answered < slot.sent() {
+            pause(bus, &mut may_wait)?;
+            slot.poll(|seen| {
+                answered = executions.see(&seen).unwrap_or(answered);
+                Ok(())
+            })?;
+        }
+        self.wills.remove(self.number)
+    }
+}
+
+fn pause(bus: &Bus, may_wait: impl FnOnce() -> Result<()>) -> Result<()> {
+    std::thread::sleep(LOOK);
+    bus.watch.check()?;
+    may_wait()
+}

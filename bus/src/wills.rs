@@ -1,0 +1,64 @@
+//! `DIR/slots/N/will`: the account whose orders are to be canceled when the guest of a slot is gone. It lies
+//! on disk, as the orders do.
+
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use protocol::AccountId;
+use store::{Disk, Lock, Storage};
+
+/// Those of a data folder. Only whoever holds a slot changes its will.
+pub struct Wills {
+    slots: PathBuf,
+}
+
+impl Wills {
+    pub fn of(data: &Path) -> Wills {
+        Wills { slots: data.join("slots") }
+    }
+
+    /// With the slot's lock in it.
+    pub(crate) fn folder(&self, slot: u8) -> PathBuf {
+        self.slots.join(slot.to_string())
+    }
+
+    fn file(&self, slot: u8) -> PathBuf {
+        self.folder(slot).join("will")
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = (u8, AccountId)> {
+        let names = Disk.list(&self.slots).unwrap_or_default();
+        let slots = names.into_iter().filter_map(|name| name.parse().ok());
+        slots.filter_map(|slot| Some((slot, self.read(slot)?)))
+    }
+
+    /// Slots with a will whose guest is gone.
+    pub fn due(&self) -> impl Iterator<Item = u8> {
+        self.all().map(|(slot, _)| slot).filter(|slot| !Lock::is_held(&self.folder(*slot)))
+    }
+
+    pub(crate) fn read(&self, slot: u8) -> Option<AccountId> {
+        let text = fs::read_to_string(self.file(slot)).ok()?;
+        let account = AccountId(text.strip_suffix('\n')?.parse().ok()?);
+        // In a mass cancel that would be everybody.
+        (account != AccountId::NONE).then_some(account)
+    }
+
+    pub(crate) fn write(&self, slot: u8, account: AccountId) -> Result<()> {
+        let write = || {
+            let mut file = File::create(self.file(slot))?;
+            writeln!(file, "{}", account.0)?;
+            file.sync_data()?;
+            Disk.sync_directory(&self.folder(slot))
+        };
+        write().with_context(|| format!("cannot write {}", self.file(slot).display()))
+    }
+
+    pub(crate) fn remove(&self, slot: u8) -> Result<()> {
+        let removed =
+            fs::remove_file(self.file(slot)).and_then(|()| Disk.sync_directory(&self.folder(slot)));
+        removed.with_context(|| format!("cannot remove {}", self.file(slot).display()))
+    }
+}

@@ -1,0 +1,72 @@
+//! The rings of other processes, as the first stage finds them. A ring stays when its guest goes: the next
+//! guest of the slot goes on behind its last record.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use bus::ring_file;
+use store::runtime::{Board, Watch, slots_in};
+use store::{Consumer, Error};
+
+pub(crate) struct GuestRings {
+    pub(crate) board: Board,
+    runtime: PathBuf,
+    watch: Watch,
+    /// The slots whose rings are polled.
+    attached: u64,
+}
+
+impl GuestRings {
+    pub(crate) fn new(runtime: &Path, watch: Watch) -> Result<GuestRings, Error> {
+        Ok(GuestRings {
+            board: Board::open(runtime)?,
+            runtime: runtime.to_owned(),
+            watch,
+            attached: 0,
+        })
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.attached.count_ones() as usize
+    }
+
+    #[inline]
+    pub(crate) fn has_new(&self) -> bool {
+        self.board.rings() & !self.attached != 0
+    }
+
+    /// Opens those that are new. One that is damaged is removed, which ends its guest.
+    #[cold]
+    pub(crate) fn open_new(&mut self, mut attach: impl FnMut(Consumer)) {
+        for slot in slots_in(self.board.rings() & !self.attached) {
+            let file = ring_file(&self.runtime, slot);
+            match Consumer::open(&file).and_then(|ring| self.watch.add(&file).map(|()| ring)) {
+                Ok(ring) => {
+                    self.attached |= 1 << slot;
+                    attach(ring);
+                }
+                Err(_) => {
+                    eprintln!(
+                        "outcry: {} is no whole ring of this version: slot {slot} gets a new one",
+                        file.display()
+                    );
+                    // It may be gone already.
+                    let _ = fs::remove_file(&file);
+                    self.board.remove_ring(slot);
+                }
+            }
+        }
+    }
+
+    /// A ring with nonsense in it is removed: the next start would meet it again.
+    #[cold]
+    pub(crate) fn blame(&self, error: Error) -> Error {
+        match error {
+            Error::Corrupt { file, .. } if file.starts_with(&self.runtime) => {
+                let _ = fs::remove_file(&file);
+                Error::SharedFile { file, what: "is damaged" }
+            }
+            other => other,
+        }
+    }
+}

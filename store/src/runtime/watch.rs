@@ -1,0 +1,59 @@
+//! Notices when a shared file is removed, replaced or cut short. A process that maps it would go on alone,
+//! with words that nobody else sees.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use super::{BOARD_FILE, CURSORS_FILE, READERS_FILE, TIMES_FILE};
+use crate::error::Error;
+
+/// Files as they were when they were opened. Clones are the same.
+#[derive(Clone, Debug)]
+pub struct Watch(Arc<Mutex<Vec<Watched>>>);
+
+#[derive(Debug)]
+struct Watched {
+    path: PathBuf,
+    inode: u64,
+    length: u64,
+}
+
+impl Watch {
+    /// Of the files that the runtime folder of every node has.
+    pub fn of(directory: &Path) -> Result<Watch, Error> {
+        let watch = Watch(Arc::default());
+        for file in [CURSORS_FILE, READERS_FILE, BOARD_FILE, TIMES_FILE] {
+            watch.add(&directory.join(file.name))?;
+        }
+        Ok(watch)
+    }
+
+    pub fn add(&self, path: &Path) -> Result<(), Error> {
+        let mut files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if files.iter().all(|it| it.path != path) {
+            let what = "is missing";
+            let facts = fs::metadata(path)
+                .map_err(|_| Error::SharedFile { file: path.to_owned(), what })?;
+            files.push(Watched { path: path.to_owned(), inode: facts.ino(), length: facts.len() });
+        }
+        Ok(())
+    }
+
+    /// Errors: [`Error::SharedFile`].
+    pub fn check(&self) -> Result<(), Error> {
+        for Watched { path, inode, length } in
+            &*self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        {
+            let what = match fs::metadata(path) {
+                Err(_) => "was removed",
+                Ok(facts) if facts.ino() != *inode => "was replaced",
+                Ok(facts) if facts.len() < *length => "was cut short",
+                Ok(_) => continue,
+            };
+            return Err(Error::SharedFile { file: path.clone(), what });
+        }
+        Ok(())
+    }
+}
