@@ -33,6 +33,7 @@ const BELOW_APP: &[&str] = &[
     "node",
     "chronicle",
     "clients",
+    "colo",
     "simulation",
     "captures",
     "drill",
@@ -56,6 +57,7 @@ const ALL: &[&str] = &[
     "node",
     "chronicle",
     "clients",
+    "colo",
     "simulation",
     "captures",
     "drill",
@@ -106,6 +108,12 @@ const ROWS: &[Row] = &[
     row("app", "5", BELOW_APP, "rules of fields"),
     row("tests", "6", ALL, "–"),
     row("clients", "beside", &["protocol"], "everything behind the wire"),
+    row(
+        "clients/colo",
+        "beside",
+        &["protocol", "marketdata", "accounts", "bus"],
+        "engine, gateway, sockets",
+    ),
     row("lab", "beside", BELOW_APP, "app"),
     row("bench", "beside", ALL, "–"),
     row("fuzz", "beside", ALL, "–"),
@@ -148,6 +156,7 @@ const ONLY_IN: &[(&str, &[&str])] = &[
             "app",
             "xtask",
             "bus",
+            "clients/colo",
             "console",
             "node",
             "chronicle",
@@ -274,7 +283,9 @@ const LEAVES: &[&str] = &["clients/", "lab/"];
 /// The row of a crate: its own, or for a leaf of a folder theirs.
 fn row_of(each: &Crate) -> Option<&'static Row> {
     let folder = each.path.split('/').next().unwrap_or("");
-    ROWS.iter().find(|row| row.name == folder)
+    [each.path.as_str(), folder]
+        .into_iter()
+        .find_map(|name| ROWS.iter().find(|row| row.name == name))
 }
 
 fn placement(each: &Crate) -> Vec<String> {

@@ -480,6 +480,20 @@ pub enum Capture {
 pub enum Bench {
     /// Replay an operation file: speed, percentiles, trades, volume, hash
     Engine(BenchEngine),
+    /// Start an exchange and trade on it through shared memory, in turn with its WebSocket API
+    Colo(BenchColo),
+}
+
+#[derive(Debug, Args)]
+pub struct BenchColo {
+    /// Orders of one round, each with its cancel
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    pub orders: u64,
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..))]
+    pub rounds: u8,
+    /// Any setting of the exchange: `--set log.durability=async`; by default its logs lie in memory
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
 }
 
 #[derive(Debug, Args)]

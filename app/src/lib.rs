@@ -2,6 +2,7 @@
 //! rule of any field.
 
 pub mod admin;
+pub mod bench_colo;
 pub mod bundle;
 pub mod cli;
 pub mod cluster;

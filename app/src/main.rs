@@ -17,8 +17,8 @@ use console::Signals;
 use outcry::cli::{Bench, Capture, Cli, ClusterCommand, Command, Drill, Run};
 use outcry::feed::{self, Feed};
 use outcry::{
-    admin, bundle, cluster, commands, copies, doctor, load, names, reading, repair, report, serve,
-    top,
+    admin, bench_colo, bundle, cluster, commands, copies, doctor, load, names, reading, repair,
+    report, serve, top,
 };
 use story::plain::{Screen, shown};
 
@@ -49,7 +49,7 @@ fn main() -> ExitCode {
 fn code_of(error: &anyhow::Error) -> u8 {
     match error.downcast_ref::<operations::Error>() {
         Some(operations::Error::Invalid { .. }) => BAD_INPUT,
-        _ if serve::is_of_shared_file(error) => store::map::MEMORY_GONE as u8,
+        _ if bus::is_of_shared_file(error) => bus::MEMORY_GONE as u8,
         _ => 1,
     }
 }
@@ -136,6 +136,9 @@ fn run(command: Command) -> Result<bool> {
         Command::Feed(Feed::Watch(args)) => feed::watch(&args, &signals()?).map(|()| true)?,
         Command::Feed(Feed::Record(args)) => feed::record(&args, &signals()?, out)?,
         Command::Feed(Feed::Replay(args)) => feed::replay(&args, &signals()?, out)?,
+        Command::Bench(Bench::Colo(args)) => {
+            bench_colo::run(&args, &signals()?, out).map(|()| true)?
+        }
         Command::Bench(Bench::Engine(args)) => {
             operations::bench_engine(&args.ops, args.book_only, out).map(|()| true)?
         }

@@ -74,3 +74,8 @@ impl Drop for Bus {
         }
     }
 }
+
+/// Has a file that processes share gone bad? Another start mends that.
+pub fn is_of_shared_file(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(store::Error::SharedFile { .. }))
+}

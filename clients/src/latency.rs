@@ -30,7 +30,7 @@ impl Latencies {
         self.0.saturating_record(nanoseconds.max(1));
     }
 
-    pub(crate) fn percentiles(&self) -> Percentiles {
+    pub fn percentiles(&self) -> Percentiles {
         Percentiles {
             count: self.0.len(),
             p50_ns: self.0.value_at_quantile(0.5),
@@ -59,7 +59,7 @@ pub struct Percentiles {
 }
 
 /// The line above columns of [`Percentiles`].
-pub(crate) struct PercentilesHeading;
+pub struct PercentilesHeading;
 
 impl fmt::Display for PercentilesHeading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,0 +1,180 @@
+//! `outcry bench colo`: a co-located program beside a client of the WebSocket API, on an exchange of their
+//! own in another process.
+
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail, ensure};
+use clients::probe::{self, ProbeOptions};
+use clients::{Latencies, Percentiles, PercentilesHeading};
+use colo::{Session, Update};
+use console::Signals;
+use drill::Venue;
+use protocol::command::OrderRequest;
+use protocol::{OrderId, Quantity, SCALE, Side};
+
+use crate::cli;
+use crate::serve::demo::QUIET_SYMBOL;
+
+/// Orders in flight when it is about speed: the demo allows an account 200 open ones.
+const IN_FLIGHT: u64 = 190;
+/// So long an answer may take.
+const PATIENCE: Duration = Duration::from_secs(10);
+const LOOK: Duration = Duration::from_millis(10);
+
+pub fn run(args: &cli::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
+    let folder = tempfile::tempdir().context("cannot make a folder for the exchange")?;
+    let memory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir())?;
+    let _exchange = Exchange::start(folder.path(), memory.path(), &args.set)?;
+    let data = folder.path().join("data");
+    let venue = Venue::of(&data.join("demo.env"))?;
+    let (mut symbols, assets) = venue.symbols(&[QUIET_SYMBOL.to_owned()])?;
+    let socket = ProbeOptions {
+        ws: venue.ws.clone(),
+        credentials: venue.account("socket", &assets)?,
+        symbol: symbols.pop().context("the demo lacks its symbol")?,
+        rounds: args.orders,
+        warm_up: 0,
+        spin: false,
+    };
+    let session = Session::open(&data, &venue.account("colo", &assets)?.key)?;
+    let mut trader = Trader::new(session, &signals.stop)?;
+    let (mut rows, mut rates) = (<[Vec<Percentiles>; 3]>::default(), Vec::new());
+    for round in 1..=args.rounds {
+        eprintln!("outcry: round {round} of {}", args.rounds);
+        rows[0].push(trader.one_by_one(args.orders, |_| thread::yield_now())?);
+        rows[1].push(trader.one_by_one(args.orders, |session| session.wait(LOOK))?);
+        rows[2].push(probe::run(&socket, &signals.stop)?.place);
+        rates.push(trader.together(args.orders)?);
+    }
+    writeln!(out, "order to answer, one in flight; the median of {} rounds in turn", args.rounds)?;
+    writeln!(out, "{:<16}{PercentilesHeading}", "")?;
+    for (name, mut row) in
+        ["ring, polling", "ring, sleeping", "WebSocket API"].into_iter().zip(rows)
+    {
+        row.sort_unstable_by_key(|it| it.p50_ns);
+        writeln!(out, "{name:<16}{}", row[row.len() / 2])?;
+    }
+    rates.sort_unstable();
+    writeln!(
+        out,
+        "{} orders and cancels/s over the ring, {IN_FLIGHT} in flight",
+        rates[rates.len() / 2]
+    )?;
+    trader.session.close()
+}
+
+/// The demo without bots; killed when dropped.
+struct Exchange(Child);
+
+impl Exchange {
+    fn start(folder: &Path, memory: &Path, settings: &[String]) -> Result<Exchange> {
+        let (ready, said) = (folder.join("ready"), folder.join("said"));
+        let own = [
+            "log.durability=memory".to_owned(),
+            format!("data.runtime_directory={}", memory.display()),
+        ];
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["serve", "--demo", "--no-bots", "--with-parent", "--listen", "127.0.0.1:0"]);
+        command.arg("--data").arg(folder.join("data")).arg("--ready-file").arg(&ready);
+        command.args(own.iter().chain(settings).flat_map(|setting| ["--set", setting]));
+        let mut exchange =
+            Exchange(command.stdin(Stdio::piped()).stderr(File::create(&said)?).spawn()?);
+        while !ready.exists() {
+            if exchange.0.try_wait()?.is_some() {
+                bail!("the exchange does not start: {}", fs::read_to_string(&said)?.trim_end());
+            }
+            thread::sleep(LOOK);
+        }
+        Ok(exchange)
+    }
+}
+
+impl Drop for Exchange {
+    fn drop(&mut self) {
+        // It may have ended by itself.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// Places an order that rests, again and again, and cancels it.
+struct Trader<'a> {
+    session: Session,
+    order: OrderRequest,
+    /// Orders that were answered and are to be canceled.
+    open: Vec<OrderId>,
+    stop: &'a AtomicBool,
+}
+
+impl Trader<'_> {
+    fn new(session: Session, stop: &AtomicBool) -> Result<Trader<'_>> {
+        let instrument =
+            session.market().by_symbol(QUIET_SYMBOL).context("the demo lacks its symbol")?;
+        let order = session.limit(
+            instrument.id,
+            Side::Buy,
+            Quantity(SCALE),
+            instrument.definition.reference_price,
+        );
+        Ok(Trader { session, order, open: Vec::new(), stop })
+    }
+
+    fn one_by_one(&mut self, orders: u64, wait: fn(&Session)) -> Result<Percentiles> {
+        let mut latencies = Latencies::new();
+        for _ in 0..orders {
+            let began = Instant::now();
+            self.session.place(self.order)?;
+            self.listen(wait)?;
+            latencies.record(began.elapsed().as_nanos() as u64);
+            self.cancel()?;
+            self.listen(wait)?;
+        }
+        Ok(latencies.percentiles())
+    }
+
+    /// Commands a second.
+    fn together(&mut self, orders: u64) -> Result<u128> {
+        let (began, mut placed) = (Instant::now(), 0);
+        while placed < orders || self.session.unanswered() > 0 {
+            while placed < orders && (self.session.unanswered() as u64) < IN_FLIGHT {
+                self.session.place(self.order)?;
+                placed += 1;
+            }
+            self.listen(|_| thread::yield_now())?;
+            self.cancel()?;
+        }
+        Ok(u128::from(2 * orders) * 1_000_000_000 / began.elapsed().as_nanos().max(1))
+    }
+
+    fn cancel(&mut self) -> Result<()> {
+        Ok(self.open.drain(..).try_for_each(|order| self.session.cancel(order).map(drop))?)
+    }
+
+    /// Until at least one answer has come.
+    fn listen(&mut self, wait: fn(&Session)) -> Result<()> {
+        let (began, unanswered, mut refusal) = (Instant::now(), self.session.unanswered(), None);
+        loop {
+            self.session.poll(|update| {
+                if let Update::Answer(answer) = update {
+                    self.open.extend(answer.order);
+                    refusal = refusal.or(answer.refusal);
+                }
+            })?;
+            if let Some(reason) = refusal {
+                bail!("the exchange refuses an order of the bench: {reason}");
+            }
+            ensure!(!self.stop.load(Ordering::Relaxed), "stopped");
+            if self.session.unanswered() < unanswered {
+                return Ok(());
+            }
+            ensure!(began.elapsed() < PATIENCE, "the exchange does not answer");
+            wait(&self.session);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Makes a command the account's own, with the checks that need no state. All others are the engine's.
+
+use std::hash::{BuildHasher, RandomState};
+
+use accounts::ids::{STRATEGY_TYPE_MIN, id_from, is_allowed};
+use protocol::command::{ClientOrderId, ListedOrder, OrderRequest};
+use protocol::{AccountId, Command};
+
+use crate::refusal::NotSent;
+
+pub(crate) struct Admission {
+    account: AccountId,
+    /// Of the ids that are drawn.
+    seed: u64,
+    drawn: u64,
+}
+
+impl Admission {
+    pub(crate) fn of(account: AccountId) -> Admission {
+        Admission { account, seed: RandomState::new().hash_one(account), drawn: 0 }
+    }
+
+    /// Fills in the account and missing client order ids. Gives how many orders the command places.
+    pub(crate) fn admit(&mut self, command: &mut Command) -> Result<u32, NotSent> {
+        match command {
+            Command::NewOrder(it) => self.order(&mut it.request).map(|()| u32::from(!it.dry_run)),
+            Command::NewOrderWithTerms(it) => {
+                self.order(&mut it.request).map(|()| u32::from(!it.dry_run))
+            }
+            Command::CancelReplace(it) => {
+                check(&[it.cancel_original_client_order_id, it.cancel_client_order_id])?;
+                self.order(&mut it.request).map(|()| 1)
+            }
+            Command::NewOrderList(it) => {
+                it.account = self.account;
+                self.name(&mut it.list_client_order_id)?;
+                let listed = it.orders.iter_mut().filter(|order| **order != ListedOrder::EMPTY);
+                listed.map(|order| self.order(&mut order.request).map(|()| 1)).sum()
+            }
+            Command::AmendOrder(it) => {
+                self.name(&mut it.new_client_order_id)?;
+                self.change(&mut it.account, &[it.client_order_id])
+            }
+            Command::CancelOrder(it) => self.change(&mut it.account, &[]),
+            Command::CancelAllOrders(it) => self.change(&mut it.account, &[]),
+            Command::CancelNamedOrder(it) => {
+                self.change(&mut it.account, &[it.client_order_id, it.cancel_client_order_id])
+            }
+            Command::CancelOrderList(it) => {
+                self.change(&mut it.account, &[it.list_client_order_id, it.cancel_client_order_id])
+            }
+            _ => Err(NotSent::NotForClients),
+        }
+    }
+
+    fn order(&mut self, request: &mut OrderRequest) -> Result<(), NotSent> {
+        request.account = self.account;
+        if (1..STRATEGY_TYPE_MIN).contains(&u64::from(request.strategy_type)) {
+            return Err(NotSent::StrategyType);
+        }
+        self.name(&mut request.client_order_id)
+    }
+
+    /// Of a command about orders that are there.
+    fn change(&self, account: &mut AccountId, ids: &[ClientOrderId]) -> Result<u32, NotSent> {
+        *account = self.account;
+        check(ids).map(|()| 0)
+    }
+
+    fn name(&mut self, id: &mut ClientOrderId) -> Result<(), NotSent> {
+        if !id.is_empty() {
+            return check(&[*id]);
+        }
+        self.drawn += 1;
+        *id = id_from(self.seed, self.drawn);
+        Ok(())
+    }
+}
+
+fn check(ids: &[ClientOrderId]) -> Result<(), NotSent> {
+    ids.iter().all(is_allowed).then_some(()).ok_or(NotSent::ClientOrderId)
+}

@@ -1,0 +1,19 @@
+//! Trades from the exchange's own machine, without a socket: commands go into a ring in shared memory, and
+//! what happens is read from the event log.
+//!
+//! A [`Session`] belongs to one account. Its orders meet the same checks, limits and ids as those of the API,
+//! and are all canceled when the program ends, however it ends. `examples/maker.rs` is a whole program;
+//! docs/colo.md is the manual.
+
+mod admit;
+mod refusal;
+mod session;
+mod views;
+
+pub use accounts::{Account, Balance, Order};
+pub use bus::{MEMORY_GONE, is_of_shared_file};
+pub use marketdata::{Instrument, Market};
+pub use protocol;
+pub use refusal::NotSent;
+pub use session::Session;
+pub use views::{Answer, Request, Update};

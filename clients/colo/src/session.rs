@@ -1,0 +1,280 @@
+//! One account's way into the exchange.
+
+use std::collections::VecDeque;
+use std::path::Path;
+use std::thread;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use accounts::{Account, Order};
+use anyhow::{Context, Result, ensure};
+use bus::{Bus, EventReader, Guest, Slot, Wills, places_an_order};
+use marketdata::Market;
+use protocol::command::{CancelAllOrders, CancelOrder, NewOrder, OrderRequest, key_permission};
+use protocol::{
+    AccountId, ApiKey, CancelRestrictions, Command, Envelope, Event, InstrumentId, OrderId, Price,
+    Quantity, SECOND_NS, Side, Stamp,
+};
+
+use crate::admit::Admission;
+use crate::refusal::NotSent;
+use crate::views::{Answer, Request, Update, Views};
+
+/// Of a slot that has no ring yet.
+const RING_BYTES: usize = 4 << 20;
+/// Commands whose answers were not polled yet. Cancels may be as many again.
+const UNANSWERED_MAX: usize = 65_536;
+/// A command without a deadline is refused when it waits longer, as with the API's default `recvWindow`.
+const WINDOW_NS: u64 = 5 * SECOND_NS;
+/// So long opening and closing wait for the node.
+const PATIENCE: Duration = Duration::from_secs(30);
+/// How often the shared files are looked at, and a node that is waited for.
+const LOOK: Duration = Duration::from_millis(100);
+
+/// Trades for one account. It lasts over restarts of the node.
+///
+/// **Invariants:** `in_flight` is the sum of `unanswered`.
+pub struct Session {
+    slot: Slot,
+    guest: Guest,
+    views: Views,
+    admission: Admission,
+    account: AccountId,
+    /// And since when it is this account's.
+    key: (ApiKey, Stamp),
+    /// The orders that each command places, the oldest command first.
+    unanswered: VecDeque<u32>,
+    in_flight: u32,
+    /// Of the own command that is being read.
+    answer: Answer,
+    /// The newest stored time, and the clock when it was seen.
+    newest: (Stamp, Instant),
+    looked: Instant,
+    /// Dropped after the readers.
+    bus: Bus,
+}
+
+impl Session {
+    /// Joins the running exchange of a data folder, as the account of an API key.
+    ///
+    /// From here on a shared file that is cut short ends the process with [`crate::MEMORY_GONE`].
+    ///
+    /// Errors: no node runs there, the key may not trade, the account has a session already.
+    pub fn open(data: impl AsRef<Path>, key: &str) -> Result<Session> {
+        let data = data.as_ref();
+        bus::end_when_memory_is_gone().context("cannot catch a signal")?;
+        let bus = Bus::find(data, "co-located program")?.with_context(|| {
+            format!("no node runs on {}: start `outcry serve` or `outcry run node`", data.display())
+        })?;
+        let (mut views, mut reader) = begin(&bus)?;
+        let mut newest = Stamp(0);
+        let mut catch_up = |views: &mut Views| {
+            reader.poll(|seen| {
+                newest = seen.command.stamp;
+                views.apply(seen.event, newest);
+                Ok(())
+            })
+        };
+        catch_up(&mut views)?;
+        let key = ApiKey::new(key).map_err(|_| NotSent::Key)?;
+        let accounts::Key { account, added, .. } = *trading_key(&views, &key)?;
+        // Its last session is cleared away first: a cancel that came later would take new orders along.
+        let last = Wills::of(data).all().find(|will| will.1 == account).map(|will| will.0);
+        let guest = Guest::take(&bus, last).map_err(|error| match last {
+            Some(_) => error.context("this account has a session already"),
+            None => error,
+        })?;
+        let mut slot = guest.join(&bus, RING_BYTES, patience())?;
+        guest.make_will(account)?;
+        catch_up(&mut views)?;
+        slot.read_with(reader);
+        Ok(Session {
+            slot,
+            guest,
+            views,
+            admission: Admission::of(account),
+            account,
+            key: (key, added),
+            unanswered: VecDeque::new(),
+            in_flight: 0,
+            answer: Answer::default(),
+            newest: (newest, Instant::now()),
+            looked: Instant::now(),
+            bus,
+        })
+    }
+
+    /// Instruments, books, trades and candles, as of the last poll.
+    pub fn market(&self) -> &Market {
+        &self.views.market
+    }
+
+    /// Balances and the ids of open orders, as of the last poll.
+    pub fn account(&self) -> &Account {
+        self.views.accounts.account(self.account).expect("no account is ever removed")
+    }
+
+    /// An order of the account that is open, or was closed a moment ago.
+    pub fn order(&self, id: OrderId) -> Option<&Order> {
+        self.views.accounts.order(id).filter(|order| order.account == self.account)
+    }
+
+    /// Commands whose answers were not polled yet.
+    pub fn unanswered(&self) -> usize {
+        self.unanswered.len()
+    }
+
+    /// A limit order that is good till canceled, to be changed as needed and then placed.
+    pub fn limit(
+        &self,
+        instrument: InstrumentId,
+        side: Side,
+        quantity: Quantity,
+        price: Price,
+    ) -> OrderRequest {
+        let request = OrderRequest { instrument, side, quantity, price, ..OrderRequest::EMPTY };
+        let defined = self.market().instrument(instrument).map(|it| it.definition.default_stp_mode);
+        OrderRequest { stp_mode: defined.unwrap_or(request.stp_mode), ..request }
+    }
+
+    pub fn place(&mut self, request: OrderRequest) -> Result<Request, NotSent> {
+        self.send(NewOrder { envelope: Envelope::INTERNAL, request, dry_run: false })
+    }
+
+    pub fn cancel(&mut self, order: OrderId) -> Result<Request, NotSent> {
+        let Order { account, instrument, .. } = *self.order(order).ok_or(NotSent::UnknownOrder)?;
+        let restrictions = CancelRestrictions::None;
+        self.send(CancelOrder {
+            envelope: Envelope::INTERNAL,
+            account,
+            instrument,
+            order,
+            restrictions,
+        })
+    }
+
+    pub fn cancel_all(&mut self, instrument: InstrumentId) -> Result<Request, NotSent> {
+        self.send(CancelAllOrders {
+            envelope: Envelope::INTERNAL,
+            account: self.account,
+            instrument,
+        })
+    }
+
+    /// Sends any command that a client may send, and does not wait. It fills in the account, client order ids
+    /// that are empty, and a deadline if the envelope has none.
+    pub fn send(&mut self, command: impl Into<Command>) -> Result<Request, NotSent> {
+        let mut command = command.into();
+        let key = trading_key(&self.views, &self.key.0)?;
+        if key.added != self.key.1 {
+            return Err(NotSent::Key);
+        }
+        let (orders, now) = (self.admission.admit(&mut command)?, self.now());
+        if !key.may(key_permission::UNLIMITED) {
+            let Views { counts, rules, .. } = &self.views;
+            counts
+                .may_place(rules, self.account, orders, self.in_flight, now)
+                .map_err(NotSent::TooManyOrders)?;
+        }
+        let is_busy = match places_an_order(&command) {
+            true => self.unanswered() >= UNANSWERED_MAX || self.bus.is_short(),
+            false => self.unanswered() >= 2 * UNANSWERED_MAX || self.bus.is_stalled(),
+        };
+        let deadline = match command.envelope().deadline {
+            Stamp::NEVER => Stamp(now.0.saturating_add(WINDOW_NS)),
+            deadline => deadline,
+        };
+        if is_busy || self.slot.send(command, deadline).is_err() {
+            return Err(NotSent::Busy);
+        }
+        self.unanswered.push_back(orders);
+        self.in_flight += orders;
+        Ok(Request(self.slot.sent()))
+    }
+
+    /// Stored time: it follows the clock, and stays ahead of one that was set back.
+    pub fn now(&self) -> Stamp {
+        let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let stored = Duration::from_nanos(self.newest.0.0) + self.newest.1.elapsed();
+        Stamp(u64::try_from(clock.max(stored).as_nanos()).unwrap_or(u64::MAX))
+    }
+
+    /// Tells all that has happened since the last poll, and does not wait. False: the log has nothing new.
+    ///
+    /// Errors: the session is over. A shared file has gone bad, or retention has dropped this reader.
+    pub fn poll(&mut self, mut see: impl FnMut(Update<'_>)) -> Result<bool> {
+        let (origin, moment) = (self.slot.origin(), Instant::now());
+        let polled = self.slot.poll(|seen| {
+            self.newest = (seen.command.stamp, moment);
+            self.views.apply(seen.event, seen.command.stamp);
+            self.views.tell(seen.event, self.account, &mut see);
+            if Slot::is_own(&origin, &seen) && completes(&mut self.answer, seen.event) {
+                self.in_flight -= self.unanswered.pop_front().unwrap_or(0);
+                see(Update::Answer(self.answer));
+            }
+            Ok(())
+        });
+        if polled.is_err() || moment > self.looked + LOOK {
+            self.looked = moment;
+            self.bus.watch.check()?;
+        }
+        polled
+    }
+
+    /// Sleeps until there may be something to poll, for at most so long. A program with a core of its own
+    /// polls without.
+    pub fn wait(&self, longest: Duration) {
+        self.guest.bell.wait(|| self.slot.has_news(), longest.min(LOOK));
+    }
+
+    /// Cancels all open orders of the account and waits until that is done. For a session that is only
+    /// dropped, or whose process dies, the node does it.
+    pub fn close(mut self) -> Result<()> {
+        self.guest.carry_out_will(&self.bus, &mut self.slot, patience())
+    }
+}
+
+/// Notes an event of an own command; true when that is answered.
+fn completes(answer: &mut Answer, event: &Event) -> bool {
+    match event {
+        Event::CommandBegan(it) => {
+            *answer = Answer { request: Request(it.origin.number), ..Answer::default() }
+        }
+        Event::OrderAccepted(it) => answer.order = answer.order.or(Some(it.order)),
+        Event::OrderAcceptedWithTerms(it) => answer.order = answer.order.or(Some(it.order)),
+        Event::CommandRefused(it) => answer.refusal = answer.refusal.or(Some(it.reason)),
+        _ => {}
+    }
+    matches!(event, Event::CommandAnswered(_))
+}
+
+fn trading_key<'v>(views: &'v Views, key: &ApiKey) -> Result<&'v accounts::Key, NotSent> {
+    let may =
+        |key: &&accounts::Key| key.may(key_permission::TRADE) && key.may(key_permission::USER_DATA);
+    views.accounts.keys.get(key).filter(may).ok_or(NotSent::Key)
+}
+
+/// Where there is nothing to begin with, the node is asked for a snapshot.
+fn begin(bus: &Bus) -> Result<(Views, EventReader)> {
+    let (may_wait, mut has_asked) = (patience(), false);
+    loop {
+        if let Some(begun) = Views::begin(bus)? {
+            return Ok(begun);
+        }
+        if !std::mem::replace(&mut has_asked, true) {
+            bus.request_snapshot();
+        }
+        may_wait()?;
+        thread::sleep(LOOK);
+    }
+}
+
+fn patience() -> impl Fn() -> Result<()> {
+    let began = Instant::now();
+    move || {
+        ensure!(
+            began.elapsed() < PATIENCE,
+            "the node has not answered for {PATIENCE:?}: see what it says"
+        );
+        Ok(())
+    }
+}
