@@ -29,19 +29,37 @@ const LOOK: Duration = Duration::from_millis(3);
 /// Status of a child whose parent is gone.
 const ORPHANED: i32 = 86;
 
-/// Does nothing but in the child, where it is the program.
-#[test]
-fn be_outcry() {
-    let Ok(arguments) = std::env::var(ARGUMENTS) else { return };
+/// Those of a child, which from here on ends with its parent; none: this is no child.
+pub(super) fn arguments() -> Option<Vec<String>> {
+    let arguments = std::env::var(ARGUMENTS).ok()?;
     thread::spawn(|| {
         let _ = std::io::stdin().read(&mut [0]);
         std::process::exit(ORPHANED);
     });
+    Some(arguments.split(SEPARATOR).map(str::to_owned).collect())
+}
+
+/// Waits until something is so.
+#[track_caller]
+pub(super) fn until(what: &str, mut is_so: impl FnMut() -> bool) {
+    let deadline = Instant::now() + PATIENCE;
+    while !is_so() {
+        assert!(Instant::now() < deadline, "waited in vain until {what}");
+        thread::park_timeout(LOOK);
+    }
+}
+
+/// Does nothing but in the child, where it is the program.
+#[test]
+fn be_outcry() {
+    let Some(arguments) = arguments() else { return };
     let signals = Signals::default();
     signal_hook::flag::register(SIGTERM, signals.stop.clone()).unwrap();
-    let arguments = ["outcry"].into_iter().chain(arguments.split(SEPARATOR));
+    let arguments = ["outcry"].into_iter().chain(arguments.iter().map(String::as_str));
     let done = match Cli::parse_from(arguments).command {
         cli::Command::Serve(args) => outcry::serve::serve(&args, &signals),
+        cli::Command::Run(cli::Run::Node(args)) => outcry::serve::run_node(&args, &signals),
+        cli::Command::Run(cli::Run::Gateway(args)) => outcry::serve::run_gateway(&args, &signals),
         cli::Command::Load(args) => {
             outcry::load::load(&args, &signals, &mut std::io::stderr()).map(drop)
         }
@@ -49,6 +67,10 @@ fn be_outcry() {
         cli::Command::Feed(outcry::feed::Feed::Watch(args)) => outcry::feed::watch(&args, &signals),
         other => panic!("not run by any test: {other:?}"),
     };
+    if let Some(error) = done.as_ref().err().filter(|error| bus::is_of_shared_file(error)) {
+        eprintln!("outcry: {error:#}");
+        std::process::exit(bus::MEMORY_GONE);
+    }
     done.unwrap_or_else(|error| panic!("outcry: {error:#}"));
 }
 
@@ -61,10 +83,15 @@ pub(super) struct Process {
 impl Process {
     /// `log` gets what it says.
     pub(super) fn start(arguments: &[&str], log: &Path) -> Process {
+        Process::of_test("serve::child::be_outcry", arguments, log)
+    }
+
+    /// A child that runs another test, which asks for [`arguments`].
+    pub(super) fn of_test(test: &str, arguments: &[&str], log: &Path) -> Process {
         let said = File::options().create(true).append(true).open(log).unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
         command
-            .args(["--exact", "serve::child::be_outcry", "--nocapture", "--test-threads=1"])
+            .args(["--exact", test, "--nocapture", "--test-threads=1"])
             .env(ARGUMENTS, arguments.join(&SEPARATOR.to_string()))
             .stdin(Stdio::piped())
             .stdout(said.try_clone().unwrap())
@@ -130,6 +157,9 @@ impl Drop for Process {
 pub(super) struct Setting {
     /// Of the data, the log of what it says, and its shared memory.
     folder: PathBuf,
+    /// What is run, and what tells it from other processes of the folder.
+    command: &'static [&'static str],
+    name: &'static str,
     arguments: Vec<String>,
 }
 
@@ -142,12 +172,11 @@ impl Setting {
     fn new(folder: &Path) -> Setting {
         let (data, shared) = (folder.join("data"), folder.join("shm"));
         fs::create_dir_all(&shared).unwrap();
-        let setting = Setting { folder: folder.to_owned(), arguments: Vec::new() };
-        let setting = setting.with(&["serve", "--listen", "127.0.0.1:0"]);
+        let command = &["serve", "--listen", "127.0.0.1:0"];
+        let setting =
+            Setting { folder: folder.to_owned(), command, name: "", arguments: Vec::new() };
         let setting = setting.with(&["--data", data.to_str().unwrap()]);
-        let ready = setting.ready_file();
         setting
-            .with(&["--ready-file", ready.to_str().unwrap()])
             .set("data.runtime_directory", shared.to_str().unwrap())
             .set("log.segment_bytes", "4194304")
     }
@@ -170,7 +199,17 @@ impl Setting {
         setting.set("admin.token", TOKEN)
     }
 
-    fn with(mut self, arguments: &[&str]) -> Setting {
+    /// `run node` with the same settings.
+    pub(super) fn node(&self) -> Setting {
+        Setting { command: &["run", "node"], name: "node", ..self.clone() }
+    }
+
+    /// `run gateway` with the same settings.
+    pub(super) fn gateway(&self, name: &'static str) -> Setting {
+        Setting { command: &["run", "gateway", "--listen", "127.0.0.1:0"], name, ..self.clone() }
+    }
+
+    pub(super) fn with(mut self, arguments: &[&str]) -> Setting {
         self.arguments.extend(arguments.iter().map(|it| (*it).to_owned()));
         self
     }
@@ -180,7 +219,7 @@ impl Setting {
     }
 
     fn ready_file(&self) -> PathBuf {
-        self.folder.join("ready.json")
+        self.folder.join("ready").with_added_extension(self.name)
     }
 
     pub(super) fn shared_memory(&self) -> PathBuf {
@@ -193,7 +232,8 @@ impl Setting {
 
     /// `cluster begin` with the same settings.
     pub(super) fn begin_cluster(&self) {
-        let arguments = ["outcry"].into_iter().chain(self.arguments.iter().map(String::as_str));
+        let arguments =
+            ["outcry", "serve"].into_iter().chain(self.arguments.iter().map(String::as_str));
         let cli::Command::Serve(args) = Cli::parse_from(arguments).command else {
             panic!("not the settings of a server")
         };
@@ -202,14 +242,20 @@ impl Setting {
 
     /// Starts it and does not wait.
     pub(super) fn spawn(&self) -> Process {
-        let _ = fs::remove_file(self.ready_file());
-        let arguments: Vec<&str> = self.arguments.iter().map(String::as_str).collect();
-        Process::start(&arguments, &self.folder.join("log"))
+        let ready = self.ready_file();
+        let _ = fs::remove_file(&ready);
+        let mut arguments = [self.command, &["--ready-file", ready.to_str().unwrap()]].concat();
+        arguments.extend(self.arguments.iter().map(String::as_str));
+        Process::start(&arguments, &self.folder.join("log").with_added_extension(self.name))
     }
 
     /// Starts it and waits until it serves.
     pub(super) fn start(&self) -> Server {
-        let mut process = self.spawn();
+        self.started(self.spawn())
+    }
+
+    /// Waits until what was spawned is ready. A node has no addresses.
+    pub(super) fn started(&self, mut process: Process) -> Server {
         let deadline = Instant::now() + PATIENCE;
         let ready = loop {
             if let Ok(text) = fs::read_to_string(self.ready_file()) {
@@ -221,7 +267,7 @@ impl Setting {
             thread::park_timeout(LOOK);
         };
         let ready: Value = serde_json::from_str(&ready).unwrap();
-        let text = |name: &str| ready[name].as_str().unwrap().to_owned();
+        let text = |name: &str| ready[name].as_str().unwrap_or_default().to_owned();
         let (http, ws) = (text("http"), text("ws"));
         let env = read_env(&self.data().join("demo.env"));
         let token = env.get("ADMIN_TOKEN").map_or(TOKEN, String::as_str).to_owned();

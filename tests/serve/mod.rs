@@ -31,6 +31,7 @@ mod neighbours;
 mod orders;
 mod page;
 mod pages;
+mod processes;
 mod readiness;
 mod released;
 mod report;

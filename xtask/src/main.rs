@@ -35,8 +35,10 @@ usage: cargo xtask <what>
   bench pipeline|cluster|gateway|feed|measuring|report [...]
                                release benchmarks; further arguments go to the bench
   bench operations a|b|c FILE  writes an operation file, for `outcry bench engine --ops`
-  crash [--serve] [--runs N]   kills the simulator N times (1000), or with --serve the server under
-                               load (500), and checks what is found after; alone: both
+  crash [--serve | --processes] [--runs N]
+                               kills the simulator N times (1000), the server under load (500), or a node
+                               and two gateways (500 each), and checks what is found after; alone: the
+                               first two
   depth [--seconds N]          keeps books by the documented procedure for N seconds (60)
   feed [--seconds N]           a feed of our own exchange, with all faults for N seconds (60)
   neighbours [BINARY]          a good client beside each kind of bad one: p50 and p99; fails when it is
@@ -78,6 +80,8 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["crash", "--runs", runs] => crash(root, runs),
         ["crash", "--serve"] => crash_serve(root, "500"),
         ["crash", "--serve", "--runs", runs] => crash_serve(root, runs),
+        ["crash", "--processes"] => crash_processes(root, "500"),
+        ["crash", "--processes", "--runs", runs] => crash_processes(root, runs),
         ["depth"] => depth(root, "60"),
         ["depth", "--seconds", seconds] => depth(root, seconds),
         ["feed"] => feed(root, "60"),
@@ -114,6 +118,11 @@ fn crash(root: &Path, runs: &str) -> Result<()> {
 fn crash_serve(root: &Path, runs: &str) -> Result<()> {
     let setting = ("OUTCRY_SERVE_CRASH_RUNS", count(runs)?);
     tests(root, "serve::killed", setting, &["--release"], &["--nocapture"])
+}
+
+fn crash_processes(root: &Path, runs: &str) -> Result<()> {
+    let setting = ("OUTCRY_PROCESSES_CRASH_RUNS", count(runs)?);
+    tests(root, "serve::processes::killed", setting, &["--release"], &["--nocapture"])
 }
 
 fn depth(root: &Path, seconds: &str) -> Result<()> {

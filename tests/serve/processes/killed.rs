@@ -1,0 +1,220 @@
+//! `kill -9` of a node and of two gateways in random order, also while they start. `outcry load` trades
+//! through each gateway and writes down every answer, and each gateway's depth stream is followed.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use node::offline::Folder;
+use protocol::{Event, RejectReason};
+use store::segment::LogKind;
+use store::sim::Random;
+
+use super::SYMBOL;
+use crate::serve::api::units;
+use crate::serve::child::{PATIENCE, Process, Server, Setting, until};
+use crate::serve::http::Http;
+use crate::serve::socket::{Got, Socket};
+
+/// How often each process is killed. `cargo xtask crash --processes` asks for more.
+const RUNS: &str = "OUTCRY_PROCESSES_CRASH_RUNS";
+const RUNS_IN_SUITE: u64 = 30;
+const RUNS_PER_FOLDER: u64 = 10;
+/// Between two kills, and of a process that is killed while it starts.
+const LIFE_MS_MAX: u64 = 150;
+const SHORT_LIFE_MS_MAX: u64 = 40;
+const ORDERS_PER_SECOND: &str = "1500";
+const LOOK: Duration = Duration::from_millis(2);
+/// What a copy of an open order meets, a command behind a lost one, and one behind a join that came twice.
+const FAULTS: [RejectReason; 3] =
+    [RejectReason::DuplicateClientOrderId, RejectReason::NumberGap, RejectReason::StaleIncarnation];
+
+#[test]
+fn nothing_is_lost_or_executed_twice_whichever_process_is_killed() {
+    let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
+    let seed = u64::from(std::process::id());
+    println!("seed {seed}");
+    let (mut random, mut answers, mut diffs) = (Random::new(seed), 0, 0);
+    for (done, durability) in
+        (0..runs).step_by(RUNS_PER_FOLDER as usize).zip(["async", "memory", "sync"].iter().cycle())
+    {
+        let (folder, here) = (tempfile::tempdir().unwrap(), RUNS_PER_FOLDER.min(runs - done));
+        let setting = Setting::quiet(folder.path(), "").set("log.durability", durability);
+        // A gateway begins with the newest snapshot of the views.
+        let setting = setting.set("history.replay_bytes_max", "1048576");
+        let mut records = Records::default();
+        kill_each(&setting, here, &mut records, &mut random);
+        (answers, diffs) =
+            (answers + check(&setting.data(), &records.answers), diffs + records.diffs);
+        println!(
+            "each process killed {} times: {answers} answers, {diffs} depth updates",
+            done + here
+        );
+    }
+    assert!(answers > runs * 100 && diffs > runs, "nothing was tested");
+}
+
+/// What clients have seen.
+#[derive(Default)]
+struct Records {
+    /// A file for each load.
+    answers: Vec<PathBuf>,
+    diffs: u64,
+}
+
+fn kill_each(setting: &Setting, times: u64, records: &mut Records, random: &mut Random) {
+    let settings = [setting.gateway("one"), setting.gateway("other"), setting.node()];
+    let mut node = settings[2].start();
+    let mut gateways = [0, 1].map(|at| Used::start(&settings[at], 0, records));
+    let mut victims: Vec<usize> = (0..3 * times as usize).map(|at| at % 3).collect();
+    while !victims.is_empty() {
+        let victim = victims.swap_remove(random.below(victims.len() as u64) as usize);
+        if random.chance(1, 4) {
+            gateways[0].server.admin("POST", "snapshot", &serde_json::Value::Null);
+        }
+        let end = Instant::now() + Duration::from_millis(random.below(LIFE_MS_MAX));
+        while Instant::now() < end {
+            gateways.iter_mut().for_each(|gateway| gateway.follow(records));
+        }
+        assert_eq!(node.process.ended(), None);
+        gateways.get_mut(victim).map_or(&mut node, |it| &mut it.server).process.kill();
+        if random.chance(1, 4) {
+            let _killed_while_it_starts = settings[victim].spawn();
+            std::thread::park_timeout(Duration::from_millis(random.below(SHORT_LIFE_MS_MAX)));
+        }
+        match gateways.get_mut(victim) {
+            Some(gateway) => {
+                gateway.load.wait(PATIENCE);
+                *gateway = Used::start(&settings[victim], gateway.update, records);
+            }
+            None => node = settings[victim].start(),
+        }
+        gateways.iter_mut().for_each(Used::goes_on);
+    }
+    let servers = gateways.map(|mut gateway| {
+        gateway.load.terminate();
+        gateway.load.wait(PATIENCE);
+        assert!(gateway.load.said().contains("unanswered 0"));
+        gateway.server
+    });
+    let book = |it: &Server| {
+        Http::new(&it.http).get(&format!("/api/v3/depth?symbol={SYMBOL}&limit=1000")).ok()
+    };
+    assert_eq!(book(&servers[0]), book(&servers[1]));
+    servers.into_iter().chain([node]).for_each(Server::stop);
+}
+
+/// A gateway with its clients.
+struct Used {
+    server: Server,
+    load: Process,
+    answers: PathBuf,
+    depth: Socket,
+    /// The newest update id, and whether it came over this connection.
+    update: u64,
+    has_diff: bool,
+}
+
+impl Used {
+    fn start(setting: &Setting, update: u64, records: &mut Records) -> Used {
+        let (server, number) = (setting.start(), records.answers.len() + 1);
+        let answers = setting.data().with_file_name(format!("answers-{number}"));
+        let (env, Server { http, ws, token, .. }) = (answers.with_extension("env"), &server);
+        fs::write(&env, format!("BASE_HTTP={http}\nBASE_WS={ws}\nADMIN_TOKEN={token}\n")).unwrap();
+        // Far apart: client order ids of no two loads are the same.
+        let seed = (number << 40).to_string();
+        let mut arguments = vec!["load", "--env", env.to_str().unwrap(), "--seed", &seed];
+        arguments.extend(["--rate", ORDERS_PER_SECOND, "--seconds", "600", "--connections", "2"]);
+        arguments.extend(["--recorder", answers.to_str().unwrap(), "--symbol", SYMBOL]);
+        arguments.extend(["--tolerate-disconnect", "--leave-open"]);
+        let load = Process::start(&arguments, &answers.with_extension("load"));
+        let depth = Socket::open(ws, "/ws/ltcusdt@depth@100ms");
+        records.answers.push(answers.clone());
+        let mut used = Used { server, load, answers, depth, update, has_diff: false };
+        used.goes_on();
+        used
+    }
+
+    /// Its load gets another answer, on the connections that it had.
+    fn goes_on(&mut self) {
+        let length = || fs::metadata(&self.answers).map_or(0, |it| it.len());
+        let before = length();
+        until("the load is answered", || {
+            assert_eq!((self.load.ended(), self.server.process.ended()), (None, None));
+            length() > before
+        });
+    }
+
+    fn follow(&mut self, records: &mut Records) {
+        while let Got::Message(diff) = self.depth.next_within(LOOK) {
+            let (from, to) = (diff["U"].as_u64().unwrap(), diff["u"].as_u64().unwrap());
+            let follows = if self.has_diff { from == self.update + 1 } else { from > self.update };
+            assert!(follows, "update {} is followed by {diff}", self.update);
+            (self.update, self.has_diff) = (to, true);
+            records.diffs += 1;
+        }
+    }
+}
+
+/// What the log says of an order.
+#[derive(Debug)]
+struct Logged {
+    id: u64,
+    /// Status and executed quantity, from its acceptance on.
+    states: Vec<(&'static str, i128)>,
+}
+
+/// All orders by their client order ids, of which none comes twice.
+fn orders_in(data: &Path) -> BTreeMap<String, Logged> {
+    let (mut orders, mut names) = (BTreeMap::<String, Logged>::new(), BTreeMap::new());
+    let mut see = |event| {
+        let (order, status, executed) = match event {
+            Event::OrderAccepted(it) => {
+                let name = it.request.client_order_id.to_string();
+                names.insert(it.order, name.clone());
+                let before =
+                    orders.insert(name, Logged { id: it.order.0, states: vec![("NEW", 0)] });
+                return assert!(before.is_none(), "executed twice: {it:?}");
+            }
+            Event::OrderFilled(it) => (it.order, it.status, it.cumulative_quantity),
+            Event::OrderClosed(it) => (it.order, it.status, it.cumulative_quantity),
+            Event::CommandRefused(it) => return assert!(!FAULTS.contains(&it.reason), "{it:?}"),
+            _ => return,
+        };
+        orders.get_mut(&names[&order]).unwrap().states.push((status.as_str(), executed.0.into()));
+    };
+    let walked = Folder::open(data).unwrap().walk(LogKind::Events, &mut |frame| {
+        protocol::Records::new(frame.payload)
+            .for_each(|it| see(Event::decode(&it.unwrap()).unwrap()));
+    });
+    walked.unwrap();
+    orders
+}
+
+/// The logs are whole and have all that was answered; gives how many answers name an order.
+fn check(data: &Path, answers: &[PathBuf]) -> u64 {
+    let mut report = Vec::new();
+    assert!(
+        chronicle::verify::verify(data, &mut report).unwrap(),
+        "{}",
+        String::from_utf8_lossy(&report)
+    );
+    let (orders, mut count) = (orders_in(data), 0);
+    let lines: String = answers.iter().map(|file| fs::read_to_string(file).unwrap()).collect();
+    for line in lines.lines() {
+        let [_, _, _, _, id, name, status, executed] = line.split(' ').collect::<Vec<_>>()[..]
+        else {
+            panic!("not a line of the recorder: {line}")
+        };
+        // Else it was refused.
+        let Ok(id) = id.parse::<u64>() else { continue };
+        let logged = orders.get(name).unwrap_or_else(|| panic!("lost: {line}"));
+        assert!(
+            logged.id == id && logged.states.contains(&(status, units(&executed.into()))),
+            "{line}: {logged:?}"
+        );
+        count += 1;
+    }
+    count
+}

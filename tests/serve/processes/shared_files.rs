@@ -1,0 +1,64 @@
+//! Somebody removes, cuts or overwrites a file that the processes share.
+
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+
+use bus::{MEMORY_GONE, Place, runtime_folder};
+
+use super::SYMBOL;
+use crate::serve::api::rows;
+use crate::serve::child::{PATIENCE, Setting};
+
+fn shared(setting: &Setting, name: &str) -> PathBuf {
+    let (_, file) = Place::existing(&setting.data()).unwrap();
+    runtime_folder(&setting.data(), &file).unwrap().join(name)
+}
+
+fn open(file: &Path) -> File {
+    File::options().write(true).open(file).unwrap()
+}
+
+#[test]
+fn both_end_with_a_line_and_the_next_start_has_every_order() {
+    type Harm = fn(&Path);
+    let remove: Harm = |file| fs::remove_file(file).unwrap();
+    let empty: Harm = |file| open(file).set_len(0).unwrap();
+    let cut: Harm = |file| open(file).set_len(100).unwrap();
+    let mut cases: Vec<(&str, Harm)> = vec![
+        ("", |folder| fs::remove_dir_all(folder).unwrap()),
+        ("bell-2", remove),
+        // Its head.
+        ("ring-2", |file| open(file).write_all_at(&[0xF0; 8], 128).unwrap()),
+    ];
+    for name in ["cursors", "readers", "board", "times", "ring-2"] {
+        cases.extend([remove, empty, cut].map(|harm| (name, harm)));
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::quiet(folder.path(), "");
+    for (case, (name, harm)) in cases.into_iter().enumerate() {
+        let (node, gateway) = (setting.node().start(), setting.gateway("one").start());
+        let mut trader = gateway.trader("demo-a");
+        assert_eq!(rows(&trader.get("/api/v3/openOrders", &[])).len(), case);
+        trader.limit(SYMBOL, "BUY", "1", "90").ok();
+        harm(&shared(&setting, name));
+        for mut process in [node.process, gateway.process] {
+            assert_eq!(process.wait(PATIENCE).code(), Some(MEMORY_GONE), "{case}: {name}");
+            let said = process.said();
+            let last = said.lines().last().unwrap();
+            assert!(last.contains("shared") && last.contains("again"), "{case}: {last}");
+        }
+    }
+}
+
+#[test]
+fn a_file_of_another_version_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::quiet(folder.path(), "");
+    let _node = setting.node().start();
+    let board = shared(&setting, "board");
+    open(&board).write_all_at(&[0], 8).unwrap();
+    let mut gateway = setting.gateway("one").spawn();
+    assert_eq!(gateway.wait(PATIENCE).code(), Some(MEMORY_GONE));
+    assert!(gateway.said().contains(&format!("{} was made by another version", board.display())));
+}
