@@ -1,5 +1,6 @@
 //! A node and its guests as processes of their own.
 
+mod co_located;
 mod gateways;
 mod killed;
 mod shared_files;
