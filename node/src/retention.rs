@@ -111,7 +111,11 @@ fn kept_views(shared: &Shared) -> Option<Holder> {
     // A folder that was never served gets none.
     shared.storage.list(folder).ok()?;
     let kept = Snapshots::open(Arc::clone(&shared.storage), folder, shared.identity).ok()?;
-    let position = kept.facts(*kept.list().ok()?.last()?).ok()?.events_position;
+    let position = match kept.list().ok()?.last() {
+        Some(newest) => kept.facts(*newest).ok()?.events_position,
+        // The first one is still to be made, of the whole log.
+        None => 0,
+    };
     Some(Holder { name: format!("the history in {}", folder.display()), position })
 }
 

@@ -119,6 +119,13 @@ pub(super) fn begins_at(folder: &Folder) -> Result<u64> {
     Ok(events.map(|it| it.first_position).min().unwrap_or(0))
 }
 
+/// From here on retention waits for the history to be kept: it knows that by the folder.
+pub(super) fn hold_log(data: &Path) -> Result<()> {
+    let Folder { storage, place, .. } = Folder::open(data)?;
+    let made = storage.create_directory(&place.views);
+    made.with_context(|| format!("cannot make {}", place.views.display()))
+}
+
 /// Keeps the views as they are after the command of `facts`, for the next start. `engine`: as it is then.
 pub(super) fn keep(
     data: &Path,
