@@ -217,7 +217,7 @@ fn a_newer_format_is_refused() {
     let disk = filled(3, 100).0;
     forge(&disk, 1, |header| header[8] = 9);
     let found = error(open(&disk));
-    assert!(matches!(found, Error::NewerFormat { offset: 8, found: 9, supported: 1, .. }));
+    assert!(matches!(found, Error::NewerFormat { offset: 8, found: 9, supported: 2, .. }));
 }
 
 #[test]
