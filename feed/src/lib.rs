@@ -19,6 +19,7 @@ pub mod recordings;
 pub mod scan;
 pub mod session;
 pub mod shell;
+pub mod step;
 pub mod time;
 pub mod url;
 
