@@ -166,6 +166,8 @@ pub struct Trade {
     pub scales: Scales,
     /// 0 where the venue sends none.
     pub id: u64,
+    /// It sums trades up that another stream tells one by one, and has ids of its own.
+    pub is_aggregate: bool,
     pub price: u64,
     pub quantity: u128,
     pub taker: Side,
@@ -215,6 +217,9 @@ pub trait Venue: fmt::Debug + Send + Sync {
         self.snapshot(symbol)
     }
 
+    /// Where a symbol is described; none: the address of the venue's REST API is not known.
+    fn described_at(&self, symbol: &str) -> Option<DescribedAt>;
+
     /// What is sent on a silent line, so that it answers if it lives.
     fn keep_alive(&self) -> KeepAlive;
 
@@ -226,6 +231,13 @@ pub trait Venue: fmt::Debug + Send + Sync {
 
     /// Whether an update follows what the book has.
     fn place(&self, last: Last, depth: &Depth) -> Place;
+}
+
+/// Two requests whose answers [`crate::description`] reads: URL and weight.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DescribedAt {
+    pub description: (String, u32),
+    pub last_price: (String, u32),
 }
 
 /// How a snapshot comes.
@@ -361,6 +373,7 @@ pub struct ReadTrade {
     pub symbol: Symbol,
     /// 0 where the venue sends none.
     pub id: u64,
+    pub is_aggregate: bool,
     pub price: Decimal,
     pub quantity: Decimal,
     pub taker: Side,

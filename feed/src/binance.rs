@@ -14,8 +14,8 @@
 //! that came after `pu`, so one with `pu` ≤ L ≤ `u` misses nothing even where `U` > L.
 
 use crate::adapter::{
-    Depth, Item, KeepAlive, Last, Limits, Place, Read, ReadError, ReadQuote, ReadTrade, SnapshotBy,
-    Symbol, Venue,
+    Depth, DescribedAt, Item, KeepAlive, Last, Limits, Place, Read, ReadError, ReadQuote,
+    ReadTrade, SnapshotBy, Symbol, Venue,
 };
 use crate::decimal::Decimal;
 use crate::scan::Scan;
@@ -189,6 +189,20 @@ impl Venue for Binance {
 
     fn look(&self, symbol: &str) -> SnapshotBy {
         self.depth(symbol, self.snapshot_levels.min(LOOK_LEVELS))
+    }
+
+    fn described_at(&self, symbol: &str) -> Option<DescribedAt> {
+        let (rest_url, symbol) = (&self.rest_url, encoded(symbol));
+        Some(match self.market {
+            Market::Spot => DescribedAt {
+                description: (format!("{rest_url}/api/v3/exchangeInfo?symbol={symbol}"), 20),
+                last_price: (format!("{rest_url}/api/v3/ticker/price?symbol={symbol}"), 2),
+            },
+            Market::UsdM => DescribedAt {
+                description: (format!("{rest_url}/fapi/v1/exchangeInfo"), 1),
+                last_price: (format!("{rest_url}/fapi/v2/ticker/price?symbol={symbol}"), 1),
+            },
+        })
     }
 
     fn keep_alive(&self) -> KeepAlive {
@@ -445,6 +459,7 @@ impl<'a> Fields<'a> {
         Ok(ReadTrade {
             symbol: self.symbol()?,
             id: id.ok_or("no trade id")?,
+            is_aggregate: self.event.as_deref() == Some(b"aggTrade"),
             price: self.price.ok_or("no price")?,
             quantity: self.quantity.ok_or("no quantity")?,
             taker,

@@ -6,12 +6,13 @@
 //! verified where it is there and not 0, and then it is all that v1 has.
 
 use crate::adapter::{
-    Depth, Item, KeepAlive, Last, Limits, Place, Read, ReadError, ReadTrade, SnapshotBy, Symbol,
-    Venue,
+    Depth, DescribedAt, Item, KeepAlive, Last, Limits, Place, Read, ReadError, ReadTrade,
+    SnapshotBy, Symbol, Venue,
 };
 use crate::decimal::Decimal;
 use crate::scan::Scan;
 use crate::time::event_ns;
+use crate::url::encoded;
 use protocol::Side;
 use std::borrow::Cow;
 use std::ops::Range;
@@ -72,6 +73,7 @@ pub struct Bitget {
     product: Product,
     channel: Channel,
     ws_url: String,
+    rest_url: Option<String>,
 }
 
 impl Bitget {
@@ -81,25 +83,38 @@ impl Bitget {
             Version::V3 => "v3",
         };
         let ws_url = format!("wss://ws.bitget.com/{path}/ws/public");
-        Bitget { version, product, channel, ws_url }
+        let rest_url = Some("https://api.bitget.com".to_owned());
+        Bitget { version, product, channel, ws_url, rest_url }
     }
 
-    /// Another address, with its path.
+    /// Another address, with its path. The venue's own REST API does not describe what is traded there.
     #[must_use]
     pub fn at(mut self, ws_url: Option<&str>) -> Bitget {
         if let Some(ws_url) = ws_url {
             self.ws_url = ws_url.to_owned();
+            self.rest_url = None;
         }
         self
     }
 
-    fn argument(&self, channel: &str, symbol: &str) -> String {
-        let product = match self.product {
+    /// Another address of the REST API, without path.
+    #[must_use]
+    pub fn with_rest_url(mut self, rest_url: Option<&str>) -> Bitget {
+        self.rest_url = rest_url.map(|it| it.trim_end_matches('/').to_owned()).or(self.rest_url);
+        self
+    }
+
+    fn product_name(&self) -> &'static str {
+        match self.product {
             Product::Spot => "spot",
             Product::UsdtFutures => "usdt-futures",
             Product::CoinFutures => "coin-futures",
             Product::UsdcFutures => "usdc-futures",
-        };
+        }
+    }
+
+    fn argument(&self, channel: &str, symbol: &str) -> String {
+        let product = self.product_name();
         let symbol = serde_json::Value::from(symbol);
         match self.version {
             Version::V2 => {
@@ -171,6 +186,20 @@ impl Venue for Bitget {
                 Channel::Books15 => 15,
             },
         }
+    }
+
+    fn described_at(&self, symbol: &str) -> Option<DescribedAt> {
+        let (rest_url, symbol) = (self.rest_url.as_ref()?, encoded(symbol));
+        let (paths, product) = match self.product {
+            Product::Spot => (["spot/public/symbols", "spot/market/tickers"], String::new()),
+            _ => (
+                ["mix/market/contracts", "mix/market/ticker"],
+                format!("&productType={}", self.product_name().to_uppercase()),
+            ),
+        };
+        let [description, last_price] =
+            paths.map(|path| (format!("{rest_url}/api/v2/{path}?symbol={symbol}{product}"), 1));
+        Some(DescribedAt { description, last_price })
     }
 
     fn keep_alive(&self) -> KeepAlive {
@@ -283,6 +312,11 @@ impl<'a> Message<'a> {
                         trade.symbol = symbol;
                     }
                 }
+                // A message may have its newest trade first.
+                read.items.sort_by_key(|item| match item {
+                    Item::Trade(trade) => (trade.event_ns, trade.id),
+                    _ => (0, 0),
+                });
                 if read.items.is_empty() {
                     read.items.push(Item::Other { symbol });
                 }
@@ -390,6 +424,7 @@ fn trade(
     Some(Item::Trade(ReadTrade {
         symbol: Symbol::EMPTY,
         id,
+        is_aggregate: false,
         price: price?,
         quantity: quantity?,
         taker: taker?,

@@ -9,7 +9,9 @@ pub mod binance;
 pub mod bitget;
 pub mod book;
 pub mod budget;
+pub mod bundle;
 pub mod decimal;
+pub mod description;
 pub mod escaped;
 mod ladder;
 pub mod log;
@@ -20,6 +22,7 @@ pub mod scan;
 pub mod session;
 pub mod shell;
 pub mod step;
+pub mod stepper;
 pub mod time;
 pub mod url;
 

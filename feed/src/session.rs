@@ -32,6 +32,7 @@ const APPLIED_FOR_GOOD: u32 = 10;
 const REFUSED_FOR_NS: u64 = 600 * SECOND_NS;
 /// Between two connections that take the place of one that is not yet at its end.
 const RENEWALS_APART_NS: u64 = 300 * SECOND_NS;
+const UNREADABLE: &str = "a message could not be read";
 /// Sources of one session.
 pub const SOURCES_MAX: usize = 10_000;
 
@@ -45,6 +46,10 @@ pub struct SessionOptions {
     pub known_levels_min: usize,
     /// An update that crosses the book is refused, and a new snapshot asked for.
     pub refuses_crossed: bool,
+    /// Orders trade against the books, so trades are wanted. And a message that cannot be read may have
+    /// been an update: each book is stale until its next update follows, or is begun anew after
+    /// `retry_first_ns` without one.
+    pub is_traded: bool,
     /// Symbols that were not named get a source too, with the next id.
     pub adopts: bool,
     /// Silence of the connection after which it is asked whether it lives, its books are called
@@ -68,6 +73,7 @@ impl Default for SessionOptions {
             depth_max: 1_000,
             known_levels_min: 20,
             refuses_crossed: true,
+            is_traded: false,
             adopts: false,
             probe_ns: 10 * SECOND_NS,
             stale_ns: 25 * SECOND_NS,
@@ -145,6 +151,8 @@ pub struct Source {
     first_applied: Option<(u64, u64)>,
     request: Option<u64>,
     retry_at: Option<u64>,
+    /// It may have missed an update, and waits so long for one that shows whether it has.
+    doubted_until: Option<u64>,
     /// Snapshots that were asked for since the book was last good for a while.
     attempts: u32,
     applied_since_snapshot: u32,
@@ -182,6 +190,7 @@ impl Source {
             first_applied: None,
             request: None,
             retry_at: None,
+            doubted_until: None,
             attempts: 0,
             applied_since_snapshot: 0,
             quiet: Quiet::default(),
@@ -389,7 +398,8 @@ impl Session {
         let retries = self.sources.iter().filter_map(|source| source.retry_at);
         let retries = retries.map(|at| at.max(self.line.blocked_until));
         let looks = self.sources.iter().filter_map(Source::look_ns);
-        retries.chain(looks).chain(self.line.wake_ns()).min().unwrap_or(u64::MAX)
+        let doubts = self.sources.iter().filter_map(|source| source.doubted_until);
+        retries.chain(looks).chain(doubts).chain(self.line.wake_ns()).min().unwrap_or(u64::MAX)
     }
 
     /// Takes what happened at `now` (nanoseconds since 1970).
@@ -400,7 +410,11 @@ impl Session {
             Input::Renewed => self.renewed(now, sink),
             Input::Text(bytes) => {
                 self.heard(now, sink);
+                let refused = self.line.refused;
                 self.text(now, bytes, sink);
+                if self.line.refused > refused && self.line.options.is_traded {
+                    self.doubt(now, sink);
+                }
             }
             Input::Beside(bytes) => self.text(now, bytes, sink),
             Input::Ping => self.heard(now, sink),
@@ -500,15 +514,27 @@ impl Session {
         if !std::mem::take(&mut self.line.is_stale) {
             return;
         }
-        let are_stale = |it: &&mut Source| it.state == FeedState::Stale && !it.quiet.is_dead;
+        let are_stale = |it: &&mut Source| {
+            it.state == FeedState::Stale && !it.quiet.is_dead && it.doubted_until.is_none()
+        };
         for source in self.sources.iter_mut().filter(are_stale) {
             turn(source, FeedState::Synced, "", sink);
+        }
+    }
+
+    fn doubt<S: Sink>(&mut self, now: u64, sink: &mut S) {
+        for source in self.sources.iter_mut().filter(|it| it.state == FeedState::Synced) {
+            turn(source, FeedState::Stale, UNREADABLE, sink);
+            source.doubted_until = Some(now.saturating_add(self.line.options.retry_first_ns));
         }
     }
 
     fn tick<S: Sink>(&mut self, now: u64, sink: &mut S) {
         let line = &mut self.line;
         for source in &mut self.sources {
+            if source.doubted_until.is_some_and(|at| at <= now) {
+                line.resync(source, now, UNREADABLE, sink);
+            }
             if source.retry_at.is_some_and(|at| at.max(line.blocked_until) <= now) {
                 line.ask(source, now, sink);
             }
@@ -723,6 +749,7 @@ fn turn<S: Sink>(source: &mut Source, state: FeedState, reason: impl Display, si
     if (source.state, source.reason) == (state, reason) {
         return;
     }
+    source.doubted_until.take_if(|_| state != FeedState::Stale);
     source.state = state;
     source.reason = reason;
     sink.change(FeedEvent::FeedStatusChanged(source.status()));

@@ -1,6 +1,7 @@
 //! Sessions, and what goes wrong on the way from a venue.
 
 mod quiet;
+mod steps;
 
 use crate::adapter::{Collected, Depth, Input, Item, Last, Order, Place, Read, Venue};
 use crate::binance::Binance;

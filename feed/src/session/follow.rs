@@ -345,7 +345,7 @@ impl At<'_> {
         }
         let was_dead = source.quiet.is_dead;
         source.heard(self.now, self.line);
-        if was_dead {
+        if was_dead || source.doubted_until.is_some() {
             turn(source, FeedState::Synced, "", sink);
         }
         self.check_known(source, sink);

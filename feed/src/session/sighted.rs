@@ -20,11 +20,12 @@ pub(super) fn traded<S: Sink>(source: &mut Source, now: u64, trade: &ReadTrade, 
         source.counts.refused += 1;
         return;
     };
-    let ReadTrade { id, taker, event_ns, .. } = *trade;
+    let ReadTrade { id, is_aggregate, taker, event_ns, .. } = *trade;
     sink.trade(&Trade {
         source: source.id,
         scales,
         id,
+        is_aggregate,
         price,
         quantity,
         taker,

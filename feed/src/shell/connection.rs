@@ -19,7 +19,7 @@ use super::record::Line;
 use super::renewal::{Next, Renewal, ready};
 use super::socket::{Got, Socket};
 use super::{Failure, SharedListener};
-use crate::adapter::{Input, Note, Order, Sink};
+use crate::adapter::{Input, Note, Order, Sink, Trade};
 use crate::session::Session;
 use protocol::FeedEvent;
 use protocol::feed::FeedStatusChanged;
@@ -83,6 +83,8 @@ pub(super) async fn drive(
 #[derive(Default)]
 struct Outbox {
     changes: Vec<FeedEvent>,
+    /// Each with the number of changes before it.
+    trades: Vec<(usize, Trade)>,
     orders: VecDeque<Order>,
     notes: Vec<(Option<u32>, String)>,
 }
@@ -90,6 +92,10 @@ struct Outbox {
 impl Sink for Outbox {
     fn change(&mut self, change: FeedEvent) {
         self.changes.push(change);
+    }
+
+    fn trade(&mut self, trade: &Trade) {
+        self.trades.push((self.changes.len(), *trade));
     }
 
     fn order(&mut self, order: Order) {
@@ -336,10 +342,18 @@ impl Driven {
         for (source, note) in self.out.notes.drain(..) {
             listener.note(source, &note);
         }
-        if !self.out.changes.is_empty() {
-            listener.changes(now, &self.out.changes)?;
-            self.out.changes.clear();
+        let mut told = 0;
+        for (before, trade) in self.out.trades.drain(..) {
+            if let Some(changes @ [_, ..]) = self.out.changes.get(told..before) {
+                listener.changes(now, changes)?;
+            }
+            told = before;
+            listener.trade(&trade)?;
         }
+        if let Some(changes @ [_, ..]) = self.out.changes.get(told..) {
+            listener.changes(now, changes)?;
+        }
+        self.out.changes.clear();
         Ok(())
     }
 

@@ -25,6 +25,7 @@ pub mod backoff;
 mod beside;
 pub mod clock;
 mod connection;
+mod describe;
 mod desk;
 pub mod error;
 pub mod http;
@@ -49,11 +50,12 @@ use protocol::FeedEvent;
 use tokio::sync::{mpsc, watch};
 use tokio::task::LocalSet;
 
-use crate::adapter::{Symbol, Venue};
+use crate::adapter::{Symbol, Trade, Venue};
 use crate::session::{Session, SessionOptions};
 use backoff::{Backoff, BackoffOptions};
 use beside::{BESIDE_MAX, Beside};
 use connection::Parts;
+pub use describe::listings;
 use desk::{Blocked, Desk};
 pub use error::Error;
 use http::HttpOptions;
@@ -73,12 +75,22 @@ pub trait Listener {
     /// What follows from one thing that came, in order; `receive_ns` is when it came.
     fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<(), Failure>;
 
+    /// A trade of the venue, in order with the changes. A new connection may repeat it.
+    fn trade(&mut self, _trade: &Trade) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Something that a person should read.
     fn note(&mut self, _source: Option<u32>, _note: &str) {}
 
-    /// Whether [`Listener::line`] wants the trades that a venue has at another address than its books.
-    /// They need a connection of their own, and no change comes of them.
+    /// Whether it wants the trades that a venue has at another address than its books. They need a
+    /// connection of their own, which [`SessionOptions::is_traded`] asks for too.
     fn wants_trades(&self) -> bool {
+        false
+    }
+
+    /// Whether [`Listener::line`] wants the venues' descriptions of the symbols, once, as answers.
+    fn wants_descriptions(&self) -> bool {
         false
     }
 
@@ -131,10 +143,16 @@ pub async fn run(
         let mut driven: FuturesUnordered<_> = driven.collect();
         let mut ticks = tokio::time::interval(TICK);
         let mut stopped = stop.clone();
+        let mut describes = listener.borrow().wants_descriptions();
+        let mut described = std::pin::pin!(describe::tell(&options, &net, &listener));
         loop {
             tokio::select! {
                 biased;
                 _ = ticks.tick() => listener.borrow_mut().tick(clock::now_ns())?,
+                told = &mut described, if describes => {
+                    describes = false;
+                    told?;
+                }
                 Some(ended) = driven.next(), if !driven.is_empty() => ended?,
                 _ = stopped.wait_for(|&is| is), if driven.is_empty() => return Ok(()),
             }
@@ -151,7 +169,7 @@ fn connections(
     let mut parts = Vec::new();
     let (mut first_source, mut number) = (0, 0);
     let blocked = Blocked::default();
-    let wants_trades = listener.borrow().wants_trades();
+    let wants_trades = options.session.is_traded || listener.borrow().wants_trades();
     for Market { venue, symbols } in &options.markets {
         let limits = venue.limits();
         let (weight_max, window_ns) = (limits.weight, limits.weight_window_ns);

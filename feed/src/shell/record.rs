@@ -23,6 +23,7 @@
 //!   with `@0`.
 //! - `status` is HTTP's, or 0 when there was no answer; then the body is the reason.
 //!   `retry-after` is in seconds, `-` without one.
+//! - The answer that describes a symbol has its URL without the query: with `symbol=` it is a snapshot.
 //! - Bytes that are no message, as pings, are not written.
 //!
 //! Files are rotated by size: the first has the name that was asked for (`a.gz`), later ones have a

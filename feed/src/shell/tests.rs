@@ -1,5 +1,7 @@
 //! A feed and a venue on loopback: its connections, from their beginning to their end.
 
+mod describe;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -20,7 +22,7 @@ use super::{
     Failure, FeedOptions, HttpOptions, Listener, Market, Net, NetOptions, SharedListener,
     connections,
 };
-use crate::adapter::Venue;
+use crate::adapter::{Trade, Venue};
 use crate::binance::Binance;
 use crate::session::SessionOptions;
 use crate::shell::backoff::BackoffOptions;
@@ -170,6 +172,8 @@ struct Heard {
     statuses: Vec<FeedStatusChanged>,
     updates: Vec<u64>,
     trades: usize,
+    /// Ids of trades, each with the last update before it.
+    handed: Vec<(u64, Option<u64>)>,
     opened: usize,
     /// Messages before the first connection was named.
     strays: usize,
@@ -191,6 +195,11 @@ impl Listener for Heard {
                 _ => {}
             }
         }
+        Ok(())
+    }
+
+    fn trade(&mut self, trade: &Trade) -> Result<(), Failure> {
+        self.handed.push((trade.id, self.updates.last().copied()));
         Ok(())
     }
 
@@ -271,6 +280,17 @@ fn futures_have_their_books_at_one_address_and_their_trades_at_another() {
         assert_eq!(asked_for("/market/stream?streams=x@aggTrade"), 1, "{asked:?}");
         let heard = heard.borrow();
         assert_eq!((heard.state(), heard.opened, heard.strays), (Some(FeedState::Synced), 1, 0));
+    });
+}
+
+#[test]
+fn trades_are_handed_over_between_the_updates_that_they_came_between() {
+    run(&[Binance::spot()], 200, |_, heard| async move {
+        until("synced", &heard, || heard.borrow().updates.len() > 2).await;
+        heard.borrow_mut().handed.clear();
+        until("traded", &heard, || heard.borrow().handed.len() > 3).await;
+        let handed = &heard.borrow().handed;
+        assert!(handed.iter().all(|&(id, update)| update == Some(id)), "{handed:?}");
     });
 }
 

@@ -81,7 +81,8 @@ fn bitget(product: Product, settings: &VenueSettings) -> Result<Arc<dyn Venue>, 
             return Err(unknown("channel", other, &["books", "books1", "books5", "books15"]));
         }
     };
-    Ok(Arc::new(Bitget::new(version, product, channel).at(settings.ws_url.as_deref())))
+    let venue = Bitget::new(version, product, channel).at(settings.ws_url.as_deref());
+    Ok(Arc::new(venue.with_rest_url(settings.rest_url.as_deref())))
 }
 
 fn unknown(what: &'static str, found: &str, known: &[&str]) -> UnknownVenue {

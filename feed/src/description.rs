@@ -1,0 +1,191 @@
+//! What a venue says of its symbols: Binance's exchangeInfo, Bitget's symbols, products and contracts.
+//! Numbers here count 10^-12 of the venue's own units.
+
+use protocol::Amount;
+use protocol::feed::FEED_SCALE_MAX;
+use serde_json::{Map, Value};
+
+use crate::bundle;
+use crate::decimal::Decimal;
+use crate::step::{Detail, Listing};
+
+/// 10^-8: the tick and the lot of a symbol whose venue sets none.
+pub const FINEST: u128 = 10_000;
+/// A bundle is at most ten to this power.
+const BUNDLE_EXPONENT_MAX: u32 = 12;
+
+/// One symbol.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Description {
+    pub venue: String,
+    pub market: String,
+    pub symbol: String,
+    pub base: String,
+    pub quote: String,
+    pub tick: u128,
+    pub lot: u128,
+    pub notional_min: u128,
+    /// Of Binance's spot market: the answer with this symbol alone.
+    pub exchange_info: Option<String>,
+}
+
+impl Description {
+    /// Its listings by levels, one for each bundle that has room for its tick, its lot and this price; the
+    /// least bundle first.
+    pub fn listings(&self, price: u128) -> impl Iterator<Item = Listing> {
+        (0..=BUNDLE_EXPONENT_MAX)
+            .filter_map(move |exponent| self.listing(10_u64.pow(exponent), price))
+    }
+
+    fn listing(&self, bundle: u64, price: u128) -> Option<Listing> {
+        let (base, quote) = (asset(&self.base), asset(&self.quote));
+        let is_as_described = bundle == 1 && base == self.base && quote == self.quote;
+        Some(Listing {
+            venue: self.venue.clone(),
+            market: self.market.clone(),
+            symbol: self.symbol.clone(),
+            base,
+            quote,
+            bundle,
+            tick: bundle::price(self.tick, FEED_SCALE_MAX, bundle)?,
+            lot: bundle::quantity(self.lot, FEED_SCALE_MAX, bundle)?,
+            notional_min: Amount(self.notional_min.div_ceil(FINEST).try_into().ok()?),
+            price: bundle::price(price - price.checked_rem(self.tick)?, FEED_SCALE_MAX, bundle)?,
+            detail: Detail::Levels,
+            exchange_info: self.exchange_info.clone().filter(|_| is_as_described),
+        })
+    }
+}
+
+/// A name in capital letters and digits. One in another script is told from others by its checksum.
+pub fn asset(name: &str) -> String {
+    let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
+    match name.is_ascii() && !plain.is_empty() {
+        true => plain.to_ascii_uppercase(),
+        false => format!("X{:08X}", crc32fast::hash(name.as_bytes())),
+    }
+}
+
+/// An answer that describes symbols.
+#[derive(Debug, Clone)]
+pub struct Catalog {
+    entries: Vec<Value>,
+    /// What stands around the symbols of Binance; none: it is Bitget's.
+    around: Option<Map<String, Value>>,
+}
+
+impl Catalog {
+    /// None: it is no such answer.
+    pub fn read(body: &[u8]) -> Option<Catalog> {
+        let mut around: Map<String, Value> = serde_json::from_slice(body).ok()?;
+        match (around.remove("symbols"), around.remove("data")) {
+            (Some(Value::Array(entries)), _) => Some(Catalog { entries, around: Some(around) }),
+            (_, Some(Value::Array(entries)))
+                if entries.iter().all(|it| it["baseCoin"].is_string()) =>
+            {
+                Some(Catalog { entries, around: None })
+            }
+            _ => None,
+        }
+    }
+
+    /// Venue, market and symbol of all that it describes, as streams name them.
+    pub fn names(&self) -> impl Iterator<Item = [&str; 3]> {
+        self.entries.iter().map(|entry| {
+            let symbol = entry["symbol"].as_str().unwrap_or("");
+            let market = |mark, name| if entry.get(mark).is_some() { name } else { "spot" };
+            // Version 1 has the product behind the symbol: `BTCUSDT_UMCBL`.
+            let bare = symbol.split_once('_').filter(|(_, product)| product.ends_with("BL"));
+            match self.around {
+                Some(_) => ["binance", market("contractType", "usdm"), symbol],
+                None => ["bitget", market("pricePlace", "mix"), bare.map_or(symbol, |it| it.0)],
+            }
+        })
+    }
+
+    /// The description of one of [`Catalog::names`]. Errors: which of its fields is wrong.
+    pub fn find(&self, name: [&str; 3]) -> Result<Option<Description>, String> {
+        let Some((_, entry)) = self.names().zip(&self.entries).find(|(it, _)| *it == name) else {
+            return Ok(None);
+        };
+        let [venue, market, symbol] = name.map(str::to_owned);
+        let found = if self.around.is_some() { of_binance(entry)? } else { of_bitget(entry)? };
+        let exchange_info = self.around.clone().filter(|_| market == "spot").map(|mut alone| {
+            alone.remove("sors");
+            alone.insert("symbols".to_owned(), Value::Array(vec![entry.clone()]));
+            Value::Object(alone).to_string()
+        });
+        Ok(Some(Description { venue, market, symbol, exchange_info, ..found }))
+    }
+}
+
+fn of_binance(entry: &Value) -> Result<Description, String> {
+    let filters = entry["filters"].as_array().ok_or("no `filters`")?;
+    let of = |kind: &str, field| {
+        filters.iter().find(|it| it["filterType"] == kind).map_or(Ok(None), |it| number(it, field))
+    };
+    let of_spot = of("NOTIONAL", "minNotional")?.max(of("MIN_NOTIONAL", "minNotional")?);
+    Ok(Description {
+        base: text(entry, "baseAsset")?,
+        quote: text(entry, "quoteAsset")?,
+        tick: of("PRICE_FILTER", "tickSize")?.unwrap_or(FINEST),
+        lot: of("LOT_SIZE", "stepSize")?.unwrap_or(FINEST),
+        notional_min: of_spot.or(of("MIN_NOTIONAL", "notional")?).unwrap_or(0),
+        ..Description::default()
+    })
+}
+
+fn of_bitget(entry: &Value) -> Result<Description, String> {
+    let quote = text(entry, "quoteCoin")?;
+    let steps = whole(&entry["priceEndStep"]).unwrap_or(1).max(1);
+    let lot = last_place(entry, ["quantityPrecision", "quantityScale", "volumePlace"])?;
+    Ok(Description {
+        base: text(entry, "baseCoin")?,
+        tick: last_place(entry, ["pricePrecision", "priceScale", "pricePlace"])?
+            * u128::from(steps),
+        lot: number(entry, "sizeMultiplier")?.unwrap_or(lot),
+        notional_min: number(entry, "minTradeUSDT")?.filter(|_| quote == "USDT").unwrap_or(0),
+        quote,
+        ..Description::default()
+    })
+}
+
+/// The symbol that a ticker of either venue is of, and its last price; 0: it has none.
+pub fn last_price(body: &[u8]) -> Result<(String, u128), String> {
+    let answer: Value =
+        serde_json::from_slice(body).map_err(|error| format!("no JSON: {error}"))?;
+    let (ticker, field) = answer.pointer("/data/0").map_or((&answer, "price"), |it| (it, "lastPr"));
+    Ok((text(ticker, "symbol")?, number(ticker, field)?.unwrap_or(0)))
+}
+
+fn text(entry: &Value, field: &str) -> Result<String, String> {
+    entry[field].as_str().map(str::to_owned).ok_or_else(|| format!("no `{field}`"))
+}
+
+fn whole(value: &Value) -> Option<u32> {
+    value.as_str().map_or_else(|| value.as_u64()?.try_into().ok(), |text| text.parse().ok())
+}
+
+/// None: it is missing, or 0.
+fn number(entry: &Value, field: &str) -> Result<Option<u128>, String> {
+    let Some(value) = entry.get(field).filter(|it| !it.is_null() && *it != "") else {
+        return Ok(None);
+    };
+    let decimal = value.as_str().and_then(|text| Decimal::parse(text.as_bytes()));
+    let decimal = decimal.ok_or_else(|| format!("`{field}` is no decimal text"))?;
+    let count =
+        decimal.at_scale(FEED_SCALE_MAX).map_err(|misfit| format!("`{field}`: {misfit}"))?;
+    Ok((count > 0).then_some(count))
+}
+
+/// A one in the last of so many places as one of these fields says.
+fn last_place(entry: &Value, fields: [&str; 3]) -> Result<u128, String> {
+    let found = fields.iter().find_map(|field| Some((field, whole(&entry[field])?)));
+    let (field, places) = found.ok_or_else(|| format!("no `{}`", fields[0]))?;
+    match u32::from(FEED_SCALE_MAX).checked_sub(places) {
+        Some(exponent) => Ok(10_u128.pow(exponent)),
+        None => Err(format!(
+            "`{field}`: {places} decimal places, and a book has at most {FEED_SCALE_MAX}"
+        )),
+    }
+}

@@ -1,0 +1,149 @@
+//! Asks venues what their symbols are.
+
+use hyper::body::Bytes;
+use protocol::Price;
+
+use super::clock::now_ns;
+use super::desk::{Blocked, Desk};
+use super::net::Net;
+use super::record::Line;
+use super::{Failure, FeedOptions, Market, SharedListener};
+use crate::adapter::{DescribedAt, Venue};
+use crate::description::{Catalog, Description, last_price};
+use crate::escaped::Escaped;
+use crate::step::Listing;
+
+/// At this price, 0.0001, the largest quantity is worth nine million. What is cheaper is bundled.
+const PRICE_MIN: Price = Price(10_000);
+/// A low price in one of these is no sign of large quantities.
+const DEAR_QUOTES: [&str; 4] = ["BTC", "ETH", "BNB", "SOL"];
+/// So much of a venue's own words is quoted.
+const QUOTED_LETTERS_MAX: usize = 160;
+
+/// The listing of each source, in the order of the options. Nothing is tried again.
+///
+/// Errors: a venue does not answer, does not have a symbol, or answers with another one.
+pub async fn listings(options: &FeedOptions) -> Result<Vec<Listing>, Failure> {
+    let net = Net::new(&options.net)?;
+    let mut listings = Vec::new();
+    for Market { venue, symbols } in &options.markets {
+        let mut asker = Asker::new(&**venue, &net, options);
+        for symbol in symbols {
+            let listing = asker.listing(symbol).await.map_err(|cause| {
+                let words = format!("{} {} {symbol}: {cause}", venue.name(), venue.market());
+                Escaped(&words).to_string()
+            });
+            listings.push(listing?);
+        }
+    }
+    Ok(listings)
+}
+
+/// Hands the descriptions to the listener as they come. It can do without those that do not.
+pub(super) async fn tell(
+    options: &FeedOptions,
+    net: &Net,
+    listener: &SharedListener,
+) -> Result<(), Failure> {
+    for Market { venue, symbols } in &options.markets {
+        let asker = Asker::new(&**venue, net, options);
+        let described = symbols.iter().filter_map(|symbol| venue.described_at(symbol));
+        let mut requests: Vec<_> = described.map(|it| it.description).collect();
+        requests.dedup();
+        for request in &requests {
+            let url = request.0.split('?').next().unwrap_or("");
+            match &asker.get(request).await {
+                Ok(body) => {
+                    let line =
+                        Line::Answer { connection: 0, status: 200, retry_after_s: None, url, body };
+                    listener.borrow_mut().line(now_ns(), &line)?;
+                }
+                Err(cause) => listener.borrow_mut().note(None, &format!("no description: {cause}")),
+            }
+        }
+    }
+    Ok(())
+}
+
+struct Asker<'a> {
+    venue: &'a dyn Venue,
+    desk: Desk,
+    /// The last answer and its URL: some describe all symbols at once.
+    last: Option<(String, Catalog)>,
+}
+
+impl<'a> Asker<'a> {
+    fn new(venue: &'a dyn Venue, net: &Net, options: &FeedOptions) -> Asker<'a> {
+        let limits = venue.limits();
+        let (weight_max, window_ns) = (limits.weight, limits.weight_window_ns);
+        let desk = Desk::new(net.clone(), Blocked::default(), options.http, weight_max, window_ns);
+        Asker { venue, desk, last: None }
+    }
+
+    async fn listing(&mut self, symbol: &str) -> Result<Listing, String> {
+        let unknown = "its streams are at another address; name that of its REST API too";
+        let DescribedAt { description, last_price: ticker } =
+            self.venue.described_at(symbol).ok_or(unknown)?;
+        let description = self.description(&description, symbol).await?;
+        let (url, body) = (&ticker.0, self.get(&ticker).await?);
+        match last_price(&body).map_err(|cause| format!("{url}: {cause}"))? {
+            (named, _) if named != symbol => Err(another(url, &named)),
+            (_, price) => roomy(&description, price).ok_or_else(|| {
+                "its tick and its lot together have more than 16 decimal places, or are too large".to_owned()
+            }),
+        }
+    }
+
+    async fn description(
+        &mut self,
+        request: &(String, u32),
+        symbol: &str,
+    ) -> Result<Description, String> {
+        let url = &request.0;
+        let catalog = match self.last.take().filter(|(asked, _)| asked == url) {
+            Some((_, catalog)) => catalog,
+            None => Catalog::read(&self.get(request).await?)
+                .ok_or_else(|| format!("{url} describes no symbols; check the address"))?,
+        };
+        let (_, catalog) = self.last.insert((url.clone(), catalog));
+        let found = catalog.find([self.venue.name(), self.venue.market(), symbol]);
+        found.map_err(|cause| format!("{url}: {cause}"))?.ok_or_else(|| {
+            match catalog.names().collect::<Vec<_>>().as_slice() {
+                [[_, _, named]] if *named != symbol => another(url, named),
+                _ => format!("{url} has no such symbol; write it as the venue does"),
+            }
+        })
+    }
+
+    async fn get(&self, (url, weight): &(String, u32)) -> Result<Bytes, String> {
+        let answer = self.desk.get(url, *weight).await;
+        let answer =
+            answer.map_err(|error| format!("{url}: {error}; check the address and the network"))?;
+        let advice = match answer.status {
+            200 => return Ok(answer.body),
+            400 => "write the symbol as the venue does",
+            418 | 429 | 500.. => "try again later",
+            _ => "check the address, and whether the venue serves yours",
+        };
+        let words = quoted(&String::from_utf8_lossy(&answer.body));
+        Err(format!("{url} answers HTTP {} {words}; {advice}", answer.status))
+    }
+}
+
+fn another(url: &str, named: &str) -> String {
+    format!("{url} answers with another symbol, {}; check the address", quoted(named))
+}
+
+fn quoted(words: &str) -> String {
+    words.chars().take(QUOTED_LETTERS_MAX).collect()
+}
+
+/// The listing with room for the quantities that a book at this price may come to have. Thousands are
+/// preferred, so that the bundle seldom differs from one start to the next.
+fn roomy(description: &Description, price: u128) -> Option<Listing> {
+    if price == 0 || DEAR_QUOTES.contains(&description.quote.as_str()) {
+        return description.listings(price).next();
+    }
+    let has_room = |it: &Listing| it.price >= PRICE_MIN && it.bundle.ilog10().is_multiple_of(3);
+    description.listings(price).find(has_room).or_else(|| description.listings(price).last())
+}

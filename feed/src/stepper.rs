@@ -1,0 +1,206 @@
+//! Makes [`Step`]s of what sessions tell. Pure.
+//!
+//! A book is judged when all that one message caused is in. So a snapshot and the updates that waited for
+//! it are one step, and a book that the same message shows to be wrong is in none. Sessions should have
+//! [`is_traded`](crate::session::SessionOptions::is_traded) set.
+
+mod levels;
+mod told;
+
+use protocol::Stamp;
+use protocol::feed::{FeedEvent, FeedSourceDefined, FeedState, FeedStatusChanged};
+use rustc_hash::FxHashMap;
+
+use crate::adapter::Trade;
+use crate::book::Scales;
+use crate::bundle;
+use crate::step::{Change, Listing, Step};
+use levels::Levels;
+use told::Told;
+
+/// Follows the sources that its listings name, and passes over the others.
+///
+/// **Invariants:** times of steps never run backwards; a listing has levels and trades only between a
+/// [`Change::Whole`] and the next [`Change::Lost`], and only of one source.
+#[derive(Debug)]
+pub struct Stepper {
+    listed: Vec<Listed>,
+    sources: FxHashMap<u32, Followed>,
+    /// Sources that the message at hand has named.
+    touched: Vec<u32>,
+    clock_ns: u64,
+}
+
+#[derive(Debug)]
+struct Listed {
+    listing: Listing,
+    /// Whose book the steps show. Of two connections that have the symbol, the later snapshot decides.
+    shown: Option<u32>,
+    /// The last reason that was told for showing none.
+    reason: String,
+    trades: Told,
+}
+
+#[derive(Debug, Default)]
+struct Followed {
+    listing: usize,
+    levels: Levels,
+    is_synced: bool,
+    /// Why it was not, at some time of the message at hand.
+    doubt: Option<String>,
+    /// None: there is no book, or half a message is in it.
+    update: Option<u64>,
+    is_updated: bool,
+    is_reset: bool,
+}
+
+impl Stepper {
+    pub fn new(listings: Vec<Listing>) -> Stepper {
+        let listed = |listing| Listed {
+            listing,
+            shown: None,
+            reason: String::new(),
+            trades: Told::default(),
+        };
+        let listed = listings.into_iter().map(listed).collect();
+        Stepper { listed, sources: FxHashMap::default(), touched: Vec::new(), clock_ns: 0 }
+    }
+
+    /// Takes all that follows from one message, and appends its steps. A loss is told again when its reason
+    /// changes. An update that changes nothing is a step without changes.
+    pub fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent], steps: &mut Vec<Step>) {
+        for change in changes {
+            self.take(change);
+        }
+        let time = self.time(receive_ns);
+        for id in self.touched.drain(..) {
+            let Some(source) = self.sources.get_mut(&id) else { continue };
+            let listing = source.listing;
+            let Some(listed) = self.listed.get_mut(listing) else { continue };
+            let lost = source.doubt.take().and_then(|reason| listed.lose(id, reason));
+            let told = lost.into_iter().chain(listed.follow(id, source));
+            steps.extend(told.map(|(update, changes)| Step { listing, time, update, changes }));
+        }
+    }
+
+    /// Appends the step of a trade, unless it was told before, its book is lost, or its numbers do not fit.
+    pub fn trade(&mut self, trade: &Trade, steps: &mut Vec<Step>) {
+        let time = self.time(trade.receive_ns);
+        let Some(&Followed { listing, .. }) = self.sources.get(&trade.source) else { return };
+        let change = self.listed.get_mut(listing).and_then(|listed| listed.trade(trade));
+        steps.extend(change.map(|change| Step { listing, time, update: 0, changes: vec![change] }));
+    }
+
+    fn time(&mut self, receive_ns: u64) -> Stamp {
+        self.clock_ns = self.clock_ns.max(receive_ns);
+        Stamp(self.clock_ns)
+    }
+
+    /// None: it is of no source that is followed.
+    fn take(&mut self, change: &FeedEvent) -> Option<()> {
+        match change {
+            FeedEvent::FeedCheckpointBegan(_) => {}
+            FeedEvent::FeedSourceDefined(defined) => self.define(defined)?,
+            FeedEvent::FeedStatusChanged(status) => self.turn(status)?,
+            FeedEvent::FeedBookReset(reset) => {
+                let source = self.touch(reset.source)?;
+                source.levels.clear();
+                (source.update, source.is_reset) = (None, true);
+            }
+            FeedEvent::FeedLevelChanged(level) => {
+                let source = self.touch(level.source)?;
+                source.levels.set(level.side, level.price, level.quantity);
+                source.update = None;
+            }
+            FeedEvent::FeedBookCommitted(committed) => {
+                let source = self.touch(committed.source)?;
+                (source.update, source.is_updated) = (Some(committed.update), true);
+            }
+        }
+        Some(())
+    }
+
+    fn touch(&mut self, id: u32) -> Option<&mut Followed> {
+        let source = self.sources.get_mut(&id)?;
+        if self.touched.last() != Some(&id) {
+            self.touched.push(id);
+        }
+        Some(source)
+    }
+
+    fn define(&mut self, defined: &FeedSourceDefined) -> Option<()> {
+        let name = [defined.venue.as_str(), defined.market.as_str(), defined.symbol.as_str()];
+        let mut listings = self.listed.iter().map(|it| &it.listing).enumerate();
+        let (at, listing) = listings.find(|(_, it)| [&it.venue, &it.market, &it.symbol] == name)?;
+        let scales = Scales { price: defined.price_scale, quantity: defined.quantity_scale };
+        let source = self.sources.entry(defined.source).or_default();
+        (source.listing, source.update) = (at, None);
+        source.levels = Levels::new(scales, listing.bundle);
+        Some(())
+    }
+
+    fn turn(&mut self, status: &FeedStatusChanged) -> Option<()> {
+        let source = self.touch(status.source)?;
+        source.is_synced = status.state == FeedState::Synced;
+        if !source.is_synced {
+            source.doubt = Some(match status.reason.as_str() {
+                "" => status.state.as_str().to_owned(),
+                reason => format!("{}: {reason}", status.state.as_str()),
+            });
+        }
+        let listing = source.listing;
+        let listed = self.listed.get_mut(listing)?;
+        if status.state == FeedState::Connecting
+            && listed.shown.is_none_or(|it| it == status.source)
+        {
+            // Who answers next may count its trades anew.
+            listed.trades = Told::default();
+        }
+        Some(())
+    }
+}
+
+/// The update and the changes of a step.
+type News = (u64, Vec<Change>);
+
+impl Listed {
+    fn lose(&mut self, id: u32, reason: String) -> Option<News> {
+        if self.shown.map_or(self.reason == reason, |shown| shown != id) {
+            return None;
+        }
+        self.shown = None;
+        self.reason.clone_from(&reason);
+        Some((0, vec![Change::Lost { reason }]))
+    }
+
+    fn follow(&mut self, id: u32, source: &mut Followed) -> Option<News> {
+        let update = source.update?;
+        let is_whole = std::mem::take(&mut source.is_reset) || self.shown.is_none();
+        let is_updated = std::mem::take(&mut source.is_updated) && self.shown == Some(id);
+        let changes = match source.is_synced {
+            true if is_whole => Some(source.levels.whole()),
+            true if is_updated => Some(source.levels.changed()),
+            _ => None,
+        };
+        source.levels.settle();
+        match changes? {
+            Ok(changes) => {
+                self.shown = Some(id);
+                Some((update, changes))
+            }
+            Err(reason) => self.lose(id, reason),
+        }
+    }
+
+    fn trade(&mut self, trade: &Trade) -> Option<Change> {
+        let Trade { scales, taker, .. } = *trade;
+        let price = bundle::price(trade.price.into(), scales.price, self.listing.bundle)?;
+        let quantity = bundle::quantity(trade.quantity, scales.quantity, self.listing.bundle)?;
+        let is_wanted = self.shown == Some(trade.source) && !price.is_zero() && !quantity.is_zero();
+        (is_wanted && self.trades.is_first(trade)).then_some(Change::Trade {
+            taker,
+            price,
+            quantity,
+        })
+    }
+}

@@ -1,0 +1,92 @@
+//! A source's book in its own numbers, told in ours. An error is the reason why it cannot be.
+
+use std::collections::BTreeMap;
+
+use protocol::Side;
+
+use crate::book::Scales;
+use crate::bundle;
+use crate::decimal::Decimal;
+use crate::step::Change;
+
+#[derive(Debug, Default)]
+pub(super) struct Levels {
+    scales: Scales,
+    bundle: u64,
+    bids: BTreeMap<u64, u128>,
+    asks: BTreeMap<u64, u128>,
+    /// Since [`Levels::settle`].
+    moves: Vec<Move>,
+}
+
+#[derive(Debug)]
+struct Move {
+    side: Side,
+    price: u64,
+    before: u128,
+    after: u128,
+}
+
+impl Levels {
+    pub(super) fn new(scales: Scales, bundle: u64) -> Levels {
+        Levels { scales, bundle, ..Levels::default() }
+    }
+
+    pub(super) fn clear(&mut self) {
+        *self = Levels::new(self.scales, self.bundle);
+    }
+
+    pub(super) fn set(&mut self, side: Side, price: u64, after: u128) {
+        let levels = if side == Side::Buy { &mut self.bids } else { &mut self.asks };
+        let before = if after == 0 { levels.remove(&price) } else { levels.insert(price, after) };
+        self.moves.push(Move { side, price, before: before.unwrap_or(0), after });
+    }
+
+    pub(super) fn settle(&mut self) {
+        self.moves.clear();
+    }
+
+    /// Bids, then asks, the best first.
+    pub(super) fn whole(&self) -> Result<Vec<Change>, String> {
+        self.check_not_crossed()?;
+        let bids = self.bids.iter().rev().map(|level| (Side::Buy, level));
+        let asks = self.asks.iter().map(|level| (Side::Sell, level));
+        let levels =
+            bids.chain(asks).map(|(side, (&price, &quantity))| self.level(side, price, quantity));
+        std::iter::once(Ok(Change::Whole)).chain(levels).collect()
+    }
+
+    /// Each level that differs, once. Removals come first, so no change crosses the book.
+    pub(super) fn changed(&mut self) -> Result<Vec<Change>, String> {
+        self.check_not_crossed()?;
+        self.moves.sort_by_key(|it| (it.side == Side::Sell, it.price));
+        self.moves.dedup_by(|later, first| {
+            let is_same = (later.side, later.price) == (first.side, first.price);
+            if is_same {
+                first.after = later.after;
+            }
+            is_same
+        });
+        let moved = self.moves.iter().filter(|it| it.before != it.after);
+        let ordered =
+            moved.clone().filter(|it| it.after == 0).chain(moved.filter(|it| it.after > 0));
+        ordered.map(|it| self.level(it.side, it.price, it.after)).collect()
+    }
+
+    fn check_not_crossed(&self) -> Result<(), String> {
+        match (self.bids.keys().next_back(), self.asks.keys().next()) {
+            (Some(bid), Some(ask)) if bid >= ask => Err("the book is crossed".to_owned()),
+            _ => Ok(()),
+        }
+    }
+
+    fn level(&self, side: Side, price: u64, quantity: u128) -> Result<Change, String> {
+        let written = Decimal { digits: price.into(), places: self.scales.price };
+        let price =
+            bundle::price(written.digits, written.places, self.bundle).filter(|it| !it.is_zero());
+        let price = price.ok_or_else(|| format!("the price {written} does not fit"))?;
+        let quantity = bundle::quantity(quantity, self.scales.quantity, self.bundle);
+        let quantity = quantity.ok_or_else(|| format!("the quantity at {written} does not fit"))?;
+        Ok(Change::Level { side, price, quantity })
+    }
+}
