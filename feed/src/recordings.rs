@@ -44,6 +44,10 @@ const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 const WIDE_MARKS: [&[u8]; 2] = [b"\xff\xfe", b"\xfe\xff"];
 /// Connections of one replay.
 const CONNECTIONS_MAX: usize = 1_000;
+/// Paths at which venues describe their symbols, and the bytes of their answers that a file keeps.
+const DESCRIBING: [&str; 4] =
+    ["/exchangeInfo", "/public/symbols", "/public/products", "/market/contracts"];
+const DESCRIPTIONS_BYTES_MAX: usize = 32 << 20;
 const BUFFER_BYTES: usize = 1 << 18;
 
 /// A recording that cannot be read on.
@@ -111,6 +115,8 @@ pub struct Recordings {
     files: Vec<Recording>,
     connections: Vec<Connection>,
     market: Option<MarketOption>,
+    /// The file that gave the last thing.
+    last: usize,
 }
 
 /// One file.
@@ -121,6 +127,11 @@ struct Recording {
     number: u64,
     /// Lines that are none of the formats.
     strange: u64,
+    first_strange: Option<u64>,
+    /// The last line that was there.
+    lines: u64,
+    descriptions: Vec<Vec<u8>>,
+    descriptions_bytes: usize,
     is_cut: bool,
     is_empty: bool,
     /// Receive times of a file do not run backwards here.
@@ -161,7 +172,8 @@ enum Line<'a> {
 impl Recordings {
     /// Opens all files. `market`: what Binance's messages are of, if the files are not to say it.
     pub fn open(paths: &[PathBuf], market: Option<MarketOption>) -> Result<Recordings, Error> {
-        let mut recordings = Recordings { files: Vec::new(), connections: Vec::new(), market };
+        let mut recordings =
+            Recordings { files: Vec::new(), connections: Vec::new(), market, last: 0 };
         for path in paths {
             recordings.files.push(look(path, open(path)?)?);
         }
@@ -173,7 +185,8 @@ impl Recordings {
         sources: impl IntoIterator<Item = (&'a str, Box<dyn Read>)>,
         market: Option<MarketOption>,
     ) -> Result<Recordings, Error> {
-        let mut recordings = Recordings { files: Vec::new(), connections: Vec::new(), market };
+        let mut recordings =
+            Recordings { files: Vec::new(), connections: Vec::new(), market, last: 0 };
         for (name, reader) in sources {
             let path = Path::new(name);
             recordings.files.push(look(path, unpacked(path, reader)?)?);
@@ -210,6 +223,34 @@ impl Recordings {
         remarks
     }
 
+    /// The first of the [`Recordings::remarks`], with its line.
+    pub fn damage(&self) -> Option<Error> {
+        self.files.iter().find_map(|file| {
+            let strange = file
+                .first_strange
+                .map(|line| (line, "of no known format, and passed over; mend or delete it"));
+            let cut = (
+                file.lines + 1,
+                "ends in the middle; copy the file again, or unpack what is there",
+            );
+            let (line, what) = strange.or(file.is_cut.then_some(cut))?;
+            Some(Error { line, ..file.error(what) })
+        })
+    }
+
+    /// Something is wrong with what [`Recordings::read_next`] gave last.
+    pub fn error(&self, what: String) -> Error {
+        match self.files.get(self.last) {
+            Some(file) => file.error(what),
+            None => Error { file: String::new(), line: 0, what },
+        }
+    }
+
+    /// The answers for [`crate::description`] among what was read.
+    pub fn descriptions(&self) -> impl Iterator<Item = &[u8]> {
+        self.files.iter().flat_map(|file| &file.descriptions).map(Vec::as_slice)
+    }
+
     /// The next thing of all files, by receive time.
     pub fn read_next(&mut self) -> Result<Option<Recorded>, Error> {
         for file in &mut self.files {
@@ -217,9 +258,10 @@ impl Recordings {
                 file.ahead = file.recorded(&mut self.connections, self.market)?;
             }
         }
-        let first = self.files.iter_mut().filter(|file| file.ahead.is_some());
-        let first = first.min_by_key(|file| file.clock_ns);
-        Ok(first.and_then(|file| file.ahead.take()))
+        let first = self.files.iter_mut().enumerate().filter(|(_, file)| file.ahead.is_some());
+        let Some((at, file)) = first.min_by_key(|(_, file)| file.clock_ns) else { return Ok(None) };
+        self.last = at;
+        Ok(file.ahead.take())
     }
 }
 
@@ -322,6 +364,10 @@ impl Recording {
             line: Vec::new(),
             number: 0,
             strange: 0,
+            first_strange: None,
+            lines: 0,
+            descriptions: Vec::new(),
+            descriptions_bytes: 0,
             is_cut: false,
             is_empty: false,
             clock_ns: 0,
@@ -347,7 +393,7 @@ impl Recording {
             Ok(length) if length as u64 >= LINE_BYTES_MAX && !self.line.ends_with(b"\n") => {
                 return Err(self.error(format_args!("longer than {LINE_BYTES_MAX} bytes")));
             }
-            Ok(_) => {}
+            Ok(_) => self.lines = self.number,
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
                 self.is_cut = true;
                 self.line.clear();
@@ -401,13 +447,10 @@ impl Recording {
                     let (symbol, body) = (Some(symbol), body.to_vec());
                     Some(self.stamped(receive_ns, connection, What::Snapshot { symbol, body }))
                 }
-                _ => None,
+                _ => self.answered(url, body),
             },
             Line::Passed => None,
-            Line::Strange => {
-                self.strange += 1;
-                None
-            }
+            Line::Strange => self.is_strange(),
         };
         self.line = line;
         Ok(found)
@@ -454,6 +497,7 @@ impl Recording {
                 let (url, body) = word(words);
                 match (status, symbol_of(&text(url))) {
                     (b"200", symbol @ Some(_)) => What::Snapshot { symbol, body: body.to_vec() },
+                    (b"200", None) => return Ok(self.answered(&text(url), body)),
                     _ => return Ok(None),
                 }
             }
@@ -464,8 +508,19 @@ impl Recording {
         Ok(Some(self.stamped(receive_ns, connection, what)))
     }
 
+    /// An answer that is no snapshot.
+    fn answered(&mut self, url: &str, body: &[u8]) -> Option<Recorded> {
+        let bytes = self.descriptions_bytes + url.len() + body.len();
+        if bytes <= DESCRIPTIONS_BYTES_MAX && DESCRIBING.iter().any(|path| url.contains(path)) {
+            self.descriptions.push(body.to_vec());
+            self.descriptions_bytes = bytes;
+        }
+        None
+    }
+
     fn is_strange(&mut self) -> Option<Recorded> {
         self.strange += 1;
+        self.first_strange.get_or_insert(self.number);
         None
     }
 

@@ -144,4 +144,5 @@ fn a_recorded_description_is_not_taken_for_a_snapshot() {
     let reader: Box<dyn std::io::Read> = Box::new(std::io::Cursor::new(line));
     let mut recordings = Recordings::from_readers([("a", reader)], None).unwrap();
     assert_eq!((recordings.read_next().unwrap(), recordings.remarks()), (None, vec![]));
+    assert_eq!(recordings.descriptions().collect::<Vec<_>>(), [SPOT.replace('\n', " ").as_bytes()]);
 }
