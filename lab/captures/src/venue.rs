@@ -6,13 +6,16 @@
 
 use super::ladder::Ladders;
 use super::report::Report;
+use super::tap::Tap;
 use anyhow::{Result, bail};
 use engine::Engine;
+use feed::step::Change;
 use protocol::command::{
     AmendOrder, CancelAllOrders, CancelOrder, DefineAccount, DefineInstrument, GatewayJoined,
     Genesis, NewOrder, OrderRequest, ReplaceOrder, SetFees, SetInstrumentStatus, SetTradingRules,
     Tick, TradingRules, Transfer, account_permission,
 };
+use protocol::event::Trade;
 use protocol::instrument::Symbol;
 use protocol::{
     AccountId, Amount, AssetId, CancelRestrictions, Command, Envelope, Event, FeeScope,
@@ -71,6 +74,7 @@ pub(super) struct Venue {
     first: AccountId,
     second: AccountId,
     events: Vec<Event>,
+    tap: Option<Tap>,
     /// Quantity per level.
     pub(super) book: Ladders<Amount>,
     pub(super) money: Money,
@@ -95,6 +99,7 @@ impl Venue {
             first: AccountId::NONE,
             second: AccountId::NONE,
             events: Vec::new(),
+            tap: None,
             book: Ladders::default(),
             money: Money::default(),
             refusals: Complaints::default(),
@@ -124,6 +129,30 @@ impl Venue {
             bail!("the engine refused to open: {}", venue.refusals.first.join("; "));
         }
         Ok(venue)
+    }
+
+    /// From now on it keeps what happens until [`Venue::tell`]. To be called before the first order.
+    pub(super) fn tap(&mut self) {
+        self.tap = Some(Tap::default());
+    }
+
+    /// See [`Tap::tell`].
+    pub(super) fn tell(&mut self, lost: Option<&str>) -> Vec<Vec<Change>> {
+        let Some(mut tap) = self.tap.take() else { return Vec::new() };
+        let steps = tap.tell(lost, &|side, price| self.queue(side, price));
+        self.tap = Some(tap);
+        steps
+    }
+
+    pub(super) fn untold_trades(&self) -> impl Iterator<Item = &Trade> {
+        self.tap.iter().flat_map(Tap::trades)
+    }
+
+    /// A new order is an older one, or a piece of it, that never left the exchange's queue.
+    pub(super) fn inherit(&mut self, heir: OrderId, of: OrderId) {
+        if let Some(tap) = &mut self.tap {
+            tap.inherit(heir, of);
+        }
     }
 
     /// The account that is opened first.
@@ -332,6 +361,9 @@ impl Venue {
         let events = std::mem::take(&mut self.events);
         for event in &events {
             self.absorb(event, &command);
+            if let Some(tap) = &mut self.tap {
+                tap.absorb(event);
+            }
             after(&self.book, event);
         }
         if !events.iter().any(|event| matches!(event, Event::CommandAnswered(_))) {

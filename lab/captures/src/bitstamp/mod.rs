@@ -7,6 +7,7 @@
 mod causes;
 mod common;
 mod format;
+pub(crate) mod logs;
 mod outcomes;
 mod replay;
 #[cfg(test)]

@@ -14,6 +14,8 @@ use protocol::{
 use std::collections::{HashMap, HashSet};
 
 const NANOSECONDS: u64 = protocol::MILLISECOND_NS;
+/// Ids that a replay without a report remembers: lines of one order lie far closer together.
+const IDS_MAX: usize = 1 << 21;
 
 /// A fill of the engine.
 #[derive(Debug, Clone, Copy)]
@@ -114,6 +116,19 @@ impl Replay {
             Entry::Trade(trade) => self.printed.push(Printed { line, received_ms, trade }),
             Entry::Snapshot(snapshot) if !self.seeded => self.seed(&snapshot),
             Entry::Snapshot(snapshot) => self.compare(&snapshot),
+        }
+    }
+
+    /// Drops what only a report needs, and the older half of too many ids.
+    pub(super) fn forget_the_past(&mut self) {
+        self.fills.clear();
+        self.printed.clear();
+        self.outcomes = Outcomes::default();
+        for ids in [&mut self.seen, &mut self.deleted_unseen] {
+            if ids.len() > IDS_MAX {
+                let mut all: Vec<u64> = ids.drain().collect();
+                ids.extend(all.select_nth_unstable(IDS_MAX / 2).2.iter());
+            }
         }
     }
 

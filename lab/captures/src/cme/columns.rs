@@ -12,6 +12,8 @@ const TIME_MAX: u64 = i64::MAX as u64;
 
 /// What a header must have; `price_1e9` is another name of `price`.
 const NEEDED: &[&str] = &["ts_recv", "action", "side", "price", "size", "order_id", "flags"];
+/// What may say whose a row is.
+const NAMING: [&str; 3] = ["symbol", "instrument_id", "publisher_id"];
 
 /// How the prices of a file are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,6 +31,8 @@ pub(super) struct Columns {
     count: usize,
     /// Of [`NEEDED`], in its order.
     places: Vec<usize>,
+    /// Of [`NAMING`].
+    naming: [Option<usize>; 3],
     /// Name and place of the column that says of which instrument a row is.
     instrument: Option<(&'static str, usize)>,
     /// Of the first row.
@@ -45,6 +49,8 @@ pub(super) struct Cells<'a> {
     pub(super) size: &'a str,
     pub(super) id: &'a str,
     pub(super) flags: &'a str,
+    /// Of [`NAMING`]; empty where there is no such column.
+    pub(super) names: [&'a str; 3],
 }
 
 impl Columns {
@@ -69,12 +75,17 @@ impl Columns {
             separator,
             count: names.len(),
             places: NEEDED.iter().filter_map(|name| place(name)).collect(),
+            naming: NAMING.map(place),
             instrument: ["instrument_id", "symbol"]
                 .into_iter()
                 .find_map(|name| Some((name, place(name)?))),
             instrument_id: None,
             prices: names.contains(&"price_1e9").then_some(Prices::Parts),
         })
+    }
+
+    pub(super) fn of_many_instruments(self) -> Columns {
+        Columns { instrument: None, ..self }
     }
 
     /// The file goes on where another ended: it is of the same instrument, as far as both say it in
@@ -106,7 +117,8 @@ impl Columns {
         let &[received, action, side, price, size, id, flags] = found.as_slice() else {
             return Err("a column is missing".to_owned());
         };
-        Ok(Cells { received, action, side, price, size, id, flags })
+        let names = self.naming.map(|at| at.and_then(|at| cells.get(at).copied()).unwrap_or(""));
+        Ok(Cells { received, action, side, price, size, id, flags, names })
     }
 
     /// A price above 0, exactly. Those of one file are all written in one way.
@@ -145,7 +157,7 @@ pub(super) fn number(what: &str, text: &str, min: u64, max: u64) -> Result<u64, 
 }
 
 /// Nanoseconds since 1970, as a number or written out in UTC: `2023-12-25T14:00:00.000000001Z`.
-pub(super) fn time(text: &str) -> Result<u64, String> {
+pub(crate) fn time(text: &str) -> Result<u64, String> {
     if !text.contains('-') {
         return number("ts_recv", text, 0, TIME_MAX);
     }

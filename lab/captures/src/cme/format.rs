@@ -1,7 +1,7 @@
 //! CME market-by-order rows as CSV: one row per line, an event ends with the flag for it.
 
 use super::super::source::Lines;
-use super::columns::{Columns, number, time};
+use super::columns::{Cells, Columns, number, time};
 use anyhow::{Result, bail};
 use console::open::Kind;
 use protocol::{Price, Quantity, SCALE, Side};
@@ -12,9 +12,9 @@ use std::path::PathBuf;
 /// Lots of one row.
 const SIZE_MAX: u64 = 10_000_000;
 /// Rows of one event.
-const EVENT_ROWS_MAX: usize = 100_000;
+pub(super) const EVENT_ROWS_MAX: usize = 100_000;
 
-const FLAG_LAST: u8 = 1 << 7;
+pub(super) const FLAG_LAST: u8 = 1 << 7;
 const FLAG_SNAPSHOT: u8 = 1 << 5;
 
 pub(super) fn quantity(lots: u64) -> Quantity {
@@ -145,13 +145,20 @@ impl Events {
     }
 }
 
-fn header(lines: &mut Lines) -> Result<Columns> {
+pub(super) fn header(lines: &mut Lines) -> Result<Columns> {
     let Some(columns) = lines.next()?.map(Columns::of) else { bail!("{}: empty", lines.name()) };
     columns.map_err(|what| lines.error(what))
 }
 
 fn parse(text: &str, columns: &mut Columns, place: Place) -> Result<Row, String> {
-    let cells = columns.cells(text)?;
+    row_of(&columns.cells(text)?, columns, place)
+}
+
+pub(super) fn row_of(
+    cells: &Cells<'_>,
+    columns: &mut Columns,
+    place: Place,
+) -> Result<Row, String> {
     let received_ns = time(cells.received)?;
     let id = number("order_id", cells.id, 0, u64::MAX)?;
     let flags = number("flags", cells.flags, 0, u8::MAX.into())? as u8;

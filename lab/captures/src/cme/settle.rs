@@ -5,7 +5,7 @@ use super::format::{Place, quantity};
 use super::queues::Resting;
 use super::replay::Replay;
 use protocol::{Amount, OrderId, Price, Quantity, Side, notional};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 /// So many orders of a level are compared for each event that touches it: a longer queue has its turn
 /// after as many events as it has thousands of orders, so that the cost grows with the rows.
@@ -104,17 +104,15 @@ impl Replay {
     /// Takes the level from the rows, so that one difference is one line.
     fn adopt(&mut self, side: Side, price: u64) {
         let queued: Vec<u64> = self.queues.queue(side, price).map(|it| it.id).collect();
-        for id in &queued {
-            self.queues.remove(*id);
-        }
+        let removed = queued.iter().filter_map(|id| self.queues.remove(*id));
+        let known: BTreeMap<u64, OrderId> = removed.map(|it| (it.id, it.order)).collect();
         let shown = self.shown.level(side, price).cloned().unwrap_or_default();
-        let known: BTreeSet<u64> = queued.iter().copied().collect();
-        let others = shown.keys().copied().filter(|id| !known.contains(id));
+        let others = shown.keys().copied().filter(|id| !known.contains_key(id));
         for id in queued.iter().copied().chain(others) {
             if let Some(&size) = shown.get(&id) {
                 self.remove(id);
-                let resting =
-                    Resting { id, order: OrderId::NONE, remaining: size, executed: 0, arrival: 0 };
+                let order = known.get(&id).copied().unwrap_or(OrderId::NONE);
+                let resting = Resting { id, order, remaining: size, executed: 0, arrival: 0 };
                 self.queues.push(side, price, resting);
             }
         }
@@ -156,6 +154,7 @@ impl Replay {
     /// Gives an order of the queues to the engine, which does not have it.
     fn enter_anew(&mut self, side: Side, price: u64, resting: Resting) {
         let order = self.place(side, Price(price), resting.remaining);
+        self.venue.inherit(order, resting.order);
         self.ids.insert(order, resting.id);
         if let Some(resting) = self.queues.get_mut(resting.id) {
             (resting.order, resting.executed) = (order, 0);

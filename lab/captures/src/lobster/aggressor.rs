@@ -4,7 +4,7 @@ use super::super::ladder::rank;
 use super::super::venue::Limit;
 use super::format::{Change, Step, price, quantity};
 use super::judge::Outcome;
-use super::known::Fit;
+use super::known::{Fit, Queue};
 use super::replay::Replay;
 use protocol::{Event, OrderId, Price, Quantity, Side, TimeInForce};
 use std::collections::BTreeMap;
@@ -127,6 +127,17 @@ impl Replay {
         for resting in queue.iter().skip_while(|resting| resting.name.is_none()) {
             let change = Change { name: 0, side, price, size: resting.remaining };
             self.add(change, resting.name, step);
+        }
+        self.inherit(side, price, &queue);
+    }
+
+    /// From the back, each order of the level is one of `before`; those that are left are its head.
+    fn inherit(&mut self, side: Side, level: u64, before: &Queue) {
+        let head = before.iter().take_while(|resting| resting.name.is_none()).count();
+        let olders = before.iter().skip(head).rev().chain(before.front().into_iter().cycle());
+        for ((heir, _), older) in self.venue.queue(side, price(level)).into_iter().rev().zip(olders)
+        {
+            self.venue.inherit(heir, older.order);
         }
     }
 

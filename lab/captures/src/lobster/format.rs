@@ -172,6 +172,20 @@ impl Steps {
         Ok(step)
     }
 
+    /// The half of [`Steps::next`] that cannot fail; [`Steps::read_ahead`] is the other.
+    pub(super) fn take(&mut self) -> Option<Step> {
+        self.ahead.take()
+    }
+
+    pub(super) fn read_ahead(&mut self) -> Result<()> {
+        self.ahead = self.read()?;
+        Ok(())
+    }
+
+    pub(super) fn messages(&self) -> &Lines {
+        &self.messages
+    }
+
     fn read(&mut self) -> Result<Option<Step>> {
         let message = self.messages.next()?.map(parse_message);
         let row = self.book.next()?.map(parse_row);

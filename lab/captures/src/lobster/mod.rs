@@ -6,6 +6,7 @@
 //! from the rows as orders of unknown arrival. docs/captures.md tells it at length.
 
 mod aggressor;
+pub(crate) mod days;
 mod format;
 mod judge;
 mod known;

@@ -92,6 +92,11 @@ impl Replay {
         }
     }
 
+    /// Why there is no continuous trading.
+    pub(super) fn lost(&self) -> Option<&'static str> {
+        self.halted.then_some("trading is halted").or(self.suspended.map(|_| "the book is crossed"))
+    }
+
     fn note(&mut self, step: &Step) {
         self.venue.at(Stamp(step.message.time.nanoseconds()));
         let kind = match step.message.kind {

@@ -1,0 +1,180 @@
+//! Exports of any of Databento's venues and of many instruments as a recorded market: a replay for each.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+
+use anyhow::{Result, anyhow, ensure};
+use console::open::Kind;
+use feed::step::Listing;
+use protocol::{Price, SCALE};
+
+use super::columns::{Cells, Columns, number, time};
+use super::format::{Action, EVENT_ROWS_MAX, Event, FLAG_LAST, Place, Row, header, row_of};
+use super::replay::Replay;
+use crate::flow::{Clock, Each, Moment};
+use crate::listing::{Prices, found, words_of};
+use crate::source::Lines;
+
+/// Instruments of the files, and those of them that are replayed.
+const INSTRUMENTS_MAX: usize = 100_000;
+const REPLAYED_MAX: usize = 1_000;
+/// How a row says that it has no price.
+const NO_PRICE: [&str; 2] = ["", "9223372036854775807"];
+
+/// Instruments with a price of 0 or less, as spreads have them, are left out.
+pub(crate) fn listings(paths: &[PathBuf]) -> Result<Vec<Listing>> {
+    let mut symbols: BTreeMap<String, Prices> = BTreeMap::new();
+    let (mut spreads, mut unfit) = (BTreeSet::new(), Ok(()));
+    let read = lines(paths, &mut |mut line| {
+        let prices = symbols.entry(line.symbol.to_owned()).or_default();
+        match line.row().map(|row| row.map(|it| it.action)) {
+            Ok(Some(Action::Add(order) | Action::Modify(order))) => prices.rests(order.price),
+            Ok(Some(Action::Trade(print))) => prices.trades(print.price),
+            Ok(_) => (),
+            Err(what) if line.is_of_a_spread() => {
+                if spreads.insert(line.symbol.to_owned()) {
+                    unfit = Err(anyhow!("{}: line {}: {what}", line.file, line.place.line));
+                }
+            }
+            Err(what) => return Err(what),
+        }
+        Ok(ControlFlow::Continue(()))
+    });
+    // Alone, it is what was asked for, and good up to that price.
+    let is_alone = symbols.len() == 1;
+    symbols.retain(|symbol, _| is_alone || !spreads.contains(symbol));
+    let listings = symbols
+        .iter()
+        .filter_map(|(symbol, it)| it.listing(["databento", "mbo", symbol], Price(SCALE)));
+    found(listings.collect(), read.and(unfit))
+}
+
+pub(crate) fn replay(paths: &[PathBuf], listings: &[Listing], each: Each<'_>) -> Result<()> {
+    let count = listings.len();
+    ensure!(
+        count <= REPLAYED_MAX,
+        "{count} instruments; pick at most {REPLAYED_MAX} of their symbols"
+    );
+    let mut instruments = HashMap::new();
+    for (listing, Listing { symbol, .. }) in listings.iter().enumerate() {
+        let mut replay = Replay::open()?;
+        replay.venue.tap();
+        instruments.insert(symbol.clone(), Instrument { listing, replay, event: Event::default() });
+    }
+    lines(paths, &mut |line| {
+        let moment = instruments.get_mut(line.symbol).map(|it| it.take(line)).transpose()?;
+        Ok(moment.flatten().map_or(ControlFlow::Continue(()), &mut *each))
+    })
+}
+
+struct Instrument {
+    listing: usize,
+    replay: Replay,
+    /// As far as it is read.
+    event: Event,
+}
+
+impl Instrument {
+    fn take(&mut self, mut line: Line<'_>) -> Result<Option<Moment<'_>>, String> {
+        let Instrument { listing, replay, event } = self;
+        event.rows.extend(line.row()?);
+        event.is_whole =
+            number("flags", line.cells.flags, 0, u8::MAX.into())? & u64::from(FLAG_LAST) != 0;
+        match event.rows.as_slice() {
+            [] if event.is_whole => replay.settle(line.place),
+            rows if event.is_whole || matches!(rows, [row] if row.is_snapshot) => {
+                replay.advance(event).map_err(|error| error.to_string())?;
+            }
+            rows if rows.len() < EVENT_ROWS_MAX => return Ok(None),
+            _ => return Err(format!("an event of {EVENT_ROWS_MAX} rows and no end")),
+        }
+        event.rows.clear();
+        // They explain differences, and grow with the recording.
+        replay.icebergs.clear();
+        replay.unplaced.clear();
+        let reason = if event.is_whole { "the book is crossed" } else { "the book is sent anew" };
+        let lost = (!replay.is_entered).then_some(reason);
+        Ok(Some(Moment {
+            listing: *listing,
+            time_ns: line.time_ns,
+            venue: &mut replay.venue,
+            lost,
+        }))
+    }
+}
+
+/// A row of which only instrument and time are read.
+struct Line<'a> {
+    symbol: &'a str,
+    time_ns: u64,
+    file: &'a str,
+    place: Place,
+    cells: Cells<'a>,
+    columns: &'a mut Columns,
+}
+
+impl Line<'_> {
+    /// None: it does nothing to the book, though it may end an event.
+    fn row(&mut self) -> Result<Option<Row>, String> {
+        match (self.cells.action, self.cells.size) {
+            ("N", _) | ("T" | "F", "0") => Ok(None),
+            ("A" | "M" | "C", _) if NO_PRICE.contains(&self.cells.price) => Ok(None),
+            _ => row_of(&self.cells, self.columns, self.place).map(Some),
+        }
+    }
+
+    fn is_of_a_spread(&self) -> bool {
+        let price = self.cells.price;
+        price.starts_with('-') || (!price.is_empty() && price.trim_matches(['0', '.']).is_empty())
+    }
+}
+
+type Taken = Result<ControlFlow<()>, String>;
+
+fn lines(paths: &[PathBuf], each: &mut dyn FnMut(Line<'_>) -> Taken) -> Result<()> {
+    let unnamed = paths.first().and_then(|path| words_of(path).into_iter().next());
+    let unnamed = unnamed.unwrap_or_else(|| "CONTRACT".to_owned());
+    let (mut names, mut clock) = (Names { unnamed, publishers: HashMap::new() }, Clock::default());
+    for (path, number) in paths.iter().zip(1..) {
+        let mut lines = Lines::open(path, Kind::CmeMbo)?;
+        let mut columns = header(&mut lines)?.of_many_instruments();
+        while let Some(text) = lines.next()?.map(str::to_owned) {
+            let (file, place) = (lines.name(), Place { file: number, line: lines.number() });
+            let taken = columns.cells(&text).and_then(|cells| {
+                let (symbol, time_ns) = (&names.symbol(&cells)?, time(cells.received)?);
+                clock.advance(time_ns)?;
+                each(Line { symbol, time_ns, file, place, cells, columns: &mut columns })
+            });
+            if taken.map_err(|what| lines.error(what))?.is_break() {
+                return Ok(());
+            }
+        }
+    }
+    Ok(())
+}
+
+struct Names {
+    /// Of rows that name no instrument.
+    unnamed: String,
+    /// By symbol. Each publisher has a book of its own: all but the first stand behind the symbol.
+    publishers: HashMap<String, String>,
+}
+
+impl Names {
+    fn symbol(&mut self, cells: &Cells<'_>) -> Result<String, String> {
+        let [symbol, id, publisher] = cells.names;
+        let mut name =
+            [symbol, id].into_iter().find(|it| !it.is_empty()).unwrap_or(&self.unnamed).to_owned();
+        match self.publishers.get(&name) {
+            Some(first) if first == publisher => return Ok(name),
+            Some(_) => name = format!("{name}.{publisher}"),
+            None => (),
+        }
+        self.publishers.insert(name.clone(), publisher.to_owned());
+        match self.publishers.len() {
+            ..=INSTRUMENTS_MAX => Ok(name),
+            _ => Err(format!("more than {INSTRUMENTS_MAX} instruments; export fewer")),
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Pairs of files as a recorded market: day after day, the symbols of a day side by side.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, anyhow, bail};
+use feed::step::Listing;
+use protocol::SECOND_NS;
+
+use super::format::{Step, Steps, price};
+use super::replay::Replay;
+use super::{RUN_LENGTH_MAX, is_same_aggressor};
+use crate::flow::{Clock, Each, Moment};
+use crate::listing::{CENT, Prices, found};
+use crate::{cme, source};
+
+const HOUR_NS: u64 = 3_600 * SECOND_NS;
+const DAY_NS: u64 = 24 * HOUR_NS;
+
+/// A message file and its book file, or an archive with both.
+type Pair<'a> = (&'a Path, Option<&'a Path>);
+
+pub(crate) fn listings(paths: &[PathBuf]) -> Result<Vec<Listing>> {
+    let mut symbols: BTreeMap<String, Prices> = BTreeMap::new();
+    let mut read = Ok(());
+    for (symbol, pair) in days(paths)?.into_values().flatten() {
+        read = read.and(survey(open(pair)?, symbols.entry(symbol).or_default()));
+    }
+    let listings =
+        symbols.iter().filter_map(|(symbol, it)| it.listing(["nasdaq", "spot", symbol], CENT));
+    found(listings.collect(), read)
+}
+
+fn survey(mut steps: Steps, prices: &mut Prices) -> Result<()> {
+    while let Some(Step { row, .. }) = steps.take() {
+        row.bids.iter().chain(&row.asks).for_each(|level| prices.rests(price(level.0)));
+        steps.read_ahead()?;
+    }
+    Ok(())
+}
+
+pub(crate) fn replay(paths: &[PathBuf], listings: &[Listing], each: Each<'_>) -> Result<()> {
+    for (midnight_ns, pairs) in days(paths)? {
+        let mut shares = Vec::new();
+        for (listing, Listing { symbol, .. }) in listings.iter().enumerate() {
+            shares.extend(pairs.get(symbol).map(|&pair| Share::open(listing, pair)).transpose()?);
+        }
+        while let Some((next_ns, share)) =
+            shares.iter_mut().filter_map(|it| Some((it.next_ns()?, it))).min_by_key(|it| it.0)
+        {
+            let read = share.advance();
+            let (listing, time_ns, lost) =
+                (share.listing, midnight_ns + next_ns, share.replay.lost());
+            if each(Moment { listing, time_ns, venue: &mut share.replay.venue, lost }).is_break() {
+                return Ok(());
+            }
+            read?;
+        }
+    }
+    Ok(())
+}
+
+/// One symbol on one day.
+struct Share {
+    listing: usize,
+    steps: Steps,
+    replay: Replay,
+    clock: Clock,
+    is_started: bool,
+}
+
+impl Share {
+    fn open(listing: usize, pair: Pair<'_>) -> Result<Share> {
+        let steps = open(pair)?;
+        let mut replay = Replay::open(steps.symbol(), steps.depth)?;
+        replay.venue.tap();
+        Ok(Share { listing, steps, replay, clock: Clock::default(), is_started: false })
+    }
+
+    fn next_ns(&self) -> Option<u64> {
+        self.steps.peek().map(|step| step.message.time.nanoseconds())
+    }
+
+    /// Replays a message, or those of one aggressor. An error is of the line behind them.
+    fn advance(&mut self) -> Result<()> {
+        let (mut run, mut read) = (Vec::new(), Ok(()));
+        while let Some(step) = self.steps.take() {
+            read = self.read_behind(&step);
+            let goes_on = self.steps.peek().is_some_and(|next| is_same_aggressor(&step, next));
+            run.push(step);
+            if !goes_on || !self.is_started || run.len() == RUN_LENGTH_MAX {
+                break;
+            }
+        }
+        match (std::mem::replace(&mut self.is_started, true), run.as_slice()) {
+            (false, [first]) => self.replay.start(first),
+            _ => self.replay.advance(&run),
+        }
+        read
+    }
+
+    fn read_behind(&mut self, step: &Step) -> Result<()> {
+        self.steps.read_ahead()?;
+        let mut times = std::iter::once(step.message.time.nanoseconds()).chain(self.next_ns());
+        let advanced = times.try_for_each(|time_ns| self.clock.advance(time_ns));
+        advanced.map_err(|what| self.steps.messages().error(what))
+    }
+}
+
+fn open((messages, book): Pair<'_>) -> Result<Steps> {
+    let (messages, book) = source::pair(messages, book)?;
+    Steps::new(messages, book)
+}
+
+/// By midnight and symbol.
+fn days(paths: &[PathBuf]) -> Result<BTreeMap<u64, BTreeMap<String, Pair<'_>>>> {
+    let mut days: BTreeMap<u64, BTreeMap<_, _>> = BTreeMap::new();
+    for pair in pairs(paths)? {
+        let steps = open(pair)?;
+        let name = steps.messages().name();
+        let Some(midnight_ns) = name.rsplit(['_', '.', '/', ' ']).find_map(midnight_ns) else {
+            bail!(
+                "{name}: no date in the name; call it as LOBSTER does: AAPL_2012-06-21_message_10.csv"
+            );
+        };
+        if let Some((other, _)) =
+            days.entry(midnight_ns).or_default().insert(steps.symbol().to_owned(), pair)
+        {
+            bail!("{name}: the same symbol and day as {}; name one of them", other.display());
+        }
+    }
+    Ok(days)
+}
+
+fn pairs(paths: &[PathBuf]) -> Result<Vec<Pair<'_>>> {
+    let stem = |path: &Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+        name.split(".csv").next().unwrap_or("").to_owned()
+    };
+    let (mut books, others): (Vec<&Path>, Vec<&Path>) =
+        paths.iter().map(PathBuf::as_path).partition(|path| stem(path).contains("orderbook"));
+    let with_book = |messages| {
+        let wanted = stem(messages).replace("message", "orderbook");
+        (messages, books.iter().position(|book| stem(book) == wanted).map(|at| books.remove(at)))
+    };
+    let pairs = others.into_iter().map(with_book).collect();
+    books.first().map_or(Ok(pairs), |book| {
+        Err(anyhow!(
+            "{}: name its message file too, which has `message` for `orderbook`",
+            book.display()
+        ))
+    })
+}
+
+/// What a time of this day in New York counts from. Clocks change on Sundays, when nothing is traded.
+fn midnight_ns(date: &str) -> Option<u64> {
+    let day_of = |date: &str| Some(cme::time(&format!("{date}T00:00:00Z")).ok()? / DAY_NS);
+    let (day, year) = (day_of(date)?, date.get(..4)?);
+    // Day 3 was a Sunday.
+    let sunday_from =
+        |first: &str| day_of(&format!("{year}-{first}")).map(|day| day + (10 - day % 7) % 7);
+    let (begin, end) = if year < "2007" { ("04-01", "10-25") } else { ("03-08", "11-01") };
+    let is_summer = (sunday_from(begin)?..sunday_from(end)?).contains(&day);
+    Some(day * DAY_NS + if is_summer { 4 } else { 5 } * HOUR_NS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_york_is_four_hours_behind_in_summer_and_five_in_winter() {
+        let behind = |date| midnight_ns(date).unwrap() % DAY_NS / HOUR_NS;
+        assert_eq!(
+            ["2012-03-10", "2012-03-11", "2012-11-03", "2012-11-04"].map(behind),
+            [5, 4, 4, 5]
+        );
+        assert_eq!(
+            ["2006-03-31", "2006-04-03", "2006-10-27", "2006-10-30"].map(behind),
+            [5, 4, 4, 5]
+        );
+        assert_eq!(midnight_ns("2012-06-21"), Some(1_340_251_200 * SECOND_NS));
+        assert_eq!(midnight_ns("2012-02-30"), None);
+    }
+}

@@ -1,0 +1,121 @@
+//! Recorded feeds, through the sessions and the stepper that live ones have.
+
+use std::collections::BTreeMap;
+use std::io::BufRead;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use console::open;
+use feed::adapter::{Order, Sink, Trade};
+use feed::player::Player;
+use feed::recordings::{Recorded, Recordings, What};
+use feed::session::SessionOptions;
+use feed::step::{Change, Listing, Step};
+use feed::stepper::Stepper;
+use protocol::feed::{FeedEvent, FeedSourceDefined, FeedState};
+
+use crate::flow::Clock;
+
+pub(super) fn play(
+    paths: &[PathBuf],
+    listings: &[Listing],
+    each: &mut dyn FnMut(Step) -> ControlFlow<()>,
+) -> Result<()> {
+    let mut feeds = Feeds::open(paths)?;
+    let (mut stepper, mut steps) = (Stepper::new(listings.to_vec()), Vec::new());
+    let mut are_trusted = vec![false; listings.len()];
+    let is_listed =
+        |name: [&str; 3]| listings.iter().any(|it| [&it.venue, &it.market, &it.symbol] == name);
+    while let Some(Recorded { receive_ns, .. }) = feeds.next()? {
+        stepper.changes(receive_ns, &feeds.heard.changes, &mut steps);
+        feeds.heard.trades.iter().for_each(|trade| stepper.trade(trade, &mut steps));
+        for step in steps.drain(..) {
+            let is_trusted = !matches!(step.changes.first(), Some(Change::Lost { .. }));
+            let was_trusted = std::mem::replace(&mut are_trusted[step.listing], is_trusted);
+            if (is_trusted || was_trusted) && each(step).is_break() {
+                return Ok(());
+            }
+        }
+        if let Some((_, error)) = feeds.too_fine().filter(|(source, _)| is_listed(name(source))) {
+            return Err(error);
+        }
+    }
+    feeds.recordings.damage().map_or(Ok(()), |damage| Err(damage.into()))
+}
+
+pub(super) fn name(source: &FeedSourceDefined) -> [&str; 3] {
+    [source.venue.as_str(), source.market.as_str(), source.symbol.as_str()]
+}
+
+/// A file of JSON alone. Lines of a recording begin otherwise.
+pub(super) fn is_description(path: &Path) -> bool {
+    let is_object = |head: &[u8]| head.iter().find(|it| it.is_ascii_graphic()) == Some(&b'{');
+    open::stream(path).is_ok_and(|mut stream| stream.fill_buf().is_ok_and(is_object))
+}
+
+pub(super) struct Feeds {
+    pub(super) recordings: Recordings,
+    pub(super) heard: Heard,
+    player: Player,
+    clock: Clock,
+}
+
+/// All sources, and what the last message caused.
+#[derive(Default)]
+pub(super) struct Heard {
+    pub(super) sources: BTreeMap<u32, FeedSourceDefined>,
+    pub(super) changes: Vec<FeedEvent>,
+    pub(super) trades: Vec<Trade>,
+}
+
+impl Sink for Heard {
+    fn change(&mut self, change: FeedEvent) {
+        if let FeedEvent::FeedSourceDefined(defined) = change {
+            self.sources.insert(defined.source, defined);
+        }
+        self.changes.push(change);
+    }
+
+    fn order(&mut self, _order: Order) {}
+
+    fn trade(&mut self, trade: &Trade) {
+        self.trades.push(*trade);
+    }
+}
+
+impl Feeds {
+    pub(super) fn open(paths: &[PathBuf]) -> Result<Feeds> {
+        let paths: Vec<PathBuf> =
+            paths.iter().filter(|path| !is_description(path)).cloned().collect();
+        Ok(Feeds {
+            recordings: Recordings::open(&paths, None)?,
+            heard: Heard::default(),
+            player: Player::new(SessionOptions { is_traded: true, ..SessionOptions::replay() }),
+            clock: Clock::default(),
+        })
+    }
+
+    /// Plays the next thing that was recorded.
+    pub(super) fn next(&mut self) -> Result<Option<Recorded>> {
+        let Some(recorded) = self.recordings.read_next()? else { return Ok(None) };
+        // A snapshot may stand anywhere, and each file repeats when its connections were opened.
+        if let What::Text(_) = recorded.what {
+            self.clock.advance(recorded.receive_ns).map_err(|what| self.recordings.error(what))?;
+        }
+        self.heard.changes.clear();
+        self.heard.trades.clear();
+        self.player.play(&recorded, self.recordings.connections(), &mut self.heard);
+        Ok(Some(recorded))
+    }
+
+    /// The source that the last message gave more places than a book has.
+    pub(super) fn too_fine(&self) -> Option<(&FeedSourceDefined, anyhow::Error)> {
+        let FeedEvent::FeedStatusChanged(status) = self.heard.changes.last()? else { return None };
+        let is_too_fine =
+            status.state == FeedState::Down && status.reason.as_str().contains("decimal places");
+        let source = self.heard.sources.get(&status.source).filter(|_| is_too_fine)?;
+        let what = format!("{}: {}; leave this symbol out", source.symbol, status.reason);
+        Some((source, self.recordings.error(what).into()))
+    }
+}

@@ -1,0 +1,87 @@
+//! Recordings as [`Step`]s: feeds level by level, the others order by order, as their replays through
+//! the engine have them.
+
+mod feeds;
+mod survey;
+#[cfg(test)]
+mod tests;
+
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+
+use anyhow::{Result, bail, ensure};
+use feed::step::{Listing, Step};
+use protocol::{Price, Quantity, Side, Stamp};
+
+use crate::flow::{Each, Moment};
+pub use crate::listing::split_symbol;
+use crate::{bitstamp, cme, lobster};
+
+/// What files are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// What `outcry feed replay` reads, and descriptions of its symbols; merged by time.
+    Feed,
+    /// Pairs of files or zip archives, of any symbols and days, in any order.
+    Lobster,
+    /// Logs of one market, in order of time.
+    Bitstamp,
+    /// Databento's market by order as CSV, in order of time.
+    Mbo,
+}
+
+/// Reads the files through, or up to their damage, which only [`play`] reports.
+///
+/// Errors: nothing before the damage makes a listing.
+pub fn listings(kind: Kind, paths: &[PathBuf]) -> Result<Vec<Listing>> {
+    let Some(first) = paths.first() else { bail!("no file is named") };
+    let listings = match kind {
+        Kind::Feed => survey::listings(paths)?,
+        Kind::Lobster => lobster::days::listings(paths)?,
+        Kind::Bitstamp => bitstamp::logs::listings(paths)?,
+        Kind::Mbo => cme::instruments::listings(paths)?,
+    };
+    ensure!(!listings.is_empty(), "{}: holds no order; name another recording", first.display());
+    Ok(listings)
+}
+
+/// Hands out the steps of some or all of the files' [`listings`]. The first of each is its whole book, and
+/// time never runs backwards.
+///
+/// Errors name file and line, and come after all steps before them.
+pub fn play(
+    kind: Kind,
+    paths: &[PathBuf],
+    listings: &[Listing],
+    each: &mut dyn FnMut(Step) -> ControlFlow<()>,
+) -> Result<()> {
+    if kind == Kind::Feed {
+        return feeds::play(paths, listings, each);
+    }
+    let mut time = Stamp(0);
+    replay(kind, paths, listings, &mut |Moment { listing, time_ns, venue, lost }| {
+        time = time.max(Stamp(time_ns));
+        let mut told = venue.tell(lost).into_iter();
+        told.try_for_each(|changes| each(Step { listing, time, update: 0, changes }))
+    })
+}
+
+/// Taker's side, price and quantity of the engine's trades in the replay of all listings.
+pub fn replayed_trades(kind: Kind, paths: &[PathBuf]) -> Result<Vec<(Side, Price, Quantity)>> {
+    let mut trades = Vec::new();
+    replay(kind, paths, &listings(kind, paths)?, &mut |Moment { venue, lost, .. }| {
+        trades.extend(venue.untold_trades().map(|it| (it.taker_side, it.price, it.quantity)));
+        venue.tell(lost);
+        ControlFlow::Continue(())
+    })?;
+    Ok(trades)
+}
+
+fn replay(kind: Kind, paths: &[PathBuf], listings: &[Listing], each: Each<'_>) -> Result<()> {
+    match kind {
+        Kind::Feed => bail!("a feed has no orders that the engine could replay"),
+        Kind::Lobster => lobster::days::replay(paths, listings, each),
+        Kind::Bitstamp => bitstamp::logs::replay(paths, listings, each),
+        Kind::Mbo => cme::instruments::replay(paths, listings, each),
+    }
+}

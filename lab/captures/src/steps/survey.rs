@@ -1,0 +1,195 @@
+//! The listings of recorded feeds: what the venue describes, made finer where the recording is.
+//! Numbers here count 10^-12.
+
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow, bail};
+use console::open;
+use feed::book::Scales;
+use feed::bundle;
+use feed::decimal::Decimal;
+use feed::description::{Catalog, Description};
+use feed::escaped::Escaped;
+use feed::step::Listing;
+use protocol::feed::{FEED_SCALE_MAX, FeedEvent, FeedLevelChanged, FeedSourceDefined};
+
+use super::feeds::{Feeds, Heard, is_description, name};
+use crate::listing::{divisor, split_symbol};
+
+/// Of a file that describes symbols. Binance's with all of them has some 20 MiB.
+const DESCRIPTION_BYTES_MAX: u64 = 128 << 20;
+/// The greatest tick and lot that numbers alone can show.
+const ONE: u128 = 10_u128.pow(FEED_SCALE_MAX as u32);
+
+pub(super) fn listings(paths: &[PathBuf]) -> Result<Vec<Listing>> {
+    let named = paths.iter().filter(|path| is_description(path));
+    let named = named.map(|path| catalog(path).with_context(|| path.display().to_string()));
+    let named: Vec<Catalog> = named.collect::<Result<_>>()?;
+    let (mut feeds, mut survey) = (Feeds::open(paths)?, Survey::default());
+    survey.read(&mut feeds)?;
+    let first = paths.first().map(|it| it.display().to_string()).unwrap_or_default();
+    if !survey.symbols.values().any(|it| it.has_book) {
+        let no_book =
+            || anyhow!("{first}: holds no book; name the files with its snapshot and its updates");
+        return Err(survey.damage.unwrap_or_else(no_book));
+    }
+    let catalogs: Vec<Catalog> =
+        feeds.recordings.descriptions().filter_map(Catalog::read).chain(named).collect();
+    let listed = survey.symbols.iter().filter(|(_, it)| it.has_book || it.is_too_fine);
+    let listings = listed.map(|(name, numbers)| {
+        let listing = numbers.listing(name.each_ref().map(String::as_str), &catalogs);
+        listing.with_context(|| {
+            format!(
+                "{first}: {}: prices and quantities together have more than 16 decimal places",
+                Escaped(&name[2])
+            )
+        })
+    });
+    listings.collect()
+}
+
+fn catalog(path: &Path) -> Result<Catalog> {
+    let mut text = String::new();
+    open::stream(path)?.take(DESCRIPTION_BYTES_MAX).read_to_string(&mut text)?;
+    if text.len() as u64 == DESCRIPTION_BYTES_MAX {
+        bail!("longer than {DESCRIPTION_BYTES_MAX} bytes; ask the venue for fewer symbols");
+    }
+    Catalog::read(text.trim_start_matches('\u{feff}').as_bytes())
+        .context("no whole answer of Binance's exchangeInfo or Bitget's symbols; fetch it again")
+}
+
+#[derive(Default)]
+struct Survey {
+    /// By venue, market and symbol.
+    symbols: BTreeMap<[String; 3], Numbers>,
+    /// As of the change at hand: one message may widen the scales.
+    sources: BTreeMap<u32, FeedSourceDefined>,
+    /// The first.
+    damage: Option<anyhow::Error>,
+}
+
+impl Survey {
+    fn read(&mut self, feeds: &mut Feeds) -> Result<()> {
+        while let Ok(Some(recorded)) = feeds.next().map_err(|error| self.note(error)) {
+            let connection = feeds.recordings.connections().get(recorded.connection);
+            let is_us = connection
+                .is_some_and(|it| it.name.ends_with(" us") || it.name.contains("binance.us"));
+            self.take(&feeds.heard, is_us).map_err(|what| feeds.recordings.error(what))?;
+            if let Some((source, error)) = feeds.too_fine() {
+                self.of(source).is_too_fine = true;
+                self.note(error);
+            }
+        }
+        Ok(())
+    }
+
+    fn note(&mut self, damage: anyhow::Error) {
+        self.damage.get_or_insert(damage);
+    }
+
+    fn of(&mut self, source: &FeedSourceDefined) -> &mut Numbers {
+        self.symbols.entry(name(source).map(str::to_owned)).or_default()
+    }
+
+    fn take(&mut self, heard: &Heard, is_us: bool) -> Result<(), String> {
+        let mut levels = Vec::new();
+        for change in &heard.changes {
+            match change {
+                FeedEvent::FeedSourceDefined(source) => {
+                    drop(self.sources.insert(source.source, *source))
+                }
+                FeedEvent::FeedLevelChanged(level) => levels.push(level),
+                FeedEvent::FeedBookCommitted(book) => {
+                    self.take_book(book.source, &std::mem::take(&mut levels), is_us)?
+                }
+                _ => (),
+            }
+        }
+        for trade in &heard.trades {
+            if let Some(source) = heard.sources.get(&trade.source) {
+                self.of(source).take(trade.scales, trade.price, trade.quantity);
+            }
+        }
+        Ok(())
+    }
+
+    fn take_book(
+        &mut self,
+        source: u32,
+        levels: &[&FeedLevelChanged],
+        is_us: bool,
+    ) -> Result<(), String> {
+        let Some(&source) = self.sources.get(&source) else { return Ok(()) };
+        let numbers = self.of(&source);
+        if *numbers.is_us.get_or_insert(is_us) != is_us {
+            return Err(format!(
+                "{} of both Binance and Binance.US; name the files of one",
+                source.symbol
+            ));
+        }
+        let scales = Scales { price: source.price_scale, quantity: source.quantity_scale };
+        levels.iter().for_each(|level| numbers.take(scales, level.price, level.quantity));
+        numbers.has_book = true;
+        Ok(())
+    }
+}
+
+/// What has occurred of one symbol.
+#[derive(Default)]
+struct Numbers {
+    /// What divides all prices, and all quantities.
+    tick: u128,
+    lot: u128,
+    quantity_max: u128,
+    /// Of a trade, or the best of a snapshot.
+    first_price: u128,
+    has_book: bool,
+    is_too_fine: bool,
+    is_us: Option<bool>,
+}
+
+impl Numbers {
+    fn take(&mut self, scales: Scales, price: u64, quantity: u128) {
+        let count =
+            |digits, places| Decimal { digits, places }.at_scale(FEED_SCALE_MAX).unwrap_or(0);
+        let (price, quantity) =
+            (count(price.into(), scales.price), count(quantity, scales.quantity));
+        (self.tick, self.lot) = (divisor(self.tick, price), divisor(self.lot, quantity));
+        self.quantity_max = self.quantity_max.max(quantity);
+        if self.first_price == 0 {
+            self.first_price = price;
+        }
+    }
+
+    /// With the least bundle that has room for all quantities, if one has.
+    fn listing(&self, name: [&str; 3], catalogs: &[Catalog]) -> Option<Listing> {
+        let described = catalogs.iter().find_map(|catalog| catalog.find(name).ok()?);
+        let mut description = described.unwrap_or_else(|| guessed(name));
+        // It may be of another day, and orders outlive a change of the filters.
+        let finer = (divisor(self.tick, description.tick), divisor(self.lot, description.lot));
+        if finer != (description.tick, description.lot) {
+            ((description.tick, description.lot), description.exchange_info) = (finer, None);
+        }
+        let has_room =
+            |it: &Listing| bundle::quantity(self.quantity_max, FEED_SCALE_MAX, it.bundle).is_some();
+        description.listings(self.first_price).min_by_key(|it| !has_room(it))
+    }
+}
+
+fn guessed(name: [&str; 3]) -> Description {
+    let [venue, market, symbol] = name.map(str::to_owned);
+    let (base, quote) =
+        split_symbol(&symbol).unwrap_or_else(|| (symbol.clone(), "QUOTE".to_owned()));
+    Description {
+        venue,
+        market,
+        symbol,
+        base,
+        quote,
+        tick: ONE,
+        lot: ONE,
+        ..Description::default()
+    }
+}

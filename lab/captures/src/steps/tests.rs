@@ -1,0 +1,106 @@
+//! Every step of these tests goes through a book that holds it to what [`feed::step`] promises.
+
+mod made;
+mod real;
+
+use std::collections::{BTreeMap, HashMap};
+
+use feed::step::{Change, Detail};
+
+use super::*;
+
+#[derive(Default, Clone)]
+struct Book {
+    is_trusted: bool,
+    /// Bids and asks.
+    levels: [BTreeMap<u64, u64>; 2],
+    orders: HashMap<u64, (Side, Price, u64)>,
+    trades: Vec<(Side, Price, Quantity)>,
+}
+
+impl Book {
+    fn apply(&mut self, step: &Step, listing: &Listing) {
+        for (at, change) in step.changes.iter().enumerate() {
+            assert!(self.is_trusted || *change == Change::Whole, "{step:?}");
+            match *change {
+                Change::Whole | Change::Lost { .. } => {
+                    self.is_trusted = *change == Change::Whole;
+                    assert!(at == 0 && (self.is_trusted || step.changes.len() == 1));
+                    (self.levels, self.orders) = Default::default();
+                }
+                Change::Level { side, price, quantity } => {
+                    assert_eq!(listing.detail, Detail::Levels);
+                    self.set(listing, side, price, |_| quantity.0);
+                }
+                Change::Trade { taker, price, quantity } => {
+                    self.trades.push((taker, price, quantity))
+                }
+                Change::Add { order, side, price, quantity } => {
+                    assert!(order > 0 && quantity.0 > 0 && listing.detail == Detail::Orders);
+                    assert_eq!(self.orders.insert(order, (side, price, quantity.0)), None);
+                    self.set(listing, side, price, |level| level + quantity.0);
+                }
+                Change::Reduce { order, left } => {
+                    self.take(listing, order, self.orders[&order].2 - left.0)
+                }
+                Change::Fill { order, quantity } => {
+                    let (side, price, _) = self.orders[&order];
+                    self.trades.push((side.opposite(), price, quantity));
+                    self.take(listing, order, quantity.0);
+                }
+            }
+        }
+    }
+
+    fn take(&mut self, listing: &Listing, order: u64, taken: u64) {
+        let (side, price, before) = self.orders.remove(&order).unwrap();
+        assert!((1..=before).contains(&taken));
+        self.orders.extend((taken < before).then_some((order, (side, price, before - taken))));
+        self.set(listing, side, price, |level| level - taken);
+    }
+
+    fn set(&mut self, listing: &Listing, side: Side, price: Price, after: impl Fn(u64) -> u64) {
+        let levels = &mut self.levels[usize::from(side == Side::Sell)];
+        let quantity = after(levels.remove(&price.0).unwrap_or(0));
+        levels.extend((quantity > 0).then_some((price.0, quantity)));
+        assert!(price.0.is_multiple_of(listing.tick.0) && quantity.is_multiple_of(listing.lot.0));
+        let best = self.levels[0].keys().next_back().zip(self.levels[1].keys().next());
+        assert!(best.is_none_or(|(bid, ask)| bid < ask), "crossed: {best:?}");
+    }
+}
+
+/// `each` sees a step and its book after it.
+fn follow(
+    kind: Kind,
+    paths: &[PathBuf],
+    listings: &[Listing],
+    mut each: impl FnMut(&Step, &Book),
+) -> Result<Vec<Book>> {
+    let (mut books, mut time) = (vec![Book::default(); listings.len()], Stamp(0));
+    play(kind, paths, listings, &mut |step| {
+        assert!(std::mem::replace(&mut time, step.time) <= step.time);
+        books[step.listing].apply(&step, &listings[step.listing]);
+        each(&step, &books[step.listing]);
+        ControlFlow::Continue(())
+    })?;
+    Ok(books)
+}
+
+#[test]
+fn a_symbol_is_split_before_its_quote_asset() {
+    for pair in [
+        "BTC/USDT",
+        "ETH/BTC",
+        "BTC/BUSD",
+        "BNB/USD",
+        "BNB/BUSD",
+        "USDT/USD",
+        "BTC/TUSD",
+        "1INCH/FDUSD",
+    ] {
+        let (base, quote) = split_symbol(&pair.replace('/', "").to_lowercase()).unwrap();
+        assert_eq!(format!("{base}/{quote}"), pair);
+    }
+    assert_eq!(split_symbol("BTCUSDT_210625"), split_symbol("BTCUSDT"));
+    assert_eq!(["USDT", "AAPL", ""].map(split_symbol), [None, None, None]);
+}

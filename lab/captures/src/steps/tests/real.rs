@@ -1,0 +1,211 @@
+//! Recordings of real exchanges, in the folder that `OUTCRY_CAPTURES` names or beside the repository.
+
+use std::collections::HashSet;
+use std::path::Path;
+
+use feed::adapter::Collected;
+use feed::player::Player;
+use feed::recordings::Recordings;
+use feed::session::{SessionOptions, Source};
+use protocol::feed::FeedEvent;
+use protocol::{SCALE, SECOND_NS};
+
+use super::*;
+use crate::source::{self, Lines};
+
+fn files(folder: &str, names: &[&str]) -> Option<Vec<PathBuf>> {
+    let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/captures");
+    let folder =
+        std::env::var_os("OUTCRY_CAPTURES").map_or_else(beside, PathBuf::from).join(folder);
+    let paths: Vec<PathBuf> = names.iter().map(|name| folder.join(name)).collect();
+    let found = paths.iter().all(|path| path.is_file()).then_some(paths);
+    if found.is_none() {
+        println!("skipped: no {names:?}");
+    }
+    found
+}
+
+/// Plays on to the next message that changes a book, as `feed replay` does.
+fn next_book<'a>(recordings: &mut Recordings, player: &'a mut Player) -> Option<&'a Source> {
+    let id = loop {
+        let (recorded, mut out) = (recordings.read_next().unwrap()?, Collected::default());
+        player.play(&recorded, recordings.connections(), &mut out);
+        let committed = out.changes.iter().find(|it| matches!(it, FeedEvent::FeedBookCommitted(_)));
+        if let Some(FeedEvent::FeedBookCommitted(committed)) = committed {
+            break committed.source;
+        }
+    };
+    player.sessions().flat_map(|session| session.sources()).find(|source| source.id() == id)
+}
+
+fn is_equal(book: &Book, bundle: u64, source: &Source) -> bool {
+    let (scales, bundle) = (source.book().scales(), u128::from(bundle));
+    let [prices, quantities] =
+        [scales.price, scales.quantity].map(|it| 10_u128.pow(u32::from(it) - 8));
+    let ours = |(&price, &quantity): (&u64, &u64)| {
+        (u128::from(price) * prices, u128::from(quantity) * quantities * bundle)
+    };
+    let theirs = |side| {
+        source.book().levels(side).map(|(price, quantity)| (u128::from(price) * bundle, quantity))
+    };
+    book.levels[0].iter().rev().map(ours).eq(theirs(Side::Buy))
+        && book.levels[1].iter().map(ours).eq(theirs(Side::Sell))
+}
+
+#[test]
+fn the_book_of_the_steps_is_the_feeds_own_after_every_message() {
+    for (folder, names) in [
+        ("binance-hftbacktest", &["spot_btcusdt_20240809.gz", "spot_btcusdt_20240808.gz"][..]),
+        ("binance-hftbacktest", &["usdm_btcusdt_20240808.gz"]),
+        ("binance-cryptofeed", &["binance_spot_20210405.all.gz"]),
+        ("binance-cryptofeed", &["binance_us_20210405.all.gz"]),
+        ("binance-cryptofeed", &["binance_usdm_20210405.all.gz"]),
+        ("binance-cryptofeed", &["binance_spot_20210417.http.gz", "binance_spot_20210417.ws.gz"]),
+        (
+            "bitget-cryptofeed",
+            &["bitget_spot_v1_20220407.gz", "bitget_mix_v1_20220407_DASHUSDT.gz"],
+        ),
+    ] {
+        let Some(paths) = files(folder, names) else { continue };
+        let listings = listings(Kind::Feed, &paths).unwrap();
+        let mut recordings = Recordings::open(&paths, None).unwrap();
+        let (mut player, mut compared) = (Player::new(SessionOptions::replay()), 0);
+        let books = follow(Kind::Feed, &paths, &listings, |step, book| {
+            if !matches!(step.changes[..], [Change::Trade { .. }]) {
+                let (source, listing) =
+                    (next_book(&mut recordings, &mut player).unwrap(), &listings[step.listing]);
+                assert_eq!(
+                    (source.symbol(), source.committed().unwrap().update),
+                    (&*listing.symbol, step.update)
+                );
+                assert!(
+                    is_equal(book, listing.bundle, source),
+                    "{listing:?} {:?}",
+                    step.changes.first()
+                );
+                compared += 1;
+            }
+        });
+        let trades: usize = books.unwrap().iter().map(|book| book.trades.len()).sum();
+        assert!(next_book(&mut recordings, &mut player).is_none() && trades > 0);
+        let assets = listings.iter().map(|it| format!("{} {}/{}", it.bundle, it.base, it.quote));
+        println!("{names:?}: {compared} books, {trades} trades of {:?}", Vec::from_iter(assets));
+    }
+}
+
+#[test]
+fn a_description_among_the_files_is_used_as_far_as_the_recording_fits_it() {
+    let names = ["binance_exchangeInfo_20211012.json.gz", "binance_spot_20210405.all.gz"];
+    if let Some(paths) = files("binance-cryptofeed", &names) {
+        let listings = listings(Kind::Feed, &paths).unwrap();
+        assert!(listings.iter().all(|it| it.notional_min.0 > 0));
+        follow(Kind::Feed, &paths, &listings, |_, _| ()).unwrap();
+    }
+    let names = ["bitget_products_v1_20220407.gz", "bitget_spot_v1_20220407.gz"];
+    if let Some(paths) = files("bitget-cryptofeed", &names) {
+        let listings = listings(Kind::Feed, &paths).unwrap();
+        follow(Kind::Feed, &paths, &listings, |_, _| ()).unwrap();
+        let mut recordings = Recordings::open(&paths[..1], None).unwrap();
+        assert_eq!(recordings.read_next().unwrap(), None);
+        let catalogs =
+            Vec::from_iter(recordings.descriptions().filter_map(feed::description::Catalog::read));
+        let tick = |name| catalogs.iter().find_map(|it| it.find(name).unwrap()).unwrap().tick;
+        assert_eq!(tick(["bitget", "mix", "BTCUSDT"]), 500_000_000_000);
+        assert_eq!(tick(["bitget", "spot", "ALPHAUSDT"]), 100_000_000);
+    }
+}
+
+/// The trades are those of the replay, and as many as its report says. No order is told twice.
+fn check_orders(kind: Kind, paths: &[PathBuf], mut each: impl FnMut(&Step, &Book)) -> Listing {
+    let (mut listings, mut report) = (listings(kind, paths).unwrap(), Vec::new());
+    let (mut added, mut unnamed) = (HashSet::new(), 0);
+    let books = follow(kind, paths, &listings, |step, book| {
+        for change in &step.changes {
+            match change {
+                Change::Whole => added.clear(),
+                Change::Add { order, .. } => assert!(added.insert(*order), "{step:?}"),
+                Change::Trade { .. } => unnamed += 1,
+                _ => (),
+            }
+        }
+        each(step, book);
+    });
+    let trades = books.unwrap().remove(0).trades;
+    assert!(trades == replayed_trades(kind, paths).unwrap());
+    let passed = match kind {
+        Kind::Lobster => crate::lobster(&paths[0], paths.get(1).map(PathBuf::as_path), &mut report),
+        Kind::Bitstamp => crate::bitstamp(&paths[0], &mut report),
+        _ => crate::cme_mbo(paths, &mut report),
+    };
+    let report = String::from_utf8(report).unwrap();
+    assert!(
+        passed.unwrap() && report.contains(&format!("; trades: {}\n", trades.len())),
+        "{report}"
+    );
+    assert!(unnamed == 0 || kind == Kind::Mbo);
+    println!("{} trades, {unnamed} of no order: {listings:?}", trades.len());
+    listings.remove(0)
+}
+
+#[test]
+fn lobsters_steps_lead_from_row_to_row_and_no_trade_moves_an_order() {
+    let pair =
+        ["message", "orderbook"].map(|it| format!("AAPL_2012-06-21_first999_{it}_10.csv.gz"));
+    for names in [&[&*pair[0], &pair[1]][..], &["LOBSTER_SampleFile_AMZN_2012-06-21_5.zip"]] {
+        let Some(paths) = files("lobster-nasdaq", names) else { continue };
+        let (_, mut rows) = source::pair(&paths[0], paths.get(1).map(PathBuf::as_path)).unwrap();
+        let mut before = Book::default().levels;
+        let listing = check_orders(Kind::Lobster, &paths, |step, book| {
+            // 13:30 to 20:00 UTC.
+            assert!((1_340_285_400..1_340_308_800).contains(&(step.time.0 / SECOND_NS)));
+            let levels =
+                book.levels[1].iter().zip(book.levels[0].iter().rev()).flat_map(<[_; 2]>::from);
+            let row =
+                Vec::from_iter(levels.map(|it| format!("{},{}", it.0 / 10_000, it.1 / SCALE)))
+                    .join(",");
+            while rows.next().unwrap().unwrap() != row {}
+            let joins = |it: &Change| matches!(it, Change::Add { price, .. } if before.iter().any(|side| side.contains_key(&price.0)));
+            assert!(!step.changes.iter().any(joins) || step.changes.len() == 1, "{step:?}");
+            before.clone_from(&book.levels);
+        });
+        assert!(names[0].contains(&listing.symbol) && listing.tick == Price(SCALE / 100));
+    }
+}
+
+#[test]
+fn bitstamps_steps_have_the_trades_of_its_replay() {
+    let Some(paths) = files("bitstamp-l3", &["bitstamp_btcusd_20150501_part1.log.gz"]) else {
+        return;
+    };
+    assert_eq!(check_orders(Kind::Bitstamp, &paths, |_, _| ()).symbol, "BTCUSD");
+}
+
+#[test]
+fn an_order_of_cme_joins_a_queue_only_by_a_row_of_its_own() {
+    let Some(paths) = files("cme-mbo", &["esh4_20231225_part1.csv.gz"]) else { return };
+    let mut lines = Lines::open(&paths[0], console::open::Kind::CmeMbo).unwrap();
+    let (mut rows, mut event) = (HashMap::<(String, String), u32>::new(), Vec::new());
+    while let Some(line) = lines.next().unwrap() {
+        let cells: Vec<&str> = line.split(',').collect();
+        event.extend(["A", "M"].contains(&cells[3]).then(|| cells[5].to_owned()));
+        if cells[8].parse::<u8>().is_ok_and(|flags| flags >= 128) {
+            event
+                .drain(..)
+                .for_each(|price| *rows.entry((cells[0].to_owned(), price)).or_default() += 1);
+        }
+    }
+    let listing = check_orders(Kind::Mbo, &paths, |step, _| {
+        for change in step.changes.iter().take_while(|it| **it != Change::Whole) {
+            if let Change::Add { price, .. } = change {
+                let left =
+                    rows.entry((step.time.0.to_string(), format!("{}0", price.0))).or_default();
+                assert!(*left > 0, "{step:?}");
+                *left -= 1;
+            }
+        }
+    });
+    assert_eq!(
+        (&*listing.symbol, listing.tick, listing.price),
+        ("ESH4", Price(SCALE / 4), Price(480_025_000_000))
+    );
+}

@@ -1,0 +1,204 @@
+//! Tells what an event of a replay did to the engine's book, net of how the replay got there.
+//!
+//! A replay cancels whole levels and enters them again. So changes name *places* in a queue, and an order
+//! of the engine can inherit another's. Trades are told first, all of them and in turn; then the
+//! difference between the queues that were told and the engine's.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::mem::take;
+
+use feed::step::Change;
+use protocol::event::Trade;
+use protocol::{Event, OrderId, Price, Quantity, Side};
+
+use crate::ladder::{Ladders, crosses};
+
+/// Closed orders are forgotten when there are so many more of them than open ones.
+const CLOSED_MAX: usize = 4_096;
+
+type Level = (Side, Price);
+/// Place and quantity, oldest first.
+type Queue = Vec<(u64, u64)>;
+/// The engine's orders of a level.
+pub(super) type Orders<'a> = &'a dyn Fn(Side, Price) -> Vec<(OrderId, Quantity)>;
+
+#[derive(Debug, Default)]
+pub(super) struct Tap {
+    places: HashMap<OrderId, u64>,
+    last_place: u64,
+    /// Open orders when closed ones were last forgotten.
+    open: usize,
+    /// Levels that may differ from `told`.
+    touched: BTreeSet<Level>,
+    /// Not yet told, each with its maker's place.
+    trades: Vec<(u64, Trade)>,
+    /// **Invariants:** not crossed; no queue is empty; empty unless `is_trusted`.
+    told: Ladders<Queue>,
+    is_trusted: bool,
+}
+
+impl Tap {
+    pub(super) fn absorb(&mut self, event: &Event) {
+        match event {
+            Event::OrderAccepted(accepted) => self.arrive(accepted.order),
+            Event::OrderReplaced(replaced) => self.arrive(replaced.order),
+            Event::BookChanged(level) => drop(self.touched.insert((level.side, level.price))),
+            Event::Trade(trade) => self.trades.push((self.place(trade.maker_order), *trade)),
+            _ => (),
+        }
+    }
+
+    fn arrive(&mut self, order: OrderId) {
+        self.last_place += 1;
+        self.places.insert(order, self.last_place);
+    }
+
+    fn place(&self, order: OrderId) -> u64 {
+        self.places.get(&order).copied().unwrap_or(0)
+    }
+
+    pub(super) fn inherit(&mut self, heir: OrderId, of: OrderId) {
+        if let Some(&place) = self.places.get(&of) {
+            self.places.insert(heir, place);
+        }
+    }
+
+    pub(super) fn trades(&self) -> impl Iterator<Item = &Trade> {
+        self.trades.iter().map(|(_, trade)| trade)
+    }
+
+    /// The changes of each step since the last call. `lost`: why the book is not to be trusted now.
+    pub(super) fn tell(&mut self, lost: Option<&str>, orders: Orders<'_>) -> Vec<Vec<Change>> {
+        let mut steps = Vec::new();
+        if !self.is_trusted && lost.is_some() && self.trades.is_empty() {
+            return steps;
+        }
+        let now: BTreeMap<Level, Queue> =
+            self.touched.iter().map(|&level| (level, self.queue(level, orders))).collect();
+        let mut changes = if self.is_trusted {
+            self.fills(&now)
+        } else {
+            steps.push([vec![Change::Whole], self.differences(&now)].concat());
+            self.trades.drain(..).map(|(_, trade)| unnamed(&trade)).collect()
+        };
+        if lost.is_none() {
+            changes.extend(self.differences(&now));
+            self.touched.clear();
+            self.forget_closed(orders);
+        }
+        steps.extend(Some(changes).filter(|it| !it.is_empty()));
+        if let Some(reason) = lost {
+            self.touched.extend(levels(&take(&mut self.told)));
+            steps.push(vec![Change::Lost { reason: reason.to_owned() }]);
+        }
+        self.is_trusted = lost.is_none();
+        steps
+    }
+
+    /// The pieces of an order are one again.
+    fn queue(&self, (side, price): Level, orders: Orders<'_>) -> Queue {
+        let mut queue = Queue::new();
+        for (order, Quantity(quantity)) in orders(side, price) {
+            match (self.place(order), queue.last_mut()) {
+                (place, Some((last, sum))) if place == *last => *sum += quantity,
+                (place, _) => queue.push((place, quantity)),
+            }
+        }
+        queue
+    }
+
+    /// Where the exchange has left the engine's maker its quantity, it filled what no row showed. That
+    /// trade names no order, and the maker keeps its place.
+    fn fills(&mut self, now: &BTreeMap<Level, Queue>) -> Vec<Change> {
+        let (trades, mut changes) = (take(&mut self.trades), Vec::new());
+        let mut met = BTreeSet::new();
+        for &(order, trade) in &trades {
+            let (side, price, quantity) =
+                (trade.taker_side.opposite(), trade.price, trade.quantity);
+            let stays = quantity_of(order, now.get(&(side, price)));
+            let is_new = met.insert(order) && quantity_of(order, self.told.get(side, price.0)) == 0;
+            if is_new
+                && !self
+                    .told
+                    .best(trade.taker_side)
+                    .is_some_and(|best| crosses(side, price.0, best))
+            {
+                let its = trades.iter().filter(|it| it.0 == order).map(|it| it.1.quantity.0);
+                changes.push(self.add((side, price), order, its.fold(stays, u64::saturating_add)));
+            }
+            let left = quantity_of(order, self.told.get(side, price.0)).checked_sub(quantity.0);
+            match left.filter(|&left| left >= stays) {
+                Some(left) => {
+                    self.shrink(
+                        (side, price),
+                        |place, before| if place == order { left } else { before },
+                    );
+                    changes.push(Change::Fill { order, quantity });
+                }
+                None => changes.push(unnamed(&trade)),
+            }
+        }
+        changes
+    }
+
+    /// All that goes comes before all that arrives, so that nothing crosses on the way.
+    fn differences(&mut self, now: &BTreeMap<Level, Queue>) -> Vec<Change> {
+        let (mut changes, mut arrivals) = (Vec::new(), Vec::new());
+        for (&level, queue) in now {
+            let mut rest = queue.iter().peekable();
+            self.shrink(level, |order, before| {
+                let left = rest.next_if(|it| it.0 == order && it.1 <= before).map_or(0, |it| it.1);
+                changes.extend(
+                    (left < before).then_some(Change::Reduce { order, left: Quantity(left) }),
+                );
+                left
+            });
+            arrivals.extend(rest.map(|&(order, quantity)| (level, order, quantity)));
+        }
+        changes.extend(
+            arrivals.into_iter().map(|(level, order, quantity)| self.add(level, order, quantity)),
+        );
+        changes
+    }
+
+    fn add(&mut self, (side, price): Level, order: u64, quantity: u64) -> Change {
+        match self.told.get_mut(side, price.0) {
+            Some(queue) => queue.push((order, quantity)),
+            None => self.told.set(side, price.0, vec![(order, quantity)]),
+        }
+        Change::Add { order, side, price, quantity: Quantity(quantity) }
+    }
+
+    /// `left` is asked with each place and its quantity, oldest first.
+    fn shrink(&mut self, (side, price): Level, mut left: impl FnMut(u64, u64) -> u64) {
+        let Some(queue) = self.told.get_mut(side, price.0) else { return };
+        queue.retain_mut(|(place, quantity)| {
+            *quantity = left(*place, *quantity);
+            *quantity > 0
+        });
+        if queue.is_empty() {
+            self.told.remove(side, price.0);
+        }
+    }
+
+    fn forget_closed(&mut self, orders: Orders<'_>) {
+        if self.places.len() > 2 * self.open + CLOSED_MAX {
+            let open = levels(&self.told).flat_map(|(side, price)| orders(side, price));
+            self.places = open.map(|(order, _)| (order, self.place(order))).collect();
+            self.open = self.places.len();
+        }
+    }
+}
+
+fn levels(book: &Ladders<Queue>) -> impl Iterator<Item = Level> {
+    let of = |side| book.levels(side).map(move |(price, _)| (side, Price(price)));
+    of(Side::Buy).chain(of(Side::Sell))
+}
+
+fn quantity_of(place: u64, queue: Option<&Queue>) -> u64 {
+    queue.into_iter().flatten().find(|it| it.0 == place).map_or(0, |it| it.1)
+}
+
+fn unnamed(trade: &Trade) -> Change {
+    Change::Trade { taker: trade.taker_side, price: trade.price, quantity: trade.quantity }
+}
