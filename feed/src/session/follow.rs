@@ -303,6 +303,10 @@ impl At<'_> {
             self.changes.clear();
             absent = 0;
             if let Err(misfit) = widen(&mut source.book, misfit, depth, read) {
+                if widened {
+                    self.line.define(source, sink);
+                    self.tell_last(source, sink);
+                }
                 self.give_up(source, misfit, sink);
                 return false;
             }

@@ -140,6 +140,16 @@ fn a_book_is_lost_as_long_as_it_is_crossed_or_does_not_fit() {
 }
 
 #[test]
+fn scales_that_a_refused_update_has_widened_are_told() {
+    let mut it = Stepped::synced();
+    let refused = it.update(11, "1@0.000000001/1@100000000000");
+    assert_eq!(refused, "0 down: the number is too large for its scale");
+    it.input(Input::Closed { reason: "cut" });
+    it.input(Input::Opened);
+    assert_eq!(it.snapshot(12, "1@99/"), "12 whole b1@99");
+}
+
+#[test]
 fn a_bundle_makes_room_for_fine_prices_and_large_quantities() {
     let mut it = Stepped::new(Binance::spot(), 1_000, 0);
     assert_eq!(it.snapshot(1, "100000000000@0.000011311/"), "1 whole b100000000@0.011311");
