@@ -98,7 +98,7 @@ impl Survey {
         for change in &heard.changes {
             match change {
                 FeedEvent::FeedSourceDefined(source) => {
-                    drop(self.sources.insert(source.source, *source))
+                    self.sources.insert(source.source, *source);
                 }
                 FeedEvent::FeedLevelChanged(level) => levels.push(level),
                 FeedEvent::FeedBookCommitted(book) => {

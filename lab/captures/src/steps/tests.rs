@@ -3,17 +3,18 @@
 mod made;
 mod real;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use feed::step::{Change, Detail};
 
 use super::*;
+use crate::ladder::rank;
 
 #[derive(Default, Clone)]
 struct Book {
     is_trusted: bool,
-    /// Bids and asks.
-    levels: [BTreeMap<u64, u64>; 2],
+    /// Bids and asks, the best last.
+    levels: [Vec<(u64, u64)>; 2],
     orders: HashMap<u64, (Side, Price, u64)>,
     trades: Vec<(Side, Price, Quantity)>,
 }
@@ -61,11 +62,16 @@ impl Book {
 
     fn set(&mut self, listing: &Listing, side: Side, price: Price, after: impl Fn(u64) -> u64) {
         let levels = &mut self.levels[usize::from(side == Side::Sell)];
-        let quantity = after(levels.remove(&price.0).unwrap_or(0));
-        levels.extend((quantity > 0).then_some((price.0, quantity)));
+        let at = levels.partition_point(|it| rank(side, it.0) > rank(side, price.0));
+        let before = levels.get(at).filter(|it| it.0 == price.0).map_or(0, |it| it.1);
+        let quantity = after(before);
+        levels.splice(
+            at..at + usize::from(before > 0),
+            (quantity > 0).then_some((price.0, quantity)),
+        );
         assert!(price.0.is_multiple_of(listing.tick.0) && quantity.is_multiple_of(listing.lot.0));
-        let best = self.levels[0].keys().next_back().zip(self.levels[1].keys().next());
-        assert!(best.is_none_or(|(bid, ask)| bid < ask), "crossed: {best:?}");
+        let best = self.levels[0].last().zip(self.levels[1].last());
+        assert!(best.is_none_or(|(bid, ask)| bid.0 < ask.0), "crossed: {best:?}");
     }
 }
 

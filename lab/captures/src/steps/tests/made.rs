@@ -164,5 +164,5 @@ fn a_recording_describes_its_symbols_and_some_of_them_can_be_played() {
     assert_eq!((&*x.base, x.tick, x.exchange_info.is_some()), ("B", Price(SCALE / 2), true));
     assert_eq!((y.bundle, y.price), (100, Price(900 * SCALE)));
     let books = follow(Kind::Feed, &paths, &[y], |_, _| ()).unwrap();
-    assert_eq!(books[0].levels[0], BTreeMap::from([(900 * SCALE, 10_000_000_000 * SCALE)]));
+    assert_eq!(books[0].levels[0], [(900 * SCALE, 10_000_000_000 * SCALE)]);
 }

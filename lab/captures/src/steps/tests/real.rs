@@ -38,18 +38,16 @@ fn next_book<'a>(recordings: &mut Recordings, player: &'a mut Player) -> Option<
     player.sessions().flat_map(|session| session.sources()).find(|source| source.id() == id)
 }
 
-fn is_equal(book: &Book, bundle: u64, source: &Source) -> bool {
-    let (scales, bundle) = (source.book().scales(), u128::from(bundle));
-    let [prices, quantities] =
-        [scales.price, scales.quantity].map(|it| 10_u128.pow(u32::from(it) - 8));
-    let ours = |(&price, &quantity): (&u64, &u64)| {
-        (u128::from(price) * prices, u128::from(quantity) * quantities * bundle)
+fn is_equal(book: &Book, source: &Source) -> bool {
+    let is_side = |side, ours: &[(u64, u64)]| {
+        let mut left = ours.len();
+        left == source.book().len(side)
+            && source.book().levels(side).fold(0, |differ, (price, quantity)| {
+                left -= 1;
+                differ + usize::from(ours[left].0 != price || u128::from(ours[left].1) != quantity)
+            }) == 0
     };
-    let theirs = |side| {
-        source.book().levels(side).map(|(price, quantity)| (u128::from(price) * bundle, quantity))
-    };
-    book.levels[0].iter().rev().map(ours).eq(theirs(Side::Buy))
-        && book.levels[1].iter().map(ours).eq(theirs(Side::Sell))
+    is_side(Side::Buy, &book.levels[0]) && is_side(Side::Sell, &book.levels[1])
 }
 
 #[test]
@@ -78,11 +76,7 @@ fn the_book_of_the_steps_is_the_feeds_own_after_every_message() {
                     (source.symbol(), source.committed().unwrap().update),
                     (&*listing.symbol, step.update)
                 );
-                assert!(
-                    is_equal(book, listing.bundle, source),
-                    "{listing:?} {:?}",
-                    step.changes.first()
-                );
+                assert!(is_equal(book, source), "{listing:?} {:?}", step.changes.first());
                 compared += 1;
             }
         });
@@ -158,13 +152,17 @@ fn lobsters_steps_lead_from_row_to_row_and_no_trade_moves_an_order() {
         let listing = check_orders(Kind::Lobster, &paths, |step, book| {
             // 13:30 to 20:00 UTC.
             assert!((1_340_285_400..1_340_308_800).contains(&(step.time.0 / SECOND_NS)));
-            let levels =
-                book.levels[1].iter().zip(book.levels[0].iter().rev()).flat_map(<[_; 2]>::from);
+            let levels = book.levels[1]
+                .iter()
+                .rev()
+                .zip(book.levels[0].iter().rev())
+                .flat_map(<[_; 2]>::from);
             let row =
                 Vec::from_iter(levels.map(|it| format!("{},{}", it.0 / 10_000, it.1 / SCALE)))
                     .join(",");
             while rows.next().unwrap().unwrap() != row {}
-            let joins = |it: &Change| matches!(it, Change::Add { price, .. } if before.iter().any(|side| side.contains_key(&price.0)));
+            let was_there = |price: &Price| before.iter().flatten().any(|it| it.0 == price.0);
+            let joins = |it: &Change| matches!(it, Change::Add { price, .. } if was_there(price));
             assert!(!step.changes.iter().any(joins) || step.changes.len() == 1, "{step:?}");
             before.clone_from(&book.levels);
         });
