@@ -54,7 +54,7 @@ impl Archive {
         match files.as_slice() {
             &[(at, _)] if !ends(".npy") => self.read(at),
             _ if ends(".npy") => {
-                bail!("NumPy arrays (.npz), which hftbacktest reads: not read here")
+                bail!("NumPy arrays (.npz), which hftbacktest reads, and `outcry serve --market`")
             }
             _ if ends("xl/workbook.xml") => bail!("an Excel workbook: save its sheet as CSV"),
             [] => bail!("a zip archive with no file in it"),

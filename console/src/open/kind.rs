@@ -18,6 +18,8 @@ pub enum Kind {
     BinancePublicData,
     Tardis,
     NumPy,
+    /// Of `outcry market convert`.
+    Market,
     Configuration,
 }
 
@@ -41,13 +43,14 @@ const NAMES: &[(Kind, &str)] = &[
     (
         Kind::BinancePublicData,
         "Binance's public data (data.binance.vision): trades, candles and levels without orders, \
-         which pandas or DuckDB read",
+         which `outcry serve --market` reads",
     ),
     (
         Kind::Tardis,
-        "Tardis' CSV: levels and trades without orders, which hftbacktest or pandas read",
+        "Tardis' CSV: levels and trades without orders, which `outcry serve --market` reads",
     ),
-    (Kind::NumPy, "a NumPy array, as hftbacktest keeps its data: hftbacktest reads it"),
+    (Kind::NumPy, "a NumPy array, as hftbacktest keeps its data: `outcry serve --market` reads it"),
+    (Kind::Market, "a market in the compact format, which `outcry serve --market` reads"),
     (Kind::Configuration, "a configuration, which `outcry serve --config` reads"),
 ];
 
@@ -81,6 +84,8 @@ impl Kind {
         let has = |name: &str| columns.contains(&name);
         if first.starts_with("OPSF") {
             Some(Kind::Operations)
+        } else if first.starts_with("OUTCRYMK") {
+            Some(Kind::Market)
         } else if first.starts_with("DBN") {
             Some(Kind::DatabentoBinary)
         } else if first.contains("NUMPY") {
@@ -168,6 +173,7 @@ mod tests {
         check("ts_recv,ts_event,rtype,action,order_id", Some(Kind::CmeMbo));
         check("ts_event,rtype,open,high,low,close", Some(Kind::Databento));
         check("DBN\u{1}", Some(Kind::DatabentoBinary));
+        check("OUTCRYMK\u{1}", Some(Kind::Market));
         check("OPSF0001", Some(Kind::Operations));
         assert_eq!(Kind::of(b"\x93NUMPY\x01\0v\0{'descr'"), Some(Kind::NumPy));
         check("{\"timezone\":\"UTC\",\"serverTime\":1}", Some(Kind::ExchangeInfo));

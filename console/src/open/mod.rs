@@ -1,6 +1,6 @@
 //! Opens what a person names: the one way to a file that somebody else wrote.
 //!
-//! gzip and zip are unpacked, a byte order mark is dropped, UTF-16 becomes UTF-8, `~` is the home
+//! gzip, zstd and zip are unpacked, a byte order mark is dropped, UTF-16 becomes UTF-8, `~` is the home
 //! folder and `-` standard input. What a file is, its first bytes say, never its name. What is packed
 //! in another way, and a folder, are refused by name, with the next step.
 
@@ -81,6 +81,7 @@ fn decoded(mut reader: Box<dyn Read + Send>, path: Option<&Path>, layers: usize)
         Form::Unread(what) => bail!("{what}"),
         _ if layers == 0 => bail!("packed more than {LAYERS_MAX} times: unpack it first"),
         Form::Gzip => packed::gzip(whole),
+        Form::Zstd => packed::zstd(whole)?,
         Form::Zip => {
             let Some(path) = path else { bail!("a zip archive inside another: unpack it first") };
             if path.as_os_str() == "-" {

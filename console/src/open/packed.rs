@@ -14,6 +14,7 @@ pub(super) enum Form {
     /// Text that says how it is encoded.
     Text(Mark),
     Gzip,
+    Zstd,
     Zip,
     /// Not read here; what it is, and what to do.
     Unread(&'static str),
@@ -22,7 +23,6 @@ pub(super) enum Form {
 /// First bytes of what is not read, and what to do with it.
 const UNREAD: &[(&[u8], &str)] = &[
     (b"\xfd7zXZ\0", "compressed with xz: unpack it first (xz -dk FILE), or take gzip"),
-    (b"\x28\xb5\x2f\xfd", "compressed with zstd: unpack it first (zstd -d FILE), or take gzip"),
     (b"BZh", "compressed with bzip2: unpack it first (bzip2 -dk FILE), or take gzip"),
     (b"\x04\x22\x4d\x18", "compressed with lz4: unpack it first (lz4 -d FILE), or take gzip"),
     (b"7z\xbc\xaf\x27\x1c", "a 7z archive: unpack it first (7z x FILE), or take zip"),
@@ -45,6 +45,8 @@ impl Form {
         }
         match head {
             [0x1f, 0x8b, ..] => Form::Gzip,
+            // The second is a frame to skip, with which pzstd begins.
+            [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50, 0x2a, 0x4d, 0x18, ..] => Form::Zstd,
             [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Form::Zip,
             _ => Mark::of(head).map_or(Form::Plain, Form::Text),
         }
@@ -54,19 +56,24 @@ impl Form {
 /// Unpacks gzip, of one part or several.
 pub(super) fn gzip(packed: impl Read + Send + 'static) -> Box<dyn Read + Send> {
     let packed = BufReader::with_capacity(BUFFER_LENGTH, packed);
-    Box::new(Gzip(MultiGzDecoder::new(packed)))
+    Box::new(Unpacked(MultiGzDecoder::new(packed), "gzip"))
 }
 
-/// Says what is wrong with a gzip in words that lead on.
-struct Gzip<R>(R);
+/// Unpacks zstd, of one frame or several.
+pub(super) fn zstd(packed: impl Read + Send + 'static) -> io::Result<Box<dyn Read + Send>> {
+    Ok(Box::new(Unpacked(zstd::Decoder::new(packed)?, "zstd")))
+}
 
-impl<R: Read> Read for Gzip<R> {
+/// Says what is wrong with a packed file in words that lead on.
+struct Unpacked<R>(R, &'static str);
+
+impl<R: Read> Read for Unpacked<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.0.read(buffer).map_err(|error| {
             let what = match error.kind() {
-                ErrorKind::UnexpectedEof => "the gzip ends in the middle".to_owned(),
-                ErrorKind::InvalidInput | ErrorKind::InvalidData => {
-                    format!("the gzip is damaged ({error})")
+                ErrorKind::UnexpectedEof => format!("the {} ends in the middle", self.1),
+                ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::Other => {
+                    format!("the {} is damaged ({error})", self.1)
                 }
                 _ => return error,
             };

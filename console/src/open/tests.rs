@@ -46,6 +46,7 @@ fn a_text_is_the_same_however_it_was_saved_or_packed() {
         utf16(TEXT, u16::to_le_bytes),
         utf16(TEXT, u16::to_be_bytes),
         gzip(TEXT.as_bytes()),
+        zstd::encode_all(marked.as_bytes(), 1).unwrap(),
         [gzip(b"price,"), gzip(&TEXT.as_bytes()[6..])].concat(),
         gzip(&utf16(&marked, u16::to_le_bytes)),
         zip(&[("a.csv", TEXT.as_bytes())]),
@@ -65,7 +66,7 @@ fn what_is_not_read_is_named_with_the_next_step() {
         assert!(error.contains(expected), "{error}");
     }
     check(b"\xfd7zXZ\0rest", "xz -dk FILE");
-    check(b"\x28\xb5\x2f\xfdrest", "zstd -d FILE");
+    check(b"\x28\xb5\x2f\xfd\xff and the rest of a header", "the zstd is damaged");
     check(&[&[0; 257][..], b"ustar"].concat(), "a tar archive: unpack it first");
     check(b"\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32: save it as UTF-8");
     check(b"a\nb\xe4\n", "line 2 is not UTF-8: save the file as UTF-8");
