@@ -1,0 +1,39 @@
+//! A candle as trades that give the same open, high, low, close, volume and volume bought by takers.
+
+use protocol::Side;
+
+use crate::formats::row::Event;
+
+/// The fewest prices that make the candle. One that rises is taken to have seen its low first.
+pub(super) fn path<N: Copy + Ord>([open, high, low, close]: [N; 4]) -> Vec<N> {
+    let extremes = if close >= open { [low, high] } else { [high, low] };
+    let between = extremes.into_iter().filter(|it| *it != open && *it != close);
+    let mut path: Vec<N> = [open].into_iter().chain(between).chain([close]).collect();
+    path.dedup();
+    path
+}
+
+/// Equal parts of the volume at equal distances. Takers buy at the highest prices.
+pub(super) fn trades(
+    prices: [u64; 4],
+    volume: u64,
+    bought: u64,
+    (from, until): (u64, u64),
+    lot: u64,
+) -> Vec<(u64, Event<u64>)> {
+    let path = path(prices);
+    let count = path.len() as u64;
+    let share = |at: u64| (volume / lot + at) / count * lot;
+    // Whole milliseconds, so that no clock rounds a trade into the next candle.
+    let distance = until.saturating_sub(from) / count / 1_000_000 * 1_000_000;
+    let mut trades = Vec::new();
+    for (&price, at) in path.iter().zip(0..) {
+        let higher = path.iter().zip(0..).filter(|other| *other > (&price, at));
+        let buys = bought.saturating_sub(higher.map(|(_, at)| share(at)).sum()).min(share(at));
+        for (taker, quantity) in [(Side::Sell, share(at) - buys), (Side::Buy, buys)] {
+            trades
+                .push((from + distance * at, Event::Trade { taker: Some(taker), price, quantity }));
+        }
+    }
+    trades
+}

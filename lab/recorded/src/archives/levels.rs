@@ -1,0 +1,105 @@
+//! A book that was recorded level by level.
+
+use anyhow::Result;
+use feed::step::Change;
+use protocol::{Price, Quantity, Side};
+
+use crate::book::{Book, level, lose, reaches};
+use crate::formats::row::{Event, Origin};
+
+pub(super) struct Levels {
+    book: Book,
+    /// Updates before a snapshot are then of no known book.
+    has_snapshots: bool,
+    is_in_snapshot: bool,
+    /// Levels that the message has set, in turn.
+    touched: Vec<(Side, Price)>,
+}
+
+impl Levels {
+    pub(super) fn new(has_snapshots: bool) -> Levels {
+        Levels { book: Book::default(), has_snapshots, is_in_snapshot: false, touched: Vec::new() }
+    }
+
+    /// The changes of one message.
+    pub(super) fn follow(&mut self, events: &[Event<u64>]) -> Result<Vec<Change>> {
+        self.touched.clear();
+        // Some venues send snapshot after snapshot.
+        self.is_in_snapshot = self.is_in_snapshot && !is_whole_snapshot(events);
+        let mut is_new = false;
+        for event in events {
+            match *event {
+                Event::Level { side, price: price @ 1.., quantity, origin } => {
+                    is_new |= self.begin(origin);
+                    self.set(side, Price(price), Quantity(quantity));
+                }
+                Event::Clear { side: Some(side), until } => self.clear(side, until.map(Price)),
+                Event::Clear { side: None, .. } => {
+                    Side::ALL.iter().for_each(|it| self.clear(*it, None))
+                }
+                Event::Gap => return Ok(lose(&mut self.book)),
+                _ => {}
+            }
+        }
+        self.uncross();
+        self.book.check_size()?;
+        Ok(if is_new { self.book.whole() } else { self.changes() })
+    }
+
+    /// Begins a new book if a level of this origin does.
+    fn begin(&mut self, origin: Origin) -> bool {
+        let begins = match origin {
+            Origin::Snapshot => !self.is_in_snapshot || !self.book.stands,
+            _ => !self.has_snapshots && !self.book.stands,
+        };
+        self.is_in_snapshot = origin == Origin::Snapshot;
+        if begins {
+            self.book.apply(&Change::Whole);
+        }
+        begins
+    }
+
+    fn set(&mut self, side: Side, price: Price, quantity: Quantity) {
+        if self.book.stands {
+            self.book.set(side, price, quantity);
+            self.touched.push((side, price));
+        }
+    }
+
+    fn clear(&mut self, side: Side, until: Option<Price>) {
+        let is_within = |best: &Price| until.is_none_or(|until| reaches(side, *best, until));
+        while let Some(best) = self.book.best(side).filter(is_within) {
+            self.set(side, best, Quantity::ZERO);
+        }
+    }
+
+    /// Venues leave out removals now and then: of two levels that cross, the older is gone.
+    fn uncross(&mut self) {
+        if !self.book.is_crossed() {
+            return;
+        }
+        for (side, price) in self.touched.clone().into_iter().rev() {
+            if !self.book.quantity(side, price).is_zero() {
+                self.clear(side.opposite(), Some(price));
+            }
+        }
+    }
+
+    /// Each level once, and removals first: the book is not crossed on the way either.
+    fn changes(&mut self) -> Vec<Change> {
+        self.touched.sort_unstable();
+        self.touched.dedup();
+        let now = |&(side, price): &(Side, Price)| {
+            level(side, price.0, self.book.quantity(side, price).0)
+        };
+        let mut changes: Vec<Change> = self.touched.iter().map(now).collect();
+        changes.sort_by_key(|it| !matches!(it, Change::Level { quantity: Quantity::ZERO, .. }));
+        changes
+    }
+}
+
+fn is_whole_snapshot(events: &[Event<u64>]) -> bool {
+    Side::ALL.iter().all(|wanted| {
+        events.iter().any(|it| matches!(it, Event::Level { side, origin: Origin::Snapshot, .. } if side == wanted))
+    })
+}

@@ -1,0 +1,35 @@
+//! Public archives as steps.
+//!
+//! Opening reads each file once (`source`, `survey`) and settles listings and which file tells what
+//! (`plan`, `scale`). Playing reads them again (`cursor`), merges them by time (`player`) and keeps a
+//! book for each listing (`levels`, `orders`, `synthetic`).
+
+mod candle;
+mod cursor;
+mod levels;
+mod orders;
+mod plan;
+mod player;
+mod scale;
+mod sort;
+mod source;
+mod survey;
+mod synthetic;
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use feed::step::Listing;
+
+use crate::part::{Flow, Part};
+pub(crate) use plan::Archives;
+
+impl Part for Archives {
+    fn listings(&self) -> &[Listing] {
+        &self.listings
+    }
+
+    fn flow(self: Arc<Self>, _: u64) -> Result<Flow> {
+        Ok(Box::new(player::Player::new(self)))
+    }
+}

@@ -1,0 +1,112 @@
+//! A book that was recorded order by order.
+//!
+//! Such a source tells an execution three times: as a trade, as the fill of an order, and as that
+//! order's change or end. Steps tell it once.
+
+use std::collections::BTreeMap;
+use std::mem::take;
+
+use anyhow::Result;
+use feed::step::Change;
+use protocol::{Price, Quantity, Side};
+
+use crate::book::{Book, lose};
+use crate::formats::row::Event;
+
+#[derive(Default)]
+pub(super) struct Orders {
+    book: Book,
+    /// Of the message: its changes, and what it has filled at each price.
+    changes: Vec<Change>,
+    filled: BTreeMap<Price, u64>,
+}
+
+impl Orders {
+    /// The changes of one message. What they tell as fills is taken out of `trades`.
+    pub(super) fn follow(
+        &mut self,
+        events: &[Event<u64>],
+        trades: &mut Vec<Change>,
+    ) -> Result<Vec<Change>> {
+        self.filled.clear();
+        for event in events {
+            match *event {
+                Event::Order { order, side, price, quantity } => {
+                    self.put(order, side, Price(price), Quantity(quantity))
+                }
+                Event::Cancel { order } => self.reduce(order, Quantity::ZERO),
+                Event::Fill { order, price, quantity: quantity @ 1.. } => {
+                    self.fill(order, Price(price), Quantity(quantity))
+                }
+                Event::Clear { side: Some(side), .. } => self.clear(side),
+                Event::Clear { side: None, .. } => Side::ALL.iter().for_each(|it| self.clear(*it)),
+                Event::Gap => return Ok(lose(&mut self.book)),
+                _ => {}
+            }
+        }
+        self.book.check_size()?;
+        Ok(if self.changes.is_empty() { Vec::new() } else { self.tell(trades) })
+    }
+
+    fn tell(&mut self, trades: &mut Vec<Change>) -> Vec<Change> {
+        let (stood, changes) = (self.book.stands, take(&mut self.changes));
+        self.book.stands = !self.book.is_crossed();
+        match (stood, self.book.stands) {
+            (true, true) => {
+                trades.retain_mut(|trade| self.keep_unfilled(trade));
+                changes
+            }
+            (true, false) => {
+                vec![Change::Lost { reason: "the book is crossed, as in an auction".into() }]
+            }
+            (false, true) => self.book.whole(),
+            (false, false) => Vec::new(),
+        }
+    }
+
+    fn keep_unfilled(&mut self, trade: &mut Change) -> bool {
+        let Change::Trade { price, quantity, .. } = trade else { return true };
+        let filled = self.filled.entry(*price).or_default();
+        let told = quantity.0.min(*filled);
+        *filled -= told;
+        quantity.0 -= told;
+        !quantity.is_zero()
+    }
+
+    /// An order keeps its place unless it moves or grows.
+    fn put(&mut self, order: u64, side: Option<Side>, price: Price, quantity: Quantity) {
+        let known = self.book.order(order);
+        let Some(side) = side.or(known.map(|it| it.side)) else { return };
+        if known.is_some_and(|it| (it.side, it.price) == (side, price) && quantity <= it.left) {
+            return self.reduce(order, quantity);
+        }
+        self.reduce(order, Quantity::ZERO);
+        if !price.is_zero() && !quantity.is_zero() {
+            self.change(Change::Add { order, side, price, quantity });
+        }
+    }
+
+    fn reduce(&mut self, order: u64, left: Quantity) {
+        if self.book.order(order).is_some_and(|it| left < it.left) {
+            self.change(Change::Reduce { order, left });
+        }
+    }
+
+    fn fill(&mut self, order: u64, price: Price, quantity: Quantity) {
+        // At another price than its own, the order is the taker.
+        let Some(resting) = self.book.order(order).filter(|it| it.price == price) else { return };
+        let quantity = quantity.min(resting.left);
+        let filled = self.filled.entry(price).or_default();
+        *filled = filled.saturating_add(quantity.0);
+        self.change(Change::Fill { order, quantity });
+    }
+
+    fn clear(&mut self, side: Side) {
+        self.book.order_ids(side).into_iter().for_each(|it| self.reduce(it, Quantity::ZERO));
+    }
+
+    fn change(&mut self, change: Change) {
+        self.book.apply(&change);
+        self.changes.push(change);
+    }
+}

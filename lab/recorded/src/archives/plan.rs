@@ -1,0 +1,226 @@
+//! Which listings the files make, and which file tells what of them when.
+
+use std::cmp::Reverse;
+
+use anyhow::{Result, ensure};
+use feed::escaped::Escaped;
+use feed::step::{Detail, Listing};
+use protocol::{Amount, MINUTE_NS, Price, Quantity};
+
+use super::scale::Scale;
+use super::source::Source;
+use super::survey::{Span, Survey};
+use crate::formats::Format;
+use crate::formats::row::{Name, Origin, Topic};
+use crate::input::Input;
+use crate::part::Findings;
+use crate::symbol::{Options, SYMBOLS_MAX, assets};
+use crate::time::span;
+
+/// How long a recorded book stands after its file has ended.
+const BOOK_OUTLIVES_NS: u64 = 10 * MINUTE_NS;
+
+#[derive(Default)]
+pub(crate) struct Archives {
+    pub(super) options: Options,
+    /// By their beginning.
+    pub(super) tracks: Vec<Track>,
+    pub(super) listings: Vec<Listing>,
+    /// For each listing.
+    pub(super) scales: Vec<Scale>,
+    pub(super) markets: Vec<Market>,
+}
+
+/// A file's part in the whole.
+pub(super) struct Track {
+    pub(super) source: Source,
+    pub(super) begin: u64,
+    /// For each of its names.
+    pub(super) uses: Vec<Option<Use>>,
+}
+
+pub(super) struct Use {
+    pub(super) listing: usize,
+    /// What better files tell.
+    pub(super) hidden: Vec<(Topic, Span)>,
+}
+
+/// What all files say of one listing.
+pub(super) struct Market {
+    name: Name,
+    pub(super) survey: Survey,
+    told: Vec<Told>,
+}
+
+/// What a track tells when.
+#[derive(Clone, Copy)]
+struct Told {
+    topic: Topic,
+    span: Span,
+    coarseness: u8,
+    track: usize,
+}
+
+impl Archives {
+    pub(crate) fn open(
+        files: Vec<(Input, Format)>,
+        options: &Options,
+        findings: &mut Findings,
+    ) -> Result<Archives> {
+        let mut sources = Vec::new();
+        for (input, format) in files {
+            match Source::open(input, format, options, findings) {
+                Ok(source) => sources.extend((source.count > 0).then_some(source)),
+                Err(error) => findings.refusals.push(error),
+            }
+        }
+        let mut archives = Archives { options: options.clone(), ..Archives::default() };
+        sources.sort_by_key(|it| (begin(it).is_none(), it.format.coarseness(), Reverse(it.count)));
+        // Of snapshots without a time, the last by name is asked first.
+        let timed = sources.partition_point(|it| begin(it).is_some());
+        sources[timed..].sort_by(|one, other| other.input.path.cmp(&one.input.path));
+        for source in sources {
+            match begin(&source).or_else(|| archives.begin_of_snapshot(&source)) {
+                Some(begin) => archives.add(source, begin, findings)?,
+                None => findings.notes.push(format!(
+                    "{}: a snapshot without a time that the first day does not follow, left out",
+                    source.input
+                )),
+            }
+        }
+        archives.tracks.sort_by_key(|track| (track.begin, begin(&track.source)));
+        archives.scales = archives.markets.iter().map(|it| Scale::of(&it.survey)).collect();
+        archives.listings = archives
+            .markets
+            .iter()
+            .zip(&archives.scales)
+            .map(|(it, scale)| it.listing(scale))
+            .collect();
+        findings.notes.extend(archives.markets.iter().filter_map(Market::note));
+        Ok(archives)
+    }
+
+    /// hftbacktest's snapshots have no time. One begins the first day, unless by its name it ends that
+    /// day or a later one.
+    fn begin_of_snapshot(&self, snapshot: &Source) -> Option<u64> {
+        let tracks = self.tracks.iter().filter(|it| it.source.names == snapshot.names);
+        let first = &tracks.min_by_key(|it| begin(&it.source))?.source;
+        let (name, first_name) = (snapshot.input.names().last()?, first.input.names().last()?);
+        begin(first).filter(|_| !name.contains("_eod") || name < first_name)
+    }
+
+    fn add(&mut self, source: Source, begin: u64, findings: &mut Findings) -> Result<()> {
+        let mut uses = Vec::new();
+        let mut noted = Vec::new();
+        for (name, survey) in source.names.iter().zip(&source.surveys) {
+            if survey.whole_span().is_none() && !survey.has_levels {
+                uses.push(None);
+                continue;
+            }
+            let listing = self.market(name)?;
+            let better =
+                self.markets[listing].add(survey, source.format.coarseness(), self.tracks.len());
+            for &Told { span: (from, to), track, .. } in &better {
+                if let Some(other) = self.tracks.get(track).filter(|_| !noted.contains(&track)) {
+                    let (input, other, when) = (&source.input, &other.source.input, span(from, to));
+                    findings.notes.push(format!(
+                        "{input}: left out where {other} tells the same, from {when}"
+                    ));
+                    noted.push(track);
+                }
+            }
+            uses.push(Some(Use {
+                listing,
+                hidden: better.iter().map(|it| (it.topic, it.span)).collect(),
+            }));
+        }
+        self.tracks.push(Track { source, begin, uses });
+        Ok(())
+    }
+
+    fn market(&mut self, name: &Name) -> Result<usize> {
+        let find = |is_any_market: bool| {
+            self.markets.iter().position(|Market { name: it, .. }| {
+                it.symbol == name.symbol
+                    && it.venue == name.venue
+                    && (is_any_market || it.market == name.market)
+            })
+        };
+        if let Some(at) = find(false).or_else(|| find(name.is_market_guessed)) {
+            return Ok(at);
+        }
+        ensure!(
+            self.markets.len() < SYMBOLS_MAX,
+            "more than {SYMBOLS_MAX} symbols: pick some with --symbol"
+        );
+        self.markets.push(Market {
+            name: name.clone(),
+            survey: Survey::default(),
+            told: Vec::new(),
+        });
+        Ok(self.markets.len() - 1)
+    }
+}
+
+fn begin(source: &Source) -> Option<u64> {
+    source.surveys.iter().filter_map(Survey::whole_span).map(|(first, _)| first).min()
+}
+
+impl Market {
+    /// Returns what others tell of the same time. A file may begin at the time at which another
+    /// that is as fine ends.
+    fn add(&mut self, survey: &Survey, coarseness: u8, track: usize) -> Vec<Told> {
+        let overlaps = |told: &Told| {
+            let (Some(own), other) = (survey.span(told.topic), told.span) else { return false };
+            let touch = u64::from(told.coarseness != coarseness || own == other);
+            own.0 < other.1 + touch && other.0 < own.1 + touch
+        };
+        let better = self.told.iter().copied().filter(overlaps).collect();
+        self.told.extend(Topic::ALL.iter().filter_map(|&topic| {
+            Some(Told { topic, span: survey.span(topic)?, coarseness, track })
+        }));
+        self.survey.join(survey);
+        better
+    }
+
+    /// Times at which the book's files have ended, and the market goes on.
+    pub(super) fn gaps(&self) -> Vec<u64> {
+        let books = || self.told.iter().filter(|it| it.topic == Topic::Book).map(|it| it.span);
+        let last = self.survey.whole_span().map_or(0, |(_, last)| last);
+        let is_continued =
+            |end: u64| books().any(|it| it.1 > end && it.0 <= end + BOOK_OUTLIVES_NS);
+        let ends = books().map(|(_, end)| end).filter(|end| !is_continued(*end));
+        ends.map(|end| end + BOOK_OUTLIVES_NS).filter(|time| *time < last).collect()
+    }
+
+    fn note(&self) -> Option<String> {
+        let symbol = Escaped(&self.name.symbol);
+        let is_partial = self.survey.has_levels && self.survey.origin == Origin::Update;
+        is_partial
+            .then(|| format!("{symbol}: no snapshot: the book has only the levels that change"))
+    }
+
+    fn listing(&self, scale: &Scale) -> Listing {
+        let Name { venue, market, symbol, .. } = self.name.clone();
+        let (base, quote) = assets(&symbol);
+        let price = self.survey.price.and_then(|(_, price)| scale.price(price).ok()).unwrap_or(0);
+        Listing {
+            venue,
+            market,
+            symbol,
+            base,
+            quote,
+            bundle: scale.bundle,
+            tick: Price(scale.tick),
+            lot: Quantity(scale.lot),
+            notional_min: Amount::ZERO,
+            price: Price(price / scale.tick * scale.tick),
+            detail: match self.survey {
+                Survey { has_orders: true, .. } => Detail::Orders,
+                Survey { has_levels: true, .. } => Detail::Levels,
+                _ => Detail::Synthetic,
+            },
+            exchange_info: None,
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! Merges the files by time. All that a listing's files say at one time is one message.
+
+use std::cmp::{Ordering, Reverse};
+use std::collections::{BinaryHeap, VecDeque};
+use std::sync::Arc;
+
+use anyhow::{Context, Result, ensure};
+use feed::escaped::Escaped;
+use feed::step::{Change, Detail, Step};
+use protocol::{Price, Quantity, Side, Stamp};
+
+use super::cursor::{Cursor, Timed};
+use super::levels::Levels;
+use super::orders::Orders;
+use super::plan::Archives;
+use super::synthetic::Synthetic;
+use crate::book::ENTRIES_MAX;
+use crate::formats::row::{Event, Origin, Topic};
+use crate::time::shown;
+
+pub(super) struct Player {
+    archives: Arc<Archives>,
+    /// For each track; a file is open only while it is played.
+    cursors: Vec<Option<Cursor>>,
+    due: BinaryHeap<Reverse<(u64, Due)>>,
+    keepers: Vec<Keeper>,
+    now: Vec<Timed>,
+    ready: VecDeque<Result<Step>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Due {
+    Gap { listing: usize },
+    Track(usize),
+}
+
+/// What makes the steps of one listing.
+struct Keeper {
+    book: Kept,
+    stands: bool,
+    /// Price and taker of the last trade.
+    last: (u64, Side),
+    events: Vec<Event<u64>>,
+}
+
+enum Kept {
+    Levels(Levels),
+    Orders(Orders),
+    Synthetic(Synthetic),
+}
+
+impl Player {
+    pub(super) fn new(archives: Arc<Archives>) -> Player {
+        let tracks = archives.tracks.iter().enumerate().map(|(at, it)| (it.begin, Due::Track(at)));
+        let gaps = archives.markets.iter().enumerate().flat_map(|(listing, market)| {
+            market.gaps().into_iter().map(move |time| (time, Due::Gap { listing }))
+        });
+        Player {
+            cursors: archives.tracks.iter().map(|_| None).collect(),
+            due: tracks.chain(gaps).map(Reverse).collect(),
+            keepers: (0..archives.listings.len()).map(|at| Keeper::new(&archives, at)).collect(),
+            now: Vec::new(),
+            ready: VecDeque::new(),
+            archives,
+        }
+    }
+
+    fn play(&mut self, time: u64) -> Result<()> {
+        self.now.clear();
+        let mut read = Ok(());
+        while let Some(&Reverse((_, due))) = self.due.peek().filter(|it| it.0.0 == time) {
+            self.due.pop();
+            match due {
+                Due::Gap { listing } => {
+                    self.now.push(Timed { time, listing, update: 0, event: Event::Gap })
+                }
+                Due::Track(at) => read = read.and(self.gather_whole(at, time)),
+            }
+        }
+        self.now.sort_by_key(|it| it.listing);
+        for message in self.now.chunk_by(|one, other| one.listing == other.listing) {
+            let listing = message[0].listing;
+            let symbol = Escaped(&self.archives.listings[listing].symbol);
+            let told = self.keepers[listing]
+                .tell(message, time)
+                .with_context(|| format!("{symbol} at {}", shown(time)))?;
+            let told = told.into_iter().filter(|(_, changes)| !changes.is_empty());
+            self.ready.extend(
+                told.map(|(update, changes)| {
+                    Ok(Step { listing, time: Stamp(time), update, changes })
+                }),
+            );
+        }
+        read
+    }
+
+    /// Half a message would make a wrong book.
+    fn gather_whole(&mut self, track: usize, time: u64) -> Result<()> {
+        let before = self.now.len();
+        let gathered = self.gather(track, time);
+        if gathered.is_err() && self.cursors[track].as_ref().is_some_and(|it| it.is_within(time)) {
+            let is_partial =
+                |it: &mut Timed| matches!(it.event.topic(), Topic::Book | Topic::Bands);
+            self.now.extract_if(before.., is_partial).for_each(drop);
+        }
+        gathered
+    }
+
+    fn gather(&mut self, at: usize, time: u64) -> Result<()> {
+        let track = &self.archives.tracks[at];
+        let cursor = match &mut self.cursors[at] {
+            Some(cursor) => cursor,
+            closed => closed.insert(Cursor::open(track, &self.archives)?),
+        };
+        while let Some(next) = cursor.peek(track, &self.archives)? {
+            if next > time {
+                self.due.push(Reverse((next, Due::Track(at))));
+                return Ok(());
+            }
+            ensure!(
+                self.now.len() < ENTRIES_MAX,
+                "{}: more than {ENTRIES_MAX} rows have the time {}: fetch the file again",
+                track.source.input,
+                shown(time)
+            );
+            self.now.extend(cursor.pop());
+        }
+        self.cursors[at] = None;
+        Ok(())
+    }
+}
+
+impl Iterator for Player {
+    type Item = Result<Step>;
+
+    fn next(&mut self) -> Option<Result<Step>> {
+        while self.ready.is_empty() {
+            let Reverse((time, _)) = *self.due.peek()?;
+            if let Err(error) = self.play(time) {
+                self.ready.push_back(Err(error));
+            }
+        }
+        self.ready.pop_front()
+    }
+}
+
+impl Keeper {
+    fn new(archives: &Archives, listing: usize) -> Keeper {
+        let has_snapshots = archives.markets[listing].survey.origin == Origin::Snapshot;
+        let book = match archives.listings[listing].detail {
+            Detail::Levels => Kept::Levels(Levels::new(has_snapshots)),
+            Detail::Orders => Kept::Orders(Orders::default()),
+            Detail::Synthetic => Kept::Synthetic(Synthetic::new(archives.scales[listing])),
+        };
+        Keeper { book, stands: false, last: (0, Side::Buy), events: Vec::new() }
+    }
+
+    /// Update and changes of two steps: the trades, then the book. A book that begins comes first.
+    fn tell(&mut self, message: &[Timed], time: u64) -> Result<[(u64, Vec<Change>); 2]> {
+        let mut trades: Vec<Change> =
+            message.iter().filter_map(|it| self.trade(it.event)).collect();
+        self.events.clear();
+        self.events.extend(message.iter().map(|it| it.event));
+        let (update, changes) = match &mut self.book {
+            Kept::Levels(levels) => (0, levels.follow(&self.events)?),
+            Kept::Orders(orders) => (0, orders.follow(&self.events, &mut trades)?),
+            Kept::Synthetic(made) => {
+                let update = message.iter().map(|it| it.update).max().unwrap_or(0);
+                (update, made.follow(&self.events, &trades, time))
+            }
+        };
+        let stood = self.stands;
+        self.stands = changes.first().map_or(stood, |it| !matches!(it, Change::Lost { .. }));
+        Ok(if stood { [(0, trades), (update, changes)] } else { [(update, changes), (0, trades)] })
+    }
+
+    /// Where the taker is not known, a rise is a buyer's and a fall a seller's.
+    fn trade(&mut self, event: Event<u64>) -> Option<Change> {
+        let Event::Trade { taker, price: price @ 1.., quantity: quantity @ 1.. } = event else {
+            return None;
+        };
+        let taker = taker.unwrap_or(match price.cmp(&self.last.0) {
+            Ordering::Greater => Side::Buy,
+            Ordering::Less => Side::Sell,
+            Ordering::Equal => self.last.1,
+        });
+        self.last = (price, taker);
+        Some(Change::Trade { taker, price: Price(price), quantity: Quantity(quantity) })
+    }
+}

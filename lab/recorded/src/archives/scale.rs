@@ -1,0 +1,127 @@
+//! From the venue's numbers to ours. Archives name no tick and no lot: their numbers show them.
+
+use anyhow::{Result, ensure};
+use protocol::{Price, Quantity, SCALE};
+
+use super::survey::Survey;
+use crate::formats::number::{ONE, divisor};
+use crate::formats::row::Event;
+
+/// The venue's counts in one of ours, without a bundle.
+const FINER: u128 = ONE / SCALE as u128;
+/// So many prices have no common divisor by chance: a tick may then be a quarter or a half.
+const PRICES_FOR_ANY_TICK: u64 = 1_000;
+/// Ticks in the price, at least, where no file has an exact price.
+const MADE_UP_TICKS: u128 = 10_000;
+/// A made-up level has so many mean quantities.
+const MEANS_PER_LEVEL: u128 = 10;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Scale {
+    pub(super) bundle: u64,
+    pub(super) tick: u64,
+    pub(super) lot: u64,
+    /// The quantity of a made-up level.
+    pub(super) depth: u64,
+}
+
+/// The greatest power of ten, up to one whole, that divides a count.
+fn last_place(count: u128) -> u128 {
+    (0..=ONE.ilog10())
+        .rev()
+        .map(|it| 10u128.pow(it))
+        .find(|it| count.is_multiple_of(*it))
+        .unwrap_or(1)
+}
+
+impl Scale {
+    pub(super) fn of(survey: &Survey) -> Scale {
+        let Survey { prices, quantities, .. } = survey;
+        let tick = match prices.count {
+            0 => 10u128
+                .pow(survey.price.map_or(0, |it| it.1 / MADE_UP_TICKS).clamp(FINER, ONE).ilog10()),
+            1..PRICES_FOR_ANY_TICK => last_place(prices.divisor),
+            _ => divisor(prices.divisor, ONE),
+        };
+        let mut bundle = (FINER / last_place(tick)).max(1);
+        while quantities.greatest / FINER / bundle > Quantity::MAX.0.into() {
+            bundle *= 10;
+        }
+        let lot = last_place(quantities.divisor);
+        let lot = if survey.share_min.is_some_and(|share| share < lot) { lot / 10 } else { lot };
+        let lot = (lot / FINER / bundle).max(1);
+        let mean = quantities.sum / u128::from(quantities.count.max(1)) / FINER / bundle;
+        let depth = (mean * MEANS_PER_LEVEL).clamp(lot, Quantity::MAX.0.into()) / lot * lot;
+        Scale {
+            bundle: bundle as u64,
+            tick: (tick * bundle / FINER) as u64,
+            lot: lot as u64,
+            depth: depth as u64,
+        }
+    }
+
+    /// Exact for every price that the survey has counted.
+    pub(super) fn price(&self, price: u128) -> Result<u64> {
+        let ours = price.saturating_mul(self.bundle.into()) / FINER;
+        ensure!(
+            ours <= Price::MAX.0.into(),
+            "the price{} is above {}: mend or remove the row",
+            self.bundled(),
+            Price::MAX
+        );
+        Ok(ours as u64)
+    }
+
+    fn quantity(&self, quantity: u128) -> Result<u64> {
+        let unit = FINER * u128::from(self.bundle);
+        let ours = quantity / unit;
+        ensure!(
+            ours * unit == quantity && ours <= Quantity::MAX.0.into(),
+            "the quantity{} does not fit 8 decimal places: round the file's quantities",
+            self.bundled()
+        );
+        Ok(ours as u64)
+    }
+
+    fn bundled(&self) -> String {
+        match self.bundle {
+            1 => String::new(),
+            bundle => {
+                format!(", in the bundles of {bundle} that other numbers of the symbol need,")
+            }
+        }
+    }
+
+    pub(super) fn event(&self, event: &Event<u128>) -> Result<Event<u64>> {
+        let (at, of) = (|price| self.price(price), |quantity| self.quantity(quantity));
+        Ok(match *event {
+            Event::Trade { taker, price, quantity } => {
+                Event::Trade { taker, price: at(price)?, quantity: of(quantity)? }
+            }
+            Event::Candle { prices: [open, high, low, close], volume, bought, until } => {
+                let prices = [at(open)?, at(high)?, at(low)?, at(close)?];
+                Event::Candle { prices, volume: of(volume)?, bought: of(bought)?, until }
+            }
+            Event::Level { side, price, quantity, origin } => {
+                Event::Level { side, price: at(price)?, quantity: of(quantity)?, origin }
+            }
+            Event::Clear { side, until } => {
+                Event::Clear { side, until: until.and_then(|it| at(it).ok()) }
+            }
+            Event::Top { prices: [bid, ask], quantities: [bids, asks] } => {
+                Event::Top { prices: [at(bid)?, at(ask)?], quantities: [of(bids)?, of(asks)?] }
+            }
+            Event::Band { side, mean, quantity } => {
+                Event::Band { side, mean: at(mean)?, quantity: of(quantity)? }
+            }
+            Event::Order { order, side, price, quantity } => {
+                Event::Order { order, side, price: at(price)?, quantity: of(quantity)? }
+            }
+            Event::Cancel { order } => Event::Cancel { order },
+            Event::Fill { order, price, quantity } => {
+                Event::Fill { order, price: at(price)?, quantity: of(quantity)? }
+            }
+            Event::Gap => Event::Gap,
+        })
+    }
+}

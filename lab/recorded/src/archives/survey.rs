@@ -1,0 +1,136 @@
+//! What one reading of a file shows of a symbol: when it tells of what, and how fine its numbers are.
+
+use protocol::Side;
+
+use super::candle;
+use crate::formats::number::divisor;
+use crate::formats::row::{Event, Origin, Row, Topic};
+
+/// First and last time.
+pub(super) type Span = (u64, u64);
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Numbers {
+    pub(super) divisor: u128,
+    pub(super) greatest: u128,
+    pub(super) sum: u128,
+    pub(super) count: u64,
+}
+
+impl Numbers {
+    fn add(&mut self, number: u128) {
+        if number > 0 {
+            self.join(&Numbers { divisor: number, greatest: number, sum: number, count: 1 });
+        }
+    }
+
+    fn join(&mut self, other: &Numbers) {
+        self.divisor = divisor(self.divisor, other.divisor);
+        self.greatest = self.greatest.max(other.greatest);
+        self.sum = self.sum.saturating_add(other.sum);
+        self.count += other.count;
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Survey {
+    spans: [Option<Span>; 4],
+    pub(super) prices: Numbers,
+    pub(super) quantities: Numbers,
+    /// The first price of a trade, a top or a band, or the best of the first bids; and its time.
+    pub(super) price: Option<(u64, u128)>,
+    /// The least volume that a candle has for each of its prices.
+    pub(super) share_min: Option<u128>,
+    pub(super) has_levels: bool,
+    pub(super) has_orders: bool,
+    /// The most that any level was part of.
+    pub(super) origin: Origin,
+}
+
+impl Survey {
+    pub(super) fn add(&mut self, row: &Row) {
+        if row.time > 0 {
+            self.cover(row.event.topic(), (row.time, row.until()));
+        }
+        match row.event {
+            Event::Trade { price, quantity, .. } | Event::Fill { price, quantity, .. } => {
+                self.numbers(&[price], &[quantity]);
+                self.begin(row.time, price);
+            }
+            Event::Candle { prices, volume, bought, .. } => {
+                self.numbers(&prices, &[volume, bought]);
+                self.begin(row.time, prices[0]);
+                self.share((volume > 0).then(|| volume / candle::path(prices).len() as u128));
+            }
+            Event::Level { side, price, quantity, origin } => {
+                self.has_levels = true;
+                self.origin = self.origin.max(origin);
+                self.resting(row.time, Some(side), price, quantity);
+            }
+            Event::Order { side, price, quantity, .. } => {
+                self.has_orders = true;
+                self.resting(row.time, side, price, quantity);
+            }
+            Event::Top { prices, quantities } => {
+                self.numbers(&prices, &quantities);
+                self.begin(row.time, prices[0]);
+            }
+            Event::Band { mean, quantity, .. } => {
+                self.numbers(&[], &[quantity]);
+                self.begin(row.time, mean);
+            }
+            Event::Clear { .. } | Event::Cancel { .. } | Event::Gap => {}
+        }
+    }
+
+    pub(super) fn join(&mut self, other: &Survey) {
+        for topic in Topic::ALL {
+            other.span(topic).into_iter().for_each(|span| self.cover(topic, span));
+        }
+        self.prices.join(&other.prices);
+        self.quantities.join(&other.quantities);
+        self.price = self.price.into_iter().chain(other.price).min();
+        self.share(other.share_min);
+        self.has_levels |= other.has_levels;
+        self.has_orders |= other.has_orders;
+        self.origin = self.origin.max(other.origin);
+    }
+
+    pub(super) fn span(&self, topic: Topic) -> Option<Span> {
+        self.spans[topic as usize]
+    }
+
+    pub(super) fn whole_span(&self) -> Option<Span> {
+        self.spans.into_iter().flatten().reduce(both)
+    }
+
+    fn cover(&mut self, topic: Topic, span: Span) {
+        self.spans[topic as usize] = Some(both(self.span(topic).unwrap_or(span), span));
+    }
+
+    fn numbers(&mut self, prices: &[u128], quantities: &[u128]) {
+        prices.iter().for_each(|price| self.prices.add(*price));
+        quantities.iter().for_each(|quantity| self.quantities.add(*quantity));
+    }
+
+    fn share(&mut self, share: Option<u128>) {
+        self.share_min = self.share_min.into_iter().chain(share).min();
+    }
+
+    fn begin(&mut self, time: u64, price: u128) {
+        if price > 0 && self.price.is_none_or(|(first, _)| time < first) {
+            self.price = Some((time, price));
+        }
+    }
+
+    fn resting(&mut self, time: u64, side: Option<Side>, price: u128, quantity: u128) {
+        self.numbers(&[price], &[quantity]);
+        if side == Some(Side::Buy) && quantity > 0 && self.price.is_none_or(|it| it.0 == time) {
+            self.price = self.price.max(Some((time, price)));
+        }
+    }
+}
+
+fn both(one: Span, other: Span) -> Span {
+    (one.0.min(other.0), one.1.max(other.1))
+}

@@ -1,0 +1,157 @@
+//! The book that steps leave behind, so that it can be told whole at any time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, ensure};
+use feed::step::{Change, Step};
+use protocol::{Price, Quantity, Side, Stamp};
+
+/// Levels or orders of one book.
+pub(crate) const ENTRIES_MAX: usize = 4_000_000;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Order {
+    pub(crate) side: Side,
+    pub(crate) price: Price,
+    pub(crate) left: Quantity,
+    arrival: u64,
+}
+
+/// **Invariants:** `queues` has price, arrival and id of each of `orders`, and nothing else.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Book {
+    /// It was told whole, and not lost since.
+    pub(crate) stands: bool,
+    update: u64,
+    levels: [BTreeMap<Price, Quantity>; 2],
+    orders: BTreeMap<u64, Order>,
+    queues: [BTreeSet<(Price, u64, u64)>; 2],
+    arrivals: u64,
+}
+
+/// Whether `price` is at `other` or nearer to the opposite side.
+pub(crate) fn reaches<N: Ord>(side: Side, price: N, other: N) -> bool {
+    match side {
+        Side::Buy => price >= other,
+        Side::Sell => price <= other,
+    }
+}
+
+pub(crate) fn level(side: Side, price: u64, quantity: u64) -> Change {
+    Change::Level { side, price: Price(price), quantity: Quantity(quantity) }
+}
+
+impl Book {
+    pub(crate) fn follow(&mut self, step: &Step) -> Result<()> {
+        step.changes.iter().for_each(|change| self.apply(change));
+        if step.update != 0 {
+            self.update = step.update;
+        }
+        self.check_size()
+    }
+
+    pub(crate) fn check_size(&self) -> Result<()> {
+        ensure!(self.size() <= ENTRIES_MAX, "a book has more than {ENTRIES_MAX} levels or orders");
+        Ok(())
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        self.levels.iter().map(BTreeMap::len).sum::<usize>() + self.orders.len()
+    }
+
+    pub(crate) fn apply(&mut self, change: &Change) {
+        match *change {
+            Change::Whole => *self = Book { stands: true, ..Book::default() },
+            Change::Lost { .. } => *self = Book::default(),
+            Change::Level { side, price, quantity } => self.set(side, price, quantity),
+            Change::Trade { .. } => {}
+            Change::Add { order, side, price, quantity } => {
+                self.reduce(order, Quantity::ZERO);
+                self.arrivals += 1;
+                self.orders
+                    .insert(order, Order { side, price, left: quantity, arrival: self.arrivals });
+                self.queues[side as usize].insert((price, self.arrivals, order));
+            }
+            Change::Reduce { order, left } => self.reduce(order, left),
+            Change::Fill { order, quantity } => {
+                let left = self.order(order).map_or(0, |it| it.left.0.saturating_sub(quantity.0));
+                self.reduce(order, Quantity(left));
+            }
+        }
+    }
+
+    pub(crate) fn set(&mut self, side: Side, price: Price, quantity: Quantity) {
+        match quantity.is_zero() {
+            true => self.levels[side as usize].remove(&price),
+            false => self.levels[side as usize].insert(price, quantity),
+        };
+    }
+
+    fn reduce(&mut self, id: u64, left: Quantity) {
+        let Some(order) = self.orders.get_mut(&id) else { return };
+        order.left = left;
+        if left.is_zero() {
+            self.queues[order.side as usize].remove(&(order.price, order.arrival, id));
+            self.orders.remove(&id);
+        }
+    }
+
+    pub(crate) fn order(&self, id: u64) -> Option<Order> {
+        self.orders.get(&id).copied()
+    }
+
+    pub(crate) fn order_ids(&self, side: Side) -> Vec<u64> {
+        self.queues[side as usize].iter().map(|(.., id)| *id).collect()
+    }
+
+    pub(crate) fn quantity(&self, side: Side, price: Price) -> Quantity {
+        self.levels[side as usize].get(&price).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn best(&self, side: Side) -> Option<Price> {
+        let orders = self.queues[side as usize].iter().map(|(price, ..)| price);
+        let mut prices = self.levels[side as usize].keys().chain(orders).copied();
+        match side {
+            Side::Buy => prices.next_back(),
+            Side::Sell => prices.next(),
+        }
+    }
+
+    pub(crate) fn is_crossed(&self) -> bool {
+        self.best(Side::Buy).zip(self.best(Side::Sell)).is_some_and(|(bid, ask)| bid >= ask)
+    }
+
+    /// [`Change::Whole`] and all that is in it: levels from the best on, orders as they arrived.
+    pub(crate) fn whole(&self) -> Vec<Change> {
+        let [bids, asks] = &self.levels;
+        let mut changes = vec![Change::Whole];
+        changes.extend(bids.iter().rev().map(|(price, it)| level(Side::Buy, price.0, it.0)));
+        changes.extend(asks.iter().map(|(price, it)| level(Side::Sell, price.0, it.0)));
+        let mut orders: Vec<_> = self.orders.iter().collect();
+        orders.sort_unstable_by_key(|(_, order)| order.arrival);
+        changes.extend(orders.into_iter().map(|(&order, it)| Change::Add {
+            order,
+            side: it.side,
+            price: it.price,
+            quantity: it.left,
+        }));
+        changes
+    }
+}
+
+/// A step for each book that stands.
+pub(crate) fn wholes(books: &[Book], time: Stamp) -> impl Iterator<Item = Step> {
+    let standing = books.iter().enumerate().filter(|(_, book)| book.stands);
+    standing.map(move |(listing, book)| Step {
+        listing,
+        time,
+        update: book.update,
+        changes: book.whole(),
+    })
+}
+
+/// Empties a book whose files have ended, and says so if it stood.
+pub(crate) fn lose(book: &mut Book) -> Vec<Change> {
+    let reason = "no file has the book of this time".to_owned();
+    std::mem::take(book).stands.then_some(Change::Lost { reason }).into_iter().collect()
+}

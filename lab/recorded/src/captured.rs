@@ -1,0 +1,112 @@
+//! The files that `captures` reads. It pushes steps, so a thread stands between it and who pulls them.
+
+use std::mem::take;
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::{iter, thread};
+
+use anyhow::{Result, anyhow};
+use captures::steps::{Kind, listings, play};
+use feed::escaped::Escaped;
+use feed::step::{Listing, Step};
+
+use crate::input::Input;
+use crate::part::{Findings, Flow, Part};
+use crate::symbol::{Options, assets, in_path};
+use crate::time;
+
+/// Changes that are handed over at once, and such batches that wait.
+const BATCH_CHANGES: usize = 2_048;
+const BATCHES_MAX: usize = 4;
+
+pub(crate) struct Captured {
+    kind: Kind,
+    paths: Vec<PathBuf>,
+    /// Those that are wanted, as `captures` calls them and as they are called here.
+    played: Vec<Listing>,
+    listings: Vec<Listing>,
+}
+
+impl Captured {
+    /// `is_alone`: a symbol that is given cannot be meant for other files.
+    pub(crate) fn open(
+        kind: Kind,
+        mut paths: Vec<PathBuf>,
+        is_alone: bool,
+        options: &Options,
+        findings: &mut Findings,
+    ) -> Result<Captured> {
+        if matches!(kind, Kind::Bitstamp | Kind::Mbo) {
+            paths.sort_by_cached_key(|path| first_time(path));
+        }
+        let found = listings(kind, &paths)?;
+        let mut named = found.clone();
+        if let ([only], Ok(symbol)) = (named.as_mut_slice(), options.only_symbol())
+            && is_alone
+            && !options.wants(&only.symbol)
+            && paths.iter().all(|path| is_unnamed(kind, path))
+        {
+            (only.base, only.quote) = assets(&symbol);
+            only.symbol = symbol;
+        }
+        findings.symbols.extend(named.iter().map(|it| Escaped(&it.symbol).to_string()));
+        let (played, listings) =
+            found.into_iter().zip(named).filter(|(_, it)| options.wants(&it.symbol)).unzip();
+        Ok(Captured { kind, paths, played, listings })
+    }
+
+    /// Ends when nobody listens any more.
+    fn send(&self, to: &SyncSender<Vec<Step>>) -> Result<()> {
+        let (mut batch, mut changes) = (Vec::new(), 0);
+        let played = play(self.kind, &self.paths, &self.played, &mut |step| {
+            changes += step.changes.len().max(1);
+            batch.push(step);
+            if changes < BATCH_CHANGES {
+                return ControlFlow::Continue(());
+            }
+            changes = 0;
+            to.send(take(&mut batch)).map_or(ControlFlow::Break(()), ControlFlow::Continue)
+        });
+        let _ = to.send(batch);
+        played
+    }
+}
+
+/// A file that cannot be read has none; its reader says why.
+fn head(path: &Path) -> Vec<u8> {
+    Input { path: path.to_owned(), member: None }.head().unwrap_or_default()
+}
+
+fn first_time(path: &Path) -> Option<u64> {
+    let head = head(path);
+    let words = head.split(|byte| b",;\t\" \r\n".contains(byte));
+    words.filter(|word| word.len() >= 13).find_map(|word| time::parse(word, 1).ok())
+}
+
+fn is_unnamed(kind: Kind, path: &Path) -> bool {
+    match kind {
+        Kind::Bitstamp => in_path(path).is_none(),
+        Kind::Mbo => !String::from_utf8_lossy(&head(path)).to_lowercase().contains("symbol"),
+        Kind::Feed | Kind::Lobster => false,
+    }
+}
+
+impl Part for Captured {
+    fn listings(&self) -> &[Listing] {
+        &self.listings
+    }
+
+    fn flow(self: Arc<Self>, _: u64) -> Result<Flow> {
+        let (sender, batches) = sync_channel(BATCHES_MAX);
+        let reader =
+            thread::Builder::new().name("capture".into()).spawn(move || self.send(&sender))?;
+        let end = iter::once_with(|| {
+            reader.join().unwrap_or_else(|_| Err(anyhow!("the reader of a capture has failed")))
+        });
+        Ok(Box::new(
+            batches.into_iter().flatten().map(Ok).chain(end.filter_map(Result::err).map(Err)),
+        ))
+    }
+}

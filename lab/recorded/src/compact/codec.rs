@@ -1,0 +1,232 @@
+//! Listings and steps as bytes. `docs/recordings.md` has the layout.
+
+use anyhow::{Context, Result, bail, ensure};
+use feed::step::{Change, Detail, Listing, Step};
+use protocol::{Amount, Price, Quantity, Side, Stamp};
+
+use crate::book::ENTRIES_MAX;
+use crate::time::TIME_MAX;
+
+const WHOLE: u8 = 0;
+const LOST: u8 = 2;
+const LEVEL: u8 = 4;
+const TRADE: u8 = 6;
+const ADD: u8 = 8;
+const REDUCE: u8 = 10;
+const FILL: u8 = 12;
+/// Of one step: a full book goes, and another comes.
+const CHANGES_MAX: u64 = 3 * ENTRIES_MAX as u64;
+
+/// What the next values of a frame are told as differences to.
+#[derive(Default)]
+struct Last {
+    time: u64,
+    update: u64,
+    price: u64,
+    order: u64,
+}
+
+/// The body of one frame, as it is written.
+#[derive(Default)]
+pub(super) struct Encoder {
+    pub(super) bytes: Vec<u8>,
+    last: Last,
+}
+
+impl Encoder {
+    pub(super) fn listing(&mut self, it: &Listing) {
+        for text in [&it.venue, &it.market, &it.symbol, &it.base, &it.quote] {
+            self.text(text);
+        }
+        let detail = match it.detail {
+            Detail::Levels => 0,
+            Detail::Orders => 1,
+            Detail::Synthetic => 2,
+        };
+        for number in [it.bundle, it.tick.0, it.lot.0, it.price.0, detail] {
+            self.number(number.into());
+        }
+        self.number(it.notional_min.0.unsigned_abs());
+        self.text(it.exchange_info.as_deref().unwrap_or_default());
+    }
+
+    pub(super) fn step(&mut self, step: &Step) {
+        self.number(step.listing as u128);
+        self.last.time = self.difference(self.last.time, step.time.0);
+        self.number(2 * step.changes.len() as u128 + u128::from(step.update != 0));
+        if step.update != 0 {
+            self.last.update = self.difference(self.last.update, step.update);
+        }
+        step.changes.iter().for_each(|change| self.change(change));
+    }
+
+    fn change(&mut self, change: &Change) {
+        let (tag, order, price, quantity) = match *change {
+            Change::Whole => return self.bytes.push(WHOLE),
+            Change::Lost { ref reason } => {
+                self.bytes.push(LOST);
+                return self.text(reason);
+            }
+            Change::Level { side, price, quantity } => {
+                (LEVEL + side as u8, None, Some(price), quantity)
+            }
+            Change::Trade { taker, price, quantity } => {
+                (TRADE + taker as u8, None, Some(price), quantity)
+            }
+            Change::Add { order, side, price, quantity } => {
+                (ADD + side as u8, Some(order), Some(price), quantity)
+            }
+            Change::Reduce { order, left } => (REDUCE, Some(order), None, left),
+            Change::Fill { order, quantity } => (FILL, Some(order), None, quantity),
+        };
+        self.bytes.push(tag);
+        if let Some(order) = order {
+            self.last.order = self.difference(self.last.order, order);
+        }
+        if let Some(price) = price {
+            self.last.price = self.difference(self.last.price, price.0);
+        }
+        self.difference(0, quantity.0);
+    }
+
+    /// Its digits, how many zeros follow them, and its sign. Returns `value`.
+    fn difference(&mut self, last: u64, value: u64) -> u64 {
+        let (mut digits, mut zeros) = (value.abs_diff(last), 0);
+        while digits != 0 && digits.is_multiple_of(10) && zeros < 15 {
+            (digits, zeros) = (digits / 10, zeros + 1);
+        }
+        self.number(u128::from(digits) << 5 | zeros << 1 | u128::from(value < last));
+        value
+    }
+
+    fn text(&mut self, text: &str) {
+        self.number(text.len() as u128);
+        self.bytes.extend(text.as_bytes());
+    }
+
+    fn number(&mut self, mut number: u128) {
+        while number >= 0x80 {
+            self.bytes.push(number as u8 | 0x80);
+            number >>= 7;
+        }
+        self.bytes.push(number as u8);
+    }
+}
+
+/// The body of one frame, as it is read.
+#[derive(Default)]
+pub(super) struct Decoder {
+    bytes: std::vec::IntoIter<u8>,
+    last: Last,
+}
+
+impl Decoder {
+    pub(super) fn new(body: Vec<u8>) -> Decoder {
+        Decoder { bytes: body.into_iter(), last: Last::default() }
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.bytes.len() == 0
+    }
+
+    pub(super) fn listing(&mut self) -> Result<Listing> {
+        let it = Listing {
+            venue: self.text()?,
+            market: self.text()?,
+            symbol: self.text()?,
+            base: self.text()?,
+            quote: self.text()?,
+            bundle: self.number()?,
+            tick: Price(self.number()?),
+            lot: Quantity(self.number()?),
+            price: Price(self.number()?),
+            detail: match self.number()? {
+                0u8 => Detail::Levels,
+                1 => Detail::Orders,
+                2 => Detail::Synthetic,
+                _ => bail!("an unknown kind of book"),
+            },
+            notional_min: Amount(self.number()?),
+            exchange_info: Some(self.text()?).filter(|text| !text.is_empty()),
+        };
+        ensure!(![it.bundle, it.tick.0, it.lot.0].contains(&0), "a bundle, tick or lot of 0");
+        Ok(it)
+    }
+
+    pub(super) fn step(&mut self) -> Result<Step> {
+        let listing = self.number()?;
+        self.last.time = self.difference(self.last.time)?;
+        let (count, mut update): (u64, u64) = (self.number()?, 0);
+        ensure!(count / 2 <= CHANGES_MAX && self.last.time < TIME_MAX, "a step is out of bounds");
+        if count & 1 == 1 {
+            update = self.difference(self.last.update)?;
+            self.last.update = update;
+        }
+        let changes = (0..count / 2).map(|_| self.change()).collect::<Result<_>>()?;
+        Ok(Step { listing, time: Stamp(self.last.time), update, changes })
+    }
+
+    fn change(&mut self) -> Result<Change> {
+        let tag: u8 = self.number()?;
+        let side = if tag & 1 == 0 { Side::Buy } else { Side::Sell };
+        Ok(match tag & !1 {
+            WHOLE => Change::Whole,
+            LOST => Change::Lost { reason: self.text()? },
+            LEVEL => Change::Level { side, price: self.price()?, quantity: self.quantity()? },
+            TRADE => {
+                Change::Trade { taker: side, price: self.price()?, quantity: self.quantity()? }
+            }
+            ADD => Change::Add {
+                order: self.order()?,
+                side,
+                price: self.price()?,
+                quantity: self.quantity()?,
+            },
+            REDUCE => Change::Reduce { order: self.order()?, left: self.quantity()? },
+            FILL => Change::Fill { order: self.order()?, quantity: self.quantity()? },
+            _ => bail!("an unknown kind of change"),
+        })
+    }
+
+    fn order(&mut self) -> Result<u64> {
+        self.last.order = self.difference(self.last.order)?;
+        Ok(self.last.order)
+    }
+
+    fn price(&mut self) -> Result<Price> {
+        self.last.price = self.difference(self.last.price)?;
+        Some(Price(self.last.price)).filter(|it| it.is_valid()).context("a price is too large")
+    }
+
+    fn quantity(&mut self) -> Result<Quantity> {
+        Some(Quantity(self.difference(0)?))
+            .filter(|it| it.is_valid())
+            .context("a quantity is too large")
+    }
+
+    fn difference(&mut self, last: u64) -> Result<u64> {
+        let number: u128 = self.number()?;
+        let zeros = 10u64.pow(number as u32 >> 1 & 15);
+        let size = u64::try_from(number >> 5).ok().and_then(|digits| digits.checked_mul(zeros));
+        let apply = if number & 1 == 0 { u64::checked_add } else { u64::checked_sub };
+        size.and_then(|size| apply(last, size)).context("a number is too large")
+    }
+
+    fn text(&mut self) -> Result<String> {
+        let length: usize = self.number()?;
+        ensure!(length <= self.bytes.len(), "a frame ends in the middle");
+        String::from_utf8(self.bytes.by_ref().take(length).collect()).context("a text is not UTF-8")
+    }
+
+    fn number<N: TryFrom<u128>>(&mut self) -> Result<N> {
+        let mut number = 0;
+        for place in 0..18 {
+            let byte = self.bytes.next().context("a frame ends in the middle")?;
+            number |= u128::from(byte & 0x7f) << (7 * place);
+            if byte < 0x80 {
+                return N::try_from(number).ok().context("a number is too large");
+            }
+        }
+        bail!("a number is too large")
+    }
+}

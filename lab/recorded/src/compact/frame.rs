@@ -1,0 +1,100 @@
+//! Frames. Numbers are little-endian.
+//!
+//! ```text
+//! file    "OUTCRYMK" | version u32 | frame …
+//! frame   kind u32 | length u32 | time u64 | sum of the body u32 | sum of the header u32 | body
+//! ```
+//!
+//! Sums are CRC-32C. That of a header goes on from the one before it, so no frame can be missing.
+
+use std::fs::File;
+use std::io::{ErrorKind, Read, Write};
+use std::os::unix::fs::FileExt;
+
+use anyhow::{Result, bail, ensure};
+use crc32c::{crc32c, crc32c_append};
+
+pub(super) const MAGIC: &[u8; 8] = b"OUTCRYMK";
+pub(super) const VERSION: u32 = 1;
+pub(super) const LISTINGS: u32 = 1;
+pub(super) const STEPS: u32 = 2;
+pub(super) const BOOKS: u32 = 3;
+pub(super) const END: u32 = 4;
+
+const HEADER_BYTES: usize = 24;
+const _: () = assert!(HEADER_BYTES == 4 * size_of::<u32>() + size_of::<u64>());
+/// Of a body, packed or not.
+const BODY_BYTES_MAX: usize = 1 << 28;
+const LEVEL: i32 = 6;
+
+/// Where a frame begins, and the sum of the header before it.
+#[derive(Clone, Copy)]
+pub(super) struct Place {
+    pub(super) offset: u64,
+    sum: u32,
+}
+
+pub(super) struct Header {
+    pub(super) kind: u32,
+    /// Of the last step before the frame.
+    pub(super) time: u64,
+    pub(super) next: Place,
+    length: usize,
+    body_sum: u32,
+}
+
+impl Place {
+    pub(super) const FIRST: Place = Place { offset: 12, sum: 0 };
+
+    pub(super) fn write(
+        &mut self,
+        mut file: &File,
+        kind: u32,
+        time: u64,
+        body: &[u8],
+    ) -> Result<()> {
+        let packed = zstd::bulk::compress(body, LEVEL)?;
+        ensure!(
+            body.len().max(packed.len()) <= BODY_BYTES_MAX,
+            "the books take more than {BODY_BYTES_MAX} bytes: pick fewer with --symbol"
+        );
+        let words = [kind, packed.len() as u32, time as u32, (time >> 32) as u32, crc32c(&packed)];
+        let words = words.map(u32::to_le_bytes);
+        self.sum = crc32c_append(self.sum, words.as_flattened());
+        self.offset += (HEADER_BYTES + packed.len()) as u64;
+        Ok(file.write_all(&[words.as_flattened(), &self.sum.to_le_bytes(), &packed].concat())?)
+    }
+
+    pub(super) fn header(self, file: &File) -> Result<Header> {
+        let mut words = [[0; 4]; HEADER_BYTES / 4];
+        read(file, words.as_flattened_mut(), self.offset)?;
+        let [kind, length, low, high, body_sum, sum] = words.map(u32::from_le_bytes);
+        let [summed @ .., _] = words;
+        ensure!(crc32c_append(self.sum, summed.as_flattened()) == sum, "a checksum is wrong");
+        let length = length as usize;
+        ensure!(length <= BODY_BYTES_MAX, "a frame is too long");
+        let next = Place { offset: self.offset + (HEADER_BYTES + length) as u64, sum };
+        Ok(Header { kind, time: u64::from(high) << 32 | u64::from(low), next, length, body_sum })
+    }
+}
+
+impl Header {
+    pub(super) fn body(&self, file: &File) -> Result<Vec<u8>> {
+        let (mut packed, mut body) = (vec![0; self.length], Vec::new());
+        read(file, &mut packed, self.next.offset - self.length as u64)?;
+        ensure!(crc32c(&packed) == self.body_sum, "a checksum is wrong");
+        let unpacked = zstd::Decoder::with_buffer(packed.as_slice())?;
+        unpacked.take(BODY_BYTES_MAX as u64 + 1).read_to_end(&mut body)?;
+        ensure!(body.len() <= BODY_BYTES_MAX, "a frame is too long");
+        Ok(body)
+    }
+}
+
+pub(super) fn read(file: &File, bytes: &mut [u8], offset: u64) -> Result<()> {
+    match file.read_exact_at(bytes, offset) {
+        Err(error) if error.kind() == ErrorKind::UnexpectedEof => {
+            bail!("the file ends in the middle")
+        }
+        read => Ok(read?),
+    }
+}

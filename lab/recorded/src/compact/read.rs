@@ -1,0 +1,122 @@
+//! Reads the compact format, from its beginning or from the last books before a time.
+
+use std::fs::File;
+use std::iter;
+use std::sync::Arc;
+
+use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use feed::step::{Listing, Step};
+
+use super::codec::Decoder;
+use super::frame::{BOOKS, END, LISTINGS, MAGIC, Place, STEPS, VERSION, read};
+use crate::input::Input;
+use crate::part::{Flow, Part};
+use crate::symbol::SYMBOLS_MAX;
+
+pub(crate) struct Compact {
+    input: Input,
+    file: File,
+    listings: Vec<Listing>,
+    first_steps: Place,
+}
+
+impl Compact {
+    pub(crate) fn open(input: Input) -> Result<Compact> {
+        let file = File::open(&input.path).with_context(|| format!("{input}: cannot read"))?;
+        let mut begin = [[0; 4]; 3];
+        read(&file, begin.as_flattened_mut(), 0).map_err(|error| damaged(&input, 0, &error))?;
+        let [magic @ .., version] = begin;
+        ensure!(
+            magic.as_flattened() == MAGIC,
+            "{input}: the compact format, packed again: unpack it first"
+        );
+        let version = u32::from_le_bytes(version);
+        ensure!(
+            version == VERSION,
+            "{input}: version {version} of the compact format, and this outcry reads {VERSION}: \
+             take a newer outcry, or convert the recording again"
+        );
+        let (listings, first_steps) =
+            listings(&file).map_err(|it| damaged(&input, Place::FIRST.offset, &it))?;
+        Ok(Compact { input, file, listings, first_steps })
+    }
+
+    /// Goes from header to header. Damage ends the search; the reader comes to it and tells.
+    fn books_before(&self, time: u64) -> Place {
+        let (mut found, mut place) = (self.first_steps, self.first_steps);
+        while let Some(header) = place.header(&self.file).ok().filter(|it| it.time < time) {
+            if header.kind == BOOKS {
+                found = place;
+            }
+            place = header.next;
+        }
+        found
+    }
+}
+
+fn listings(file: &File) -> Result<(Vec<Listing>, Place)> {
+    let header = Place::FIRST.header(file)?;
+    ensure!(header.kind == LISTINGS, "the symbols are missing");
+    let (mut body, mut listings) = (Decoder::new(header.body(file)?), Vec::new());
+    while !body.is_over() {
+        ensure!(listings.len() < SYMBOLS_MAX, "more than {SYMBOLS_MAX} symbols");
+        listings.push(body.listing()?);
+    }
+    Ok((listings, header.next))
+}
+
+fn damaged(input: &Input, offset: u64, error: &Error) -> Error {
+    anyhow!("{input}: damaged from byte {offset} on: {error:#}: copy or convert it again")
+}
+
+impl Part for Compact {
+    fn listings(&self) -> &[Listing] {
+        &self.listings
+    }
+
+    fn flow(self: Arc<Self>, from: u64) -> Result<Flow> {
+        let next = self.books_before(from);
+        let mut reader = Reader {
+            began: next.offset,
+            offset: next.offset,
+            next,
+            body: Decoder::default(),
+            time: 0,
+        };
+        Ok(Box::new(iter::from_fn(move || {
+            reader.step(&self).map_err(|it| damaged(&self.input, reader.offset, &it)).transpose()
+        })))
+    }
+}
+
+struct Reader {
+    began: u64,
+    /// Of the frame that is being read.
+    offset: u64,
+    next: Place,
+    body: Decoder,
+    time: u64,
+}
+
+impl Reader {
+    fn step(&mut self, of: &Compact) -> Result<Option<Step>> {
+        while self.body.is_over() {
+            self.offset = self.next.offset;
+            let header = self.next.header(&of.file)?;
+            let body = header.body(&of.file)?;
+            self.next = header.next;
+            match header.kind {
+                BOOKS if self.offset != self.began => {}
+                BOOKS | STEPS => self.body = Decoder::new(body),
+                END if of.file.metadata()?.len() == self.next.offset => return Ok(None),
+                END => bail!("something follows the end"),
+                _ => bail!("an unknown kind of frame"),
+            }
+        }
+        let step = self.body.step()?;
+        ensure!(step.listing < of.listings.len(), "a step of a symbol that is not listed");
+        ensure!(step.time.0 >= self.time, "the clock jumps back");
+        self.time = step.time.0;
+        Ok(Some(step))
+    }
+}

@@ -1,0 +1,69 @@
+//! Writes the compact format.
+
+use std::fs::File;
+use std::io::Write;
+use std::mem::take;
+
+use anyhow::Result;
+use feed::step::{Listing, Step};
+use protocol::Stamp;
+
+use super::codec::Encoder;
+use super::frame::{BOOKS, END, LISTINGS, MAGIC, Place, STEPS, VERSION};
+use crate::book::{Book, wholes};
+
+/// A frame ends with the step that fills this.
+const FRAME_BYTES: usize = 1 << 18;
+/// Books are written after so many changes for each of their entries, which bounds their share.
+const CHANGES_PER_ENTRY: usize = 20;
+
+pub(crate) struct Writer<'a> {
+    file: &'a File,
+    place: Place,
+    body: Encoder,
+    books: Vec<Book>,
+    /// Since the books were written.
+    changes: usize,
+    /// Of the last step in the file.
+    written: Stamp,
+    time: Stamp,
+}
+
+impl<'a> Writer<'a> {
+    pub(crate) fn new(mut file: &'a File, listings: &[Listing]) -> Result<Writer<'a>> {
+        file.write_all(&[MAGIC.as_slice(), &VERSION.to_le_bytes()].concat())?;
+        let (mut body, books) = (Encoder::default(), vec![Book::default(); listings.len()]);
+        listings.iter().for_each(|listing| body.listing(listing));
+        let (place, time) = (Place::FIRST, Stamp(0));
+        let mut writer = Writer { file, place, body, books, changes: 0, written: time, time };
+        writer.frame(LISTINGS)?;
+        Ok(writer)
+    }
+
+    pub(crate) fn add(&mut self, step: &Step) -> Result<()> {
+        if self.body.bytes.len() >= FRAME_BYTES {
+            self.frame(STEPS)?;
+            if self.changes >= CHANGES_PER_ENTRY * self.books.iter().map(Book::size).sum::<usize>()
+            {
+                wholes(&self.books, self.time).for_each(|whole| self.body.step(&whole));
+                self.frame(BOOKS)?;
+                self.changes = 0;
+            }
+        }
+        self.body.step(step);
+        self.changes += step.changes.len();
+        self.time = step.time;
+        self.books[step.listing].follow(step)
+    }
+
+    pub(crate) fn end(mut self) -> Result<()> {
+        self.frame(STEPS)?;
+        self.frame(END)
+    }
+
+    fn frame(&mut self, kind: u32) -> Result<()> {
+        self.place.write(self.file, kind, self.written.0, &take(&mut self.body).bytes)?;
+        self.written = self.time;
+        Ok(())
+    }
+}

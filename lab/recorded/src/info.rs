@@ -1,0 +1,151 @@
+//! `outcry market info`: what files are, and what playing them gives.
+
+use std::cmp::Reverse;
+use std::io::{self, Write};
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use console::progress::Progress;
+use feed::escaped::Escaped;
+use feed::step::{Change, Detail, Listing, Step};
+use protocol::MINUTE_NS;
+
+use crate::part::Findings;
+use crate::recording::Recording;
+use crate::symbol::Options;
+use crate::time::{shown, span};
+
+/// Gaps of each sort that are told one by one.
+const GAPS_SHOWN_MAX: usize = 5;
+/// A silence is a gap if it is longer than a minute, and than so many usual ones.
+const USUAL_SILENCES: u64 = 3;
+
+/// Tells what is good, and then fails with all that is not.
+pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result<()> {
+    let mut findings = Findings::default();
+    let recording = Recording::of_good_files(paths, options, &mut findings);
+    findings.files.iter().try_for_each(|line| writeln!(out, "{line}"))?;
+    findings.notes.iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
+    let mut faults: Vec<String> = findings.refusals.iter().map(|it| format!("{it:#}")).collect();
+    let played = match recording {
+        Err(_) if !faults.is_empty() => Ok(()),
+        recording => recording.and_then(|recording| tell(&recording, out)),
+    };
+    faults.extend(
+        played.err().map(|it| format!("{it:#}")).filter(|it| !findings.damage.contains(it)),
+    );
+    faults.extend(findings.damage);
+    ensure!(faults.is_empty(), "{}", faults.join("; "));
+    Ok(())
+}
+
+fn tell(recording: &Recording, out: &mut dyn Write) -> Result<()> {
+    let mut tallies = vec![Tally::default(); recording.listings().len()];
+    let mut progress = Progress::new("playing", true);
+    let played = recording.steps(recording.start())?.zip(1..).try_for_each(|(step, count)| {
+        progress.count(count, "steps");
+        step.map(|step| tallies[step.listing].add(&step))
+    });
+    for (listing, tally) in recording.listings().iter().zip(&tallies) {
+        describe(listing, out)?;
+        tally.tell(out)?;
+    }
+    played
+}
+
+fn describe(listing: &Listing, out: &mut dyn Write) -> io::Result<()> {
+    let Listing { symbol, venue, market, base, quote, tick, lot, bundle, .. } = listing;
+    writeln!(out, "\n{}", Escaped(&format!("{symbol} ({base}/{quote}), {venue} {market}")))?;
+    let book = match listing.detail {
+        Detail::Levels => "recorded, level by level",
+        Detail::Orders => "recorded, order by order",
+        Detail::Synthetic => "synthetic: made up around the recorded prices",
+    };
+    writeln!(out, "  book    {book}\n  sizes   tick {tick}, lot {lot}")?;
+    if *bundle > 1 {
+        writeln!(out, "  bundle  one unit here is {bundle} of the venue's")?;
+    }
+    Ok(())
+}
+
+#[derive(Clone, Default)]
+struct Tally {
+    span: Option<(u64, u64)>,
+    instants: u64,
+    steps: u64,
+    changes: u64,
+    trades: u64,
+    wholes: u64,
+    /// Length and beginning of the longest.
+    silences: Vec<(Reverse<u64>, u64)>,
+    losses: usize,
+    /// From when, why, and until when.
+    first_losses: Vec<(u64, String, Option<u64>)>,
+}
+
+impl Tally {
+    fn add(&mut self, step: &Step) {
+        let time = step.time.0;
+        let (first, last) = self.span.unwrap_or((time, time));
+        self.span = Some((first, time));
+        self.steps += 1;
+        self.instants += u64::from(time > last);
+        if time - last > MINUTE_NS {
+            self.silences.push((Reverse(time - last), last));
+            self.silences.sort_unstable();
+            self.silences.truncate(GAPS_SHOWN_MAX + 1);
+        }
+        step.changes.iter().for_each(|change| self.count(change, time));
+    }
+
+    fn count(&mut self, change: &Change, time: u64) {
+        match change {
+            Change::Whole => {
+                self.wholes += 1;
+                self.first_losses.iter_mut().for_each(|(.., until)| *until = until.or(Some(time)));
+            }
+            Change::Lost { reason } => {
+                self.losses += 1;
+                self.first_losses.push((time, reason.clone(), None));
+                self.first_losses.truncate(GAPS_SHOWN_MAX);
+            }
+            Change::Trade { .. } | Change::Fill { .. } => self.trades += 1,
+            Change::Level { .. } | Change::Add { .. } | Change::Reduce { .. } => self.changes += 1,
+        }
+    }
+
+    fn tell(&self, out: &mut dyn Write) -> io::Result<()> {
+        let Some((first, last)) = self.span else { return writeln!(out, "  counts  no steps") };
+        let Tally { steps, changes, trades, wholes, .. } = self;
+        writeln!(out, "  span    {}", span(first, last))?;
+        writeln!(
+            out,
+            "  counts  steps {steps}, book changes {changes}, snapshots {wholes}, trades {trades}"
+        )?;
+        let gaps = [self.losses(), self.silences(last - first)].concat();
+        match gaps.is_empty() {
+            true => writeln!(out, "  gaps    none"),
+            false => writeln!(out, "  gaps    {}", gaps.join("\n          ")),
+        }
+    }
+
+    fn losses(&self) -> Vec<String> {
+        let lines = self.first_losses.iter().map(|(from, reason, until)| {
+            let when = until.map_or_else(|| format!("{} on", shown(*from)), |to| span(*from, to));
+            format!("no book from {when}: {}", Escaped(reason))
+        });
+        let more = self.losses - self.first_losses.len();
+        lines.chain((more > 0).then(|| format!("and {more} more times without a book"))).collect()
+    }
+
+    fn silences(&self, whole: u64) -> Vec<String> {
+        let others = self.instants.saturating_sub(1).max(1);
+        let long =
+            self.silences.iter().filter(|(it, _)| it.0 / USUAL_SILENCES > (whole - it.0) / others);
+        let lines = long.enumerate().map(|(at, (length, from))| match at < GAPS_SHOWN_MAX {
+            true => format!("silent from {}", span(*from, from + length.0)),
+            false => "and shorter silences".to_owned(),
+        });
+        lines.collect()
+    }
+}

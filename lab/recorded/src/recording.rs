@@ -1,0 +1,180 @@
+//! Files that were named together, as one market.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context, Result, bail, ensure};
+use feed::escaped::Escaped;
+use feed::step::{Listing, Step};
+use protocol::Stamp;
+
+use crate::archives::Archives;
+use crate::captured::Captured;
+use crate::compact::Compact;
+use crate::files::Files;
+use crate::formats::number::divisor;
+use crate::part::{Findings, Part};
+use crate::steps::{Lane, Steps};
+use crate::symbol::{Options, is_same};
+
+/// Symbols that a message lists.
+const NAMED_MAX: usize = 20;
+
+/// A recorded market. Its files must stay as they are while it is in use.
+pub struct Recording {
+    parts: Vec<Joined>,
+    listings: Vec<Listing>,
+    start: Stamp,
+    warnings: Vec<String>,
+}
+
+struct Joined {
+    name: String,
+    part: Arc<dyn Part>,
+    places: Vec<Option<usize>>,
+}
+
+impl Recording {
+    /// Reads public archives once to their end, for their ticks and lots. A file that is damaged after
+    /// good rows opens: see [`Recording::warnings`].
+    pub fn open(paths: &[PathBuf], options: &Options) -> Result<Recording> {
+        let mut findings = Findings::default();
+        let recording = Recording::of_good_files(paths, options, &mut findings);
+        findings.refusals.into_iter().next().map_or(recording, Err)
+    }
+
+    pub fn listings(&self) -> &[Listing] {
+        &self.listings
+    }
+
+    /// The time of the first step.
+    pub fn start(&self) -> Stamp {
+        self.start
+    }
+
+    /// Lines for the user: what was sorted or left out, and damage that will end the steps.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// The steps from a time on; the books that stand then come first, whole. Only the compact format
+    /// gets there without reading all that is before. Fails if there is damage on that way.
+    pub fn steps(&self, from: Stamp) -> Result<Steps> {
+        let lanes = self.parts.iter().map(|it| {
+            let flow = Arc::clone(&it.part).flow(from.0)?;
+            Ok(Lane {
+                name: it.name.clone(),
+                flow,
+                places: it.places.clone(),
+                ahead: Step::default(),
+            })
+        });
+        let mut steps = Steps::new(lanes.collect::<Result<_>>()?, self.listings.len());
+        steps.skip_to(from)?;
+        Ok(steps)
+    }
+
+    pub(crate) fn of_good_files(
+        paths: &[PathBuf],
+        options: &Options,
+        findings: &mut Findings,
+    ) -> Result<Recording> {
+        let parts = parts(Files::of(paths, findings), options, findings);
+        let warnings = [findings.notes.as_slice(), &findings.damage].concat();
+        let mut recording =
+            Recording { parts: Vec::new(), listings: Vec::new(), start: Stamp(0), warnings };
+        for (name, part) in parts {
+            findings
+                .symbols
+                .extend(part.listings().iter().map(|it| Escaped(&it.symbol).to_string()));
+            let places = part.listings().iter().map(|listing| recording.list(listing, options));
+            let places: Vec<_> = places.collect::<Result<_>>().context(name.clone())?;
+            if places.iter().any(Option::is_some) {
+                recording.parts.push(Joined { name, part, places });
+            }
+        }
+        if !findings.symbols.is_empty() {
+            recording.check_symbols(options, findings)?;
+        }
+        let first = recording.steps(Stamp(0))?.next().with_context(|| {
+            format!(
+                "{}: neither a book nor a trade is in it: name a recording that has some",
+                named(paths)
+            )
+        })?;
+        Ok(Recording { start: first?.time, ..recording })
+    }
+
+    /// The place of a listing that is wanted. Days of one symbol share it.
+    fn list(&mut self, listing: &Listing, options: &Options) -> Result<Option<usize>> {
+        if !options.wants(&listing.symbol) {
+            return Ok(None);
+        }
+        let name = (&listing.symbol, &listing.venue, &listing.market);
+        let Some(at) =
+            self.listings.iter().position(|it| (&it.symbol, &it.venue, &it.market) == name)
+        else {
+            let mut listing = listing.clone();
+            if let Some(assets) = options.assets(&listing.symbol) {
+                (listing.base, listing.quote) = assets;
+            }
+            self.listings.push(listing);
+            return Ok(Some(self.listings.len() - 1));
+        };
+        let known = &mut self.listings[at];
+        ensure!(
+            (known.bundle, known.detail) == (listing.bundle, listing.detail),
+            "another file has {} in other units or with another kind of book: name only one of them",
+            Escaped(&listing.symbol)
+        );
+        if (known.tick, known.lot) != (listing.tick, listing.lot) {
+            known.tick.0 = divisor(known.tick.0.into(), listing.tick.0.into()) as u64;
+            known.lot.0 = divisor(known.lot.0.into(), listing.lot.0.into()) as u64;
+            known.exchange_info = None;
+        }
+        Ok(Some(at))
+    }
+
+    fn check_symbols(&self, options: &Options, findings: &Findings) -> Result<()> {
+        let is_missing =
+            |given: &&String| !self.listings.iter().any(|it| is_same(given, &it.symbol));
+        let Some(missing) = options.symbols.iter().find(is_missing) else { return Ok(()) };
+        let there: Vec<&str> =
+            findings.symbols.iter().take(NAMED_MAX).map(String::as_str).collect();
+        let more = if findings.symbols.len() > NAMED_MAX { ", …" } else { "" };
+        bail!(
+            "the files have nothing of {}: give --symbol one of {}{more}",
+            Escaped(missing),
+            there.join(", ")
+        )
+    }
+}
+
+fn parts(files: Files, options: &Options, findings: &mut Findings) -> Vec<(String, Arc<dyn Part>)> {
+    fn shared(part: impl Part + 'static) -> Arc<dyn Part> {
+        Arc::new(part)
+    }
+    let is_alone = files.archives.len() + files.compact.len() + files.captures.len() == 1;
+    let paths: Vec<PathBuf> = files.archives.iter().map(|(input, _)| input.path.clone()).collect();
+    let mut parts =
+        vec![(named(&paths), Archives::open(files.archives, options, findings).map(shared))];
+    for input in files.compact {
+        findings.files.push(format!("{input}: outcry's compact format"));
+        parts.push((input.to_string(), Compact::open(input).map(shared)));
+    }
+    for (kind, paths) in files.captures {
+        parts.push((
+            named(&paths),
+            Captured::open(kind, paths, is_alone, options, findings).map(shared),
+        ));
+    }
+    let good = parts.into_iter().filter_map(|(name, part)| {
+        Some((name, part.map_err(|error| findings.refusals.push(error)).ok()?))
+    });
+    good.collect()
+}
+
+fn named(paths: &[PathBuf]) -> String {
+    let first = paths.first().map_or("no file".into(), |path| path.to_string_lossy());
+    format!("{}{}", Escaped(&first), if paths.len() > 1 { ", …" } else { "" })
+}

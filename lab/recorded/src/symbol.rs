@@ -1,0 +1,93 @@
+//! Which symbols are wanted, and what their assets are called.
+
+use captures::steps::split_symbol;
+use std::path::Path;
+
+use anyhow::{Result, bail};
+
+/// Symbols of one recording.
+pub(crate) const SYMBOLS_MAX: usize = 20_000;
+
+/// What the files cannot say.
+#[derive(Debug, Clone, Default)]
+pub struct Options {
+    /// Picks among the files' symbols; none: all. One alone also names the symbol of files that name
+    /// none. `BTC/USDT` says what base and quote are.
+    pub symbols: Vec<String>,
+}
+
+impl Options {
+    pub(crate) fn wants(&self, symbol: &str) -> bool {
+        self.symbols.is_empty() || self.symbols.iter().any(|given| is_same(given, symbol))
+    }
+
+    /// The symbol of a file that names none.
+    pub(crate) fn only_symbol(&self) -> Result<String> {
+        match self.symbols.as_slice() {
+            [given] if !letters(given).is_empty() => Ok(given.replace('/', "").to_uppercase()),
+            _ => bail!(
+                "neither the file nor its name says the symbol: give exactly one, as in \
+                 `--symbol BTC/USDT`, or begin the file's name with it"
+            ),
+        }
+    }
+
+    /// Base and quote, if they were given.
+    pub(crate) fn assets(&self, symbol: &str) -> Option<(String, String)> {
+        let mut given = self.symbols.iter().filter(|given| is_same(given, symbol));
+        let (base, quote) = given.find_map(|given| given.split_once('/'))?;
+        Some((letters(base), letters(quote))).filter(|it| !it.0.is_empty() && !it.1.is_empty())
+    }
+}
+
+/// Whatever the case, and whatever stands between the assets.
+pub(crate) fn is_same(one: &str, other: &str) -> bool {
+    let bare = |text: &str| text.replace(['/', '-', '_'], "").to_uppercase();
+    bare(one) == bare(other)
+}
+
+fn letters(text: &str) -> String {
+    text.chars().filter(char::is_ascii_alphanumeric).map(|it| it.to_ascii_uppercase()).collect()
+}
+
+/// Base and quote of `BTCUSDT`, `BTC-USDT-SWAP` or `BTCUSD_PERP`. What names no quote is in dollars.
+pub(crate) fn assets(symbol: &str) -> (String, String) {
+    let words: Vec<String> = symbol.split(['-', '_', '/', ':']).map(letters).collect();
+    let apart = match words.as_slice() {
+        [base, quote, ..] if !base.is_empty() && is_quote(quote) => {
+            Some((base.clone(), quote.clone()))
+        }
+        _ => None,
+    };
+    apart.or_else(|| words.iter().find_map(|word| split_symbol(word))).unwrap_or_else(|| {
+        let base = Some(letters(symbol.trim_end_matches("-PERPETUAL"))).filter(|it| !it.is_empty());
+        (base.unwrap_or_else(|| "BASE".to_owned()), "USD".to_owned())
+    })
+}
+
+fn is_quote(word: &str) -> bool {
+    split_symbol(&format!("XX{word}")).is_some_and(|(_, quote)| quote == word)
+}
+
+pub(crate) fn in_path(path: &Path) -> Option<String> {
+    in_name(path.file_name()?.to_str()?)
+}
+
+/// The symbol in `BTCUSD_PERP-trades-2024-01.csv` or `usdm_btcusdt_20240808.npz`.
+pub(crate) fn in_name(name: &str) -> Option<String> {
+    let is_year = |word: &str| word.len() == 4 && word.starts_with("20");
+    let is_symbol =
+        |word: &str| word.chars().all(|it| it == '_' || it.is_alphanumeric() && !it.is_lowercase());
+    if let [symbol, _, year, _, ..] = *name.split('-').collect::<Vec<_>>()
+        && is_year(year)
+        && is_symbol(symbol)
+        && symbol.len() > 4
+    {
+        return Some(symbol.to_owned());
+    }
+    let name = name.to_uppercase();
+    let mut words = name.split(|it: char| !it.is_alphanumeric());
+    // ENTRY is no market.
+    let symbol = words.find(|word| split_symbol(word).is_some_and(|(_, quote)| quote != "TRY"))?;
+    Some(if words.next() == Some("PERP") { format!("{symbol}_PERP") } else { symbol.to_owned() })
+}

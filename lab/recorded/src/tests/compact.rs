@@ -1,0 +1,80 @@
+use super::hftbacktest::{ASK, BID, events};
+use super::*;
+
+/// A book of levels and one of orders, which cross now and then.
+fn random_market(times: std::ops::Range<u64>) -> Given {
+    let mut random = Random::new(times.start);
+    let mut file = |kinds: &[u64]| {
+        let rows = times.clone().map(|at| {
+            let (side, low) = random.pick(&[(BID, 1), (ASK, 20)]);
+            [
+                side | random.pick(kinds),
+                1 + at / 2,
+                low + random.below(20),
+                random.below(9),
+                random.below(30),
+            ]
+        });
+        events(&rows.collect::<Vec<_>>())
+    };
+    given("btcusdt", file(&[1, 1, 2])).and("ethusdt", file(&[2, 10, 11, 12, 13]))
+}
+
+#[test]
+fn a_converted_market_is_the_same_from_any_time_on() {
+    let market = random_market(0..60_000);
+    let mut bytes = market.converted();
+    let compact = given("a", &bytes);
+    let (original, compact, all) = (market.open(), compact.open(), market.steps());
+    let listings = original.listings();
+    assert_eq!((compact.listings(), compact.start()), (listings, original.start()));
+    let at = |ms: u64| Stamp((MS + ms) * 1_000_000);
+    for from in [0, 2, 15_000, 29_000, 40_000].map(at) {
+        let later = steps(&compact, from);
+        assert!(later == steps(&original, from), "{from:?}");
+        let (before, after) = all.split_at(all.partition_point(|it| it.time < from));
+        let wholes = later.strip_suffix(after).unwrap();
+        assert!(wholes.iter().all(|it| it.time == from));
+        assert_eq!(books(listings, wholes), books(listings, before));
+    }
+    // A seek does not read what lies before its books.
+    let middle = bytes.len() * 6 / 10;
+    bytes[middle] ^= 1;
+    let damaged = given("a", &bytes);
+    let (good, error) = damaged.failure();
+    has(&error, "a checksum is wrong");
+    assert!(!good.is_empty() && all.starts_with(&good));
+    assert!(steps(&damaged.open(), at(30_000)) == steps(&original, at(30_000)));
+}
+
+#[test]
+fn every_wrong_or_missing_byte_is_noticed() {
+    let market = random_market(0..10);
+    let (bytes, all) = (market.converted(), market.steps());
+    for at in 0..bytes.len() {
+        let mut wrong = bytes.clone();
+        wrong[at] ^= 4;
+        for bad in [&wrong, &bytes[..at]] {
+            assert!(all.starts_with(&given("a", bad).failure().0), "byte {at}");
+        }
+    }
+}
+
+#[test]
+fn converted_days_follow_one_another_and_never_overlap() {
+    let days = [random_market(0..100), random_market(100..200)];
+    let [first, second] = days.each_ref().map(Given::converted);
+    assert_eq!(given("b", &first).and("a", second).steps(), days.map(|it| it.steps()).concat());
+    has(&given("b", &first).and("a", &first).failure().1, "both tell of one symbol");
+}
+
+#[test]
+fn nothing_is_overwritten_or_half_written() {
+    let given = given("a", tardis::book(&[(2, "false,ask,x,1")]));
+    for (to, cause) in [("a", "is there already"), ("b", "line 5")] {
+        let to = given.folder.path().join(to);
+        let error = convert(&given.paths, &given.options, &to, &mut Vec::new()).unwrap_err();
+        has(&format!("{error:#}"), cause);
+        assert_eq!(given.folder.path().read_dir().unwrap().count(), 1);
+    }
+}

@@ -1,0 +1,166 @@
+//! Files in, steps out. Every step passes a naive book that holds it to what steps promise.
+
+mod binance;
+mod captured;
+mod compact;
+mod hftbacktest;
+mod tardis;
+
+use std::io::{Cursor, Write};
+use std::path::PathBuf;
+
+use feed::step::{Change, Listing, Step};
+use protocol::random::Random;
+use protocol::{Price, Quantity, Side, Stamp};
+use tempfile::TempDir;
+
+use crate::{Options, Recording, convert, info};
+
+/// The beginning of 2024.
+const MS: u64 = 1_704_067_200_000;
+
+struct Given {
+    folder: TempDir,
+    paths: Vec<PathBuf>,
+    options: Options,
+}
+
+fn given(name: &str, content: impl AsRef<[u8]>) -> Given {
+    let folder = tempfile::tempdir().unwrap();
+    Given { folder, paths: Vec::new(), options: Options::default() }.and(name, content)
+}
+
+impl Given {
+    fn and(mut self, name: &str, content: impl AsRef<[u8]>) -> Given {
+        self.paths.push(self.folder.path().join(name));
+        std::fs::write(self.folder.path().join(name), content).unwrap();
+        self
+    }
+
+    fn symbol(mut self, symbol: &str) -> Given {
+        self.options.symbols = vec![symbol.to_owned()];
+        self
+    }
+
+    fn open(&self) -> Recording {
+        Recording::open(&self.paths, &self.options).unwrap()
+    }
+
+    fn steps(&self) -> Vec<Step> {
+        steps(&self.open(), Stamp(0))
+    }
+
+    fn told(&self) -> Vec<String> {
+        self.steps().iter().map(told).collect()
+    }
+
+    /// The good steps, and the error that ends them.
+    fn failure(&self) -> (Vec<Step>, String) {
+        let mut all: Vec<_> = match Recording::open(&self.paths, &self.options) {
+            Ok(recording) => recording.steps(Stamp(0)).unwrap().collect(),
+            Err(error) => vec![Err(error)],
+        };
+        let error = format!("{:#}", all.pop().unwrap().unwrap_err());
+        (all.into_iter().map(Result::unwrap).collect(), error)
+    }
+
+    fn info(&self) -> String {
+        let mut out = Vec::new();
+        if let Err(error) = info(&self.paths, &self.options, &mut out) {
+            write!(out, "error: {error:#}").unwrap();
+        }
+        String::from_utf8(out).unwrap()
+    }
+
+    fn converted(&self) -> Vec<u8> {
+        let to = self.folder.path().join("converted");
+        convert(&self.paths, &self.options, &to, &mut Vec::new()).unwrap();
+        std::fs::read(to).unwrap()
+    }
+}
+
+#[track_caller]
+fn has(text: &str, part: &str) {
+    assert!(text.contains(part), "no `{part}` in: {text}");
+}
+
+fn zipped(name: &str, content: &[u8]) -> Vec<u8> {
+    let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    archive.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
+    archive.write_all(content).unwrap();
+    archive.finish().unwrap().into_inner()
+}
+
+fn steps(recording: &Recording, from: Stamp) -> Vec<Step> {
+    let steps: Vec<Step> = recording.steps(from).unwrap().map(Result::unwrap).collect();
+    assert!(steps.is_sorted_by_key(|step| step.time));
+    books(recording.listings(), &steps);
+    steps
+}
+
+/// Side, price, quantity and id, as they queue.
+type Naive = Vec<(Side, Price, Quantity, u64)>;
+
+fn books(listings: &[Listing], steps: &[Step]) -> Vec<Option<Naive>> {
+    let mut books = vec![None; listings.len()];
+    for step in steps {
+        let book = &mut books[step.listing];
+        step.changes.iter().for_each(|change| follow(book, change, &listings[step.listing]));
+        let prices = |side| book.iter().flatten().filter(move |it| it.0 == side).map(|it| it.1);
+        let best = prices(Side::Buy).max().zip(prices(Side::Sell).min());
+        assert!(best.is_none_or(|(bid, ask)| bid < ask), "crossed by {step:?}");
+    }
+    books.iter_mut().flatten().for_each(|book| book.sort_by_key(|it| (it.0, it.1)));
+    books
+}
+
+fn follow(book: &mut Option<Naive>, change: &Change, listing: &Listing) {
+    if let Change::Level { price, quantity, .. }
+    | Change::Trade { price, quantity, .. }
+    | Change::Add { price, quantity, .. } = change
+    {
+        assert_eq!((price.0 % listing.tick.0, quantity.0 % listing.lot.0), (0, 0), "{change:?}");
+    }
+    match (change.clone(), book.as_mut()) {
+        (Change::Whole, _) => *book = Some(Vec::new()),
+        (Change::Lost { .. }, _) => *book = None,
+        (Change::Trade { .. }, _) => {}
+        (_, None) => panic!("{change:?} without a book"),
+        (Change::Level { side, price, quantity }, Some(book)) => {
+            book.retain(|it| (it.0, it.1) != (side, price));
+            book.push((side, price, quantity, 0));
+        }
+        (Change::Add { order, side, price, quantity }, Some(book)) => {
+            assert!(order != 0 && book.iter().all(|it| it.3 != order));
+            book.push((side, price, quantity, order));
+        }
+        (Change::Reduce { order, left }, Some(book)) => {
+            book.iter_mut().find(|it| it.3 == order).unwrap().2 = left
+        }
+        (Change::Fill { order, quantity }, Some(book)) => {
+            book.iter_mut().find(|it| it.3 == order).unwrap().2.0 -= quantity.0
+        }
+    }
+    book.iter_mut().for_each(|book| book.retain(|it| !it.2.is_zero()));
+}
+
+/// Milliseconds since [`MS`], and the changes.
+fn told(step: &Step) -> String {
+    let short =
+        |count| Price(count).to_string().trim_end_matches('0').trim_end_matches('.').to_owned();
+    let at = |side: Side, price: Price, size: Quantity| {
+        format!("{side:?} {}@{}", short(size.0), short(price.0))
+    };
+    let changes = step.changes.iter().map(|change| match *change {
+        Change::Whole => "whole".to_owned(),
+        Change::Lost { .. } => "lost".to_owned(),
+        Change::Level { side, price, quantity } => at(side, price, quantity),
+        Change::Trade { taker, price, quantity } => format!("trade {}", at(taker, price, quantity)),
+        Change::Add { order, side, price, quantity } => {
+            format!("#{order} {}", at(side, price, quantity))
+        }
+        Change::Reduce { order, left } => format!("#{order} left {}", short(left.0)),
+        Change::Fill { order, quantity } => format!("#{order} fill {}", short(quantity.0)),
+    });
+    format!("{}: {}", step.time.0 / 1_000_000 - MS, changes.collect::<Vec<_>>().join(", "))
+}
