@@ -49,6 +49,7 @@ pub const TARGETS: &[Target] = &[
     targets::feed::MESSAGE,
     targets::feed::SESSION,
     targets::feed::RECORDING,
+    targets::recording::TARGET,
 ];
 
 /// The target of that name.

@@ -14,6 +14,7 @@ pub mod market;
 pub mod peer_message;
 pub mod public_key;
 pub mod record;
+pub mod recording;
 pub mod rest_request;
 pub mod ring;
 pub mod socket_request;

@@ -1,0 +1,95 @@
+//! Files of recorded markets: whatever they hold, time goes forward, an error is the end, and the
+//! compact format gives the same steps again.
+
+use std::slice::from_ref;
+
+use feed::step::Step;
+use recorded::{Options, Recording};
+
+use crate::Target;
+use crate::feedback::note;
+use crate::scratch::Scratch;
+
+pub const TARGET: Target =
+    Target { name: "recording", run: recording, corpus, words: WORDS, length_max: 4_096 };
+
+const WORDS: &[&str] = &[
+    ",", ";", "\"", "\r\n", "true", "false", "bid", "ask", "e-12", "e10", "e19", "000", "<f4",
+    ">i2",
+];
+
+const TEXTS: &[&str] = &[
+    "exchange,symbol,timestamp,local_timestamp,is_snapshot,side,price,amount\n\
+     x,BTCUSDT,1,1,true,bid,9.5,1e-7\nx,BTCUSDT,1,1,true,ask,10,2\nx,BTCUSDT,2,2,false,bid,11,1\n",
+    "exchange,symbol,timestamp,local_timestamp,id,side,price,amount\nx,BTCUSDT,1,1,a,buy,9,1\n",
+    "2,9.5,1,9.5,1704067200001,True,True\n1,9,2,18,1704067200000,False,True\n",
+    "1704067200000,9,12,8,10,7,1704067259999,70,5,3,30,0\n",
+    "1,9,1,10,2,1704067200000,1704067200001\n",
+    "timestamp,percentage,depth,notional\n2024-01-01 00:00:00,-2,30,260\n\
+     2024-01-01 00:00:00,-1,10,90\n2024-01-01 00:00:00,1,10,110\n",
+];
+
+fn options() -> Options {
+    Options { symbols: vec!["BTCUSDT".to_owned()] }
+}
+
+fn corpus() -> Vec<Vec<u8>> {
+    let mut inputs: Vec<Vec<u8>> = TEXTS.iter().map(|text| text.as_bytes().to_vec()).collect();
+    let orders = array([10, 13, 12, 11]);
+    let compact = std::fs::read(converted(&Scratch::holding(&orders))).expect("a scratch file");
+    inputs.extend([array([4, 1, 2, 3]), orders, compact]);
+    inputs
+}
+
+/// hftbacktest's events of these kinds: bids of 2 at 8.
+fn array(kinds: [u64; 4]) -> Vec<u8> {
+    let header = "{'descr':[('ev','<u8'),('local_ts','<i8'),('px','<f8'),('qty','<f8'),\
+                  ('order_id','<u8')],'shape':(4,)}";
+    let mut bytes =
+        [b"\x93NUMPY\x01\0".as_slice(), &[header.len() as u8, 0], header.as_bytes()].concat();
+    for (kind, time) in kinds.into_iter().zip(1..) {
+        bytes.extend(
+            [7 << 29 | kind, time, 0x402 << 52, 0x400 << 52, 1].map(u64::to_le_bytes).concat(),
+        );
+    }
+    bytes
+}
+
+pub fn recording(data: &[u8]) {
+    let file = Scratch::holding(data);
+    if let Some(steps) = played(&file) {
+        assert_eq!(played(&converted(&file)), Some(steps), "the compact format tells other steps");
+    }
+}
+
+/// The steps of a file without a fault.
+fn played(file: &Scratch) -> Option<Vec<Step>> {
+    let recording = Recording::open(from_ref(&file.path), &options()).ok()?;
+    let (mut steps, mut good) = (recording.steps(recording.start()).ok()?, Vec::<Step>::new());
+    while let Some(step) = steps.next() {
+        let Ok(step) = step else {
+            assert!(steps.next().is_none(), "a step follows an error");
+            return None;
+        };
+        let listing = &recording.listings()[step.listing];
+        note((listing.detail as u8, listing.bundle, step.changes.len()));
+        assert!(step.time >= good.last().map_or(recording.start(), |last| last.time));
+        good.push(step);
+    }
+    Some(good)
+}
+
+fn converted(file: &Scratch) -> Scratch {
+    let to = Scratch::new();
+    let done = recorded::convert(from_ref(&file.path), &options(), &to.path, &mut Vec::new());
+    done.expect("what plays can be converted");
+    to
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_file_breaks_a_recorded_market() {
+        crate::campaign::check(&super::TARGET, 1, 3_000);
+    }
+}
