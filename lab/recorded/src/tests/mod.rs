@@ -6,7 +6,7 @@ mod compact;
 mod hftbacktest;
 mod tardis;
 
-use std::io::{Cursor, Write};
+use std::io::Write;
 use std::path::PathBuf;
 
 use feed::step::{Change, Listing, Step};
@@ -84,11 +84,18 @@ fn has(text: &str, part: &str) {
     assert!(text.contains(part), "no `{part}` in: {text}");
 }
 
+/// A zip archive with one stored file.
 fn zipped(name: &str, content: &[u8]) -> Vec<u8> {
-    let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
-    archive.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
-    archive.write_all(content).unwrap();
-    archive.finish().unwrap().into_inner()
+    let shift = |sum: u32, _| (sum >> 1) ^ ((sum & 1) * 0xedb8_8320);
+    let sum = !content.iter().fold(!0, |sum, byte| (0..8).fold(sum ^ u32::from(*byte), shift));
+    let length = |bytes: &[u8]| (bytes.len() as u32).to_le_bytes();
+    let (name, size) = (name.as_bytes(), length(content));
+    let entry = [&[0; 10][..], &sum.to_le_bytes(), &size, &size, &length(name)].concat();
+    let file = [&b"PK\x03\x04"[..], &entry, name, content].concat();
+    let list = [&b"PK\x01\x02\0\0"[..], &entry, &[0; 14], name].concat();
+    let end =
+        [&b"PK\x05\x06\0\0\0\0\x01\0\x01\0"[..], &length(&list), &length(&file), &[0; 2]].concat();
+    [file, list, end].concat()
 }
 
 fn steps(recording: &Recording, from: Stamp) -> Vec<Step> {

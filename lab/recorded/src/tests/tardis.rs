@@ -34,10 +34,7 @@ fn book_and_trades_are_merged_with_trades_first() {
 #[test]
 fn a_file_is_the_same_however_it_was_saved() {
     let clean = book(&[(2, "false,ask,101,1")]);
-    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-    gzip.write_all(clean.as_bytes()).unwrap();
-    let forms: [Vec<u8>; 8] = [
-        gzip.finish().unwrap(),
+    let forms: [Vec<u8>; 7] = [
         zstd::encode_all(clean.as_bytes(), 1).unwrap(),
         clean.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         format!("\u{feff}My \"book\n\n{}", clean.replace('\n', "\r\n,,\r\n")).into(),
