@@ -84,6 +84,17 @@ impl Names {
         self.table.entry(hash, has_name(hash, name, orders), |entry| entry.0).insert((hash, id));
     }
 
+    /// The same for orders that are kept, with the hashes of their names. The table grows once, and the
+    /// processor waits for many of its cells at a time.
+    pub(crate) fn give_all(&mut self, named: &[(u64, OrderId)], orders: &Orders) {
+        self.table.reserve(named.len(), |entry| entry.0);
+        let name = |id| orders.get(id).map(|it| &it.client_order_id);
+        for &(hash, id) in named {
+            let is_namesake = |entry: &(u64, OrderId)| entry.0 == hash && name(entry.1) == name(id);
+            self.table.entry(hash, is_namesake, |entry| entry.0).insert((hash, id));
+        }
+    }
+
     /// The name of this hash means the order no more, if it still did.
     pub(crate) fn take(&mut self, hash: u64, id: OrderId) {
         if let Ok(entry) = self.table.find_entry(hash, |entry| *entry == (hash, id)) {

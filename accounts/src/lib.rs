@@ -6,6 +6,7 @@
 #[macro_use]
 extern crate protocol;
 
+mod id_set;
 pub mod ids;
 mod index;
 pub mod limits;
@@ -33,10 +34,8 @@ use protocol::{
 };
 use rustc_hash::{FxHashMap, FxSeededState};
 
+use id_set::IdSet;
 use index::{Names, Orders};
-
-/// The order that was closed first is mostly among so many of the oldest.
-const OLDEST: usize = 256;
 
 part! {
     /// One side's view of a trade, for its owner.
@@ -103,8 +102,8 @@ impl Gone {
 #[derive(Debug)]
 pub struct Activity {
     /// Of all kept orders, by id.
-    orders: VecDeque<OrderId>,
-    open: BTreeMap<OrderId, ()>,
+    orders: IdSet,
+    open: IdSet,
     /// In the order in which they were closed, with the hashes of their names.
     closed: VecDeque<(OrderId, u64)>,
     names: Names,
@@ -117,8 +116,8 @@ pub struct Activity {
 impl Activity {
     fn new(seed: usize, gone: Gone) -> Activity {
         Activity {
-            orders: VecDeque::new(),
-            open: BTreeMap::new(),
+            orders: IdSet::default(),
+            open: IdSet::default(),
             closed: VecDeque::new(),
             names: Names::new(seed),
             fills: VecDeque::new(),
@@ -129,12 +128,12 @@ impl Activity {
     }
 
     pub fn open(&self) -> impl Iterator<Item = OrderId> + '_ {
-        self.open.keys().copied()
+        self.open.iter()
     }
 
     /// Of all kept orders, ascending.
     pub fn orders(&self) -> impl DoubleEndedIterator<Item = OrderId> + '_ {
-        self.orders.iter().copied()
+        self.orders.iter()
     }
 
     pub fn open_count(&self) -> usize {
@@ -148,10 +147,7 @@ impl Activity {
         if let Some(gone) = orders.remove(id) {
             self.gone.order(&gone);
         }
-        let early = self.orders.iter().take(OLDEST).position(|it| *it == id);
-        if let Some(place) = early.or_else(|| self.orders.binary_search(&id).ok()) {
-            self.orders.remove(place);
-        }
+        self.orders.remove(id);
     }
 
     fn add_fill(&mut self, fill: Fill, fills_max: usize) {
@@ -435,8 +431,8 @@ impl Accounts {
             account.lists.named(order.list, id, name, order.updated);
         }
         let activity = account.activity(order.instrument, self.seed);
-        activity.orders.push_back(id);
-        activity.open.insert(id, ());
+        activity.orders.insert(id);
+        activity.open.insert(id);
         activity.names.give(&name, id, &self.orders);
         self.orders.insert(order);
     }
@@ -533,7 +529,7 @@ impl Accounts {
         let Some(of) = self.accounts.get_mut(&account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
         let Some(closed) = self.orders.get(order) else { return };
-        activity.open.remove(&order);
+        activity.open.remove(order);
         activity.closed.push_back((order, activity.names.hash(&closed.client_order_id)));
         if activity.closed.len() > self.kept.closed_orders_max {
             self.overfull.push((account, instrument));

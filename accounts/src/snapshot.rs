@@ -132,6 +132,9 @@ record! { 0x0398, length 32,
     }
 }
 
+/// Loaded orders that are the latest of their client order ids, with the hashes of those.
+type Named = FxHashMap<(AccountId, InstrumentId), Vec<(u64, OrderId)>>;
+
 impl Accounts {
     /// All views as bytes; [`Accounts::load`] reads them.
     pub fn save(&self) -> Vec<u8> {
@@ -155,7 +158,12 @@ impl Accounts {
     /// [`Accounts::new`].
     pub fn load(bytes: &[u8], kept: Kept, seed: usize) -> Result<Accounts, LoadError> {
         let mut accounts = Accounts::new(kept, seed);
-        load(bytes, FORMAT, |view| accounts.load_record(view))?;
+        let mut named = Named::default();
+        load(bytes, FORMAT, |view| accounts.load_record(view, &mut named))?;
+        for ((account, instrument), named) in named {
+            let Some(account) = accounts.accounts.get_mut(&account) else { continue };
+            account.activity(instrument, seed).names.give_all(&named, &accounts.orders);
+        }
         accounts.settle();
         Ok(accounts)
     }
@@ -197,7 +205,11 @@ impl Accounts {
     }
 
     /// Puts one record where it belongs; false: it contradicts those before it.
-    fn load_record(&mut self, view: &RecordView<'_>) -> Result<bool, RecordError> {
+    fn load_record(
+        &mut self,
+        view: &RecordView<'_>,
+        named: &mut Named,
+    ) -> Result<bool, RecordError> {
         Ok(match view.kind {
             VenueLimitsSet::KIND => self.told(view.decode::<VenueLimitsSet>()?),
             FeesSet::KIND => self.told(view.decode::<FeesSet>()?),
@@ -226,7 +238,7 @@ impl Accounts {
                 self.keys.get_mut(&key).map(|it| it.added = added).is_some()
             }
             ListState::KIND => self.load_list(&view.decode()?),
-            OrderState::KIND => self.load_order(&view.decode()?),
+            OrderState::KIND => self.load_order(&view.decode()?, named),
             PreventionState::KIND => {
                 let PreventionState { order, event } = view.decode()?;
                 let order = self.orders.get_mut(order);
@@ -283,7 +295,7 @@ impl Accounts {
         true
     }
 
-    fn load_order(&mut self, state: &OrderState) -> bool {
+    fn load_order(&mut self, state: &OrderState, named: &mut Named) -> bool {
         let (order, id) = (order_of(state), state.order);
         if self.orders.get(id).is_some() {
             return false;
@@ -291,15 +303,15 @@ impl Accounts {
         let closed_max = self.kept.closed_orders_max;
         let Some(account) = self.accounts.get_mut(&state.account) else { return false };
         let activity = account.activity(state.instrument, self.seed);
-        let place = activity.orders.partition_point(|it| *it < id);
-        activity.orders.insert(place, id);
+        activity.orders.insert(id);
+        let hash = activity.names.hash(&state.client_order_id);
         if state.is_named {
-            activity.names.give(&state.client_order_id, id, &self.orders);
+            named.entry((state.account, state.instrument)).or_default().push((hash, id));
         }
         if order.is_open() {
-            activity.open.insert(id, ());
+            activity.open.insert(id);
         } else {
-            activity.closed.push_back((id, activity.names.hash(&state.client_order_id)));
+            activity.closed.push_back((id, hash));
             if activity.closed.len() > closed_max {
                 self.overfull.push((state.account, state.instrument));
             }

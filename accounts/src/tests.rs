@@ -1,4 +1,4 @@
-//! What is kept of order lists.
+//! What is kept of orders and order lists.
 
 use protocol::command::{OrderRequest, OrderTerms, account_permission};
 use protocol::event::{AccountDefined, OrderAcceptedWithTerms, OrderListAccepted};
@@ -117,4 +117,22 @@ fn a_pending_order_is_open() {
     assert_eq!(accounts.account(ALICE).unwrap().open(), [OrderId(20), OrderId(21)]);
     let pending = accounts.order(OrderId(21)).unwrap();
     assert!(pending.is_open() && !pending.is_working());
+}
+
+#[test]
+fn scattered_cancels_leave_the_same_orders_and_names_before_and_after_a_load() {
+    let mut accounts = accounts(2);
+    tell(&mut accounts, (1..=300).map(|id| order(id, 0, &format!("name-{id}"), false)));
+    tell(&mut accounts, [200, 7, 290, 64].map(closed));
+    tell(&mut accounts, [order(301, 0, "name-64", false)]);
+    let loaded = Accounts::load(&accounts.save(), accounts.kept, 8).unwrap();
+    for accounts in [accounts, loaded] {
+        let activity = accounts.account(ALICE).unwrap().on(INSTRUMENT).unwrap();
+        let but = |gone: &'static [u64]| (1..=301).filter(|id| !gone.contains(id)).map(OrderId);
+        assert!(activity.orders().eq(but(&[7, 200])));
+        assert!(activity.open().eq(but(&[7, 64, 200, 290])));
+        let named = |name| accounts.find_named(ALICE, INSTRUMENT, &text(name)).map(|it| it.id.0);
+        let found = ["name-1", "name-7", "name-64", "name-290"].map(named);
+        assert_eq!(found, [Some(1), None, Some(301), Some(290)]);
+    }
 }
