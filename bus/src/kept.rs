@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use protocol::{Event, Records};
+use store::snapshot::Payload;
 use store::{Disk, SnapshotFacts, Snapshots};
 
 use crate::{EventReader, Place, Readers};
@@ -19,7 +20,7 @@ const FILES_KEPT: usize = 2;
 /// One file.
 pub struct KeptViews {
     pub facts: SnapshotFacts,
-    bytes: Vec<u8>,
+    bytes: Payload,
 }
 
 /// What is in a file; those of older versions lack the last parts.
@@ -31,7 +32,23 @@ pub struct Parts<'a> {
     venue: Option<&'a [u8]>,
 }
 
-impl Parts<'_> {
+impl<'a> Parts<'a> {
+    fn of(file_schema: u64, bytes: &'a [u8]) -> Parts<'a> {
+        let mut rest = Some(bytes);
+        let [market, accounts, order_counts, venue] = SCHEMAS.map(|schema| {
+            let bytes = rest.take()?;
+            if schema == file_schema {
+                return Some(bytes);
+            }
+            let (length, bytes) = bytes.split_first_chunk()?;
+            let (part, behind) =
+                bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
+            rest = Some(behind);
+            Some(part)
+        });
+        Parts { market, accounts, order_counts, venue }
+    }
+
     /// Events that would set the venue up as it is.
     pub fn venue(&self) -> Option<Vec<Event>> {
         Records::new(self.venue?).map(|view| Event::decode(&view.ok()?).ok()).collect()
@@ -70,19 +87,7 @@ impl KeptViews {
     }
 
     pub fn parts(&self) -> Parts<'_> {
-        let mut rest = Some(&self.bytes[..]);
-        let [market, accounts, order_counts, venue] = SCHEMAS.map(|schema| {
-            let bytes = rest.take()?;
-            if schema == self.facts.schema {
-                return Some(bytes);
-            }
-            let (length, bytes) = bytes.split_first_chunk()?;
-            let (part, behind) =
-                bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
-            rest = Some(behind);
-            Some(part)
-        });
-        Parts { market, accounts, order_counts, venue }
+        Parts::of(self.facts.schema, &self.bytes)
     }
 }
 
@@ -98,9 +103,7 @@ mod tests {
     #[test]
     fn files_of_every_version_fall_into_their_parts() {
         let check = |schema, bytes: &[u8], expected: &[&str]| {
-            let facts = SnapshotFacts { schema, ..SnapshotFacts::default() };
-            let kept = KeptViews { facts, bytes: bytes.to_vec() };
-            let Parts { market, accounts, order_counts, venue } = kept.parts();
+            let Parts { market, accounts, order_counts, venue } = Parts::of(schema, bytes);
             let expected = std::array::from_fn(|at| expected.get(at).map(|it| it.as_bytes()));
             assert_eq!([market, accounts, order_counts, venue], expected);
         };

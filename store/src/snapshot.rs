@@ -1,13 +1,16 @@
 //! Snapshots as files: an opaque payload and what it was taken of. A snapshot is there whole under
 //! its name or not at all.
 
+use std::io;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::bytes::{Fields, FieldsMut, seal, sealed};
 use crate::error::Error;
+use crate::map::Map;
 use crate::segment::{Identity, Tail};
-use crate::storage::Storage;
+use crate::storage::{Storage, StorageFile};
 
 /// Bytes before the payload.
 pub const SNAPSHOT_HEADER_LENGTH: usize = 512;
@@ -17,6 +20,8 @@ pub const SNAPSHOT_FORMAT: u32 = 1;
 const MAGIC: [u8; 8] = *b"OUTCRYSN";
 const NEW_NAME: &str = "snapshot.new";
 const WRONG_PAYLOAD_SUM: &str = "the checksum of the payload is wrong";
+/// What is read at a time: little enough to stay near the processor until it is summed.
+const PIECE_BYTES: usize = 192 << 10;
 
 /// What a snapshot was taken of.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,6 +66,21 @@ impl SnapshotFacts {
             stamp: self.stamp,
             ..Tail::default()
         }
+    }
+}
+
+/// The checked payload of a snapshot. It is mapped, not copied: nobody writes a file that has its name.
+#[derive(Clone, Debug)]
+pub struct Payload {
+    map: Map,
+    length: usize,
+}
+
+impl Deref for Payload {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        self.map.bytes(SNAPSHOT_HEADER_LENGTH, self.length).unwrap_or_default()
     }
 }
 
@@ -134,7 +154,7 @@ impl Snapshots {
     }
 
     /// Reads one snapshot and checks all of it.
-    pub fn read(&self, sequence: u64) -> Result<(SnapshotFacts, Vec<u8>), Error> {
+    pub fn read(&self, sequence: u64) -> Result<(SnapshotFacts, Payload), Error> {
         let path = self.path(sequence);
         let file = self.storage.open(&path, false).map_err(Error::io("open", &path))?;
         let length = file.length().map_err(Error::io("look at", &path))?;
@@ -153,12 +173,11 @@ impl Snapshots {
         let size = usize::try_from(payload_length).map_err(|_| Error::Options {
             what: "a snapshot is larger than this machine's memory",
         })?;
-        let mut payload = vec![0; size];
-        file.read_at(&mut payload, header_length).map_err(Error::io("read", &path))?;
-        if crc32c::crc32c(&payload) != payload_sum {
+        if sum_of_payload(file.as_ref(), size).map_err(Error::io("read", &path))? != payload_sum {
             return Err(Error::corrupt(&path, header_length, WRONG_PAYLOAD_SUM));
         }
-        Ok((facts, payload))
+        let map = file.map().map_err(Error::io("map", &path))?;
+        Ok((facts, Payload { map, length: size }))
     }
 
     /// The newest snapshot at or below `sequence` that `wanted` takes and that is whole, with those
@@ -218,6 +237,17 @@ impl Snapshots {
     }
 }
 
+/// Reads the file and not its map, where a disk that fails would be a signal instead of an error.
+fn sum_of_payload(file: &dyn StorageFile, length: usize) -> io::Result<u32> {
+    let (mut piece, mut sum) = (vec![0; length.min(PIECE_BYTES)], 0);
+    for at in (0..length).step_by(PIECE_BYTES) {
+        piece.truncate(length - at);
+        file.read_at(&mut piece, (SNAPSHOT_HEADER_LENGTH + at) as u64)?;
+        sum = crc32c::crc32c_append(sum, &piece);
+    }
+    Ok(sum)
+}
+
 /// A snapshot as bytes, for another node: as it lies in its file.
 pub fn to_bytes(facts: &SnapshotFacts, payload: &[u8]) -> Vec<u8> {
     [&encode(facts, payload)[..], payload].concat()
@@ -243,7 +273,7 @@ pub fn from_bytes<'a>(bytes: &'a [u8], path: &Path) -> Result<(SnapshotFacts, &'
 /// What [`Snapshots::newest_good`] found.
 #[derive(Debug)]
 pub struct Newest {
-    pub good: Option<(SnapshotFacts, Vec<u8>)>,
+    pub good: Option<(SnapshotFacts, Payload)>,
     /// Newer ones that are damaged, and how.
     pub passed_over: Vec<(u64, Error)>,
 }

@@ -385,7 +385,8 @@ fn facts(draw: &mut Draw<'_>) {
     match opened.and_then(|snapshots| snapshots.newest_good(u64::MAX, |_| true)) {
         Ok(newest) => {
             note(("snapshots", newest.passed_over.len(), newest.good.is_some()));
-            if let Some(good) = newest.good.filter(|_| sums == Sums::AsTheyAre) {
+            if let Some((facts, payload)) = newest.good.filter(|_| sums == Sums::AsTheyAre) {
+                let good = (facts, payload.to_vec());
                 assert!(
                     written().snapshots.contains(&good),
                     "no snapshot that was taken: {good:?}"

@@ -71,9 +71,23 @@ fn body(sequence: u64) -> Vec<u8> {
 fn newest(snapshots: &Snapshots, below: u64) -> Option<u64> {
     let newest = snapshots.newest_good(below, |_| true).unwrap();
     newest.good.map(|(facts, payload)| {
-        assert_eq!(payload, body(facts.sequence));
+        assert_eq!(*payload, body(facts.sequence));
         facts.sequence
     })
+}
+
+#[test]
+fn all_of_a_long_snapshot_is_checked() {
+    let disk = SimDisk::new();
+    let snapshots = snapshots(&disk);
+    let body: Vec<u8> = (0..500_001).map(|at| (at % 251) as u8).collect();
+    for at in [0, 250_000, 500_000] {
+        snapshots.write(&facts(1), &body).unwrap();
+        assert!(*snapshots.read(1).unwrap().1 == body);
+        let file = disk.shared().open(&snapshots.path(1), true).unwrap();
+        file.write_at(&[255], store::snapshot::SNAPSHOT_HEADER_LENGTH as u64 + at).unwrap();
+        assert!(matches!(snapshots.read(1), Err(Error::Corrupt { .. })), "byte {at}");
+    }
 }
 
 #[test]
@@ -85,7 +99,8 @@ fn a_snapshot_is_read_as_it_was_written() {
         snapshots.write(&facts(sequence), &body(sequence)).unwrap();
     }
     assert_eq!(snapshots.list().unwrap(), [5, 7, 10]);
-    assert_eq!(snapshots.read(7).unwrap(), (facts(7), body(7)));
+    let (read, payload) = snapshots.read(7).unwrap();
+    assert_eq!((read, payload.to_vec()), (facts(7), body(7)));
     assert_eq!(
         [u64::MAX, 10, 9, 6, 4].map(|below| newest(&snapshots, below)),
         [Some(10), Some(10), Some(7), Some(5), None]
