@@ -71,6 +71,7 @@ impl Engine {
         let mut holds: BTreeMap<(AccountId, AssetId), Amount> = BTreeMap::new();
         let mut owned: BTreeMap<u32, (u32, [Amount; 2])> = BTreeMap::new();
         for slot in self.orders.slots() {
+            self.orders.fetch_names_after(slot);
             let order = self.orders.get(slot);
             let Order { id, account, instrument, side, remaining, owner, .. } = *order;
             let market = self.venue.market(instrument);

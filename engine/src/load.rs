@@ -24,6 +24,48 @@ use protocol::event::{
 };
 use protocol::*;
 
+/// So many records ask memory for what they need before the first of them is loaded.
+const BATCH: usize = 32;
+
+/// Where the records of a kind begin that every order has, and how many there are. They are read where
+/// they lie, when all else is loaded.
+#[derive(Default)]
+struct Deferred {
+    offset: usize,
+    count: usize,
+}
+
+impl Deferred {
+    fn note(&mut self, view: &RecordView<'_>) {
+        if self.count == 0 {
+            self.offset = view.offset;
+        }
+        self.count += 1;
+    }
+
+    /// Shows them with their offsets.
+    fn in_batches<R: Record>(
+        &self,
+        bytes: &[u8],
+        mut load: impl FnMut(&[(usize, R)]) -> Result<(), LoadError>,
+    ) -> Result<(), LoadError> {
+        let (mut offset, mut left, mut batch) = (self.offset, self.count, Vec::new());
+        while left > 0 {
+            let view = RecordView::read(bytes.get(offset..).unwrap_or_default(), offset)?;
+            if view.is::<R>() {
+                batch.push((offset, view.decode()?));
+                left -= 1;
+            }
+            if batch.len() == BATCH || left == 0 {
+                load(&batch)?;
+                batch.clear();
+            }
+            offset += view.bytes.len();
+        }
+        Ok(())
+    }
+}
+
 impl Engine {
     /// Reads a state that [`Engine::save`] wrote, with what [`Engine::save_times`] may have put behind.
     pub fn load(bytes: &[u8]) -> Result<Engine, LoadError> {
@@ -31,19 +73,12 @@ impl Engine {
         let first = records.next().ok_or(LoadError::Incomplete)??;
         let header: EngineState = first.decode()?;
         let mut engine = Engine::of_header(&header)?;
-        let (mut orders, mut extras) = (Vec::new(), BTreeMap::new());
-        let mut times: Vec<OrderTimesState> = Vec::new();
+        let (mut orders, mut extras) = (Deferred::default(), BTreeMap::new());
+        let mut times = Deferred::default();
         for view in records {
             let view = view?;
             if view.is::<OrderState>() {
-                let state: OrderState = view.decode()?;
-                let known = engine.venue.market(state.request.instrument).is_some()
-                    && engine.venue.account(state.request.account).is_some();
-                let is_given = (OrderId(1)..=header.last_order).contains(&state.order);
-                if !known || !is_given {
-                    return Err(LoadError::Inconsistent { offset: view.offset });
-                }
-                orders.push(state);
+                orders.note(&view);
             } else if view.is::<OrderExtraState>() {
                 let state: OrderExtraState = view.decode()?;
                 if !(Amount::ZERO..=Amount::MAX).contains(&state.held) {
@@ -51,24 +86,17 @@ impl Engine {
                 }
                 extras.insert(state.order, state);
             } else if view.is::<OrderTimesState>() {
-                times.push(view.decode()?);
+                times.note(&view);
             } else if engine.load_record(&view)?.is_none() {
                 return Err(LoadError::Inconsistent { offset: view.offset });
             }
         }
-        if orders.len() as u64 != header.orders {
+        if orders.count as u64 != header.orders {
             return Err(LoadError::Incomplete);
         }
         engine.begin_day();
-        engine.load_orders(&orders, &extras)?;
-        for OrderTimesState { order, placed, working, updated, trailing } in times {
-            let slot = engine.orders.find(order).ok_or(LoadError::Incomplete)?;
-            let terms = engine.orders.terms_mut(slot);
-            (terms.placed, terms.working, terms.updated) = (placed, working, updated);
-            if let Some(extra) = engine.orders.extra_mut(slot) {
-                extra.trailing = trailing;
-            }
-        }
+        engine.load_orders(bytes, &orders, &extras)?;
+        times.in_batches(bytes, |batch| engine.load_times(batch))?;
         engine.check_sound().map_err(|what| LoadError::Unsound { what })?;
         Ok(engine)
     }
@@ -282,23 +310,38 @@ impl Engine {
         (id == state.account).then_some(())
     }
 
-    /// Owners list their orders by id; books queue them as they were written.
+    /// Owners list their orders by id; books queue them as they were written. They lie in memory in that
+    /// order, too, so that to load, check and hash a book is to go straight through it.
     fn load_orders(
         &mut self,
-        states: &[OrderState],
+        bytes: &[u8],
+        orders: &Deferred,
         extras: &BTreeMap<OrderId, OrderExtraState>,
     ) -> Result<(), LoadError> {
-        let by_id: BTreeMap<OrderId, &OrderState> =
-            states.iter().map(|state| (state.order, state)).collect();
-        if by_id.len() != states.len() {
+        self.orders.reserve(orders.count);
+        let mut places = Vec::with_capacity(orders.count);
+        orders.in_batches(bytes, |batch| self.add_loaded(batch, extras, &mut places))?;
+        self.orders.sort_owned().ok_or(LoadError::Incomplete)?;
+        if extras.keys().any(|order| self.orders.find(*order).is_none()) {
             return Err(LoadError::Incomplete);
         }
-        for state in by_id.values() {
+        self.place_loaded(&places, extras)
+    }
+
+    /// Adds a batch of orders, and notes where each is to stand.
+    fn add_loaded(
+        &mut self,
+        batch: &[(usize, OrderState)],
+        extras: &BTreeMap<OrderId, OrderExtraState>,
+        places: &mut Vec<(Slot, OrderPlace)>,
+    ) -> Result<(), LoadError> {
+        let name_hashes = self.look_at_loaded(batch)?;
+        for ((_, state), name_hash) in batch.iter().zip(name_hashes) {
             let owner = Owner::of(&state.request);
-            let name_hash = self.orders.name_hash(owner, &state.request.client_order_id);
             let found = self.orders.find_owner(owner);
             let owner = found.unwrap_or_else(|| self.add_owner(owner));
-            let slot = self.orders.insert(state.order, owner, name_hash, &state.request);
+            let slot = self.orders.insert_unsorted(state.order, owner, name_hash, &state.request);
+            places.push((slot, state.place));
             let terms = self.orders.terms_mut(slot);
             terms.executed = state.executed;
             terms.executed_quote = state.executed_quote;
@@ -318,51 +361,91 @@ impl Engine {
                 self.load_extra(slot, extra);
             }
         }
-        if extras.keys().any(|order| !by_id.contains_key(order)) {
-            return Err(LoadError::Incomplete);
-        }
-        for state in states {
-            let slot = self.orders.find(state.order).ok_or(LoadError::Incomplete)?;
-            if !self.may_stand(slot, state.place) {
-                return Err(LoadError::Order { order: state.order });
+        Ok(())
+    }
+
+    /// Refuses an order that nobody can have placed. Gives the hashes of the names, and asks for buckets.
+    fn look_at_loaded(&self, batch: &[(usize, OrderState)]) -> Result<[u32; BATCH], LoadError> {
+        let mut name_hashes = [0; BATCH];
+        for ((offset, OrderState { order, request, .. }), hash) in
+            batch.iter().zip(&mut name_hashes)
+        {
+            let known = self.venue.market(request.instrument).is_some()
+                && self.venue.account(request.account).is_some();
+            let is_given = (OrderId(1)..=self.last_order).contains(order);
+            if !known || !is_given {
+                return Err(LoadError::Inconsistent { offset: *offset });
             }
-            let OrderRequest { kind, side, stop_price, instrument, .. } = state.request;
+            *hash = self.orders.name_hash(Owner::of(request), &request.client_order_id);
+            self.orders.fetch_name_bucket(*hash);
+            self.orders.slab.fetch_bucket(*order);
+        }
+        Ok(name_hashes)
+    }
+
+    fn place_loaded(
+        &mut self,
+        places: &[(Slot, OrderPlace)],
+        extras: &BTreeMap<OrderId, OrderExtraState>,
+    ) -> Result<(), LoadError> {
+        for &(slot, place) in places {
+            let Order { id: order, kind, side, instrument, .. } = *self.orders.get(slot);
+            if !self.may_stand(slot, place) {
+                return Err(LoadError::Order { order });
+            }
             let market = self.venue.market_mut(instrument);
-            match state.place {
+            match place {
                 OrderPlace::Book => {
                     let shown = self.orders.shown(slot);
                     if self.orders.extra(slot).is_some_and(Extra::is_iceberg) {
-                        market.icebergs.insert(state.order, slot);
+                        market.icebergs.insert(order, slot);
                     }
                     market.book.insert(&mut self.orders.slab, slot, shown);
                 }
                 OrderPlace::Stops => {
                     self.orders.slab.get_mut(slot).phase = Phase::Waiting;
-                    market.stops.insert(kind.fires_on_rise(side), stop_price, state.order, slot);
+                    let stop_price = self.orders.terms(slot).stop_price;
+                    market.stops.insert(kind.fires_on_rise(side), stop_price, order, slot);
                 }
                 OrderPlace::TriggerQueue => {
                     self.orders.slab.get_mut(slot).phase = Phase::Due;
-                    self.triggered.push_back(state.order);
+                    self.triggered.push_back(order);
                 }
                 OrderPlace::Trailing => {
                     self.orders.slab.get_mut(slot).phase = Phase::Trailing;
-                    let extra = extras.get(&state.order).ok_or(LoadError::Incomplete)?;
+                    let extra = extras.get(&order).ok_or(LoadError::Incomplete)?;
                     let (delta, extreme) = (extra.terms.trailing_delta, extra.extreme);
                     match extra.has_extreme {
-                        true => market.trailing.start(side, extreme, delta, state.order, slot),
-                        false => market.trailing.wait(state.order, slot),
+                        true => market.trailing.start(side, extreme, delta, order, slot),
+                        false => market.trailing.wait(order, slot),
                     }
                 }
                 OrderPlace::Pending => self.orders.slab.get_mut(slot).phase = Phase::Pending,
                 OrderPlace::PendingInQueue => {
                     self.orders.slab.get_mut(slot).phase = Phase::Pending;
-                    self.triggered.push_back(state.order);
+                    self.triggered.push_back(order);
                 }
                 OrderPlace::Auction => {
                     self.orders.slab.get_mut(slot).phase = Phase::Collected;
                     let collection = market.collection.as_mut().ok_or(LoadError::Incomplete)?;
-                    collection.side_mut(side).insert(state.order, slot);
+                    collection.side_mut(side).insert(order, slot);
                 }
+            }
+        }
+        Ok(())
+    }
+
+    fn load_times(&mut self, batch: &[(usize, OrderTimesState)]) -> Result<(), LoadError> {
+        if self.orders.len() == 0 {
+            return Err(LoadError::Incomplete);
+        }
+        batch.iter().for_each(|(_, times)| self.orders.fetch_order(times.order));
+        for &(_, OrderTimesState { order, placed, working, updated, trailing }) in batch {
+            let slot = self.orders.find(order).ok_or(LoadError::Incomplete)?;
+            let terms = self.orders.terms_mut(slot);
+            (terms.placed, terms.working, terms.updated) = (placed, working, updated);
+            if let Some(extra) = self.orders.extra_mut(slot) {
+                extra.trailing = trailing;
             }
         }
         Ok(())
@@ -394,6 +477,30 @@ mod tests {
     use crate::table::mix;
 
     extern crate std;
+
+    #[test]
+    fn a_state_of_many_batches_and_pieces_is_loaded_and_hashed_as_it_was_saved() {
+        let mut engine = opened();
+        let first = engine.last_sequence().0 - 1;
+        (first..first + 2_000).for_each(|number| drop(apply(&mut engine, order(number))));
+        assert!(engine.orders.len() > 10 * BATCH, "{} orders", engine.orders.len());
+        let saved = |engine: &Engine| {
+            let mut bytes = Vec::new();
+            engine.save(&mut bytes);
+            assert_eq!(engine.state_hash(), hash::hash_bytes(&bytes, 0));
+            engine.save_times(&mut bytes);
+            bytes
+        };
+        let loaded = Engine::load(&saved(&engine)).unwrap();
+        assert!(saved(&loaded) == saved(&engine));
+        for owned in engine.orders.owners() {
+            let [before, after] = [&engine.orders, &loaded.orders].map(|orders| {
+                let slots = orders.of_owner(orders.find_owner(owned.owner).unwrap());
+                slots.into_iter().map(|slot| orders.get(slot).id).collect::<Vec<_>>()
+            });
+            assert_eq!(before, after);
+        }
+    }
 
     #[test]
     fn a_damaged_state_is_an_error_and_no_panic() {

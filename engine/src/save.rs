@@ -6,7 +6,7 @@ use crate::gateways::GatewaySlot;
 use crate::ledger::{Balance, Entry};
 use crate::lists::OrderList;
 use crate::market::{Counters, Market};
-use crate::orders::{Owned, Owner};
+use crate::orders::{Owned, Owner, Terms};
 use crate::reference::Bucket;
 use crate::risk::DayTraded;
 use crate::slab::Phase;
@@ -25,23 +25,24 @@ use protocol::*;
 impl Engine {
     /// Appends the canonical state.
     pub fn save(&self, out: &mut Vec<u8>) {
+        self.save_in_pieces(out, &mut |_| ());
+    }
+
+    /// The same; after each order `take` may take away what was written.
+    pub(crate) fn save_in_pieces(&self, out: &mut Vec<u8>, take: &mut dyn FnMut(&mut Vec<u8>)) {
         self.save_header(out);
         self.save_venue(out);
         self.ledger.sorted().iter().for_each(|entry| save_balance(entry, out));
         self.save_days(out);
         self.save_lists(out);
         self.closed_names.save(out);
-        self.save_orders(out);
+        self.save_orders(out, take);
     }
 
     /// Appends what stands in a snapshot behind the state.
     pub fn save_times(&self, out: &mut Vec<u8>) {
-        let mut slots: Vec<Slot> = self.orders.slots().collect();
-        slots.sort_unstable_by_key(|slot| self.orders.get(*slot).id);
-        for slot in slots {
-            let terms = self.orders.terms(slot);
-            let (order, placed) = (self.orders.get(slot).id, terms.placed);
-            let (working, updated) = (terms.working, terms.updated);
+        for (order, slot) in self.orders.by_id() {
+            let Terms { placed, working, updated, .. } = *self.orders.terms(slot);
             let trailing = self.orders.extra(slot).map_or(Stamp(0), |extra| extra.trailing);
             encode(&OrderTimesState { order, placed, working, updated, trailing }, out);
         }
@@ -111,15 +112,17 @@ impl Engine {
 
     fn save_lists(&self, out: &mut Vec<u8>) {
         self.lists.iter().for_each(|list| save_list(list, out));
-        let mut slots: Vec<Slot> = self.orders.slots().collect();
+        let has_extra = |slot: &Slot| self.orders.extra(*slot).is_some();
+        let mut slots: Vec<Slot> = self.orders.slots().filter(has_extra).collect();
         slots.sort_unstable_by_key(|slot| self.orders.get(*slot).id);
         slots.into_iter().for_each(|slot| self.save_extra(slot, out));
     }
 
-    fn save_orders(&self, out: &mut Vec<u8>) {
+    fn save_orders(&self, out: &mut Vec<u8>, take: &mut dyn FnMut(&mut Vec<u8>)) {
         let mut saved = 0;
         let mut save = |slot| {
             self.save_order(slot, out);
+            take(out);
             saved += 1;
         };
         for market in &self.venue.markets {

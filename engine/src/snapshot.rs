@@ -318,8 +318,16 @@ impl Engine {
     /// Hash over the canonical state: what replicas, replay and live compare. Takes as long as
     /// saving it does; `StateHashed` carries another, which is swept together on the way.
     pub fn state_hash(&self) -> u64 {
-        let mut bytes = Vec::new();
-        self.save(&mut bytes);
-        hash::hash_bytes(&bytes, 0)
+        /// Little enough to stay in the nearest cache.
+        const PIECE_BYTES: usize = 16 << 10;
+        let (mut hash, mut piece) = (hash::PiecesHash::default(), Vec::new());
+        self.save_in_pieces(&mut piece, &mut |piece| {
+            if piece.len() >= PIECE_BYTES {
+                hash.add(piece);
+                piece.clear();
+            }
+        });
+        hash.add(&piece);
+        hash.finish()
     }
 }

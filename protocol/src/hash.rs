@@ -1,7 +1,7 @@
 //! The rolling hash over events: the same events in the same order give the same value, wherever
 //! frames begin and end.
 
-use xxhash_rust::xxh3::xxh3_64_with_seed;
+use xxhash_rust::xxh3::{Xxh3Default, xxh3_64_with_seed};
 
 /// A hash over a growing list of records. It takes 16 bytes at a time, which is what records are
 /// padded to, and one step keeps only the last multiplication on its path: a processor works on many
@@ -41,6 +41,20 @@ fn step(hash: u64, block: &[u8; 16]) -> u64 {
 /// Hash of a whole byte string, seeded.
 pub fn hash_bytes(bytes: &[u8], seed: u64) -> u64 {
     xxh3_64_with_seed(bytes, seed)
+}
+
+/// [`hash_bytes`] with the seed 0, of a byte string that comes in pieces.
+#[derive(Default)]
+pub struct PiecesHash(Xxh3Default);
+
+impl PiecesHash {
+    pub fn add(&mut self, piece: &[u8]) {
+        self.0.update(piece);
+    }
+
+    pub fn finish(&self) -> u64 {
+        self.0.digest()
+    }
 }
 
 #[cfg(test)]
