@@ -9,7 +9,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use engine::EventSink;
-use protocol::record::{encode, encode_into, encoded_length};
+use protocol::record::{RECORD_LENGTH_MAX, encode_into, encoded_length};
 use protocol::{EventRecord, RecordView, RollingHash};
 use store::reader::From;
 use store::segment::LogKind;
@@ -33,6 +33,7 @@ const UNSYNCED_SEGMENTS_MAX: usize = 64;
 /// **Invariants:** `hash` covers the first `hashed` bytes of the open frame and every event before it;
 /// the open frame holds events of commands
 /// `first_sequence ..= sequence` and has room for `room` bytes more, and none is open when that is 0.
+/// While events are compared, `hash` covers all of the frame that they are compared with.
 pub struct EventLog {
     writer: Writer,
     hash: RollingHash,
@@ -88,12 +89,13 @@ impl EventLog {
         let limit = self.writer.tail().position;
         let last_sequence = self.writer.tail().sequence;
         let from = From::Position(from);
-        let reader = Reader::open(storage, directory, LogKind::Events, from, limit, true)?;
+        // The writer has verified these frames when it opened the log, and each byte is compared.
+        let reader = Reader::open(storage, directory, LogKind::Events, from, limit, false)?;
         let comparison = Comparison {
             reader,
             limit,
             last_sequence,
-            event: Vec::new(),
+            event: Box::new([0; RECORD_LENGTH_MAX]),
             frame: Vec::new(),
             at: 0,
             frame_hash: 0,
@@ -244,10 +246,10 @@ impl EventSink for EventLog {
         match &mut self.comparison {
             None => self.append(&event),
             Some(comparison) => {
-                comparison.event.clear();
-                encode(&event, &mut comparison.event);
-                self.hash.add(&comparison.event);
-                comparison.compare(E::KIND, self.sequence);
+                let length = encode_into(&event, &mut comparison.event[..]);
+                if !comparison.steps_over(length) {
+                    comparison.compare(E::KIND, length, self.sequence, &mut self.hash);
+                }
             }
         }
     }
@@ -312,8 +314,8 @@ struct Comparison {
     limit: u64,
     /// The last command whose events are there.
     last_sequence: u64,
-    /// The record of the event that replay gave.
-    event: Vec<u8>,
+    /// Begins with the record of the event that replay gave.
+    event: Box<[u8; RECORD_LENGTH_MAX]>,
     /// The payload of the frame being compared, and how far it is.
     frame: Vec<u8>,
     at: usize,
@@ -323,34 +325,45 @@ struct Comparison {
 }
 
 impl Comparison {
-    fn compare(&mut self, kind: u16, sequence: u64) {
+    /// Goes on behind the event, if it is the next of this frame.
+    #[inline]
+    fn steps_over(&mut self, length: usize) -> bool {
+        let is_next = self.frame.get(self.at..self.at + length) == Some(&self.event[..length]);
+        if is_next {
+            self.at += length;
+        }
+        is_next
+    }
+
+    /// An event that is not the next of this frame begins another one, or differs.
+    #[cold]
+    fn compare(&mut self, kind: u16, length: usize, sequence: u64, hash: &mut RollingHash) {
         if self.divergence.is_some() {
             return;
         }
         if self.at == self.frame.len()
-            && let Err(what) = self.next_frame()
+            && let Err(what) = self.next_frame(hash)
         {
             self.diverge(sequence, what);
             return;
         }
-        let there = self.frame.get(self.at..self.at + self.event.len());
-        if there != Some(&self.event) {
+        if !self.steps_over(length) {
             let rest = self.frame.get(self.at..).unwrap_or_default();
             let other_kind = RecordView::read(rest, 0).is_ok_and(|view| view.kind != kind);
             self.diverge(
                 sequence,
                 if other_kind { "another kind of event" } else { "other values" },
             );
-            return;
         }
-        self.at += self.event.len();
     }
 
-    fn next_frame(&mut self) -> Result<(), &'static str> {
+    /// Hashes all of it at once: either replay gives the same bytes, or the start fails.
+    fn next_frame(&mut self, hash: &mut RollingHash) -> Result<(), &'static str> {
         match self.reader.next(self.limit) {
             Ok(Some(frame)) => {
                 self.frame.clear();
                 self.frame.extend_from_slice(frame.payload);
+                hash.add(&self.frame);
                 self.frame_hash = frame.header.hash;
                 self.at = 0;
                 self.frames += 1;
