@@ -146,6 +146,17 @@ impl Node {
         links: Option<Links>,
         clock: Box<dyn Clock>,
     ) -> Result<(Node, Recovered)> {
+        Node::open_showing(options, links, clock, &mut drop)
+    }
+
+    /// The same. Before the replay `on_events` may get readers of the events that are there, to read them
+    /// meanwhile. What they read counts only if the opened node's log has the same hash at that position.
+    pub fn open_showing(
+        options: &NodeOptions,
+        links: Option<Links>,
+        clock: Box<dyn Clock>,
+        on_events: &mut dyn FnMut(Readers),
+    ) -> Result<(Node, Recovered)> {
         let lock = match options.is_simulated {
             true => None,
             false => Some(Arc::new(Lock::acquire_soon(&options.data)?)),
@@ -186,14 +197,14 @@ impl Node {
         if options.makes_events {
             set_aside("it is damaged")?;
         }
-        let open = || {
+        let mut open = || {
             let snapshots =
                 Snapshots::open(Arc::clone(storage), &shared.place.snapshots, identity)?;
             let start = recover::find_start(&snapshots, &shared, options, is_new)?;
             let (mut log, found) = CommandLog::open(&shared, options, start.commands, clock.read())
                 .context("command log")?;
             let (apply, recovered) =
-                recover::recover(start, found, &mut log, &shared, snapshots, options)?;
+                recover::recover(start, found, &mut log, &shared, snapshots, options, on_events)?;
             anyhow::Ok((log, apply, recovered))
         };
         let (log, apply, recovered) = match open() {

@@ -3,8 +3,10 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::thread::{self, JoinHandle};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
+use bus::Readers;
 use console::progress::Progress;
 use engine::Engine;
 use protocol::{EVENT_SCHEMA, Event};
@@ -13,9 +15,9 @@ use store::durable::DURABLE_NAME;
 use store::reader::From;
 use store::recovery::Recovery;
 use store::segment::{self, LogKind, Opened, Tail};
-use store::snapshot::Newest;
+use store::snapshot::{Newest, Payload};
 use store::writer::{Backing, LogOptions, Spares};
-use store::{CursorKind, Durable, Error, Reader, SnapshotFacts, Snapshots, Writer};
+use store::{CursorKind, Cursors, Durable, Error, Reader, SnapshotFacts, Snapshots, Writer};
 
 use super::apply::Apply;
 use super::command_log::CommandLog;
@@ -51,9 +53,35 @@ impl fmt::Display for Recovered {
     }
 }
 
+/// The engine of a snapshot, which may be loaded while the logs are checked.
+enum Loading {
+    Done(Box<Engine>),
+    Beside(JoinHandle<Result<Engine>>),
+}
+
+impl Loading {
+    fn begin(facts: SnapshotFacts, state: Payload, is_beside: bool) -> Result<Loading> {
+        if !is_beside {
+            return Ok(Loading::Done(Box::new(load(&facts, &state)?)));
+        }
+        let thread = thread::Builder::new().name("load".to_owned());
+        let thread = thread.spawn(move || load(&facts, &state));
+        thread.map(Loading::Beside).context("cannot start a thread")
+    }
+
+    fn finish(self) -> Result<Engine> {
+        match self {
+            Loading::Done(engine) => Ok(*engine),
+            Loading::Beside(thread) => thread
+                .join()
+                .map_err(|_| anyhow!("a thread panicked: this is a bug; the data is intact"))?,
+        }
+    }
+}
+
 /// The state to start from.
 pub(super) struct Start {
-    pub(super) engine: Engine,
+    engine: Loading,
     pub(super) facts: SnapshotFacts,
     /// Where the command log begins, should it not be there.
     pub(super) commands: Tail,
@@ -63,7 +91,7 @@ pub(super) struct Start {
     warnings: Vec<String>,
 }
 
-/// Loads the newest snapshot that is good, whole and durable with its logs.
+/// Begins to load the newest snapshot that is good, whole and durable with its logs.
 pub(super) fn find_start(
     snapshots: &Snapshots,
     shared: &Shared,
@@ -105,9 +133,12 @@ pub(super) fn find_start(
             .iter()
             .map(|(sequence, error)| format!("snapshot {sequence} is passed over: {error}")),
     );
+    // A log that is not there would begin at the snapshot: that must have proved good before.
+    let is_beside =
+        !options.is_simulated && !is_bare(LogKind::Commands)? && !is_bare(LogKind::Events)?;
     let (engine, facts) = match newest.good {
-        Some((facts, state)) => (load(&facts, &state)?, facts),
-        None => (Engine::new(), SnapshotFacts::default()),
+        Some((facts, state)) => (Loading::begin(facts, state, is_beside)?, facts),
+        None => (Loading::Done(Box::new(Engine::new())), SnapshotFacts::default()),
     };
     let commands = facts.commands_tail();
     let has_snapshots = !snapshots.list()?.is_empty();
@@ -215,6 +246,7 @@ pub(super) fn recover(
     shared: &Shared,
     snapshots: Snapshots,
     options: &NodeOptions,
+    on_events: &mut dyn FnMut(Readers),
 ) -> Result<(Apply, Recovered)> {
     let Start { engine, facts, mut warnings, durable_events_position, makes_events, .. } = start;
     if let Some(cut) = &commands.cut {
@@ -229,6 +261,11 @@ pub(super) fn recover(
     let (writer, events_cut_bytes) =
         open_event_log(shared, options, &facts, &commands.tail, durable_events_position)?;
     let end = log.committed(writer.tail().sequence)?;
+    // An event log that ends before some snapshot may not reach what its readers have kept.
+    if !makes_events && snapshots.list()?.iter().all(|it| *it <= writer.tail().sequence) {
+        on_events(readers_up_to(shared, &writer)?);
+    }
+    let engine = engine.finish()?;
     let mut events = EventLog::new(writer, facts.events_hash, facts.sequence);
     if !options.is_simulated {
         events.sync_now_and_then().context("cannot start a thread")?;
@@ -268,6 +305,13 @@ pub(super) fn recover(
         warnings,
     };
     Ok((apply, recovered))
+}
+
+/// For the events that are there. The cursors are their own: nothing is published before it is compared.
+fn readers_up_to(shared: &Shared, writer: &Writer) -> Result<Readers> {
+    let cursors = Cursors::anonymous()?;
+    cursors.publish(CursorKind::Published, writer.tail().position, writer.tail().sequence);
+    Ok(Readers { cursors: cursors.reader(), slots: None, ..shared.readers() })
 }
 
 /// Opens the event log and cuts it to the end of a command that the command log still has.

@@ -1,0 +1,110 @@
+//! Views that are rebuilt while the node recovers, of the events that it has found.
+//!
+//! They only save time. If anything fails here, or the node ends up with other events, the start rebuilds
+//! the views afterwards and reports what it meets then.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::JoinHandle;
+
+use anyhow::Result;
+use bus::{EventReader, Readers};
+use gateway::{Host, NodeState, Untold, Views};
+use node::seal::Sealer;
+use node::venue::VenueState;
+use protocol::ApiKey;
+
+use super::edge::gateway_options;
+use super::views::{Rebuild, catch_up};
+use super::{Start, joined, link, spawn};
+
+/// A thread that rebuilds views; it is stopped when this is dropped.
+pub(super) struct EarlyViews {
+    thread: Option<JoinHandle<Result<(Views, VenueState, EventReader)>>>,
+    stop: Arc<AtomicBool>,
+}
+
+impl EarlyViews {
+    /// None: nobody needs views, or the secrets in them cannot be read yet.
+    pub(super) fn begin(start: &Start<'_>, readers: Readers) -> Option<EarlyViews> {
+        if !start.has_gateway {
+            return None;
+        }
+        let host = Arc::new(Recovering(Sealer::open(start.data()).ok()??));
+        let mut views = Views::new(&gateway_options(start), host);
+        let Rebuild { data, replay_bytes_max, prefers_kept, .. } = start.rebuild(&readers);
+        let (data, stop) = (data.to_owned(), Arc::<AtomicBool>::default());
+        let stopped = Arc::clone(&stop);
+        let thread = spawn("views", move || {
+            let rebuild =
+                Rebuild { data: &data, readers: &readers, replay_bytes_max, prefers_kept };
+            let mut state = VenueState::default();
+            let mut reader = rebuild.begin(&mut views, &mut state)?;
+            catch_up(&mut reader, &mut views, &mut state, &stopped)?;
+            Ok((views, state, reader))
+        });
+        Some(EarlyViews { thread: Some(thread.ok()?), stop })
+    }
+
+    /// Waits for them as long as `turn` lets it, and puts them in place of empty ones. Gives a reader of the
+    /// recovered log that goes on behind them; none: nothing was put.
+    pub(super) fn finish(
+        mut self,
+        readers: &Readers,
+        views: &mut Views,
+        state: &mut VenueState,
+        mut turn: impl FnMut() -> Result<()>,
+    ) -> Result<Option<EventReader>> {
+        while self.thread.as_ref().is_some_and(|thread| !thread.is_finished()) {
+            turn()?;
+        }
+        let Some(Ok((mut early, venue, read))) = self.thread.take().map(joined) else {
+            return Ok(None);
+        };
+        let reader = EventReader::from_position(readers, read.position()).ok();
+        let reader = reader.filter(|it| it.cursor() == read.cursor() && it.hash() == read.hash());
+        if reader.is_some() {
+            early.host = Arc::clone(&views.host);
+            (*views, *state) = (early, venue);
+        }
+        Ok(reader)
+    }
+}
+
+impl Drop for EarlyViews {
+    fn drop(&mut self) {
+        self.stop.store(true, Ordering::Relaxed);
+        drop(self.thread.take().map(JoinHandle::join));
+    }
+}
+
+/// A process whose node does not run yet.
+struct Recovering(Sealer);
+
+impl Host for Recovering {
+    fn seal(&self, key: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
+        link::seal(&self.0, key, secret)
+    }
+
+    fn unseal(&self, key: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String> {
+        link::unseal(&self.0, key, sealed)
+    }
+
+    fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
+        link::random(buffer)
+    }
+
+    fn explain(&self, _: &str) -> Result<String, Untold> {
+        Err(Untold::Unreadable("the exchange is starting".to_owned()))
+    }
+
+    fn request_snapshot(&self) {}
+
+    fn is_stalled(&self) -> bool {
+        false
+    }
+
+    fn node(&self) -> NodeState {
+        NodeState::default()
+    }
+}
