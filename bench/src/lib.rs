@@ -17,6 +17,7 @@ pub mod measuring_bench;
 mod path;
 pub mod pipeline_bench;
 pub mod report_bench;
+pub mod restart_bench;
 pub mod tape;
 pub mod workload;
 

@@ -1,6 +1,7 @@
 //! `bench engine`, `bench pipeline`, `bench cluster`, `bench gateway`, `bench feed`, `bench measuring`,
-//! `bench report`: figures of the engine alone, of the path behind the ring, of the same among three
-//! nodes, of the exchange as a client sees it, of a feed's books, of what measuring costs, and of reports.
+//! `bench report`, `bench restart`: figures of the engine alone, of the path behind the ring, of the same
+//! among three nodes, of the exchange as a client sees it, of a feed's books, of what measuring costs, of
+//! reports, and of a start after a crash.
 #![allow(clippy::print_stdout, reason = "a tool talks to its terminal")]
 
 use std::path::PathBuf;
@@ -10,6 +11,7 @@ use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, cluster_bench, engine_bench, feed_bench, measuring_bench, pipeline_bench, report_bench,
+    restart_bench,
 };
 use clap::{Parser, ValueEnum};
 use node::Waiting;
@@ -72,6 +74,14 @@ enum Arguments {
     Feed(feed_bench::Arguments),
     /// A log into the tables of a report
     Report(report_bench::Arguments),
+    /// From the start of a killed exchange to its first answer
+    Restart(restart_bench::Arguments),
+    /// The processes of the restart bench
+    #[command(hide = true)]
+    Outcry {
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<String>,
+    },
     /// The server of the gateway bench
     #[command(hide = true)]
     Serve {
@@ -135,6 +145,8 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Feed(arguments) => feed_bench::run(&arguments, tell),
         Arguments::Measuring(arguments) => measuring_bench::run(&arguments, tell),
         Arguments::Report(arguments) => report_bench::run(&arguments, tell),
+        Arguments::Restart(arguments) => restart_bench::run(&arguments, tell),
+        Arguments::Outcry { arguments } => restart_bench::outcry(&arguments),
         Arguments::Pipeline {
             commands,
             latency,

@@ -1,0 +1,244 @@
+//! How long a killed exchange with many open orders and a long tail of commands takes to answer an order.
+
+use std::fs::{self, File};
+use std::path::PathBuf;
+use std::process::{Child, Command};
+use std::thread;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use bus::Bus;
+use clap::Args;
+use clients::{Credentials, http};
+use colo::{Session, Update};
+use outcry::{cli, serve};
+use protocol::hash::hash_bytes;
+use protocol::{OrderId, Price, Quantity, SCALE, Side};
+
+use crate::pipeline_bench::Folders;
+use crate::{Result, machine};
+
+const KEY: &str = "restart";
+const SECRET: &str = "the-secret-of-the-bench";
+/// Price levels of each side.
+const LEVELS: u64 = 5_000;
+const IN_FLIGHT: usize = 2_000;
+const PATIENCE: Duration = Duration::from_secs(300);
+const LOOK: Duration = Duration::from_millis(2);
+
+#[derive(Debug, Args)]
+pub struct Arguments {
+    /// Open orders in the snapshot
+    #[arg(long, default_value_t = 1_000_000)]
+    orders: u64,
+    /// Commands after it: orders and cancels in turn
+    #[arg(long, default_value_t = 1_000_000)]
+    tail: u64,
+    /// Cancel any open order, not the oldest
+    #[arg(long)]
+    scattered: bool,
+    /// Restarts of `run node`, and of `serve`
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..))]
+    rounds: u8,
+    /// Measure this build of `outcry` instead of the bench's own
+    #[arg(long)]
+    program: Option<PathBuf>,
+}
+
+/// Fills an exchange, then kills and starts it again and again.
+pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
+    let Arguments { orders, tail, rounds, .. } = *arguments;
+    tell(&machine::describe());
+    let site = Site::new(arguments.program.clone())?;
+    let mut node = site.start(&["run", "node"])?;
+    let mut gateway = Some(site.start(&["run", "gateway"])?);
+    // It stays to the end: the node cancels the orders of a program that is gone.
+    let trader = Trader::fill(&site, arguments)?;
+    let mut last = trader.placed;
+    tell(&format!("{orders} open orders, a tail of {tail} commands; start to first answer, ms"));
+    for command in [&["run", "node"][..], &["serve"]] {
+        let mut times = Vec::new();
+        // A gateway that stays has read all events when it answers.
+        order(gateway.as_ref().unwrap_or(&node), &mut last)?;
+        gateway = gateway.filter(|_| command != ["serve"]);
+        for _ in 0..rounds {
+            drop(node);
+            let began = Instant::now();
+            node = site.start(command)?;
+            order(gateway.as_ref().unwrap_or(&node), &mut last)?;
+            times.push(began.elapsed().as_millis());
+        }
+        let each = format!("{times:?}");
+        times.sort_unstable();
+        tell(&format!("{:<10}median {:>6}  {each}", command.join(" "), times[times.len() / 2]));
+    }
+    Ok(())
+}
+
+/// The hidden command `outcry`: the processes that are measured.
+pub fn outcry(arguments: &[String]) -> Result<()> {
+    let line = std::iter::once("outcry").chain(arguments.iter().map(String::as_str));
+    let signals = &console::Signals::default();
+    Ok(match <cli::Cli as clap::Parser>::try_parse_from(line)?.command {
+        cli::Command::Serve(args) => serve::serve(&args, signals),
+        cli::Command::Run(cli::Run::Node(args)) => serve::run_node(&args, signals),
+        cli::Command::Run(cli::Run::Gateway(args)) => serve::run_gateway(&args, signals),
+        _ => return Err("the bench has only `serve`, `run node` and `run gateway`".into()),
+    }?)
+}
+
+/// Places an order over REST. It must get the id after the last one: no order was forgotten.
+fn order(gateway: &Process, last: &mut u64) -> Result<()> {
+    let base = gateway.ready.split('"').find(|it| it.starts_with("http://")).ok_or("no address")?;
+    let order = [
+        ("symbol", "XY"),
+        ("side", "BUY"),
+        ("type", "LIMIT_MAKER"),
+        ("quantity", "1"),
+        ("price", "60"),
+    ];
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
+    let credentials = Credentials::new(KEY, SECRET);
+    let (_, body) = http::signed(base, "POST", "/api/v3/order", &credentials, &order, now_ms)?;
+    *last += 1;
+    match body.contains(&format!("\"orderId\":{last},")) {
+        true => Ok(()),
+        false => Err(format!("order {last} is answered with {body}").into()),
+    }
+}
+
+fn wait_for(what: &str, mut is_there: impl FnMut() -> Result<bool>) -> Result<()> {
+    let began = Instant::now();
+    while !is_there()? {
+        if began.elapsed() > PATIENCE {
+            return Err(format!("waited {PATIENCE:?} in vain for {what}").into());
+        }
+        thread::sleep(LOOK);
+    }
+    Ok(())
+}
+
+/// Killed when dropped.
+struct Process {
+    child: Child,
+    /// What its ready file says.
+    ready: String,
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// The folders of the exchange, and the program that runs there.
+struct Site {
+    folders: Folders,
+    program: Option<PathBuf>,
+}
+
+impl Site {
+    fn new(program: Option<PathBuf>) -> Result<Site> {
+        let site = Site { folders: Folders::new(None)?, program };
+        let runtime = site.folders.shared_memory.path();
+        let configuration = format!(
+            "[data]\nruntime_directory = {runtime:?}\n[server]\nlisten = \"127.0.0.1:0\"\n\
+             [log]\nsnapshot_interval_s = 0\n\
+             [[instrument]]\nsymbol = \"XY\"\nbase = \"X\"\nquote = \"Y\"\n\
+             [[account]]\nname = \"maker\"\nbalances = {{ X = \"100000000\", Y = \"10000000000\" }}\n\
+             [[account.key]]\nkey = \"{KEY}\"\nkind = \"hmac\"\nsecret = \"{SECRET}\"\n\
+             permissions = [\"TRADE\", \"USER_DATA\", \"UNLIMITED\"]\n"
+        );
+        fs::write(site.path("bench.toml"), configuration)?;
+        Ok(site)
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folders.data.path().join(name)
+    }
+
+    /// Starts a process and waits until it is ready.
+    fn start(&self, words: &[&str]) -> Result<Process> {
+        let (ready, said) = (self.path("ready"), self.path(&words.join("-")));
+        let mut command =
+            Command::new(self.program.clone().map_or_else(std::env::current_exe, Ok)?);
+        command.args(self.program.is_none().then_some("outcry")).args(words);
+        command.arg("--config").arg(self.path("bench.toml")).arg("--data").arg(self.path("data"));
+        let child = command.arg("--ready-file").arg(&ready).stderr(File::create(&said)?).spawn();
+        let child =
+            child.map_err(|it| format!("cannot start {:?}: {it}", command.get_program()))?;
+        let mut process = Process { child, ready: String::new() };
+        wait_for("a start", || match process.child.try_wait()? {
+            None => Ok(ready.exists()),
+            Some(_) => Err(fs::read_to_string(&said)?.trim_end().into()),
+        })?;
+        process.ready = fs::read_to_string(&ready)?;
+        fs::remove_file(&ready)?;
+        Ok(process)
+    }
+
+    /// Has the first snapshot made. That of the views is written last.
+    fn snapshot(&self) -> Result<()> {
+        Bus::find(&self.path("data"), "bench")?.ok_or("the node is gone")?.request_snapshot();
+        wait_for("the snapshot", || {
+            let mut names =
+                fs::read_dir(self.path("data/views"))?.flatten().map(|it| it.file_name());
+            Ok(names.any(|name| name.to_str().and_then(store::snapshot::sequence_of).is_some()))
+        })
+    }
+}
+
+/// A co-located program whose orders rest. It is alone, so their ids count from 1.
+struct Trader {
+    session: Session,
+    placed: u64,
+}
+
+impl Trader {
+    fn fill(site: &Site, arguments: &Arguments) -> Result<Trader> {
+        let mut trader = Trader { session: Session::open(site.path("data"), KEY)?, placed: 0 };
+        let mut ids = (0..arguments.orders).map(|_| trader.place()).collect::<Result<Vec<_>>>()?;
+        trader.listen(0)?;
+        site.snapshot()?;
+        for canceled in 0..arguments.tail / 2 {
+            ids.push(trader.place()?);
+            let open = &mut ids[canceled as usize..];
+            if arguments.scattered {
+                open.swap(0, hash_bytes(b"cancel", canceled) as usize % open.len());
+            }
+            trader.session.cancel(open[0])?;
+        }
+        trader.listen(0)?;
+        Ok(trader)
+    }
+
+    fn place(&mut self) -> Result<OrderId> {
+        self.listen(IN_FLIGHT)?;
+        let level = hash_bytes(b"level", self.placed) % (2 * LEVELS);
+        let side = if level < LEVELS { Side::Buy } else { Side::Sell };
+        let instrument = self.session.market().by_symbol("XY").ok_or("no instrument")?.id;
+        let price = Price((LEVELS + level) * SCALE / 100);
+        self.session.place(self.session.limit(instrument, side, Quantity(SCALE), price))?;
+        self.placed += 1;
+        Ok(OrderId(self.placed))
+    }
+
+    /// Until so few commands are in flight.
+    fn listen(&mut self, unanswered_max: usize) -> Result<()> {
+        if self.session.unanswered() <= unanswered_max {
+            return Ok(());
+        }
+        wait_for("answers", || {
+            let mut refusal = None;
+            self.session.poll(|update| {
+                if let Update::Answer(answer) = update {
+                    refusal = refusal.or(answer.refusal);
+                }
+            })?;
+            match refusal {
+                None => Ok(self.session.unanswered() <= unanswered_max),
+                Some(reason) => Err(format!("the exchange refuses a command: {reason}").into()),
+            }
+        })
+    }
+}
