@@ -363,6 +363,10 @@ impl Model {
             Command::CancelOrderList(command) => self.cancel_order_list(command),
             Command::MassCancel(command) => self.mass_cancel(command),
             Command::SetIdempotencyWindow(command) => self.set_idempotency_window(command),
+            Command::SetMirror(_)
+            | Command::UpdateMirror(_)
+            | Command::WithdrawMirror(_)
+            | Command::MoveClock(_) => unreachable!("mirrors have a model of their own"),
         }
     }
 

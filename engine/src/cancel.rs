@@ -105,7 +105,8 @@ impl Engine {
         Ok(())
     }
 
-    /// All open orders of an account, of an instrument, of both or of all, by id.
+    /// All open orders of an account, of an instrument, of both or of all, by id. A mirror's go only
+    /// where its account is named.
     pub(crate) fn cancel_everything(
         &mut self,
         account: AccountId,
@@ -117,7 +118,8 @@ impl Engine {
             (account == AccountId::NONE || order.account == account)
                 && (instrument == InstrumentId::NONE || order.instrument == instrument)
         };
-        let open = self.orders.slots().map(|slot| self.orders.get(slot));
+        let is_spared = |slot| account == AccountId::NONE && self.is_mirrored(slot);
+        let open = self.orders.slots().filter(|it| !is_spared(*it)).map(|it| self.orders.get(it));
         let mut orders: Vec<OrderId> = open.filter(is_meant).map(|order| order.id).collect();
         orders.sort_unstable();
         let (status, reason) = match cause {
@@ -127,7 +129,8 @@ impl Engine {
         self.close_all(&orders, status, reason, out);
         let is_everything = account == AccountId::NONE && instrument == InstrumentId::NONE;
         let left = self.orders.len();
-        assert!(!is_everything || left == 0, "{left} orders are left of none");
+        let may_be_left = !is_everything || !self.venue.mirrored.is_empty();
+        assert!(may_be_left || left == 0, "{left} orders are left of none");
     }
 
     /// Closes orders; those that go with others of their list are gone at their turn.

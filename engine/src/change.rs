@@ -21,7 +21,7 @@ use protocol::*;
 
 /// An order whose quantity was changed, to be told.
 #[derive(Debug, Clone, Copy)]
-struct Amended {
+pub(crate) struct Amended {
     slot: Slot,
     id: OrderId,
     held: Amount,
@@ -168,7 +168,7 @@ impl Engine {
 
     /// The order's quantity is another one from here on; nothing is told yet.
     #[inline]
-    fn reduce_to(&mut self, slot: Slot, quantity: Quantity) -> Amended {
+    pub(crate) fn reduce_to(&mut self, slot: Slot, quantity: Quantity) -> Amended {
         let held = self.orders.held(slot);
         let Order { id, instrument, phase, remaining: remaining_before, .. } =
             *self.orders.get(slot);
@@ -206,7 +206,7 @@ impl Engine {
     }
 
     #[inline]
-    fn emit_amended(&mut self, amended: &Amended, out: &mut impl EventSink) {
+    pub(crate) fn emit_amended(&mut self, amended: &Amended, out: &mut impl EventSink) {
         let Amended { slot, id, held, quantity, quantity_before, level, .. } = *amended;
         let Order { account, instrument, side, remaining, .. } = *self.orders.get(slot);
         out.emit(OrderAmended {

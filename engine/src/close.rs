@@ -116,6 +116,10 @@ impl Engine {
     /// Nobody else may have the order's client order id for a while.
     #[cold]
     pub(crate) fn keep_name(&mut self, slot: Slot) {
+        // Those of a mirror would crowd out all others.
+        if self.is_mirrored(slot) {
+            return;
+        }
         let owner = self.orders.owned(self.orders.get(slot).owner).owner;
         let text = self.orders.terms(slot).client_order_id;
         let hash = self.orders.name_hash(owner, &text);

@@ -329,6 +329,9 @@ impl Engine {
             out.emit(IdempotencyWindowSet { window_s: self.closed_names.window_s() });
         }
         self.describe_regulation(out);
+        for market in &venue.markets {
+            market.mirror.iter().for_each(|mirror| out.emit(mirror.definition(market.id)));
+        }
         venue.transfers.values().for_each(|transfer| out.emit(*transfer));
     }
 

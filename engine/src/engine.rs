@@ -266,7 +266,10 @@ impl Engine {
             Command::NewOrder(_) | Command::CancelOrder(_) | Command::ReplaceOrder(_) => {
                 unreachable!("apply runs these itself")
             }
-            Command::Tick(_) => Ok(()),
+            Command::Tick(_) => {
+                self.pass_mirrors_time(out);
+                Ok(())
+            }
             Command::GatewayJoined(joined) => self.admit_gateway(joined, out),
             Command::Genesis(genesis) => self.genesis(genesis, out),
             Command::SetRules(rules) => self.set_rules(rules, out),
@@ -288,6 +291,13 @@ impl Engine {
             Command::NewOrderList(new) => self.new_order_list(new, out),
             Command::CancelOrderList(cancel) => self.cancel_order_list(cancel, out),
             Command::MassCancel(cancel) => self.mass_cancel(cancel, out),
+            Command::SetMirror(set) => self.set_mirror(set, out),
+            Command::UpdateMirror(part) => self.update_mirror(part, out),
+            Command::WithdrawMirror(withdraw) => self.withdraw_mirror(withdraw, out),
+            Command::MoveClock(moved) => {
+                out.emit(mirror::ClockMoved { movement: moved.movement });
+                Ok(())
+            }
         }
     }
 
@@ -546,7 +556,7 @@ pub struct OrderBook<'a> {
 
 impl<'a> OrderBook<'a> {
     /// Levels from best to worst, as the public depth has them.
-    pub fn levels(&self, side: Side) -> impl Iterator<Item = Level> + 'a {
+    pub fn levels(&self, side: Side) -> impl Iterator<Item = Level> + 'a + use<'a> {
         let told = self.market.told_levels(side);
         let stands = told.is_none().then(|| self.market.book.levels(side));
         told.into_iter().flatten().chain(stands.into_iter().flatten())

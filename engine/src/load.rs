@@ -170,6 +170,8 @@ impl Engine {
                 return Ok(None);
             }
             self.ledger.restore(account, asset, Balance { free, locked });
+        } else if Engine::is_of_mirror(view) {
+            return Ok(self.load_mirror(view)?);
         } else {
             return self.load_regulation(view);
         }

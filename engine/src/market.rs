@@ -4,6 +4,7 @@ use crate::average::Average;
 use crate::book::{Book, Level};
 use crate::collection::Collection;
 use crate::ledger::Row;
+use crate::mirrored::Mirrored;
 use crate::orders::{Extra, Orders};
 use crate::reference::{Bounds, Buckets};
 use crate::rules::Rules;
@@ -54,6 +55,8 @@ pub(crate) struct Market {
     pub(crate) icebergs: BTreeMap<OrderId, Slot>,
     /// While an auction collects.
     pub(crate) collection: Option<Box<Collection>>,
+    /// The market that it mirrors.
+    pub(crate) mirror: Option<Box<Mirrored>>,
     pub(crate) trading_rules: TradingRules,
     pub(crate) buckets: Buckets,
     pub(crate) calendar: Option<Box<Calendar>>,
@@ -89,6 +92,7 @@ impl Market {
             trailing: Trailing::default(),
             icebergs: BTreeMap::new(),
             collection: None,
+            mirror: None,
             trading_rules: TradingRules::default(),
             buckets: Buckets::default(),
             calendar: None,
@@ -111,6 +115,9 @@ impl Market {
     }
 
     pub(crate) fn set_status(&mut self, status: InstrumentStatus) {
+        if let Some(mirror) = &mut self.mirror {
+            mirror.has_stopped = false;
+        }
         self.define(&InstrumentDefinition { status, ..*self.definition });
     }
 

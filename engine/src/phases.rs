@@ -187,7 +187,7 @@ impl Engine {
         Ok(())
     }
 
-    fn change_phase(
+    pub(crate) fn change_phase(
         &mut self,
         instrument: InstrumentId,
         status: InstrumentStatus,

@@ -82,6 +82,12 @@ impl Engine {
         for id in 1..venue.accounts.len() as u32 {
             save_account(venue, AccountId(id), out);
         }
+        for market in &venue.markets {
+            if let Some(mirror) = &market.mirror {
+                mirror.save(market.id, out);
+                mirror.save_book(market.id, out);
+            }
+        }
         venue.keys.values().for_each(|key| encode(key, out));
         venue.rate_limits.values().for_each(|limit| encode(limit, out));
         for ((account, instrument), limits) in &venue.risk.entries {

@@ -1,7 +1,7 @@
 //! The state as bytes: canonical, so that equal states have equal bytes, and the hash over them.
 //!
 //! The bytes are records, in this order: header, gateway slots, assets, instruments (each with its
-//! minutes, trading rules, calendar, buckets and auction), accounts, keys, rate limits, risk limits,
+//! minutes, trading rules, calendar, buckets and auction), accounts, mirrors, keys, rate limits, risk limits,
 //! kill switches, transfers, balances, what was traded today, open order lists, what few orders have,
 //! client order ids that closed a short while ago (if a window is set), open orders (each instrument's
 //! bids and asks from best to worst and oldest to youngest, then those that wait by id, then the pending
@@ -10,6 +10,7 @@
 use crate::closed_names::{ClosedNameState, ClosedNamesState};
 use crate::engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use crate::lists::Stage;
+use crate::mirrored::{MirrorState, SourceEntryState, StagedChangeState};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
@@ -292,6 +293,9 @@ const fn schemas() -> [u64; STATE_KINDS] {
         ClosedNamesState::SCHEMA,
         ClosedNameState::SCHEMA,
         OrderTimesState::SCHEMA,
+        MirrorState::SCHEMA,
+        SourceEntryState::SCHEMA,
+        StagedChangeState::SCHEMA,
     ];
     let mut hashes = [0; STATE_KINDS];
     let mut hash = protocol::record::name_hash("engine state");
@@ -304,7 +308,7 @@ const fn schemas() -> [u64; STATE_KINDS] {
     hashes
 }
 
-const STATE_KINDS: usize = 24;
+const STATE_KINDS: usize = 27;
 
 impl Engine {
     /// Hash over the shapes of the state's records; stands in every snapshot's header.

@@ -95,7 +95,9 @@ impl Engine {
         }
         let venue = &self.venue;
         for at in part(venue.markets.len(), &slice) {
-            sum.add(0, |out| save_market(&venue.markets[at], out));
+            let market = &venue.markets[at];
+            sum.add(0, |out| save_market(market, out));
+            sum.add_any(|out| market.mirror.iter().for_each(|it| it.save(market.id, out)));
         }
         for at in part(venue.accounts.len(), &slice) {
             let account = &venue.accounts[at];

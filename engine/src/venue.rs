@@ -88,6 +88,8 @@ pub(crate) struct Venue {
     pub(crate) collecting: BTreeSet<InstrumentId>,
     /// Instruments with a calendar.
     pub(crate) scheduled: BTreeSet<InstrumentId>,
+    /// Instruments that are mirrors.
+    pub(crate) mirrored: BTreeSet<InstrumentId>,
     /// What was executed, so that it is once.
     pub(crate) transfers: Registry<TransferId, TransferExecuted>,
 }
@@ -111,6 +113,7 @@ impl Default for Venue {
             is_killed: false,
             collecting: BTreeSet::new(),
             scheduled: BTreeSet::new(),
+            mirrored: BTreeSet::new(),
             transfers: Registry::default(),
         }
     }

@@ -35,6 +35,7 @@ impl Engine {
         let market = self.venue.market_mut(instrument);
         assert!(!market.is_collecting(), "an order runs while {} collects", market.id);
         let bounds = market.bounds(side, self.now);
+        let is_mirror = market.mirror.is_some();
         let mut previous_price = None;
         while let Some(maker) = self.venue.market_mut(instrument).book.front(side.opposite()) {
             let Order { price, account: owner, extra, .. } = *self.orders.get(maker);
@@ -62,6 +63,9 @@ impl Engine {
                 let same_price = previous_price.replace(price) == Some(price);
                 if extra != NONE {
                     self.send_other_away(maker, out);
+                }
+                if is_mirror {
+                    self.note_taken((maker, taker.slot), quantity, out);
                 }
                 self.trade(meeting, (quantity, quote), &mut appetite, same_price, out)
             };
@@ -123,7 +127,8 @@ impl Engine {
     }
 
     /// One trade at the maker's price. Returns whether the taker is still open.
-    fn trade(
+    #[inline(always)]
+    pub(crate) fn trade(
         &mut self,
         meeting: Meeting,
         (quantity, quote): (Quantity, Amount),
@@ -253,6 +258,8 @@ impl Engine {
         let fits = takes(buyer, Side::Buy) && takes(seller, Side::Sell);
         assert!(fits, "an auction at {price} is beyond a limit");
         let quote = notional(price, quantity);
+        self.note_taken((maker, taker), quantity, out);
+        self.note_taken((taker, maker), quantity, out);
         let trade = self.emit_trade(meeting, quantity, quote, true, out);
         let held = [maker, taker].map(|slot| self.orders.held(slot));
         let [maker_filled, taker_filled] = [maker, taker].map(|slot| {

@@ -1,7 +1,9 @@
 //! Commands: what may be asked of the exchange. Everything that `apply` uses is in one of them.
 
+pub use crate::envelope::{Envelope, Origin};
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, Symbol};
+use crate::mirror::{MoveClock, SetMirror, UpdateMirror, WithdrawMirror};
 use crate::number::{Amount, Price, Quantity};
 use crate::text::{Bytes, Text};
 use crate::words::*;
@@ -32,40 +34,6 @@ pub mod key_permission {
     /// The rate limits do not apply.
     pub const UNLIMITED: u8 = 1 << 2;
     pub const ALL: u8 = TRADE | USER_DATA | UNLIMITED;
-}
-
-part! {
-    /// Where a command came from. A slot is one gateway thread's ring.
-    #[derive(Default, Hash)]
-    pub struct Origin {
-        pub node: u8,
-        pub slot: u8,
-        /// Which attachment to the slot; set by the engine at [`GatewayJoined`].
-        pub incarnation: u32,
-        /// Counts the commands of one incarnation, from 1, without gaps.
-        pub number: u64,
-    }
-}
-
-part! {
-    /// What every command carries and every answer brings back untouched.
-    pub struct Envelope {
-        pub origin: Origin,
-        pub session: u32,
-        pub request: u32,
-        /// An order command is refused when stored time is past it; others ignore it.
-        pub deadline: Stamp,
-    }
-}
-
-impl Envelope {
-    /// Of a command that the log itself makes: no origin, no deadline.
-    pub const INTERNAL: Envelope = Envelope {
-        origin: Origin { node: 0, slot: 0, incarnation: 0, number: 0 },
-        session: 0,
-        request: 0,
-        deadline: Stamp::NEVER,
-    };
 }
 
 part! {
@@ -246,7 +214,8 @@ record! { 0x0102, length 34,
 }
 
 record! { 0x0103, length 30,
-    /// Stored time has passed: 100 ms after a busy frame, 1 s when idle.
+    /// Stored time has passed: 100 ms after a busy frame, 1 s when idle. In a recorded market its player
+    /// sends the ticks, and the deadline of each is the time from there on.
     pub struct Tick {
         pub envelope: Envelope,
     }
@@ -574,6 +543,10 @@ record_sum! {
         CancelOrderList,
         MassCancel,
         SetIdempotencyWindow,
+        SetMirror,
+        UpdateMirror in boxed,
+        WithdrawMirror,
+        MoveClock,
     }
 }
 
@@ -609,6 +582,10 @@ impl Command {
             Command::CancelOrderList(command) => &command.envelope,
             Command::MassCancel(command) => &command.envelope,
             Command::SetIdempotencyWindow(command) => &command.envelope,
+            Command::SetMirror(command) => &command.envelope,
+            Command::UpdateMirror(command) => &command.envelope,
+            Command::WithdrawMirror(command) => &command.envelope,
+            Command::MoveClock(command) => &command.envelope,
         }
     }
 
@@ -643,6 +620,10 @@ impl Command {
             Command::CancelOrderList(command) => &mut command.envelope,
             Command::MassCancel(command) => &mut command.envelope,
             Command::SetIdempotencyWindow(command) => &mut command.envelope,
+            Command::SetMirror(command) => &mut command.envelope,
+            Command::UpdateMirror(command) => &mut command.envelope,
+            Command::WithdrawMirror(command) => &mut command.envelope,
+            Command::MoveClock(command) => &mut command.envelope,
         }
     }
 

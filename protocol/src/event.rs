@@ -4,6 +4,7 @@
 use crate::command::*;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition};
+use crate::mirror::{ClockMoved, ImpactChanged, MirrorSet, MirrorWithdrawn, OrderRequeued};
 use crate::number::{Amount, LevelQuantity, Price, Quantity};
 use crate::reject::RejectReason;
 use crate::text::Bytes;
@@ -521,6 +522,11 @@ record_sum! {
         IndicativeChanged,
         AuctionUncrossed,
         IdempotencyWindowSet,
+        MirrorSet,
+        MirrorWithdrawn,
+        ImpactChanged,
+        OrderRequeued,
+        ClockMoved,
     }
 }
 

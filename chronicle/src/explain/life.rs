@@ -425,6 +425,7 @@ pub(super) fn subject(event: &Event) -> Option<OrderId> {
         Event::OrderRefused(it) => it.order,
         Event::TrailingStarted(it) => it.order,
         Event::IcebergRefilled(it) => it.order,
+        Event::OrderRequeued(it) => it.order,
         _ => return None,
     })
 }

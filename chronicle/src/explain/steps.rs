@@ -209,6 +209,11 @@ impl Life {
                 );
                 self.tell(at, "refilled", words, [("quantity", text(it.quantity))]);
             }
+            Event::OrderRequeued(_) => {
+                self.last_place = self.place.take();
+                let words = "goes behind the orders of the mirror, which is back".to_owned();
+                self.tell(at, "requeued", words, []);
+            }
             Event::OrderClosed(it) => self.see_closed(it, at),
             _ => {}
         }

@@ -1,6 +1,7 @@
 //! The engine, given any command in a well-formed envelope: no panic, every sum right, every
 //! executed command answered, and a state that is read back is the state.
 
+mod mirror;
 mod values;
 
 use engine::Engine;
@@ -32,7 +33,9 @@ const NAMES: &[&str] = &["a", "b", "c", "d", "e", "f", "", "ü"];
 pub fn apply(data: &[u8]) {
     let mut draw = Draw::new(data);
     let mut exchange = Exchange::new();
-    match draw.below(8) {
+    let venue = draw.below(24);
+    exchange.has_mirrors = venue >= 16;
+    match venue % 8 {
         0 => {}
         1 => exchange.open_venue(Amount(1_000 * i128::from(SCALE))),
         2 => exchange.open_venue(Amount::MAX),
@@ -70,6 +73,7 @@ struct Exchange {
     last_order: OrderId,
     last_list: OrderListId,
     transfers: u64,
+    has_mirrors: bool,
 }
 
 impl Exchange {
@@ -88,6 +92,7 @@ impl Exchange {
             last_order: OrderId::NONE,
             last_list: OrderListId::NONE,
             transfers: 0,
+            has_mirrors: false,
         }
     }
 
@@ -285,6 +290,7 @@ impl Exchange {
     fn command(&mut self, draw: &mut Draw<'_>) -> Command {
         let envelope = Envelope::INTERNAL;
         let mut command: Command = match draw.byte() {
+            _ if self.has_mirrors && draw.byte() < 112 => mirror::command(draw),
             0..64 => {
                 NewOrder { envelope, request: self.request(draw), dry_run: draw.byte() == 255 }
                     .into()

@@ -33,10 +33,12 @@
 //! session=3 request=17        deadline=-1ms: from stored time on
 //! ```
 
+mod mirror;
 mod settings;
 mod words;
 
 use protocol::command::*;
+use protocol::mirror::ClockAction;
 use protocol::*;
 use std::collections::BTreeMap;
 
@@ -180,6 +182,10 @@ impl Language {
                     other => return Err(format!("`{other}`: on or off")),
                 };
                 SetKillSwitch { envelope, account, engaged }.into()
+            }
+            "mirror" if mirror::is_of_mirror(words) => self.parse_mirror(words)?,
+            "clock" if let Some(action) = ClockAction::parse(words.peek()) => {
+                mirror::parse_clock(action, words)?
             }
             "mass" => self.parse_mass_cancel(words)?,
             "tick" => Tick { envelope }.into(),

@@ -58,6 +58,10 @@ impl Wording<'_> {
             }
             Command::SetVenueLimits(it) => write_venue_limits(&it.limits, out),
             Command::SetIdempotencyWindow(it) => write!(out, "names kept {}s", it.window_s),
+            Command::SetMirror(_)
+            | Command::UpdateMirror(_)
+            | Command::WithdrawMirror(_)
+            | Command::MoveClock(_) => self.write_mirror_command(command, out),
             Command::SetRiskLimits(it) => {
                 write!(out, "risk {} {}", self.or_all(&it.account), self.or_all(&it.symbol))?;
                 write_risk_limits(&it.limits, out)

@@ -6,6 +6,7 @@
 //! (`auto…`). A [`Scribe`] leaves out nothing of a command.
 
 mod commands;
+mod mirror;
 mod scribe;
 mod settings;
 mod wording;
@@ -189,7 +190,7 @@ impl Story {
                 let what = it.direction.as_str().to_ascii_lowercase();
                 write!(out, "{what} {account} {} {asset}", short(it.amount))
             }
-            _ => Ok(()),
+            _ => self.wording(Form::Short).write_mirror_event(event, out),
         }
     }
 

@@ -1,0 +1,165 @@
+//! The book follows an update of the source: what shrinks goes first, so that nothing crosses on the way.
+
+use super::Mirroring;
+use crate::book::crosses;
+use crate::mirrored::Place;
+use crate::sink::EventSink;
+use crate::slab::Order;
+use crate::slot::Slot;
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+use protocol::mirror::*;
+use protocol::*;
+
+impl<S: EventSink> Mirroring<'_, S> {
+    pub(super) fn update(&mut self, scope: UpdateScope, changes: &[SourceChange]) {
+        let comes_back = !core::mem::replace(&mut self.mirror_mut().is_trusted, true);
+        if scope == UpdateScope::Whole {
+            self.remove_all_but(changes);
+            self.follow_trust();
+        }
+        for run in changes.chunk_by(|one, next| one.is_trade == next.is_trade) {
+            if run.iter().all(|change| change.is_trade) {
+                run.iter().for_each(|trade| self.repeat_trade(Place::of(trade), trade.quantity));
+                continue;
+            }
+            run.iter().for_each(|change| self.set(Place::of(change), change.quantity));
+            let there = run.iter().filter(|change| !change.quantity.is_zero());
+            there.for_each(|change| self.grow(Place::of(change)));
+        }
+        if changes.iter().any(|change| change.is_trade) {
+            // The source's book may have been crossed at a trade.
+            changes.iter().filter(|it| !it.is_trade).for_each(|it| self.grow(Place::of(it)));
+        }
+        self.settle(scope != UpdateScope::Trades);
+        if comes_back {
+            self.requeue_local_orders();
+        }
+    }
+
+    fn remove_all_but(&mut self, changes: &[SourceChange]) {
+        let named: BTreeSet<_> = changes.iter().filter(|it| !it.is_trade).map(Place::of).collect();
+        let gone: Vec<_> = self.mirror().places().filter(|it| !named.contains(it)).collect();
+        gone.into_iter().for_each(|place| self.set(place, Quantity::ZERO));
+    }
+
+    /// Shows again what time brings back. `is_book_new`: the source's book has its trades in it by now.
+    pub(super) fn settle(&mut self, is_book_new: bool) {
+        let (policy, now) = (self.mirror().policy, self.engine.now);
+        let lot = self.market().rules.lots.unit();
+        for place in self.mirror().unsettled() {
+            let shown = self.mirror().entry(place).shown();
+            self.change(place, |entry| {
+                entry.pass_time(&policy, lot, now);
+                if is_book_new {
+                    entry.traded = Quantity::ZERO;
+                }
+            });
+            if self.mirror().is_trusted && self.mirror().entry(place).shown() > shown {
+                self.grow(place);
+            }
+        }
+    }
+
+    /// Notes the source's quantity, and takes out of the queue what is too much now.
+    fn set(&mut self, place: Place, quantity: Quantity) {
+        let MirrorPolicy { impact, queue, .. } = self.mirror().policy;
+        self.change(place, |entry| entry.update(quantity, impact));
+        let slots = self.orders_at(place);
+        let all = self.sum_of(&slots);
+        let decrease = all.saturating_sub(self.mirror().entry(place).shown());
+        let lot = self.market().rules.lots.unit();
+        if decrease == 0 {
+            return;
+        }
+        let orders = &self.engine.orders;
+        let stretches: Vec<_> =
+            slots.chunk_by(|one, next| orders.get(*one).younger == *next).collect();
+        let (mut ahead, mut done) = (0u64, 0);
+        for stretch in stretches {
+            ahead = ahead.saturating_add(self.sum_of(stretch));
+            let due = decrease_ahead(queue, decrease, (ahead, all - ahead), lot);
+            for &slot in stretch {
+                let cut = due.saturating_sub(done).min(self.engine.orders.get(slot).remaining.0);
+                self.reduce(slot, cut);
+                done += cut;
+            }
+        }
+    }
+
+    /// What is missing at a place fills the local orders that it crosses, and joins the end of the queue.
+    fn grow(&mut self, place: Place) {
+        let there = self.sum_of(&self.orders_at(place));
+        while let missing @ 1.. = self.mirror().entry(place).shown().saturating_sub(there) {
+            let front = self.market().book.front(place.side.opposite());
+            let price = |slot| self.engine.orders.get(slot).price;
+            match front.filter(|slot| crosses(place.side, place.price, price(*slot))) {
+                None => return self.add(place, Quantity(missing)),
+                Some(maker) if self.cross(place, maker, missing) => {}
+                // It stays out of the book.
+                Some(_) => return,
+            }
+        }
+    }
+
+    /// False: the order stays in the way.
+    fn cross(&mut self, place: Place, maker: Slot, missing: u64) -> bool {
+        if self.engine.is_mirrored(maker) || !self.may_trade() {
+            return false;
+        }
+        let (crossing, now) = (self.mirror().policy.crossing, self.engine.now);
+        if crossing == CrossingPolicy::Whole {
+            return self.fill(maker, u64::MAX, false).is_some();
+        }
+        let filled = self.fill(maker, missing, false);
+        filled.map(|filled| self.change(place, |entry| entry.take(filled, now))).is_some()
+    }
+
+    fn sum_of(&self, slots: &[Slot]) -> u64 {
+        let remaining = slots.iter().map(|slot| self.engine.orders.get(*slot).remaining.0);
+        remaining.fold(0, u64::saturating_add)
+    }
+
+    /// Nobody knows what came before them while the source was away, so all of it did.
+    fn requeue_local_orders(&mut self) {
+        let (book, orders) = (&self.market().book, &self.engine.orders);
+        let is_ahead = |slot: &Slot| {
+            let Order { side, price, .. } = *orders.get(*slot);
+            !self.engine.is_mirrored(*slot)
+                && book.youngest(side, price).is_some_and(|it| self.engine.is_mirrored(it))
+        };
+        let all = Side::ALL.iter().flat_map(|side| book.orders(&orders.slab, *side));
+        for slot in all.filter(is_ahead).collect::<Vec<_>>() {
+            let Order { id: order, account, instrument, .. } = *self.engine.orders.get(slot);
+            let shown = self.engine.orders.shown(slot);
+            let book = &mut self.engine.venue.market_mut(instrument).book;
+            book.remove(&mut self.engine.orders.slab, slot, shown);
+            book.insert(&mut self.engine.orders.slab, slot, shown);
+            self.out.emit(OrderRequeued { order, account, instrument });
+        }
+    }
+}
+
+/// How much of a decrease is ahead of a point in a queue.
+fn decrease_ahead(
+    policy: QueuePolicy,
+    decrease: u64,
+    (ahead, behind): (u64, u64),
+    lot: u64,
+) -> u64 {
+    let by_power = |power: u32| {
+        // In lots, and coarser where the product would pass 128 bits.
+        let bits = u64::BITS - ((ahead + behind) / lot).leading_zeros();
+        let shift = bits.saturating_sub((u128::BITS - bits) / power);
+        let [ahead, behind] = [ahead, behind].map(|it| u128::from((it / lot) >> shift).pow(power));
+        (u128::from(decrease / lot) * ahead / (ahead + behind).max(1)) as u64 * lot
+    };
+    let wanted = match policy {
+        QueuePolicy::Back => 0,
+        QueuePolicy::Cube => by_power(3),
+        QueuePolicy::Square => by_power(2),
+        QueuePolicy::ProRata => by_power(1),
+        QueuePolicy::Front => decrease,
+    };
+    wanted.max(decrease.saturating_sub(behind)).min(ahead)
+}

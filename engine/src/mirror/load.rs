@@ -1,0 +1,44 @@
+//! Reads what [`Mirrored`] has saved.
+
+use crate::engine::Engine;
+use crate::mirrored::*;
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+use protocol::mirror::MirrorSet;
+use protocol::*;
+
+impl Engine {
+    pub(crate) fn is_of_mirror(view: &RecordView<'_>) -> bool {
+        view.is::<MirrorState>() || view.is::<SourceEntryState>() || view.is::<StagedChangeState>()
+    }
+
+    /// None: it contradicts what came before.
+    pub(crate) fn load_mirror(&mut self, view: &RecordView<'_>) -> Result<Option<()>, RecordError> {
+        if view.is::<MirrorState>() {
+            return Ok(self.restore_mirror(view.decode()?));
+        }
+        if view.is::<SourceEntryState>() {
+            let SourceEntryState { instrument, side, price, order, entry } = view.decode()?;
+            let mirror = self.loaded(instrument).filter(|_| is_possible(price, entry.quantity));
+            return Ok(mirror.map(|mirror| mirror.put(Place { side, price, order }, entry)));
+        }
+        let StagedChangeState { instrument, change } = view.decode()?;
+        let mirror = self.loaded(instrument).filter(|_| is_possible(change.price, change.quantity));
+        Ok(mirror.and_then(|mirror| mirror.staged.as_mut()).map(|staged| staged.push(change)))
+    }
+
+    fn restore_mirror(&mut self, state: MirrorState) -> Option<()> {
+        let MirrorSet { instrument, account, policy } = state.set;
+        self.venue.market(instrument).and(self.venue.account(account))?;
+        let mut mirror = policy.is_valid().then(|| Mirrored::new(account, policy))?;
+        (mirror.is_trusted, mirror.has_stopped) = (state.is_trusted, state.has_stopped);
+        mirror.staged = state.is_staging.then(Vec::new);
+        self.venue.market_mut(instrument).mirror = Some(Box::new(mirror));
+        self.venue.mirrored.insert(instrument).then_some(())
+    }
+
+    fn loaded(&mut self, instrument: InstrumentId) -> Option<&mut Mirrored> {
+        self.venue.market(instrument)?;
+        self.venue.market_mut(instrument).mirror.as_deref_mut()
+    }
+}

@@ -1,0 +1,187 @@
+//! Another market's book as orders of one account (docs/mirror.md). Here are its commands; `levels` makes
+//! the book follow, `trades` repeats the source's trades, and `orders` has what both do with one order.
+
+mod levels;
+mod load;
+mod orders;
+mod trades;
+
+use crate::engine::{Engine, Refusal, require};
+use crate::mirrored::{Mirrored, Place, SourceEntry, is_possible};
+use crate::orders::Owner;
+use crate::sink::EventSink;
+use crate::slab::Order;
+use crate::slot::Slot;
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+use protocol::mirror::*;
+use protocol::*;
+
+/// The engine at work on one instrument that is a mirror.
+struct Mirroring<'a, S> {
+    engine: &'a mut Engine,
+    instrument: InstrumentId,
+    out: &'a mut S,
+}
+
+impl Engine {
+    pub(crate) fn set_mirror(&mut self, set: &SetMirror, out: &mut impl EventSink) -> Refusal {
+        let named = self.venue.instrument_named(&set.symbol);
+        let (instrument, policy) = (named.ok_or(RejectReason::UnknownInstrument)?, set.policy);
+        require(policy.is_valid(), RejectReason::InvalidDefinition)?;
+        if set.account.is_empty() {
+            self.mirroring(instrument, out)?.end();
+            return Ok(());
+        }
+        let account = self.venue.account_named(&set.account).ok_or(RejectReason::UnknownAccount)?;
+        match &mut self.venue.market_mut(instrument).mirror {
+            Some(it) if it.account != account => return Err(RejectReason::InvalidDefinition),
+            Some(it) if it.policy == policy => return Err(RejectReason::NoChange),
+            Some(it) => it.policy = policy,
+            none => *none = Some(Box::new(Mirrored::new(account, policy))),
+        }
+        self.venue.mirrored.insert(instrument);
+        out.emit(MirrorSet { instrument, account, policy });
+        self.mirroring(instrument, out)?.follow_trust();
+        Ok(())
+    }
+
+    pub(crate) fn withdraw_mirror(
+        &mut self,
+        withdraw: &WithdrawMirror,
+        out: &mut impl EventSink,
+    ) -> Refusal {
+        let named = self.venue.instrument_named(&withdraw.symbol);
+        let instrument = named.ok_or(RejectReason::UnknownInstrument)?;
+        let mut mirroring = self.mirroring(instrument, out)?;
+        mirroring.out.emit(MirrorWithdrawn { instrument, reason: withdraw.reason });
+        let mirror = mirroring.mirror_mut();
+        (mirror.is_trusted, mirror.staged) = (false, None);
+        if !withdraw.keeps_orders {
+            mirroring.cancel_all();
+        }
+        mirroring.follow_trust();
+        Ok(())
+    }
+
+    pub(crate) fn update_mirror(
+        &mut self,
+        part: &UpdateMirror,
+        out: &mut impl EventSink,
+    ) -> Refusal {
+        let mut mirroring = self.mirroring(part.instrument, out)?;
+        let mirror = mirroring.mirror_mut();
+        // A part that is refused takes the rest of its update along.
+        let before = mirror.staged.take();
+        let staged = if part.is_first { Some(Vec::new()) } else { before };
+        let mut changes = staged.ok_or(RejectReason::UnsupportedCombination)?;
+        let are_possible = part.used().all(|it| is_possible(it.price, it.quantity));
+        require(are_possible, RejectReason::InvalidDefinition)?;
+        changes.extend(part.used());
+        let kept = if part.scope == UpdateScope::Whole { 0 } else { mirror.places().len() };
+        require(kept + changes.len() <= SOURCE_ENTRIES_MAX, RejectReason::TooManyDefinitions)?;
+        require(mirror.is_trusted || part.scope == UpdateScope::Whole, RejectReason::MarketClosed)?;
+        match part.is_last {
+            true => mirroring.update(part.scope, &changes),
+            false => mirror.staged = Some(changes),
+        }
+        Ok(())
+    }
+
+    /// What local orders took may come back with time.
+    pub(crate) fn pass_mirrors_time(&mut self, out: &mut impl EventSink) {
+        for instrument in self.venue.mirrored.iter().copied().collect::<Vec<_>>() {
+            Mirroring { engine: self, instrument, out }.settle(false);
+        }
+    }
+
+    /// So much of an order is about to be traded with another one: if a local order takes it from the
+    /// mirror, that goes into the ledger.
+    #[cold]
+    pub(crate) fn note_taken(
+        &mut self,
+        (from, by): (Slot, Slot),
+        quantity: Quantity,
+        out: &mut impl EventSink,
+    ) {
+        if self.is_mirrored(from) && !self.is_mirrored(by) {
+            let (instrument, now) = (self.orders.get(from).instrument, self.now);
+            let mut mirroring = Mirroring { engine: self, instrument, out };
+            mirroring.change(mirroring.place_of(from), |entry| entry.take(quantity, now));
+        }
+    }
+
+    /// Is it a mirror's order?
+    pub(crate) fn is_mirrored(&self, slot: Slot) -> bool {
+        let Order { account, instrument, kind, .. } = *self.orders.get(slot);
+        let mirror = self.venue.market(instrument).and_then(|market| market.mirror.as_ref());
+        mirror.is_some_and(|mirror| mirror.account == account)
+            && kind == OrderKind::Limit
+            && self.orders.extra(slot).is_none()
+    }
+
+    fn mirroring<'a, S>(
+        &'a mut self,
+        instrument: InstrumentId,
+        out: &'a mut S,
+    ) -> Result<Mirroring<'a, S>, RejectReason> {
+        require(self.venue.mirrored.contains(&instrument), RejectReason::UnknownInstrument)?;
+        Ok(Mirroring { engine: self, instrument, out })
+    }
+}
+
+impl<S: EventSink> Mirroring<'_, S> {
+    fn market(&self) -> &crate::market::Market {
+        self.engine.venue.market(self.instrument).expect("a mirror is an instrument")
+    }
+
+    fn mirror(&self) -> &Mirrored {
+        self.market().mirror.as_ref().expect("it is a mirror")
+    }
+
+    fn mirror_mut(&mut self) -> &mut Mirrored {
+        self.engine.venue.market_mut(self.instrument).mirror.as_mut().expect("it is a mirror")
+    }
+
+    fn owner(&self) -> Owner {
+        Owner { account: self.mirror().account, instrument: self.instrument }
+    }
+
+    fn may_trade(&self) -> bool {
+        self.market().rules.status == InstrumentStatus::Trading && !self.market().is_collecting()
+    }
+
+    /// Changes what is known of a place, and tells the ledger.
+    fn change(&mut self, place: Place, change: impl FnOnce(&mut SourceEntry)) {
+        let mut entry = self.mirror().entry(place);
+        let taken_before = entry.taken;
+        change(&mut entry);
+        self.mirror_mut().put(place, entry);
+        let (Place { side, price, order }, taken) = (place, entry.taken);
+        if taken != taken_before {
+            let instrument = self.instrument;
+            self.out.emit(ImpactChanged { instrument, side, price, order, taken, taken_before });
+        }
+    }
+
+    /// The status says whether the source is trusted, unless somebody else has stopped the trading.
+    fn follow_trust(&mut self) {
+        let Mirrored { is_trusted, has_stopped, policy, .. } = *self.mirror();
+        let status = if is_trusted { InstrumentStatus::Trading } else { policy.withdrawn_status };
+        if (has_stopped || self.may_trade()) && status != self.market().rules.status {
+            self.engine.change_phase(self.instrument, status, self.out);
+            self.mirror_mut().has_stopped = status != InstrumentStatus::Trading;
+        }
+    }
+
+    /// It is an instrument like others from here on.
+    fn end(mut self) {
+        self.cancel_all();
+        self.mirror_mut().is_trusted = true;
+        self.follow_trust();
+        let (instrument, policy) = (self.instrument, self.mirror().policy);
+        self.engine.venue.market_mut(instrument).mirror = None;
+        self.engine.venue.mirrored.remove(&instrument);
+        self.out.emit(MirrorSet { instrument, account: AccountId::NONE, policy });
+    }
+}

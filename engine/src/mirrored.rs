@@ -1,0 +1,190 @@
+//! What the engine knows of a mirrored market: its book, and what of it is not shown. What follows from
+//! it is in [`crate::mirror`].
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+use protocol::mirror::*;
+use protocol::record::encode;
+use protocol::*;
+
+/// A level of the source's book, or one order of it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Place {
+    pub(crate) side: Side,
+    pub(crate) price: Price,
+    /// The source's id; 0: the level as a whole.
+    pub(crate) order: u64,
+}
+
+impl Place {
+    pub(crate) fn of(change: &SourceChange) -> Place {
+        Place { side: change.side, price: change.price, order: change.order }
+    }
+}
+
+part! {
+    /// What is at a place.
+    #[derive(Default)]
+    pub struct SourceEntry {
+        /// As the source said last.
+        pub quantity: Quantity,
+        /// By trades of the source since its last update.
+        pub traded: Quantity,
+        /// By local orders, and not back yet.
+        pub taken: Quantity,
+        /// What `taken` was when it rose last, and when that was.
+        pub peak: Quantity,
+        pub peak_at: Stamp,
+        /// By how much `quantity` has changed, up and down, while something was taken.
+        pub turnover: Quantity,
+    }
+}
+
+impl SourceEntry {
+    pub(crate) fn shown(&self) -> u64 {
+        self.quantity.0.saturating_sub(self.traded.0).saturating_sub(self.taken.0)
+    }
+
+    pub(crate) fn take(&mut self, quantity: Quantity, now: Stamp) {
+        self.taken.0 = self.taken.0.saturating_add(quantity.0);
+        (self.peak, self.peak_at) = (self.taken, now);
+    }
+
+    /// The source has named this place.
+    pub(crate) fn update(&mut self, quantity: Quantity, impact: ImpactPolicy) {
+        self.turnover.0 = self.turnover.0.saturating_add(self.quantity.0.abs_diff(quantity.0));
+        (self.quantity, self.traded) = (quantity, Quantity::ZERO);
+        let is_back = match impact {
+            ImpactPolicy::Update => true,
+            ImpactPolicy::Turnover => self.turnover >= self.taken,
+            ImpactPolicy::Delay | ImpactPolicy::Decay => false,
+        };
+        if is_back || quantity.is_zero() {
+            self.taken = Quantity::ZERO;
+        }
+    }
+
+    /// What was taken comes back in whole lots.
+    pub(crate) fn pass_time(&mut self, policy: &MirrorPolicy, lot: u64, now: Stamp) {
+        let span = u64::from(policy.impact_ms) * MILLISECOND_NS;
+        let passed = now.0.saturating_sub(self.peak_at.0);
+        match policy.impact {
+            ImpactPolicy::Delay | ImpactPolicy::Decay if passed >= span => {
+                self.taken = Quantity::ZERO;
+            }
+            ImpactPolicy::Decay => {
+                let back = (u128::from(self.peak.0) * u128::from(passed) / u128::from(span)) as u64;
+                self.taken.0 = self.taken.0.min(self.peak.0 - back / lot * lot);
+            }
+            _ => {}
+        }
+    }
+}
+
+record! { 0x0310, length 23,
+    pub struct MirrorState {
+        pub set: MirrorSet,
+        pub is_trusted: bool,
+        pub has_stopped: bool,
+        pub is_staging: bool,
+    }
+}
+
+record! { 0x0311, length 69,
+    pub struct SourceEntryState {
+        pub instrument: InstrumentId,
+        pub side: Side,
+        pub price: Price,
+        pub order: u64,
+        pub entry: SourceEntry,
+    }
+}
+
+record! { 0x0312, length 30,
+    pub struct StagedChangeState {
+        pub instrument: InstrumentId,
+        pub change: SourceChange,
+    }
+}
+
+/// **Invariants:** no entry has the quantity 0; `unsettled` has the places where something is traded or
+/// taken.
+#[derive(Debug)]
+pub(crate) struct Mirrored {
+    pub(crate) account: AccountId,
+    pub(crate) policy: MirrorPolicy,
+    pub(crate) is_trusted: bool,
+    /// The instrument has its status of a withdrawal, and nobody has set another since.
+    pub(crate) has_stopped: bool,
+    /// Of the update whose last part is yet to come.
+    pub(crate) staged: Option<Vec<SourceChange>>,
+    entries: BTreeMap<Place, SourceEntry>,
+    unsettled: BTreeSet<Place>,
+}
+
+impl Mirrored {
+    pub(crate) fn new(account: AccountId, policy: MirrorPolicy) -> Mirrored {
+        Mirrored {
+            account,
+            policy,
+            is_trusted: false,
+            has_stopped: false,
+            staged: None,
+            entries: BTreeMap::new(),
+            unsettled: BTreeSet::new(),
+        }
+    }
+
+    pub(crate) fn entry(&self, place: Place) -> SourceEntry {
+        self.entries.get(&place).copied().unwrap_or_default()
+    }
+
+    pub(crate) fn put(&mut self, place: Place, mut entry: SourceEntry) {
+        if entry.quantity.is_zero() {
+            self.entries.remove(&place);
+            self.unsettled.remove(&place);
+            return;
+        }
+        if entry.taken.is_zero() {
+            (entry.peak, entry.peak_at, entry.turnover) = Default::default();
+        }
+        match entry.taken.is_zero() && entry.traded.is_zero() {
+            true => self.unsettled.remove(&place),
+            false => self.unsettled.insert(place),
+        };
+        self.entries.insert(place, entry);
+    }
+
+    pub(crate) fn places(&self) -> impl ExactSizeIterator<Item = Place> + '_ {
+        self.entries.keys().copied()
+    }
+
+    pub(crate) fn unsettled(&self) -> Vec<Place> {
+        self.unsettled.iter().copied().collect()
+    }
+
+    pub(crate) fn definition(&self, instrument: InstrumentId) -> MirrorSet {
+        MirrorSet { instrument, account: self.account, policy: self.policy }
+    }
+
+    /// What is small of it.
+    pub(crate) fn save(&self, instrument: InstrumentId, out: &mut Vec<u8>) {
+        let Mirrored { is_trusted, has_stopped, .. } = *self;
+        let (set, is_staging) = (self.definition(instrument), self.staged.is_some());
+        encode(&MirrorState { set, is_trusted, has_stopped, is_staging }, out);
+    }
+
+    pub(crate) fn save_book(&self, instrument: InstrumentId, out: &mut Vec<u8>) {
+        for (&Place { side, price, order }, &entry) in &self.entries {
+            encode(&SourceEntryState { instrument, side, price, order, entry }, out);
+        }
+        for &change in self.staged.iter().flatten() {
+            encode(&StagedChangeState { instrument, change }, out);
+        }
+    }
+}
+
+/// Could an order have this price and this quantity, or none?
+pub(crate) fn is_possible(price: Price, quantity: Quantity) -> bool {
+    !price.is_zero() && price.is_valid() && quantity.is_valid()
+}

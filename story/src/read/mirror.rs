@@ -1,0 +1,91 @@
+//! Lines about mirrors and the clock of a recorded market. An account may be called `mirror` or `clock`,
+//! so these lines are known by more than their first word.
+//!
+//! ```text
+//! mirror BTCUSDT by ACCOUNT|- [impact=decay] [ms=500] [queue=front] [crossing=whole] [depth=20] [status=HALT]
+//! mirror BTCUSDT whole|changes|trades [...] [traded] buy 5 @ 100 [order 7] … [...]
+//! mirror BTCUSDT lost|ended "reason"       clock pause|step|run|jump [speed=10] [until STAMP]
+//! ```
+//! `...` stands where an update has other parts.
+
+use protocol::mirror::*;
+use protocol::*;
+
+use super::words::*;
+use super::{Language, Parsed};
+
+const ENVELOPE: Envelope = Envelope::INTERNAL;
+
+/// Of what follows the word `mirror`.
+pub(super) fn is_of_mirror(words: &Words<'_>) -> bool {
+    let is_verb =
+        |it: &&str| ["by", "lost", "ended"].contains(it) || UpdateScope::parse(it).is_some();
+    words.0.get(1).is_some_and(is_verb)
+}
+
+impl Language {
+    pub(super) fn parse_mirror(&self, words: &mut Words<'_>) -> Parsed<Command> {
+        let verb = words.0.remove(1).unwrap_or_default();
+        if let Some(scope) = UpdateScope::parse(verb) {
+            let instrument = self.next_instrument(words, InstrumentId::NONE)?;
+            return parse_update(instrument, scope, words);
+        }
+        let symbol = next_name(words)?;
+        if verb != "by" {
+            let (reason, keeps_orders) = (next_name(words)?, verb == "ended");
+            return Ok(WithdrawMirror { envelope: ENVELOPE, symbol, reason, keeps_orders }.into());
+        }
+        let (account, usual) = (next_name(words)?, MirrorPolicy::CONSERVATIVE);
+        let policy = MirrorPolicy {
+            impact: option(words, "impact", ImpactPolicy::parse, usual.impact)?,
+            impact_ms: option(words, "ms", |it| it.parse().ok(), usual.impact_ms)?,
+            queue: option(words, "queue", QueuePolicy::parse, usual.queue)?,
+            crossing: option(words, "crossing", CrossingPolicy::parse, usual.crossing)?,
+            depth: option(words, "depth", |it| it.parse().ok(), usual.depth)?,
+            withdrawn_status: option(
+                words,
+                "status",
+                InstrumentStatus::parse,
+                usual.withdrawn_status,
+            )?,
+        };
+        Ok(SetMirror { envelope: ENVELOPE, symbol, account, policy }.into())
+    }
+}
+
+fn parse_update(
+    instrument: InstrumentId,
+    scope: UpdateScope,
+    words: &mut Words<'_>,
+) -> Parsed<Command> {
+    let is_first = !words.take("...");
+    let mut changes = [SourceChange::NONE; CHANGES_PER_COMMAND];
+    for change in &mut changes {
+        if !["traded", "buy", "sell"].contains(&words.peek()) {
+            break;
+        }
+        let (is_trade, side) = (words.take("traded"), next_word(words)?);
+        let quantity = Quantity(parse_units(words.next("a quantity")?)?);
+        let (price, order) = (Price(key_units(words, "@")?), key_number(words, "order", 0)?);
+        *change = SourceChange { is_trade, side, price, order, quantity };
+    }
+    let is_last = !words.take("...");
+    Ok(UpdateMirror { envelope: ENVELOPE, instrument, is_first, is_last, scope, changes }.into())
+}
+
+pub(super) fn parse_clock(action: ClockAction, words: &mut Words<'_>) -> Parsed<Command> {
+    words.next("an action")?;
+    let speed = option(words, "speed", |it| parse_units(it).ok(), 0)?;
+    let until = Stamp(key_number(words, "until", Stamp::NEVER.0)?);
+    Ok(MoveClock { envelope: ENVELOPE, movement: ClockMove { action, speed, until } }.into())
+}
+
+fn option<T>(
+    words: &mut Words<'_>,
+    key: &str,
+    parse: fn(&str) -> Option<T>,
+    other: T,
+) -> Parsed<T> {
+    let Some(text) = words.option(key) else { return Ok(other) };
+    parse(text).ok_or_else(|| format!("`{text}` is not expected behind {key}="))
+}

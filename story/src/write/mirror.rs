@@ -1,0 +1,91 @@
+//! Lines about mirrors and the clock of a recorded market.
+
+use protocol::mirror::*;
+use protocol::*;
+use std::fmt::{self, Write};
+
+use super::short;
+use super::wording::Wording;
+use crate::words::quoted;
+
+impl Wording<'_> {
+    pub(super) fn write_mirror_command(
+        &self,
+        command: &Command,
+        out: &mut impl Write,
+    ) -> fmt::Result {
+        match command {
+            Command::SetMirror(it) => {
+                write!(out, "mirror {} by {}", self.named(&it.symbol), self.named(&it.account))?;
+                write_policy(&it.policy, out)
+            }
+            Command::WithdrawMirror(it) => {
+                let verb = if it.keeps_orders { "ended" } else { "lost" };
+                write!(
+                    out,
+                    "mirror {} {verb} {}",
+                    self.named(&it.symbol),
+                    quoted(it.reason.as_str())
+                )
+            }
+            Command::UpdateMirror(it) => {
+                write!(out, "mirror {} {}", self.symbol(it.instrument), it.scope)?;
+                out.write_str(if it.is_first { "" } else { " ..." })?;
+                for change in it.used() {
+                    out.write_str(if change.is_trade { " traded " } else { " " })?;
+                    write_place((change.side, change.price, change.order), change.quantity, out)?;
+                }
+                out.write_str(if it.is_last { "" } else { " ..." })
+            }
+            Command::MoveClock(it) => write_movement(&it.movement, out),
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn write_mirror_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
+        match event {
+            Event::MirrorSet(it) if it.account == AccountId::NONE => {
+                write!(out, "{} is no mirror any more", self.symbol(it.instrument))
+            }
+            Event::MirrorSet(it) => {
+                write!(
+                    out,
+                    "mirror {} by {}",
+                    self.symbol(it.instrument),
+                    self.account(it.account)
+                )?;
+                write_policy(&it.policy, out)
+            }
+            Event::MirrorWithdrawn(it) => {
+                write!(out, "mirror{} withdrawn: {}", self.at(it.instrument), it.reason)
+            }
+            Event::ImpactChanged(it) => {
+                write!(out, "impact{} ", self.at(it.instrument))?;
+                write_place((it.side, it.price, it.order), it.taken, out)?;
+                write!(out, ", before {}", short(it.taken_before))
+            }
+            Event::OrderRequeued(it) => write!(out, "requeued #{}", it.order),
+            Event::ClockMoved(it) => write_movement(&it.movement, out),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn write_policy(it: &MirrorPolicy, out: &mut impl Write) -> fmt::Result {
+    write!(out, " impact={} ms={} queue={}", it.impact, it.impact_ms, it.queue)?;
+    write!(out, " crossing={} depth={} status={}", it.crossing, it.depth, it.withdrawn_status)
+}
+
+fn write_place(place: (Side, Price, u64), quantity: Quantity, out: &mut impl Write) -> fmt::Result {
+    let side = place.0.as_str().to_ascii_lowercase();
+    write!(out, "{side} {} @ {}", short(quantity), short(place.1))?;
+    if place.2 == 0 { Ok(()) } else { write!(out, " order {}", place.2) }
+}
+
+fn write_movement(it: &ClockMove, out: &mut impl Write) -> fmt::Result {
+    write!(out, "clock {}", it.action)?;
+    if it.speed != 0 {
+        write!(out, " speed={}", short(Price(it.speed)))?;
+    }
+    if it.until == Stamp::NEVER { Ok(()) } else { write!(out, " until {}", it.until.0) }
+}
