@@ -62,9 +62,13 @@ impl CommandLog {
         })
     }
 
-    pub(super) fn into_replication(self) -> Box<dyn Replication> {
+    /// `recorded_from`: as the clock says.
+    pub(super) fn into_replication(self, recorded_from: Option<u64>) -> Box<dyn Replication> {
         match self {
-            CommandLog::Alone(alone) => alone,
+            CommandLog::Alone(mut alone) => {
+                recorded_from.into_iter().for_each(|from| alone.follow_recording(from));
+                alone
+            }
             CommandLog::Cluster(cluster) => cluster,
         }
     }

@@ -221,7 +221,13 @@ impl Node {
             opened => opened?,
         };
         let (cursors, executed) = (shared.cursors.clone(), shared.executed.clone());
-        let ingest = Ingest::new(log.into_replication(), links, clock, cursors, executed);
+        let ingest = Ingest::new(
+            log.into_replication(clock.recorded_from()),
+            links,
+            clock,
+            cursors,
+            executed,
+        );
         ingest.publish();
         fetched::done(storage.as_ref(), &options.data)?;
         Ok((Node { ingest, apply, shared }, recovered))

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use protocol::command::Tick;
+use protocol::{Records, Stamp};
 use store::recovery::Recovery;
 use store::{Error, Storage};
 
@@ -23,6 +25,8 @@ pub struct Alone {
     committed: FrameEnd,
     /// The last question about the log's end, which is answered at once.
     question: u64,
+    /// Stored time, if it follows a recording.
+    recorded: Option<u64>,
 }
 
 impl Alone {
@@ -46,6 +50,7 @@ impl Alone {
             uncommitted_bytes_max: options.uncommitted_bytes_max,
             committed: FrameEnd::of(&recovery.tail),
             question: 0,
+            recorded: None,
         };
         Ok((alone, recovery))
     }
@@ -53,6 +58,28 @@ impl Alone {
     /// For whoever takes snapshots, on whichever thread.
     pub fn settler(&self) -> Settler {
         self.log.settler()
+    }
+
+    /// Stored time stands there, and moves only with a tick whose deadline says where to.
+    pub fn follow_recording(&mut self, from: u64) {
+        self.recorded = Some(from.max(self.log.tail().stamp));
+    }
+
+    /// A frame has one stamp, so each tick that moves the time begins another. Gives the time after them.
+    fn append_recorded(&mut self, records: &[u8], mut stamp: u64) -> u64 {
+        let (mut from, mut count) = (0, 0);
+        for view in Records::new(records).flatten() {
+            let time = view.decode::<Tick>().map(|tick| tick.envelope.deadline);
+            if let Some(time) = time.ok().filter(|time| time.0 > stamp && *time != Stamp::NEVER) {
+                if count > 0 {
+                    self.log.append_commands(&records[from..view.offset], count, TERM, stamp);
+                }
+                (from, count, stamp) = (view.offset, 0, time.0);
+            }
+            count += 1;
+        }
+        self.log.append_commands(&records[from..], count, TERM, stamp);
+        stamp
     }
 }
 
@@ -71,7 +98,9 @@ impl Replication for Alone {
 
     fn tick(&mut self, now: Reading) -> Result<(), Error> {
         self.log.pass_time(now)?;
-        if let Some(stamp) = self.log.stamp_tick(self.log.tail().stamp) {
+        if self.recorded.is_none()
+            && let Some(stamp) = self.log.stamp_tick(self.log.tail().stamp)
+        {
             self.log.append_tick(TERM, stamp);
         }
         Ok(())
@@ -86,6 +115,10 @@ impl Replication for Alone {
         let uncommitted = tail.position - self.committed.position;
         if uncommitted > self.uncommitted_bytes_max {
             return Err(ProposeError::Full);
+        }
+        if let Some(stamp) = self.recorded {
+            self.recorded = Some(self.append_recorded(records, stamp));
+            return Ok(());
         }
         let stamp = self.log.stamp_batch();
         self.log.append_commands(records, count, TERM, stamp);

@@ -17,6 +17,11 @@ pub struct Reading {
 /// Where readings come from: the system, or a test.
 pub trait Clock: Send {
     fn read(&self) -> Reading;
+
+    /// Where stored time begins, if it follows a recording and not the readings.
+    fn recorded_from(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// The wall clock is looked at this often. Stored time follows the monotonic clock and approaches the
@@ -50,6 +55,22 @@ impl Clock for SystemClock {
         let now = Reading { wall: wall(), monotonic };
         self.looked.set(now);
         now
+    }
+}
+
+/// The machine's clocks beside a recorded market, whose ticks bring stored time along.
+pub struct RecordedClock {
+    pub machine: SystemClock,
+    pub from: u64,
+}
+
+impl Clock for RecordedClock {
+    fn read(&self) -> Reading {
+        self.machine.read()
+    }
+
+    fn recorded_from(&self) -> Option<u64> {
+        Some(self.from)
     }
 }
 

@@ -36,7 +36,7 @@ mod simulation;
 pub mod transport;
 
 pub use alone::Alone;
-pub use clock::{Clock, Reading, Stamper, SystemClock, VirtualClock};
+pub use clock::{Clock, Reading, RecordedClock, Stamper, SystemClock, VirtualClock};
 pub use cluster::{Cluster, ClusterOptions};
 pub use command_log::{CommandLogOptions, Settler};
 pub use flush::{Durability, FrameEnd};
