@@ -70,6 +70,7 @@ pub struct Slot {
     buffer: Vec<u8>,
     /// How long an answer may take before the node counts as stuck.
     patience: Duration,
+    join_again: Duration,
 }
 
 impl Slot {
@@ -89,12 +90,17 @@ impl Slot {
         let reader = EventReader::from_now(readers)?;
         let origin = Origin { node: readers.node, slot, incarnation: 0, number: 0 };
         let (buffer, patience) = (Vec::new(), ANSWER_TIMEOUT);
-        Ok(Slot { ring, reader, waker, origin, buffer, patience })
+        Ok(Slot { ring, reader, waker, origin, buffer, patience, join_again: JOIN_AGAIN })
     }
 
     /// Among other processes an answer takes until there are enough of them.
     pub fn wait_for_others(&mut self) {
         self.patience = Duration::MAX;
+    }
+
+    /// A node that is alone and in this process loses nothing, so a slow one gets the same log as a fast one.
+    pub fn join_once(&mut self) {
+        self.join_again = Duration::MAX;
     }
 
     /// Reads on with another reader: one that begins earlier, for views that need all there is.
@@ -148,7 +154,7 @@ impl Slot {
             if began.elapsed() > self.patience {
                 bail!("the node does not answer");
             }
-            if incarnation.is_none() && asked.elapsed() > JOIN_AGAIN {
+            if incarnation.is_none() && asked.elapsed() > self.join_again {
                 // Only the answer to the last one counts.
                 nonce = nonce.wrapping_mul(NONCE_FACTOR).wrapping_add(1);
                 asked = Instant::now();
@@ -201,7 +207,8 @@ impl Slot {
         Ok(())
     }
 
-    fn put(&mut self, command: &Command) -> Result<(), Full> {
+    /// As [`Slot::push`], without waking the node.
+    pub fn put(&mut self, command: &Command) -> Result<(), Full> {
         self.buffer.clear();
         command.encode(&mut self.buffer);
         let class = if places_an_order(command) { Class::Order } else { Class::Urgent };

@@ -6,6 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use replication::LinkKey;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::rand::{SecureRandom, SystemRandom};
+use ring::{hkdf, hmac};
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
@@ -62,7 +63,9 @@ impl std::error::Error for NotSealedHere {}
 /// Seals and unseals with one key.
 pub struct Sealer {
     key: LessSafeKey,
-    random: SystemRandom,
+    /// Made of the same bytes as `key`.
+    deriving: hmac::Key,
+    is_repeatable: bool,
 }
 
 impl fmt::Debug for Sealer {
@@ -100,15 +103,36 @@ impl Sealer {
 
     /// A sealer whose key lies in no file.
     pub fn in_memory(key: [u8; SECRET_KEY_LENGTH]) -> Sealer {
+        let derived = hkdf::Salt::new(hkdf::HKDF_SHA256, b"outcry repeatable").extract(&key);
+        let deriving = derived.expand(&[], hmac::HMAC_SHA512).map(hmac::Key::from);
+        let Ok(deriving) = deriving else { unreachable!("one key is not too long") };
         let key = UnboundKey::new(&CHACHA20_POLY1305, &key).map(LessSafeKey::new);
         let Ok(key) = key else { unreachable!("the key's length is the algorithm's") };
-        Sealer { key, random: SystemRandom::new() }
+        Sealer { key, deriving, is_repeatable: false }
+    }
+
+    /// What it draws follows from its key and the purpose, so that two runs with one key write one log.
+    #[must_use]
+    pub fn repeatable(self) -> Sealer {
+        Sealer { is_repeatable: true, ..self }
+    }
+
+    /// Up to 64 bytes that nobody can guess without the key.
+    pub fn draw<const N: usize>(&self, purpose: &[&[u8]]) -> Result<[u8; N]> {
+        if !self.is_repeatable {
+            return random_bytes();
+        }
+        let mut signing = hmac::Context::with_key(&self.deriving);
+        for part in purpose {
+            signing.update(&(part.len() as u64).to_le_bytes());
+            signing.update(part);
+        }
+        signing.sign().as_ref().first_chunk().copied().context("more than 64 bytes are drawn")
     }
 
     /// Seals `secret` for the purpose that `aad` names: nonce, ciphertext, tag.
     pub fn seal(&self, secret: &[u8], aad: &[u8]) -> Result<Vec<u8>> {
-        let mut nonce = [0; NONCE_LEN];
-        self.random.fill(&mut nonce).ok().context("the system gives no random bytes")?;
+        let nonce: [u8; NONCE_LEN] = self.draw(&[b"nonce", aad, secret])?;
         let mut sealed = secret.to_vec();
         let nonce_used = Nonce::assume_unique_for_key(nonce);
         self.key
@@ -185,7 +209,7 @@ fn read_key(path: &Path) -> Result<[u8; SECRET_KEY_LENGTH]> {
     Ok(key)
 }
 
-fn write_key(directory: &Path, key: &[u8; SECRET_KEY_LENGTH]) -> Result<()> {
+pub fn write_key(directory: &Path, key: &[u8; SECRET_KEY_LENGTH]) -> Result<()> {
     let (path, new) = (directory.join(FILE_NAME), directory.join(FILE_NAME_NEW));
     let shown = path.display();
     DirBuilder::new()
