@@ -17,6 +17,7 @@ mod depth;
 mod feed;
 mod interval;
 mod market;
+pub mod mirror;
 mod obi;
 mod older;
 mod reference;

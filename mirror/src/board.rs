@@ -1,0 +1,126 @@
+//! What the mirrors' thread shares with the node and the gateway. No lock here is held for long.
+
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering, fence};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::thread::{self, Thread};
+
+use anyhow::Result;
+use feed::step::Listing;
+use marketdata::mirror::{ClockAnswer, ClockState, ClockWish, Fidelity};
+use protocol::instrument::Symbol;
+use protocol::{Sequence, Stamp};
+
+use crate::gauge::Gauge;
+
+/// Requests that wait for the clock to look at them.
+const WISHES_MAX: usize = 64;
+
+pub struct Board {
+    /// In the order of the listings.
+    pub(crate) gauges: Vec<Mutex<Gauge>>,
+    /// Of the newest command that the gauges have seen.
+    pub(crate) stamp: AtomicU64,
+    /// None: the sources are live.
+    pub(crate) clock: Mutex<Option<ClockState>>,
+    /// None: nobody looks at them.
+    pub(crate) wishes: Mutex<Option<VecDeque<(ClockWish, ClockAnswer)>>>,
+    served: AtomicU64,
+    is_awaiting: AtomicBool,
+    is_short: AtomicBool,
+    is_stopped: AtomicBool,
+    thread: OnceLock<Thread>,
+}
+
+impl Board {
+    /// Of listings with their symbols here.
+    pub fn new(listed: &[(Symbol, Listing)], is_live: bool) -> Result<Board> {
+        let gauges = listed.iter().map(|it| Gauge::new(it.0, &it.1, is_live).map(Mutex::new));
+        Ok(Board {
+            gauges: gauges.collect::<Result<_>>()?,
+            stamp: AtomicU64::new(0),
+            clock: Mutex::new(None),
+            wishes: Mutex::new((!is_live).then(VecDeque::new)),
+            served: AtomicU64::new(u64::MAX),
+            is_awaiting: AtomicBool::new(false),
+            is_short: AtomicBool::new(false),
+            is_stopped: AtomicBool::new(false),
+            thread: OnceLock::new(),
+        })
+    }
+
+    pub fn fidelity(&self) -> Vec<Fidelity> {
+        let now = Stamp(self.stamp.load(Ordering::Acquire));
+        self.gauges.iter().map(|gauge| lock(gauge).figures(now)).collect()
+    }
+
+    pub fn clock(&self) -> Option<ClockState> {
+        lock(&self.clock).clone()
+    }
+
+    pub fn move_clock(&self, wish: ClockWish, answer: ClockAnswer) {
+        match &mut *lock(&self.wishes) {
+            Some(wishes) if wishes.len() < WISHES_MAX => wishes.push_back((wish, answer)),
+            Some(_) => answer(Err(format!("{WISHES_MAX} requests wait for the clock: try again"))),
+            None => answer(Err("no recorded market is played".to_owned())),
+        }
+        self.wake();
+    }
+
+    /// The node has published events.
+    pub fn ring(&self) {
+        fence(Ordering::SeqCst);
+        if self.is_awaiting.load(Ordering::Relaxed) {
+            self.wake();
+        }
+    }
+
+    /// The gateway has told its clients of all commands up to this one. From the first call on a recording
+    /// does not run ahead of it.
+    pub fn serve(&self, sequence: Sequence) {
+        self.served.store(sequence.0, Ordering::Release);
+        self.ring();
+    }
+
+    /// What room a full disk has left is for cancels: a recording waits, and live mirrors are withdrawn.
+    pub fn set_short(&self, is_short: bool) {
+        self.is_short.store(is_short, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_short(&self) -> bool {
+        self.is_short.load(Ordering::Relaxed)
+    }
+
+    /// Nobody waits for anything from here on.
+    pub fn stop(&self) {
+        self.is_stopped.store(true, Ordering::Release);
+        self.wake();
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn served(&self) -> Sequence {
+        Sequence(self.served.load(Ordering::Acquire))
+    }
+
+    /// Is a ring to wake the thread? What others do it may see later.
+    pub(crate) fn set_awaiting(&self, is_awaiting: bool) {
+        self.is_awaiting.store(is_awaiting, Ordering::Relaxed);
+        fence(Ordering::SeqCst);
+    }
+
+    /// It is the caller's thread that is woken.
+    pub(crate) fn attend(&self) {
+        self.thread.get_or_init(thread::current);
+    }
+
+    fn wake(&self) {
+        self.thread.get().into_iter().for_each(Thread::unpark);
+    }
+}
+
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

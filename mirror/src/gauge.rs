@@ -1,0 +1,172 @@
+//! Holds the local book, as its events tell it, against the source's.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use feed::step::{Detail, Listing};
+use hdrhistogram::Histogram;
+use marketdata::mirror::Fidelity;
+use protocol::event::BookChanged;
+use protocol::instrument::Symbol;
+use protocol::mirror::WithdrawalReason;
+use protocol::{Amount, MINUTE_NS, Side, Stamp, UpdateId};
+
+use crate::source::{SourceBook, rank};
+
+/// Levels a side that are compared.
+const COMPARED_LEVELS: usize = 20;
+/// One beat of the fastest depth stream: a shorter delay is no lag.
+const DELAY_ALLOWED: Duration = Duration::from_millis(100);
+/// The reason of a withdrawal after which there is no source to differ from.
+pub(crate) const ENDED: &str = "the recording has ended";
+
+/// The best levels of a source after one of its updates.
+#[derive(Debug, Default)]
+pub(crate) struct Top {
+    update: u64,
+    count: usize,
+    /// By rank.
+    sides: [Vec<(u64, Amount)>; 2],
+}
+
+impl Top {
+    pub(crate) fn of(book: &SourceBook, depth: u32, update: u64) -> Top {
+        let count = if depth == 0 { COMPARED_LEVELS } else { COMPARED_LEVELS.min(depth as usize) };
+        let sides = [Side::Buy, Side::Sell].map(|side| book.levels(side).take(count).collect());
+        Top { update, count, sides }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Gauge {
+    figures: Fidelity,
+    delays: Histogram<u64>,
+    /// By rank.
+    local: [BTreeMap<u64, Amount>; 2],
+    local_update: UpdateId,
+    source: Top,
+    /// Up to when the spans are counted; none: before the first book, and after the end.
+    counted: Option<Stamp>,
+    /// Up to when lag is counted; none: the clock waits for the mirror, so there is none.
+    lag_counted: Option<Instant>,
+}
+
+impl Gauge {
+    pub(crate) fn new(symbol: Symbol, listing: &Listing, is_live: bool) -> Result<Gauge> {
+        let figures = Fidelity {
+            symbol,
+            source: format!("{}/{} {}", listing.venue, listing.market, listing.symbol),
+            book: match listing.detail {
+                Detail::Levels => "levels",
+                Detail::Orders => "orders",
+                Detail::Synthetic => "synthetic",
+            },
+            withdrawn: Some(WithdrawalReason::new("no book yet")?),
+            ..Fidelity::default()
+        };
+        Ok(Gauge {
+            figures,
+            delays: Histogram::new_with_max(60 * MINUTE_NS, 2)?,
+            local: Default::default(),
+            local_update: UpdateId::NONE,
+            source: Top::default(),
+            counted: None,
+            lag_counted: is_live.then(Instant::now),
+        })
+    }
+
+    pub(crate) fn symbol(&self) -> Symbol {
+        self.figures.symbol
+    }
+
+    pub(crate) fn figures(&mut self, now: Stamp) -> Fidelity {
+        self.pass_time(now);
+        let delay_ns = [50u8, 90, 99, 100].map(|it| self.delays.value_at_percentile(it.into()));
+        Fidelity { delay_ns, ..self.figures.clone() }
+    }
+
+    pub(crate) fn book_changed(&mut self, change: &BookChanged) {
+        let (levels, at) =
+            (&mut self.local[change.side as usize], rank(change.side, change.price.0));
+        match change.quantity.is_zero() {
+            true => levels.remove(&at),
+            false => levels.insert(at, change.quantity.into()),
+        };
+        self.local_update = change.update;
+    }
+
+    pub(crate) fn withdrawn(&mut self, reason: WithdrawalReason, now: Stamp) {
+        self.pass_time(now);
+        self.counted.take_if(|_| reason.as_str() == ENDED);
+        self.figures.withdrawals += u64::from(self.figures.withdrawn.replace(reason).is_none());
+    }
+
+    /// A message of the source is in the local book.
+    pub(crate) fn arrived(&mut self, received: Instant) {
+        let now = Instant::now();
+        self.delays.saturating_record((now - received).as_nanos() as u64);
+        if let Some(counted) = &mut self.lag_counted {
+            let from = std::mem::replace(counted, now).max(received + DELAY_ALLOWED);
+            if self.figures.withdrawn.is_none() && self.figures.depth.now.is_zero() {
+                self.figures.lag_ns += now.saturating_duration_since(from).as_nanos() as u64;
+            }
+        }
+    }
+
+    /// That message was an update of the book.
+    pub(crate) fn updated(&mut self, source: Top, now: Stamp) {
+        self.pass_time(now);
+        (self.source, self.counted, self.figures.withdrawn) = (source, Some(now), None);
+        self.compare(now);
+        let figures = &mut self.figures;
+        (figures.source_update, figures.local_update) = (self.source.update, self.local_update);
+        figures.updates += 1;
+        figures.equal_updates += u64::from(figures.depth.now.is_zero());
+    }
+
+    pub(crate) fn compare(&mut self, now: Stamp) {
+        self.pass_time(now);
+        if self.figures.withdrawn.is_some() {
+            return;
+        }
+        let [bid, ask] = [0, 1].map(|side| {
+            let best = self.local[side].keys().next().zip(self.source.sides[side].first());
+            // How much worse the local one is.
+            best.map_or(0, |(local, source)| i128::from(*local) - i128::from(source.0))
+        });
+        let apart = [bid.abs().max(ask.abs()), (bid + ask).abs(), self.apart(0) + self.apart(1)];
+        let Fidelity { best_price, spread, depth, .. } = &mut self.figures;
+        for (difference, apart) in [best_price, spread, depth].into_iter().zip(apart.map(Amount)) {
+            (difference.now, difference.max) = (apart, difference.max.max(apart));
+        }
+    }
+
+    /// The quantity by which one side differs, down to the source's last level that is compared.
+    fn apart(&self, side: usize) -> i128 {
+        let source = &self.source.sides[side];
+        let last = source.last().filter(|_| source.len() == self.source.count);
+        let mut apart: i128 = source.iter().map(|level| level.1.0).sum();
+        for (at, local) in self.local[side].range(..=last.map_or(u64::MAX, |level| level.0)) {
+            let found = source.binary_search_by_key(at, |level| level.0);
+            let there = found.map_or(0, |found| source[found].1.0);
+            apart += (local.0 - there).abs() - there;
+        }
+        apart
+    }
+
+    fn pass_time(&mut self, now: Stamp) {
+        let Some(counted) = self.counted.as_mut().filter(|counted| **counted < now) else { return };
+        let passed = now.0 - std::mem::replace(counted, now).0;
+        let figures = &mut self.figures;
+        figures.watched_ns += passed;
+        if figures.withdrawn.is_some() {
+            figures.withdrawn_ns += passed;
+            return;
+        }
+        for difference in [&mut figures.best_price, &mut figures.spread, &mut figures.depth] {
+            difference.lasted_ns += if difference.now.is_zero() { 0 } else { passed };
+        }
+        figures.own_ns = figures.depth.lasted_ns;
+    }
+}

@@ -1,0 +1,59 @@
+//! Mirrors of live sources. The feed's thread sends each step itself, so that no other has to wake for it;
+//! a second one reads the events.
+
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::Instant;
+
+use anyhow::Result;
+use feed::step::Step;
+
+use crate::board::lock;
+use crate::mirrors::{IDLE, Mirrors};
+
+#[derive(Clone)]
+pub struct Live(Arc<Mutex<Mirrors>>);
+
+impl Live {
+    pub fn new(mirrors: Mirrors) -> Live {
+        Live(Arc::new(Mutex::new(mirrors)))
+    }
+
+    /// Waits while the node has no room.
+    pub fn follow(&self, steps: &[Step], received: Instant) -> Result<()> {
+        let mut mirrors = lock(&self.0);
+        steps.iter().try_for_each(|step| mirrors.follow(step, received))?;
+        mirrors.wake();
+        Ok(())
+    }
+
+    /// No step will come any more.
+    pub fn end(&self, reason: &str) -> Result<()> {
+        let mut mirrors = lock(&self.0);
+        mirrors.end(reason, false)?;
+        mirrors.wake();
+        Ok(())
+    }
+
+    /// Until the board is stopped.
+    pub fn run(&self) -> Result<()> {
+        let board = Arc::clone(lock(&self.0).board());
+        board.attend();
+        while !board.is_stopped() {
+            let mut mirrors = lock(&self.0);
+            mirrors.poll()?;
+            let sent = mirrors.sent();
+            match board.is_short() {
+                true => mirrors.interrupt("the disk is full")?,
+                false => mirrors.resume(),
+            }
+            mirrors.mend()?;
+            if mirrors.sent() > sent {
+                mirrors.wake();
+            }
+            drop(mirrors);
+            thread::park_timeout(IDLE);
+        }
+        Ok(())
+    }
+}

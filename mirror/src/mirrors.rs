@@ -1,0 +1,315 @@
+//! The mirrors' end of their slot: steps go out as commands, and events come back to the gauges.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use bus::Slot;
+use feed::step::{Change, Step};
+use protocol::command::Tick;
+use protocol::event::CommandBegan;
+use protocol::instrument::Symbol;
+use protocol::mirror::{UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason};
+use protocol::{
+    AccountId, Command, Envelope, Event, InstrumentId, InstrumentStatus, Origin, Record, Sequence,
+    Stamp,
+};
+
+use crate::board::{Board, lock};
+use crate::gauge::Top;
+use crate::source::SourceBook;
+
+/// So long it sleeps at most, while it waits for the node and while it does not.
+const WAIT: Duration = Duration::from_millis(1);
+pub(crate) const IDLE: Duration = Duration::from_millis(20);
+
+/// Says whether the node is still worth waiting for.
+type MayWait = Box<dyn Fn() -> Result<()> + Send>;
+
+pub struct Mirrors {
+    slot: Slot,
+    may_wait: MayWait,
+    /// Ticks too.
+    sent: u64,
+    is_interrupted: bool,
+    known: Known,
+}
+
+/// One symbol.
+#[derive(Default)]
+struct Mirror {
+    symbol: Symbol,
+    instrument: InstrumentId,
+    account: AccountId,
+    depth: u32,
+    book: SourceBook,
+    /// The source's id of its newest update.
+    update: u64,
+}
+
+/// A message of a source on its way into the local book.
+struct Flight {
+    /// Of its last command.
+    number: u64,
+    listing: usize,
+    received: Instant,
+    /// None: it has trades alone.
+    top: Option<Top>,
+}
+
+/// What the events say.
+struct Known {
+    board: Arc<Board>,
+    mirrors: Vec<Mirror>,
+    listings: BTreeMap<InstrumentId, usize>,
+    flights: VecDeque<Flight>,
+    answered: u64,
+    /// Of the last own command that was answered.
+    sequence: Sequence,
+    /// Books that others have changed since they were compared.
+    touched: BTreeSet<usize>,
+    /// Those that the engine is to be told anew: orders of them were canceled, or could not enter.
+    incomplete: BTreeSet<usize>,
+    /// Those of which it has refused an update, and why.
+    refused: BTreeMap<usize, &'static str>,
+}
+
+impl Mirrors {
+    /// `slot` has joined. `before` defines the venue and its books up to where the slot's reader begins.
+    pub fn new(
+        slot: Slot,
+        board: Arc<Board>,
+        before: &[Event],
+        may_wait: MayWait,
+    ) -> Result<Mirrors> {
+        let symbols = board.gauges.iter().map(|gauge| lock(gauge).symbol());
+        let mut known = Known {
+            mirrors: symbols.map(|symbol| Mirror { symbol, ..Mirror::default() }).collect(),
+            board,
+            listings: BTreeMap::new(),
+            flights: VecDeque::new(),
+            answered: 0,
+            sequence: Sequence::NONE,
+            touched: BTreeSet::new(),
+            incomplete: BTreeSet::new(),
+            refused: BTreeMap::new(),
+        };
+        before.iter().for_each(|event| known.see(event, false));
+        let mut mirrors = Mirrors { slot, may_wait, sent: 0, is_interrupted: false, known };
+        mirrors.poll()?;
+        mirrors.known.incomplete.clear();
+        Ok(mirrors)
+    }
+
+    pub(crate) fn board(&self) -> &Arc<Board> {
+        &self.known.board
+    }
+
+    pub(crate) fn sent(&self) -> u64 {
+        self.sent
+    }
+
+    /// Its commands may lie until [`Mirrors::wake`].
+    pub(crate) fn follow(&mut self, step: &Step, received: Instant) -> Result<()> {
+        let mirror = self.known.mirrors.get_mut(step.listing).context("a step of no listing")?;
+        step.changes.iter().for_each(|change| mirror.book.apply(change));
+        if step.update != 0 {
+            mirror.update = step.update;
+            mirror.book.touch();
+        }
+        match step.changes.first() {
+            Some(Change::Lost { reason }) if !self.is_interrupted => {
+                self.withdraw(step.listing, reason, false)
+            }
+            _ => self.send_update(step.listing, received),
+        }
+    }
+
+    fn send_update(&mut self, listing: usize, received: Instant) -> Result<()> {
+        let Mirror { instrument, depth, update, ref mut book, .. } = self.known.mirrors[listing];
+        if self.is_interrupted {
+            book.tell_anew();
+            return Ok(());
+        }
+        let Some((scope, changes)) = book.take_update(depth) else { return Ok(()) };
+        let top = (scope != UpdateScope::Trades).then(|| Top::of(book, depth, update));
+        UpdateMirror::parts(instrument, scope, &changes).try_for_each(|it| self.send(it.into()))?;
+        self.known.flights.push_back(Flight { number: self.slot.sent(), listing, received, top });
+        Ok(())
+    }
+
+    /// Withdraws all, and keeps from the engine what the sources do.
+    pub(crate) fn interrupt(&mut self, reason: &str) -> Result<()> {
+        if std::mem::replace(&mut self.is_interrupted, true) {
+            return Ok(());
+        }
+        (0..self.known.mirrors.len()).try_for_each(|listing| self.withdraw(listing, reason, false))
+    }
+
+    /// The books come back with [`Mirrors::mend`].
+    pub(crate) fn resume(&mut self) {
+        if std::mem::take(&mut self.is_interrupted) {
+            self.known.incomplete.extend(0..self.known.mirrors.len());
+        }
+    }
+
+    /// Withdraws all for good.
+    pub(crate) fn end(&mut self, reason: &str, keeps_orders: bool) -> Result<()> {
+        self.known.mirrors.iter_mut().for_each(|mirror| mirror.book = SourceBook::default());
+        (0..self.known.mirrors.len()).try_for_each(|it| self.withdraw(it, reason, keeps_orders))
+    }
+
+    fn withdraw(&mut self, listing: usize, reason: &str, keeps_orders: bool) -> Result<()> {
+        let end = reason.floor_char_boundary(WithdrawalReason::EMPTY.padded().len());
+        let reason = WithdrawalReason::new(&reason[..end])?;
+        let (envelope, symbol) = (Envelope::INTERNAL, self.known.mirrors[listing].symbol);
+        self.send(WithdrawMirror { envelope, symbol, reason, keeps_orders }.into())
+    }
+
+    /// Does what the events have called for.
+    pub(crate) fn mend(&mut self) -> Result<()> {
+        while let Some((listing, reason)) = self.known.refused.pop_first() {
+            self.known.mirrors[listing].book = SourceBook::default();
+            self.withdraw(listing, reason, false)?;
+        }
+        while let Some(listing) = self.known.incomplete.pop_first() {
+            self.known.mirrors[listing].book.tell_anew();
+            self.send_update(listing, Instant::now())?;
+        }
+        Ok(())
+    }
+
+    /// Stored time of a recorded market is this from here on.
+    pub(crate) fn tick(&mut self, time: Stamp) -> Result<()> {
+        let origin = Origin { number: 0, ..self.slot.origin() };
+        let tick = Tick { envelope: Envelope { origin, deadline: time, ..Envelope::INTERNAL } };
+        self.send(tick.into())
+    }
+
+    pub(crate) fn send(&mut self, command: Command) -> Result<()> {
+        self.board().set_awaiting(true);
+        loop {
+            let put = match command.is_numbered() {
+                true => self.slot.add(command.clone(), Stamp::NEVER),
+                false => self.slot.put(&command),
+            };
+            if put.is_ok() {
+                self.sent += 1;
+                return Ok(());
+            }
+            self.wait()?;
+        }
+    }
+
+    pub(crate) fn wake(&self) {
+        self.slot.wake();
+    }
+
+    /// Waits until all that was sent is executed, and the gateway has seen it.
+    pub(crate) fn drain(&mut self) -> Result<()> {
+        while !self.poll()? {
+            self.wait()?;
+        }
+        Ok(())
+    }
+
+    fn wait(&self) -> Result<()> {
+        ensure!(!self.board().is_stopped(), "the exchange stops");
+        (self.may_wait)()?;
+        self.wake();
+        thread::park_timeout(WAIT);
+        Ok(())
+    }
+
+    /// Reads what was published. True: nothing is under way.
+    pub(crate) fn poll(&mut self) -> Result<bool> {
+        let (origin, known) = (self.slot.origin(), &mut self.known);
+        self.slot.poll(|seen| {
+            let is_own = Slot::is_own(&origin, &seen);
+            known.see(seen.event, is_own && seen.command.kind != Tick::KIND);
+            if is_own {
+                known.see_own(seen.event, seen.command);
+            }
+            Ok(())
+        })?;
+        known.compare_touched();
+        let is_done = known.answered == self.sent && known.board.served() >= known.sequence;
+        known.board.set_awaiting(!is_done);
+        Ok(is_done)
+    }
+}
+
+impl Known {
+    fn now(&self) -> Stamp {
+        Stamp(self.board.stamp.load(Ordering::Relaxed))
+    }
+
+    /// `is_asked`: it is what a mirror has asked for.
+    fn see(&mut self, event: &Event, is_asked: bool) {
+        let listing = |instrument| self.listings.get(&instrument).copied();
+        match event {
+            Event::CommandBegan(began) => {
+                self.compare_touched();
+                self.board.stamp.store(began.stamp.0, Ordering::Release);
+            }
+            Event::BookChanged(change) => {
+                let Some(listing) = listing(change.instrument) else { return };
+                lock(&self.board.gauges[listing]).book_changed(change);
+                self.touched.extend((!is_asked).then_some(listing));
+            }
+            Event::MirrorWithdrawn(it) => {
+                let Some(listing) = listing(it.instrument) else { return };
+                lock(&self.board.gauges[listing]).withdrawn(it.reason, self.now());
+            }
+            _ if is_asked => {}
+            Event::InstrumentDefined(it) => {
+                let is_it = |mirror: &Mirror| mirror.symbol == it.definition.symbol;
+                let Some(listing) = self.mirrors.iter().position(is_it) else { return };
+                self.mirrors[listing].instrument = it.instrument;
+                self.listings.insert(it.instrument, listing);
+            }
+            Event::MirrorSet(it) => {
+                let Some(listing) = listing(it.instrument) else { return };
+                let mirror = &mut self.mirrors[listing];
+                self.incomplete.extend((mirror.depth != it.policy.depth).then_some(listing));
+                (mirror.account, mirror.depth) = (it.account, it.policy.depth);
+            }
+            Event::OrderClosed(it) => {
+                let is_mirrors = |listing: &usize| self.mirrors[*listing].account == it.account;
+                self.incomplete.extend(listing(it.instrument).filter(is_mirrors));
+            }
+            Event::InstrumentStatusSet(it) if it.status == InstrumentStatus::Trading => {
+                self.incomplete.extend(listing(it.instrument));
+            }
+            _ => {}
+        }
+    }
+
+    fn see_own(&mut self, event: &Event, command: &CommandBegan) {
+        match event {
+            Event::CommandRefused(it) if command.kind == UpdateMirror::KIND => {
+                let Some(flight) = self.flights.front_mut() else { return };
+                flight.top = None;
+                self.refused.entry(flight.listing).or_insert(it.reason.as_str());
+            }
+            Event::CommandAnswered(_) => {
+                (self.answered, self.sequence) = (self.answered + 1, command.sequence);
+                let landed = self.flights.pop_front_if(|it| it.number == command.origin.number);
+                let Some(Flight { listing, received, top, .. }) = landed else { return };
+                let mut gauge = lock(&self.board.gauges[listing]);
+                gauge.arrived(received);
+                top.into_iter().for_each(|top| gauge.updated(top, command.stamp));
+            }
+            _ => {}
+        }
+    }
+
+    fn compare_touched(&mut self) {
+        while let Some(listing) = self.touched.pop_first() {
+            lock(&self.board.gauges[listing]).compare(self.now());
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! Plays a recording, and is the clock of the exchange meanwhile. What it sends for a wish that names its end
+//! depends on the recording and the log alone, never on how fast the machine is.
+
+use std::sync::Arc;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use marketdata::mirror::{ClockAnswer, ClockState, ClockWish, Speed};
+use protocol::mirror::{ClockAction, ClockMove, MoveClock};
+use protocol::{Envelope, MILLISECOND_NS, SCALE, SECOND_NS, Stamp};
+
+use crate::board::{Board, lock};
+use crate::gauge::ENDED;
+use crate::mirrors::{IDLE, Mirrors};
+use crate::rounds::Rounds;
+
+/// Time stops at each boundary of this length, so that streams are sent.
+const BEAT_NS: u64 = 100 * MILLISECOND_NS;
+/// After so many commands the exchange catches up, and clients have their turn.
+const BATCH: u64 = 256;
+
+pub struct Player {
+    mirrors: Mirrors,
+    board: Arc<Board>,
+    rounds: Rounds,
+    time: Stamp,
+    /// When the last step or run began.
+    busy: Stamp,
+    /// Of runs without an end.
+    speed: Speed,
+    /// None: the clock stands.
+    run: Option<Run>,
+    played: u64,
+    /// Commands that had been sent when all were executed last.
+    drained: u64,
+    has_ended: bool,
+}
+
+struct Run {
+    speed: Speed,
+    began: (Instant, Stamp),
+    until: Stamp,
+    /// Of whoever waits for its end.
+    answer: Option<ClockAnswer>,
+}
+
+impl Player {
+    /// The recording's first moment is in the book when this returns.
+    pub fn new(mirrors: Mirrors, rounds: Rounds, speed: Speed) -> Result<Player> {
+        let time = rounds.start();
+        let mut player = Player {
+            board: Arc::clone(mirrors.board()),
+            mirrors,
+            rounds,
+            time,
+            busy: time,
+            speed,
+            run: None,
+            played: 0,
+            drained: 0,
+            has_ended: false,
+        };
+        player.advance(time)?;
+        player.settle()?;
+        Ok(player)
+    }
+
+    /// Until the board is stopped. `is_held`: the clock stands until somebody moves it.
+    pub fn run(mut self, is_held: bool) -> Result<()> {
+        self.board.attend();
+        let mut outcome = if is_held { Ok(()) } else { self.run_on() };
+        while outcome.is_ok() && !self.board.is_stopped() {
+            outcome = self.turn();
+        }
+        let wishes = lock(&self.board.wishes).take().into_iter().flatten().map(|wish| wish.1);
+        for answer in self.run.and_then(|run| run.answer).into_iter().chain(wishes) {
+            answer(Err("the exchange stops".to_owned()));
+        }
+        outcome
+    }
+
+    fn turn(&mut self) -> Result<()> {
+        let wish = lock(&self.board.wishes).as_mut().and_then(|wishes| wishes.pop_front());
+        if let Some((wish, answer)) = wish {
+            return self.grant(wish, answer);
+        }
+        let Some(run) = self.run.as_ref().filter(|_| !self.board.is_short()) else {
+            return self.rest(IDLE);
+        };
+        let (time, until) = (self.next_stop(run), run.until);
+        if let Some(early) = run.early(time) {
+            return self.rest(early.min(IDLE));
+        }
+        let had_ended = self.has_ended;
+        self.advance(time)?;
+        if time == until {
+            return self.pause();
+        }
+        if until == Stamp::NEVER {
+            self.mirrors.mend()?;
+            if self.has_ended != had_ended {
+                self.run_on()?;
+            }
+        }
+        if self.mirrors.sent() - self.drained >= BATCH {
+            self.settle()?;
+        }
+        Ok(())
+    }
+
+    fn rest(&mut self, span: Duration) -> Result<()> {
+        if !self.mirrors.poll()? {
+            self.mirrors.wake();
+        }
+        self.tell();
+        thread::park_timeout(span);
+        self.mirrors.poll().map(drop)
+    }
+
+    /// A quiet stretch has fewer beats the faster it is played.
+    fn next_stop(&self, run: &Run) -> Stamp {
+        let beat = match run.speed {
+            _ if self.time.0 - self.busy.0 < SECOND_NS => BEAT_NS,
+            Speed::MAX => u64::MAX,
+            Speed(speed) => BEAT_NS * speed.div_ceil(10 * SCALE),
+        };
+        let boundary = Stamp((self.time.0 / beat + 1).saturating_mul(beat));
+        boundary.min(run.until).min(self.rounds.next_time().unwrap_or(Stamp::NEVER))
+    }
+
+    fn advance(&mut self, time: Stamp) -> Result<()> {
+        let received = Instant::now();
+        self.time = time;
+        self.mirrors.tick(time)?;
+        if self.rounds.next_time().is_none() && !std::mem::replace(&mut self.has_ended, true) {
+            eprintln!("outcry: {ENDED}; --loop plays it again and again");
+            self.mirrors.end(ENDED, true)?;
+        }
+        while let Some(step) = self.rounds.take(time) {
+            self.mirrors.follow(&step, received)?;
+            (self.busy, self.played) = (time, self.played + 1);
+        }
+        Ok(())
+    }
+
+    fn grant(&mut self, wish: ClockWish, answer: ClockAnswer) -> Result<()> {
+        let until = match wish.until(self.time) {
+            Ok(until) => until,
+            Err(why) => {
+                answer(Err(why));
+                return Ok(());
+            }
+        };
+        let ran_on = self.run.as_ref().is_some_and(|run| run.until == Stamp::NEVER);
+        self.pause()?;
+        match (wish.action, until) {
+            (ClockAction::Step, _) => {
+                let until = self.rounds.next_time().unwrap_or(Stamp(self.time.0 + BEAT_NS));
+                return self.begin(wish.action, Speed::MAX, until, Some(answer));
+            }
+            (ClockAction::Run, Some(until)) => {
+                let speed = wish.speed.unwrap_or(Speed::MAX);
+                return self.begin(wish.action, speed, until, Some(answer));
+            }
+            (ClockAction::Run, None) => {
+                self.speed = wish.speed.unwrap_or(self.speed);
+                self.run_on()?;
+            }
+            (ClockAction::Jump, Some(until)) => {
+                self.jump(until)?;
+                if ran_on {
+                    self.run_on()?;
+                }
+            }
+            (ClockAction::Pause | ClockAction::Jump, _) => {}
+        }
+        answer(Ok(self.settle()?));
+        Ok(())
+    }
+
+    /// Behind the recording's end time passes as the machine's does, for the other symbols.
+    fn run_on(&mut self) -> Result<()> {
+        let speed = if self.has_ended { Speed::REAL } else { self.speed };
+        self.begin(ClockAction::Run, speed, Stamp::NEVER, None)
+    }
+
+    fn begin(
+        &mut self,
+        action: ClockAction,
+        speed: Speed,
+        until: Stamp,
+        answer: Option<ClockAnswer>,
+    ) -> Result<()> {
+        let began = (self.rounds.moved.take().unwrap_or_else(Instant::now), self.time);
+        self.run = Some(Run { speed, began, until, answer });
+        self.busy = self.time;
+        self.log(action, speed, until)
+    }
+
+    fn pause(&mut self) -> Result<()> {
+        let run = self.run.take();
+        if run.is_some() {
+            self.log(ClockAction::Pause, Speed::MAX, self.time)?;
+        }
+        let state = self.settle()?;
+        if let Some(answer) = run.and_then(|run| run.answer) {
+            answer(Ok(state));
+        }
+        Ok(())
+    }
+
+    fn jump(&mut self, to: Stamp) -> Result<()> {
+        self.log(ClockAction::Jump, Speed::MAX, to)?;
+        if !self.has_ended {
+            self.mirrors.interrupt("the clock jumps")?;
+        }
+        self.mirrors.wake();
+        while let Some(step) = self.rounds.take(to) {
+            ensure!(!self.board.is_stopped(), "the exchange stops");
+            self.mirrors.follow(&step, Instant::now())?;
+        }
+        self.advance(to)?;
+        self.mirrors.resume();
+        Ok(())
+    }
+
+    fn log(&mut self, action: ClockAction, Speed(speed): Speed, until: Stamp) -> Result<()> {
+        let movement = ClockMove { action, speed, until };
+        self.mirrors.send(MoveClock { envelope: Envelope::INTERNAL, movement }.into())
+    }
+
+    /// Waits until clients can see all that was played.
+    fn settle(&mut self) -> Result<ClockState> {
+        self.mirrors.drain()?;
+        self.mirrors.mend()?;
+        self.mirrors.drain()?;
+        self.drained = self.mirrors.sent();
+        Ok(self.tell())
+    }
+
+    fn tell(&self) -> ClockState {
+        let end = || self.rounds.damage.clone().unwrap_or_else(|| ENDED.to_owned());
+        let state = ClockState {
+            time: self.time,
+            is_running: self.run.is_some(),
+            speed: self.run.as_ref().map_or(self.speed, |run| run.speed),
+            next: self.rounds.next_time(),
+            played: self.played,
+            round: self.rounds.round,
+            end: self.has_ended.then(end),
+        };
+        *lock(&self.board.clock) = Some(state.clone());
+        state
+    }
+}
+
+impl Run {
+    /// How long it is until a time of the recording is due.
+    fn early(&self, time: Stamp) -> Option<Duration> {
+        let recorded = u128::from(time.0 - self.began.1.0) * u128::from(SCALE);
+        let due = Duration::from_nanos_u128(recorded.checked_div(self.speed.0.into())?);
+        due.checked_sub(self.began.0.elapsed())
+    }
+}
