@@ -243,7 +243,7 @@ fn page(gateway: &Gateway<impl Dialect>) -> Page {
     }
     reports(&mut page, &gateway.host.reports());
     let desk = gateway.desk();
-    let apart = desk.link.clock_apart_ms() as f64 / 1_000.0;
+    let apart = desk.clock_apart_ms() as f64 / 1_000.0;
     page.gauge("clock_apart_seconds", "How far stored time is ahead of the clock", apart);
     page.gauge("pending_requests", "Requests that wait for their command", desk.pending.len());
     let max = desk.options.pending_max;

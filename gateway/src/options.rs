@@ -80,6 +80,20 @@ pub struct Options {
     pub rate_limits: bool,
     /// The newest orders whose way can be traced, if stages are measured at all.
     pub traced_orders: usize,
+    pub time: Time,
+    /// Of client order ids that are made up; none: by chance.
+    pub seed: Option<u64>,
+}
+
+/// What clients are told the time is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Time {
+    Machine,
+    /// Stored time, which follows a recording.
+    Recorded {
+        /// Anybody may stamp requests by the machine's clock, too.
+        own_clock: bool,
+    },
 }
 
 impl Default for Options {
@@ -114,6 +128,8 @@ impl Default for Options {
             origins: Vec::new(),
             rate_limits: true,
             traced_orders: 1_000_000,
+            time: Time::Machine,
+            seed: None,
         }
     }
 }

@@ -43,7 +43,7 @@ pub(crate) fn answer(gateway: &Gateway<impl Dialect>) -> Response {
     problems.of_node(gateway, &desk, &node);
     problems.of_feeds(&desk.views.venues);
     problems.of_reports(&gateway.host.reports());
-    let apart = desk.link.clock_apart_ms();
+    let apart = desk.clock_apart_ms();
     drop(desk);
     let Problems { grave, slight } = &problems;
     let state = grave.first().map_or("ready", String::as_str);

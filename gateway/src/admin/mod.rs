@@ -6,6 +6,7 @@ mod accounts;
 mod checkpoints;
 mod cluster;
 mod latency;
+mod mirror;
 mod orders;
 mod page;
 mod risk;
@@ -156,6 +157,10 @@ impl<D: Dialect> Admin<'_, D> {
             ("PUT", ["instruments", symbol, "rules"]) => self.set_rules(symbol).await,
             ("GET", ["instruments", symbol, "calendar"]) => self.calendar(symbol),
             ("PUT", ["instruments", symbol, "calendar"]) => self.set_calendar(symbol).await,
+            ("GET", ["instruments", symbol, "mirror"]) => self.mirror(symbol),
+            ("PUT", ["instruments", symbol, "mirror"]) => self.set_mirror(symbol).await,
+            ("GET", ["clock"]) => self.clock(),
+            ("POST", ["clock"]) => self.move_clock().await,
             ("GET", ["risk"]) => self.risk(),
             ("PUT", ["risk"]) => self.set_risk().await,
             ("DELETE", ["risk"]) => self.remove_risk().await,

@@ -23,7 +23,7 @@ impl<D: Dialect> Admin<'_, D> {
             json.flag_field("isRunning", node.is_running);
             json.text_field("durability", &node.durability);
             json.time_field("serverTime", desk.now());
-            json.number_field("clockApartMs", desk.link.clock_apart_ms());
+            json.number_field("clockApartMs", desk.clock_apart_ms());
             json.number_field("sequence", desk.views.sequence.0);
             json.time_field("stamp", desk.views.stamp);
             json.object_field("stateHash", |json| {

@@ -39,7 +39,7 @@ impl Desk {
         if !known.may(key_permission::USER_DATA) {
             return Err(ApiError::key());
         }
-        let (account, now) = (known.account, self.now());
+        let (account, now) = (known.account, self.link.now());
         let ends = Stamp(now.0.saturating_add(LIFE_NS));
         self.dialect.users.end_listen_keys(now);
         let keys = &mut self.dialect.users.listen_keys;
@@ -97,7 +97,7 @@ pub struct Subscriber {
 impl Subscriber {
     /// Listens to the accounts whose listen keys are among the names.
     pub fn join(&self, desk: &mut Desk, names: &[Name], is_combined: bool) {
-        let now = desk.now();
+        let now = desk.link.now();
         for name in names {
             let Some((account, key, ends)) =
                 desk.dialect.users.listen_keys.get(&*name.text).copied()

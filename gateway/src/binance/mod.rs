@@ -8,6 +8,7 @@
 //! ```
 
 pub mod answers;
+mod clock;
 pub mod console;
 pub mod endpoint;
 pub mod executions;
@@ -74,7 +75,7 @@ impl Binance {
             sessions: HashMap::new(),
             console: Console::default(),
             lives: life::Turn::default(),
-            ids: Cell::new((u64::from_le_bytes(seed), 0)),
+            ids: Cell::new((options.seed.unwrap_or(u64::from_le_bytes(seed)), 0)),
         })
     }
 
@@ -115,8 +116,9 @@ impl Dialect for Binance {
         self.streams.advance_feeds(now, &views.market, &views.venues);
     }
 
-    fn sweep(&mut self, now: Stamp) {
+    fn sweep(&mut self, now: Stamp, views: &Views) {
         self.users.end_listen_keys(now);
+        self.streams.tell_mirrors(|| views.host.mirrors());
     }
 
     fn wants_latency(&self) -> Wanted {

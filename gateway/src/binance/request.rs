@@ -31,6 +31,7 @@ use crate::desk::refusals::Asked;
 use crate::desk::signature::Verifiers;
 use crate::error::ApiError;
 use crate::json::TimeUnit;
+use crate::options::Time;
 use crate::wire::conduct::TURN;
 use accounts::Key;
 
@@ -295,7 +296,7 @@ impl Request<'_> {
         if let (None, None, Some(session)) =
             (credentials.key, credentials.signature, credentials.session)
         {
-            let deadline = deadline(self.params, now)?;
+            let deadline = self.deadline(desk, || still(desk, session).ok(), now)?;
             let key = still(desk, session)?;
             permitted(key, security)?;
             return Ok((session, deadline));
@@ -303,14 +304,43 @@ impl Request<'_> {
         self.check_key()?;
         let signature = credentials.signature.filter(|it| !it.is_empty());
         signature.ok_or_else(|| ApiError::mandatory("signature"))?;
-        let deadline = deadline(self.params, now)?;
         let key = ApiKey::new(credentials.key.unwrap_or("")).map_err(|_| key_format())?;
+        let deadline = self.deadline(desk, || desk.views.accounts.keys.get(&key), now)?;
         let known = desk.views.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
         if !credentials.is_signed_with(&key, &desk.views.verifiers) {
             return Err(ApiError::new(-1022, "Signature for this request is not valid."));
         }
         permitted(known, security)?;
         Ok((Caller { account: known.account, key, since: known.added }, deadline))
+    }
+
+    /// In a recorded market hours may pass while a command is on its way, so it has no deadline. Keys
+    /// without limits are the operator's tools, which know the machine's clock alone.
+    fn deadline<'d>(
+        &self,
+        desk: &'d Desk,
+        key: impl Fn() -> Option<&'d Key>,
+        now: Stamp,
+    ) -> Result<Stamp, ApiError> {
+        let checked = deadline(self.params, now);
+        let Time::Recorded { own_clock } = desk.options.time else { return checked };
+        let Err(error) = checked else { return Ok(Stamp::NEVER) };
+        let is_tool = key().is_some_and(|key| key.may(key_permission::UNLIMITED));
+        // The page cannot keep up with a fast clock, and nobody can repeat what a session sends.
+        if is_tool && self.credentials.signature.is_none() && error.code == -1021 {
+            return Ok(Stamp::NEVER);
+        }
+        if let Err(by_machine) = deadline(self.params, desk.link.now()) {
+            return Err(if own_clock { by_machine } else { error });
+        }
+        if own_clock || is_tool {
+            return Ok(Stamp::NEVER);
+        }
+        let text = format!(
+            "{} This market is recorded: take the time from /api/v3/time, or serve it with --own-clock.",
+            error.message
+        );
+        Err(ApiError::new(error.code, text))
     }
 }
 
@@ -416,7 +446,9 @@ pub static SUBSCRIBE: Endpoint =
     of_session("userDataStream.subscribe.signature", Security::UserData, &["apiKey"], &["filter"]);
 
 /// Requests about the connection itself that need no signature.
-static OF_SESSION: [Endpoint; 9] = [
+static OF_SESSION: [Endpoint; 11] = [
+    of_session("clock.status", Security::None, &[], &[]),
+    of_session("clock.move", Security::None, &["token", "action"], &["speed", "for", "until"]),
     of_session("console.logon", Security::None, &["token", "account"], &[]),
     of_session("session.status", Security::None, &[], &[]),
     of_session("session.logout", Security::None, &[], &[]),

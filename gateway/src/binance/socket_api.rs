@@ -13,7 +13,6 @@ use tokio::time::Instant;
 
 use super::Desk;
 use super::Gateway;
-use super::console;
 use super::endpoint::Caller;
 use super::executions;
 use super::params::Params;
@@ -26,6 +25,7 @@ use super::request::{
 };
 use super::rows::Rows;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrap};
+use super::{clock, console};
 use crate::desk::disconnect::Protection;
 use crate::desk::limits::{ClientId, Used, Visitor};
 use crate::error::ApiError;
@@ -360,6 +360,9 @@ impl Session<'_> {
             return self.refuse(desk, id, ApiError::mandatory("method"));
         };
         let method = method.strip_prefix("v3/").unwrap_or(method);
+        if method == "clock.move" {
+            return self.move_clock(desk, id, &params);
+        }
         let payload = || payload_of_ws(&params.pairs().collect::<Vec<_>>());
         let credentials = Credentials {
             key: params.get("apiKey"),
@@ -412,6 +415,18 @@ impl Session<'_> {
         self.answer(id, &Answer { result, used }, with_limits);
     }
 
+    fn move_clock(&mut self, desk: &mut Desk, id: &str, params: &Params<'_>) {
+        let reply = || Reply::Socket {
+            outbox: Unanswered::of(&self.outbox),
+            id: request_id(id),
+            with_limits: false,
+        };
+        match clock::move_clock(desk, self.opened.may_run, params, reply) {
+            Ok(()) => self.judge(None),
+            Err(error) => self.refuse(desk, id, error),
+        }
+    }
+
     /// A command was sent, so whoever signed it is known.
     fn protect(&mut self, desk: &Desk, params: &Params<'_>) {
         let named = params.get("apiKey").and_then(|key| ApiKey::new(key).ok());
@@ -453,6 +468,7 @@ impl Session<'_> {
                 self.logged_on = Some((caller, now));
                 Ok(self.status(desk))
             }
+            "clock.status" => crate::mirror::clock(desk.views.host.as_ref()),
             "session.status" => Ok(self.status(desk)),
             "session.logout" => {
                 self.logged_on = None;

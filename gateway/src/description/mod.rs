@@ -26,14 +26,21 @@ pub const OPENAPI_TEXT: &str = parts![
     "openapi/account",
     "openapi/server",
     "openapi/admin",
+    "openapi/mirrors",
     "openapi/components",
     "openapi/market-answers",
     "openapi/trading-answers",
     "openapi/admin-schemas",
+    "mirror-schemas",
 ];
 /// The WebSocket API, market streams and user data.
-pub const ASYNCAPI_TEXT: &str =
-    parts!["asyncapi/head", "asyncapi/streams", "asyncapi/requests", "asyncapi/events",];
+pub const ASYNCAPI_TEXT: &str = parts![
+    "asyncapi/head",
+    "asyncapi/streams",
+    "asyncapi/requests",
+    "asyncapi/events",
+    "mirror-schemas",
+];
 
 pub(crate) static OPENAPI: LazyLock<File> = LazyLock::new(|| file(OPENAPI_TEXT));
 pub(crate) static ASYNCAPI: LazyLock<File> = LazyLock::new(|| file(ASYNCAPI_TEXT));

@@ -1,10 +1,10 @@
 //! Moments that an operator goes back to, as tests do between cases. The way back is made of ordinary
-//! commands, so the log, its ids and its time go on, and every view and stream stays right.
+//! commands, so the log, its ids and its time go on, and every view and stream stays right. Mirrors go on
+//! as their sources do.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use accounts::{Account, Accounts, Order};
-use marketdata::Market;
 use protocol::command::{
     DefineAccount, LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithTerms, OrderRequest,
     OrderTerms, SetIdempotencyWindow, SetInstrumentStatus, Transfer, TransferId,
@@ -36,9 +36,9 @@ impl Checkpoint {
     pub fn of(views: &Views) -> Checkpoint {
         Checkpoint {
             stamp: views.stamp,
-            balances: balances(&views.accounts),
-            orders: open(&views.accounts),
-            statuses: statuses(&views.market),
+            balances: balances(views),
+            orders: open(views),
+            statuses: statuses(views),
         }
     }
 
@@ -52,7 +52,7 @@ impl Checkpoint {
         // The orders have the client order ids of some that were just closed.
         let window_s = Some(views.controls.idempotency_window_s).filter(|window_s| *window_s > 0);
         let mut way: Vec<Command> = window_s.map(|_| set_window(0)).into_iter().collect();
-        way.extend(openings(&views.market));
+        way.extend(openings(views));
         way.extend(self.transfers(views));
         way.extend(self.orders.iter().cloned());
         way.extend(self.closings());
@@ -62,7 +62,7 @@ impl Checkpoint {
 
     /// What gives everybody what he had.
     fn transfers(&self, views: &Views) -> Vec<Command> {
-        let now = balances(&views.accounts);
+        let now = balances(views);
         let places: BTreeSet<_> = self.balances.keys().chain(now.keys()).copied().collect();
         let (mut transfers, mut closed) = (Vec::new(), BTreeSet::new());
         for place in places {
@@ -106,8 +106,8 @@ impl Checkpoint {
 }
 
 /// Opens every market, so that orders can be placed.
-fn openings(market: &Market) -> impl Iterator<Item = Command> {
-    let closed = statuses(market).into_iter().filter(|it| it.1 != InstrumentStatus::Trading);
+fn openings(views: &Views) -> impl Iterator<Item = Command> {
+    let closed = statuses(views).into_iter().filter(|it| it.1 != InstrumentStatus::Trading);
     closed.map(|(symbol, _)| set_status(symbol, InstrumentStatus::Trading))
 }
 
@@ -124,23 +124,30 @@ fn set_status(symbol: Symbol, status: InstrumentStatus) -> Command {
     SetInstrumentStatus { envelope: Envelope::INTERNAL, symbol, status }.into()
 }
 
-fn statuses(market: &Market) -> Vec<(Symbol, InstrumentStatus)> {
-    market.instruments().map(|it| (it.definition.symbol, it.definition.status)).collect()
+fn statuses(views: &Views) -> Vec<(Symbol, InstrumentStatus)> {
+    let own = views.market.instruments().filter(|it| !views.controls.mirrors.contains_key(&it.id));
+    own.map(|it| (it.definition.symbol, it.definition.status)).collect()
 }
 
-fn balances(accounts: &Accounts) -> BTreeMap<(AccountId, AssetId), Amount> {
+fn local_accounts(views: &Views) -> impl Iterator<Item = &Account> {
+    let is_local = |it: &&Account| views.controls.mirrors.values().all(|set| set.account != it.id);
+    views.accounts.iter().filter(is_local)
+}
+
+fn balances(views: &Views) -> BTreeMap<(AccountId, AssetId), Amount> {
     let of_account = |account: &Account| {
         let id = account.id;
         let balances = account.balances.iter();
         let all = balances.map(move |(asset, it)| ((id, *asset), Amount(it.free.0 + it.locked.0)));
         all.collect::<Vec<_>>()
     };
-    accounts.iter().flat_map(of_account).collect()
+    local_accounts(views).flat_map(of_account).collect()
 }
 
 /// Commands that place all open orders as they are.
-fn open(accounts: &Accounts) -> Vec<Command> {
-    let ids = accounts.iter().flat_map(Account::open);
+fn open(views: &Views) -> Vec<Command> {
+    let accounts = &views.accounts;
+    let ids = local_accounts(views).flat_map(Account::open);
     let mut orders: Vec<&Order> = ids.filter_map(|id| accounts.order(id)).collect();
     orders.sort_unstable_by_key(|order| order.id);
     let mut lists: BTreeMap<OrderListId, Vec<&Order>> = BTreeMap::new();

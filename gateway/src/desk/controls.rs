@@ -1,9 +1,10 @@
-//! What operators set and no client sees: calendars, risk limits, kill switches. Trading rules stand
-//! with their instrument in the market.
+//! What operators set and no client sees: calendars, risk limits, kill switches, mirrors. Trading rules
+//! stand with their instrument in the market.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::command::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry, RiskLimits};
+use protocol::mirror::MirrorSet;
 use protocol::{AccountId, Event, InstrumentId};
 
 /// As the events tell it.
@@ -18,6 +19,7 @@ pub struct Controls {
     pub is_venue_stopped: bool,
     /// Accounts whose kill switch is engaged.
     pub stopped: BTreeSet<AccountId>,
+    pub mirrors: BTreeMap<InstrumentId, MirrorSet>,
 }
 
 impl Controls {
@@ -34,6 +36,12 @@ impl Controls {
                 };
             }
             Event::IdempotencyWindowSet(set) => self.idempotency_window_s = set.window_s,
+            Event::MirrorSet(set) => {
+                match set.account {
+                    AccountId::NONE => self.mirrors.remove(&set.instrument),
+                    _ => self.mirrors.insert(set.instrument, *set),
+                };
+            }
             Event::KillSwitchSet(set) => match (set.account, set.engaged) {
                 (AccountId::NONE, engaged) => self.is_venue_stopped = engaged,
                 (account, true) => {

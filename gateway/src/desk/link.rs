@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering, fence};
 use std::time::{Duration, Instant};
 
 use accounts::{Fill, Order, OrderList};
+use marketdata::mirror::{ClockAnswer, ClockState, ClockWish, Fidelity};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::event::CommandBegan;
@@ -270,6 +271,22 @@ pub trait Host: Send + Sync {
     fn has_all(&self, _question: u64) -> bool {
         true
     }
+
+    /// How true the mirrors are that this process keeps.
+    fn mirrors(&self) -> Vec<Fidelity> {
+        Vec::new()
+    }
+
+    /// That of the recorded market which this process plays.
+    fn clock(&self) -> Option<ClockState> {
+        None
+    }
+
+    /// Only where there is a clock.
+    fn move_clock(&self, _wish: ClockWish, _answer: ClockAnswer) {}
+
+    /// Clients are told of all commands up to this one.
+    fn served(&self, _sequence: Sequence) {}
 
     /// How far the events are that go to other machines; none: they do not.
     fn fanout(&self) -> Option<FanoutState> {

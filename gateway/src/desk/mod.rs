@@ -39,7 +39,7 @@ use protocol::{
 use rustc_hash::FxHashMap;
 
 use crate::latency::{Latency, Measured, Told, Wanted};
-use crate::options::Options;
+use crate::options::{Options, Time};
 use disconnect::Partings;
 use limits::{ClientId, Statuses, TooMany, TooManyOrders};
 use pending::{Pending, Waiting};
@@ -76,8 +76,8 @@ pub trait Dialect: Send + Sized + 'static {
     /// Everything that a feed has published up to `now` is in the views.
     fn feeds_settled(&mut self, _now: Stamp, _views: &Views) {}
 
-    /// Comes about once a second.
-    fn sweep(&mut self, _now: Stamp) {}
+    /// Comes about once a second, with the machine's time.
+    fn sweep(&mut self, _now: Stamp, _views: &Views) {}
 
     /// Whose latencies it tells to somebody, once a second.
     fn wants_latency(&self) -> Wanted {
@@ -154,8 +154,17 @@ impl<D: Dialect> Desk<D> {
         }
     }
 
+    /// The time of the market.
     pub fn now(&self) -> Stamp {
-        self.link.now()
+        match self.options.time {
+            Time::Machine => self.link.now(),
+            Time::Recorded { .. } => self.views.stamp,
+        }
+    }
+
+    /// How far stored time is ahead of that, in milliseconds.
+    pub fn clock_apart_ms(&self) -> i64 {
+        if self.options.time == Time::Machine { self.link.clock_apart_ms() } else { 0 }
     }
 
     /// Folds everything that was published: what a query needs that must not miss anything.
@@ -177,7 +186,7 @@ impl<D: Dialect> Desk<D> {
 
     /// Folds some of what a feed has published; true when there is more.
     pub fn pump_feed(&mut self) -> bool {
-        let now = self.now();
+        let now = self.link.now();
         let Desk { feed_link: Some(link), views, dialect, .. } = self else { return false };
         let polled = link.poll(now, RECORDS_PER_TURN, &mut |event: &FeedEvent, stamp| {
             views.venues.feeds.apply(event, stamp, |source| dialect.source_changed(source));
@@ -214,6 +223,7 @@ impl<D: Dialect> Desk<D> {
         if polled == Polled::All {
             self.dialect.settle(&self.views);
             self.views.settle();
+            self.views.host.served(self.views.sequence);
         }
         if polled != Polled::Some {
             self.reads.take(ready).into_iter().for_each(|read| (read.reader)(Ok(self)));
@@ -297,7 +307,7 @@ impl<D: Dialect> Desk<D> {
     /// Once a second: requests without an answer for too long are told that nobody knows. Without a
     /// leader that is so at once.
     pub fn sweep(&mut self) {
-        let now = self.now();
+        let now = self.link.now();
         if self.views.host.is_leaderless() {
             self.give_up(Duration::ZERO);
         }
@@ -305,7 +315,7 @@ impl<D: Dialect> Desk<D> {
             return;
         }
         self.swept = now;
-        self.dialect.sweep(now);
+        self.dialect.sweep(now, &self.views);
         self.give_up(ANSWER_TIMEOUT);
     }
 

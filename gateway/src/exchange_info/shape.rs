@@ -355,7 +355,8 @@ macro_rules! word {
 }
 word! {
     protocol::OrderKind protocol::StpMode protocol::InstrumentStatus protocol::RateLimitKind
-    protocol::RateLimitInterval protocol::KeyKind
+    protocol::RateLimitInterval protocol::KeyKind protocol::mirror::ImpactPolicy
+    protocol::mirror::QueuePolicy protocol::mirror::CrossingPolicy
 }
 
 /// `minPrice` → `min_price`.

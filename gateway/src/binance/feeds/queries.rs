@@ -1,4 +1,4 @@
-//! `GET /feed/v1/status`, `obi` and `book`.
+//! `GET /feed/v1/status`, `obi`, `book` and `mirror`.
 
 use marketdata::{FeedSource, Instrument};
 use protocol::{FeedState, Side, Stamp};
@@ -12,6 +12,7 @@ use crate::binance::params::Params;
 use crate::desk::venues::{Venues, own};
 use crate::error::ApiError;
 use crate::json::Json;
+use crate::mirror::write_fidelity;
 
 const LIMIT_DEFAULT: usize = 100;
 const LIMIT_MAX: usize = 5_000;
@@ -22,6 +23,7 @@ pub const ENDPOINTS: &[Endpoint] = &[
     query("", "/feed/v1/status", &[], &["symbol", "venue", "market"], weight::<2>, status),
     query("", "/feed/v1/obi", &["symbol"], &["venue", "market"], weight::<2>, obi),
     query("", "/feed/v1/book", &["symbol"], &["venue", "market", "limit"], weight::<5>, book),
+    query("", "/feed/v1/mirror", &[], &["symbol"], weight::<2>, mirror),
 ];
 
 /// What a request narrows the sources down to.
@@ -76,6 +78,20 @@ impl<'a> Asked<'a> {
 
 fn name_of(source: &FeedSource) -> String {
     format!("{}/{}", source.definition().venue, source.definition().market)
+}
+
+/// `mirror`: one object for each.
+fn mirror(desk: &Desk, call: &Call<'_>) -> Result<String, ApiError> {
+    let mut mirrors = desk.views.host.mirrors();
+    if let Some(symbol) = call.params.get("symbol") {
+        mirrors.retain(|it| it.symbol.as_str().eq_ignore_ascii_case(symbol));
+        if mirrors.is_empty() {
+            return Err(ApiError::symbol());
+        }
+    }
+    Ok(Json::list(call.unit, |json| {
+        mirrors.iter().for_each(|it| json.object(|json| write_fidelity(json, it)));
+    }))
 }
 
 /// `status`: one object for each source, and what is known of the log.

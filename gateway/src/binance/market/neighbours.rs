@@ -21,7 +21,7 @@ pub fn answer(method: &Method, path: &str, desk: &Desk) -> Option<String> {
             let rates = |instrument| desk.views.accounts.rates(AccountId::VENUE, instrument);
             Some(trade_fees(&desk.views.market, rates))
         }
-        path => constant(path, desk.link.now()),
+        path => constant(path, desk.now()),
     }
 }
 

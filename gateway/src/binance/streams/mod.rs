@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use marketdata::mirror::Fidelity;
 use marketdata::{FeedSource, Instrument, Market};
 use protocol::event::InstrumentDefined;
 use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
@@ -291,6 +292,14 @@ impl Streams {
         let stream = self.market_streams.iter_mut().find(|it| it.topic == MarketTopic::State);
         if let Some(stream) = stream {
             self.publisher.publish(&mut stream.audience, write);
+        }
+    }
+
+    /// Tells how true the mirrors are, if anybody listens.
+    pub fn tell_mirrors(&mut self, mirrors: impl FnOnce() -> Vec<Fidelity>) {
+        let mirrors = std::cell::LazyCell::new(mirrors);
+        for stream in self.venue_streams.iter_mut().filter(|it| it.topic == VenueTopic::Mirror) {
+            stream.tell_mirror(&mirrors, self.now, &mut self.publisher);
         }
     }
 

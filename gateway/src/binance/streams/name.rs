@@ -293,6 +293,8 @@ pub enum VenueTopic {
     Imbalance,
     /// One book over all venues.
     Consolidated,
+    /// How true our book is to the one that it mirrors.
+    Mirror,
 }
 
 impl VenueTopic {
@@ -300,6 +302,7 @@ impl VenueTopic {
         match text {
             "obi" => Some(VenueTopic::Imbalance),
             "consolidated" => Some(VenueTopic::Consolidated),
+            "mirror" => Some(VenueTopic::Mirror),
             _ => None,
         }
     }
@@ -310,6 +313,7 @@ impl fmt::Display for VenueTopic {
         f.write_str(match self {
             VenueTopic::Imbalance => "obi",
             VenueTopic::Consolidated => "consolidated",
+            VenueTopic::Mirror => "mirror",
         })
     }
 }

@@ -1,10 +1,11 @@
-//! One stream over all venues that have a symbol: its imbalances, or its consolidated book.
+//! One stream over all venues that have a symbol: its imbalances, its consolidated book, or its mirror.
 //!
 //! Our own book changes in stored time, those of other venues in the time of the feed. What is of one
 //! venue follows that one's time; the consolidated book follows both.
 
 use std::collections::BTreeSet;
 
+use marketdata::mirror::Fidelity;
 use marketdata::{FeedSource, Instrument};
 use protocol::{MILLISECOND_NS, Stamp};
 
@@ -13,6 +14,7 @@ use super::name::VenueTopic;
 use super::symbol_stream::Elapsed;
 use crate::binance::feeds;
 use crate::desk::venues::Venues;
+use crate::mirror::write_fidelity;
 
 /// How often a message is sent at most.
 pub(super) const INTERVAL_NS: u64 = 100 * MILLISECOND_NS;
@@ -73,6 +75,7 @@ impl VenueStream {
             return;
         }
         match self.topic {
+            VenueTopic::Mirror => {}
             VenueTopic::Consolidated => self.consolidate(elapsed, Some(own), view, publisher),
             VenueTopic::Imbalance => {
                 self.is_own_due = false;
@@ -92,7 +95,7 @@ impl VenueStream {
         publisher: &mut Publisher,
     ) {
         let Some(boundary) = elapsed.ends(INTERVAL_NS).last() else { return };
-        if self.due.is_empty() && !self.are_all_due {
+        if self.topic == VenueTopic::Mirror || self.due.is_empty() && !self.are_all_due {
             return;
         }
         if self.topic == VenueTopic::Consolidated {
@@ -105,6 +108,18 @@ impl VenueStream {
         for source in view.sources_of(&self.symbol).filter(is_due) {
             publisher.publish(&mut self.audience, |json| {
                 json.object(|json| feeds::source_obi(json, view, source, boundary));
+            });
+        }
+    }
+
+    pub(super) fn tell_mirror(&mut self, all: &[Fidelity], now: Stamp, publisher: &mut Publisher) {
+        for mirror in all.iter().filter(|it| *it.symbol.as_str().to_lowercase() == *self.symbol) {
+            publisher.publish(&mut self.audience, |json| {
+                json.object(|json| {
+                    json.word_field("e", "mirror");
+                    json.time_field("E", now);
+                    write_fidelity(json, mirror);
+                });
             });
         }
     }

@@ -241,6 +241,28 @@
           required: [id]
           properties:
             method: { const: session.subscriptions }
+      clock.status:
+        summary: Where the clock of a recorded market stands
+        x-result: { $ref: "#/components/schemas/Clock" }
+        payload:
+          required: [id]
+          properties:
+            method: { const: clock.status }
+      clock.move:
+        summary: Moves it, and answers when that is done
+        x-result: { $ref: "#/components/schemas/Clock" }
+        payload:
+          required: [params, id]
+          properties:
+            method: { const: clock.move }
+            params:
+              required: [token, action]
+              properties:
+                token: { type: string }
+                action: { enum: [pause, step, run, jump] }
+                speed: { type: [string, number], description: "0.001 to 1000000, or max" }
+                for: { type: integer, minimum: 0, description: Milliseconds }
+                until: { type: integer, minimum: 0, description: Milliseconds since 1970 }
       console.logon:
         summary: A session of any account, for operators
         x-result: { $ref: "#/components/schemas/Session" }

@@ -75,6 +75,10 @@
         summary: The books of all venues together
         x-streams: ["<s>@consolidated"]
         payload: { $ref: "#/components/schemas/ConsolidatedEvent" }
+      mirror:
+        summary: How true a mirror is to its source
+        x-streams: ["<s>@mirror"]
+        payload: { $ref: "#/components/schemas/Fidelity" }
       latency:
         summary: How fast orders are
         x-streams: ["!latency"]

@@ -317,3 +317,20 @@
       properties:
         client: { type: string }
         until: { $ref: "#/components/schemas/Time" }
+    MirrorPolicy:
+      type: object
+      properties:
+        impact: { enum: [turnover, update, delay, decay] }
+        impactMs: { type: integer, minimum: 1, maximum: 86400000 }
+        queue: { enum: [back, cube, square, pro-rata, front] }
+        crossing: { enum: [shown, whole] }
+        depth: { $ref: "#/components/schemas/Count" }
+        withdrawnStatus: { enum: [CANCEL_ONLY, HALT, BREAK, TRADING] }
+    ClockWish:
+      type: object
+      required: [action]
+      properties:
+        action: { enum: [pause, step, run, jump] }
+        speed: { type: [string, number], description: "0.001 to 1000000, or max" }
+        for: { type: integer, minimum: 0, description: Milliseconds }
+        until: { type: integer, minimum: 0, description: Milliseconds since 1970 }

@@ -1,0 +1,105 @@
+//! The policies of mirrors, and the clock of a recorded market.
+
+use marketdata::mirror::ClockWish;
+use protocol::Envelope;
+use protocol::mirror::{IMPACT_MS_MAX, MirrorPolicy, SetMirror};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use tokio::sync::oneshot;
+
+use super::{Admin, Answered, find_instrument, object, refusal};
+use crate::desk::Dialect;
+use crate::error::ApiError;
+use crate::exchange_info::shape::Word;
+use crate::mirror;
+
+/// What is left out stays as it is.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct NewPolicy {
+    impact: Option<String>,
+    impact_ms: Option<u32>,
+    queue: Option<String>,
+    crossing: Option<String>,
+    depth: Option<u32>,
+    withdrawn_status: Option<String>,
+}
+
+impl NewPolicy {
+    fn over(self, stands: MirrorPolicy) -> Result<MirrorPolicy, ApiError> {
+        let status =
+            word("withdrawnStatus", self.withdrawn_status, MirrorPolicy::WITHDRAWN_STATUSES);
+        let policy = MirrorPolicy {
+            impact: word("impact", self.impact, Word::all())?.unwrap_or(stands.impact),
+            impact_ms: self.impact_ms.unwrap_or(stands.impact_ms),
+            queue: word("queue", self.queue, Word::all())?.unwrap_or(stands.queue),
+            crossing: word("crossing", self.crossing, Word::all())?.unwrap_or(stands.crossing),
+            depth: self.depth.unwrap_or(stands.depth),
+            withdrawn_status: status?.unwrap_or(stands.withdrawn_status),
+        };
+        let wrong = || refusal(400, format!("impactMs: 1 to {IMPACT_MS_MAX}"));
+        policy.is_valid().then_some(policy).ok_or_else(wrong)
+    }
+}
+
+fn word<W: Word>(name: &str, sent: Option<String>, allowed: &[W]) -> Result<Option<W>, ApiError> {
+    let Some(sent) = sent else { return Ok(None) };
+    let texts: Vec<_> = allowed.iter().map(|word| word.text()).collect();
+    let found = allowed.iter().copied().find(|word| word.text() == sent);
+    found.map(Some).ok_or_else(|| refusal(400, format!("{name}: one of {}", texts.join(", "))))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Wish {
+    action: String,
+    /// A number or a text.
+    speed: Option<Box<RawValue>>,
+    r#for: Option<u64>,
+    until: Option<u64>,
+}
+
+impl<D: Dialect> Admin<'_, D> {
+    pub(super) fn mirror(&self, symbol: &str) -> Answered {
+        let stands = self.standing_mirror(symbol)?;
+        Ok(object(|json| mirror::write_policy(json, &stands.policy)))
+    }
+
+    pub(super) async fn set_mirror(&self, symbol: &str) -> Answered {
+        let stands = self.standing_mirror(symbol)?;
+        let policy = self.read::<NewPolicy>()?.over(stands.policy)?;
+        if policy != stands.policy {
+            self.submit(SetMirror { policy, ..stands }).await?;
+        }
+        Ok(object(|json| mirror::write_policy(json, &policy)))
+    }
+
+    /// The command that would set it as it is.
+    fn standing_mirror(&self, symbol: &str) -> Result<SetMirror, ApiError> {
+        let views = &self.desk()?.views;
+        let instrument = find_instrument(views, symbol)?;
+        let set = views.controls.mirrors.get(&instrument.id);
+        let found =
+            set.and_then(|set| Some((views.accounts.account(set.account)?.name, set.policy)));
+        let text = "this symbol is no mirror: start with --mirror or --market";
+        let (account, policy) = found.ok_or_else(|| refusal(404, text))?;
+        let symbol = instrument.definition.symbol;
+        Ok(SetMirror { envelope: Envelope::INTERNAL, symbol, account, policy })
+    }
+
+    pub(super) fn clock(&self) -> Answered {
+        mirror::clock(self.gateway.host.as_ref())
+    }
+
+    pub(super) async fn move_clock(&self) -> Answered {
+        self.clock()?;
+        let Wish { action, speed, r#for, until } = self.read()?;
+        let speed = speed.as_ref().map(|speed| speed.get().trim_matches('"'));
+        let wish =
+            ClockWish::new(&action, speed, (r#for, until)).map_err(|why| refusal(400, why))?;
+        let (sender, answer) = oneshot::channel();
+        // Whoever asked may have gone.
+        self.gateway.host.move_clock(wish, Box::new(move |state| drop(sender.send(state))));
+        mirror::moved(answer.await.map_err(|_| ApiError::shutting_down())?)
+    }
+}

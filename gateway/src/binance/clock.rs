@@ -1,0 +1,41 @@
+//! The clock of a recorded market at the WebSocket API. *Ours* (docs/mirror.md).
+
+use marketdata::mirror::ClockWish;
+
+use super::Desk;
+use super::params::Params;
+use super::reply::{Answer, Reply};
+use super::request::check_session_names;
+use crate::desk::access::{Rank, rank};
+use crate::desk::limits::Used;
+use crate::error::ApiError;
+use crate::mirror;
+
+/// `clock.move`: answered when the clock has done it, behind all events that this caused. It has no weight,
+/// since weights come back only when the clock moves.
+///
+/// Errors: it is not for whoever asks, or makes no sense.
+pub(super) fn move_clock(
+    desk: &Desk,
+    may_run: bool,
+    params: &Params<'_>,
+    reply: impl FnOnce() -> Reply,
+) -> Result<(), ApiError> {
+    check_session_names("clock.move", params)?;
+    let host = desk.views.host.as_ref();
+    if !may_run {
+        let text = "the clock is moved from this machine only, unless admin.remote is on";
+        return Err(ApiError::new(-1000, text).with_status(403));
+    }
+    if rank(&desk.options, host, params.required("token")?) != Some(Rank::Admin) {
+        return Err(ApiError::new(-1000, "send the admin token as `token`").with_status(401));
+    }
+    mirror::clock(host)?;
+    let ends = (params.integer("for")?, params.integer("until")?);
+    let wish = ClockWish::new(params.required("action")?, params.get("speed"), ends);
+    let (wish, reply) = (wish.map_err(|why| ApiError::new(-1130, why))?, reply());
+    let answer =
+        move |state| reply.send(Answer { result: mirror::moved(state), used: Used::NOTHING });
+    host.move_clock(wish, Box::new(answer));
+    Ok(())
+}

@@ -1,0 +1,41 @@
+    Fidelity:
+      type: object
+      required: [symbol, source, book, state, fidelity]
+      properties:
+        e: { const: mirror, description: Only in the stream }
+        E: { type: integer, description: Only in the stream }
+        symbol: { type: string }
+        source: { type: string }
+        book: { enum: [levels, orders, synthetic] }
+        state: { enum: [following, withdrawn] }
+        reason: { type: string }
+        withdrawals: { type: integer }
+        sourceUpdateId: { type: integer }
+        lastUpdateId: { type: integer }
+        updates: { type: integer }
+        equalUpdates: { type: integer }
+        fidelity: { type: [string, "null"], description: Percent of the time in which both books were equal }
+        watchedMs: { type: integer }
+        differedMs:
+          type: object
+          properties: { ownOrders: { type: integer }, withdrawn: { type: integer }, lag: { type: integer } }
+        bestPrice: { $ref: "#/components/schemas/Difference" }
+        spread: { $ref: "#/components/schemas/Difference" }
+        depth: { $ref: "#/components/schemas/Difference" }
+        delayNs:
+          type: object
+          properties: { p50: { type: integer }, p90: { type: integer }, p99: { type: integer }, max: { type: integer } }
+    Difference:
+      type: object
+      properties: { now: { type: string }, max: { type: string }, ms: { type: integer } }
+    Clock:
+      type: object
+      required: [time, running, speed, next, played, round, end]
+      properties:
+        time: { type: integer, description: Milliseconds since 1970 }
+        running: { type: boolean }
+        speed: { type: string }
+        next: { type: [integer, "null"], description: When the next update or trade is }
+        played: { type: integer }
+        round: { type: integer }
+        end: { type: [string, "null"], description: Why nothing more comes }

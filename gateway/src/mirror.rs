@@ -1,0 +1,85 @@
+//! Mirrors and the clock of a recorded market as JSON, the same in every API (docs/mirror.md).
+
+use marketdata::mirror::{ClockState, Difference, Fidelity, Speed};
+use protocol::MILLISECOND_NS;
+use protocol::mirror::MirrorPolicy;
+
+use crate::desk::Host;
+use crate::error::ApiError;
+use crate::exchange_info::shape::decimal_text;
+use crate::json::{Json, TimeUnit};
+
+pub(crate) fn write_fidelity(json: &mut Json, it: &Fidelity) {
+    json.text_field("symbol", it.symbol.as_str());
+    json.text_field("source", &it.source);
+    json.word_field("book", it.book);
+    json.word_field("state", if it.withdrawn.is_some() { "withdrawn" } else { "following" });
+    json.text_field("reason", it.withdrawn.unwrap_or_default().as_str());
+    json.number_field("withdrawals", it.withdrawals);
+    json.number_field("sourceUpdateId", it.source_update);
+    json.number_field("lastUpdateId", it.local_update.0);
+    json.number_field("updates", it.updates);
+    json.number_field("equalUpdates", it.equal_updates);
+    match it.score() {
+        Some(score) => json.text_field("fidelity", &format!("{}.{:02}", score / 100, score % 100)),
+        None => json.null_field("fidelity"),
+    }
+    json.number_field("watchedMs", it.watched_ns / MILLISECOND_NS);
+    json.object_field("differedMs", |json| {
+        json.number_field("ownOrders", it.own_ns / MILLISECOND_NS);
+        json.number_field("withdrawn", it.withdrawn_ns / MILLISECOND_NS);
+        json.number_field("lag", it.lag_ns / MILLISECOND_NS);
+    });
+    json.object_field("bestPrice", |json| write_difference(json, it.best_price));
+    json.object_field("spread", |json| write_difference(json, it.spread));
+    json.object_field("depth", |json| write_difference(json, it.depth));
+    json.object_field("delayNs", |json| {
+        for (name, delay) in ["p50", "p90", "p99", "max"].into_iter().zip(it.delay_ns) {
+            json.number_field(name, delay);
+        }
+    });
+}
+
+fn write_difference(json: &mut Json, it: Difference) {
+    json.decimal_field("now", it.now);
+    json.decimal_field("max", it.max);
+    json.number_field("ms", it.lasted_ns / MILLISECOND_NS);
+}
+
+pub(crate) fn write_policy(json: &mut Json, it: &MirrorPolicy) {
+    json.word_field("impact", it.impact.as_str());
+    json.number_field("impactMs", it.impact_ms);
+    json.word_field("queue", it.queue.as_str());
+    json.word_field("crossing", it.crossing.as_str());
+    json.number_field("depth", it.depth);
+    json.word_field("withdrawnStatus", it.withdrawn_status.as_str());
+}
+
+/// Where the clock stands. Errors: it is the machine's.
+pub(crate) fn clock(host: &dyn Host) -> Result<String, ApiError> {
+    let text = "the clock is the machine's: only that of `outcry serve --market` can be moved";
+    moved(Ok(host.clock().ok_or_else(|| ApiError::new(-1000, text).with_status(404))?))
+}
+
+/// What the clock has answered.
+pub(crate) fn moved(answer: Result<ClockState, String>) -> Result<String, ApiError> {
+    let it = answer.map_err(|why| ApiError::new(-1000, why).with_status(409))?;
+    Ok(Json::of(TimeUnit::Millisecond, |json| {
+        json.time_field("time", it.time);
+        json.flag_field("running", it.is_running);
+        match it.speed {
+            Speed::MAX => json.word_field("speed", "max"),
+            Speed(speed) => json.text_field("speed", &decimal_text(speed.into())),
+        }
+        match it.next {
+            Some(next) => json.time_field("next", next),
+            None => json.null_field("next"),
+        }
+        json.number_field("played", it.played);
+        json.number_field("round", it.round);
+        match &it.end {
+            Some(end) => json.text_field("end", end),
+            None => json.null_field("end"),
+        }
+    }))
+}
