@@ -9,6 +9,8 @@ use console::open::path_parser;
 
 use drill::{DrillBot, Failover};
 
+use crate::markets::{Market, Markets};
+
 /// Where `serve --demo` leaves its addresses and keys.
 pub(crate) const DEMO_ENV: &str = "./outcry-data/demo.env";
 
@@ -23,7 +25,13 @@ pub struct Cli {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run the exchange: REST, WebSocket API, streams and admin API on one port
-    Serve(Serve),
+    #[group(skip)]
+    Serve {
+        #[command(flatten)]
+        serve: Serve,
+        #[command(flatten)]
+        markets: Markets,
+    },
     /// Run a part of the exchange as a process of its own
     #[command(subcommand)]
     Run(Run),
@@ -46,6 +54,9 @@ pub enum Command {
     /// Turn other venues' definitions into instruments
     #[command(subcommand)]
     Instruments(Instruments),
+    /// Look at recordings of other markets, and convert them
+    #[command(subcommand)]
+    Market(Market),
     /// Print the log as a story and what it comes to: sequence, events hash, state hash
     Replay {
         /// Data folder, or a file that `bundle` made
@@ -217,7 +228,7 @@ pub struct Serve {
     /// Address and port, or a port of this machine alone; port 0 takes a free one
     #[arg(long, value_name = "ADDR")]
     pub listen: Option<String>,
-    /// Seed of the demo's bots
+    /// Seed of the demo's bots, and of all that is drawn with --lockstep
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
     /// Written when it serves: {"pid":…,"http":"http://…","ws":"ws://…"}

@@ -13,6 +13,7 @@ pub mod doctor;
 pub mod feed;
 pub mod import;
 pub mod load;
+pub mod markets;
 pub mod names;
 pub mod reading;
 pub mod repair;

@@ -17,8 +17,8 @@ use console::Signals;
 use outcry::cli::{Bench, Capture, Cli, ClusterCommand, Command, Drill, Run};
 use outcry::feed::{self, Feed};
 use outcry::{
-    admin, bench_colo, bundle, cluster, commands, copies, doctor, load, names, reading, repair,
-    report, serve, top,
+    admin, bench_colo, bundle, cluster, commands, copies, doctor, load, markets, names, reading,
+    repair, report, serve, top,
 };
 use story::plain::{Screen, shown};
 
@@ -75,8 +75,9 @@ fn run(command: Command) -> Result<bool> {
             }
             true
         }
-        Command::Serve(args) => {
-            serve::serve(&args, &signals_and_parent(args.with_parent)?).map(|()| true)?
+        Command::Market(market) => markets::market(market, out).map(|()| true)?,
+        Command::Serve { serve: args, markets } => {
+            serve::serve(&args, &markets, &signals_and_parent(args.with_parent)?).map(|()| true)?
         }
         Command::Run(Run::Node(args)) => {
             serve::run_node(&args, &signals_and_parent(args.with_parent)?).map(|()| true)?

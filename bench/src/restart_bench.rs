@@ -79,7 +79,7 @@ pub fn outcry(arguments: &[String]) -> Result<()> {
     let line = std::iter::once("outcry").chain(arguments.iter().map(String::as_str));
     let signals = &console::Signals::default();
     Ok(match <cli::Cli as clap::Parser>::try_parse_from(line)?.command {
-        cli::Command::Serve(args) => serve::serve(&args, signals),
+        cli::Command::Serve { serve, markets } => serve::serve(&serve, &markets, signals),
         cli::Command::Run(cli::Run::Node(args)) => serve::run_node(&args, signals),
         cli::Command::Run(cli::Run::Gateway(args)) => serve::run_gateway(&args, signals),
         _ => return Err("the bench has only `serve`, `run node` and `run gateway`".into()),

@@ -32,7 +32,7 @@ impl FromStr for Moment {
 }
 
 /// `2026-12-24`, `2026-12-24T13:43`, `2026-12-24 13:43:00.5Z` and what lies between.
-fn parse_time(text: &str) -> Option<Stamp> {
+pub fn parse_time(text: &str) -> Option<Stamp> {
     let (day, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
     let mut parts = numbers(day, '-');
     let day = days((parts.next()??, parts.next()??, parts.next()??))?;
@@ -97,7 +97,7 @@ impl fmt::Display for Moment {
 }
 
 /// Stored time as people write it: `2026-01-01T00:00:00.000000Z`.
-pub(crate) fn utc(stamp: Stamp) -> String {
+pub fn utc(stamp: Stamp) -> String {
     let micros = stamp.0 / 1_000;
     let (seconds, micros) = (micros / 1_000_000, micros % 1_000_000);
     let (year, month, day) = date(seconds / DAY_S);

@@ -57,7 +57,7 @@ fn be_outcry() {
     signal_hook::flag::register(SIGTERM, signals.stop.clone()).unwrap();
     let arguments = ["outcry"].into_iter().chain(arguments.iter().map(String::as_str));
     let done = match Cli::parse_from(arguments).command {
-        cli::Command::Serve(args) => outcry::serve::serve(&args, &signals),
+        cli::Command::Serve { serve, markets } => outcry::serve::serve(&serve, &markets, &signals),
         cli::Command::Run(cli::Run::Node(args)) => outcry::serve::run_node(&args, &signals),
         cli::Command::Run(cli::Run::Gateway(args)) => outcry::serve::run_gateway(&args, &signals),
         cli::Command::Load(args) => {
@@ -234,7 +234,7 @@ impl Setting {
     pub(super) fn begin_cluster(&self) {
         let arguments =
             ["outcry", "serve"].into_iter().chain(self.arguments.iter().map(String::as_str));
-        let cli::Command::Serve(args) = Cli::parse_from(arguments).command else {
+        let cli::Command::Serve { serve: args, .. } = Cli::parse_from(arguments).command else {
             panic!("not the settings of a server")
         };
         outcry::commands::begin_cluster(&args.settings).unwrap();

@@ -8,6 +8,7 @@
 mod filters;
 mod key;
 pub mod local;
+mod mirror;
 pub mod plan;
 mod reader;
 mod rehearsal;
@@ -21,6 +22,7 @@ mod tests;
 pub(crate) use filters::out_of_order;
 pub use key::{Material, SECRET_LENGTH_MAX};
 pub use local::{Durability, Fused, Local, SETTINGS, Waiting};
+pub use mirror::Mirror;
 pub use plan::{Plan, PlanError, plan};
 pub use source::{ConfigError, Effective, Place, Source};
 pub use venue::{Account, Deposit, Fees, Instrument, Key, Limits, RateLimit, Risk, Venue};

@@ -156,7 +156,7 @@ fn what_is_wrong_in_a_file_is_told_with_its_place() {
         "x = 1",
         "t.toml:1:1: unknown key `x` in the file; allowed: server, data, log, \
          threads, limits, cluster, admin, history, latency, feed, fanout, report, venue, instrument, \
-         account, deposit, fees, rate_limit, risk",
+         mirror, account, deposit, fees, rate_limit, risk",
     );
     check(
         "[log]\ndurability = \"fast\"",

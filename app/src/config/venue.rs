@@ -2,6 +2,7 @@
 
 use super::filters::filters;
 use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, public_key};
+use super::mirror::{self, Mirror};
 use super::reader::{Item, Result, Section};
 use super::rules;
 use super::source::{ConfigError, Source, nearest};
@@ -166,6 +167,7 @@ pub struct Venue {
     pub fees: Vec<Fees>,
     pub rate_limits: Vec<RateLimit>,
     pub risk: Vec<Risk>,
+    pub mirrors: Vec<Mirror>,
     pub limits: Limits,
 }
 
@@ -232,6 +234,7 @@ pub(crate) fn read(top: &mut Section<'_, '_>, read_file: ReadFile<'_>) -> Result
     for section in top.sections("instrument")? {
         reader.instrument(section)?;
     }
+    reader.venue.mirrors = mirror::read(top.sections("mirror")?)?;
     let definitions = reader.venue.instruments.iter().map(|it| &it.definition);
     reader.assets = definitions.flat_map(|it| [it.base, it.quote]).collect();
     for section in top.sections("account")? {
@@ -414,7 +417,9 @@ impl VenueReader<'_> {
     }
 
     fn asset(&self, name: &str, at: &Item<'_, '_>) -> Result<AssetName> {
-        let asset = AssetName::new(name).ok().filter(|asset| self.assets.contains(asset));
+        // Those of mirrors are known at the start, which refuses others.
+        let is_known = |it: &AssetName| self.assets.contains(it) || !self.venue.mirrors.is_empty();
+        let asset = AssetName::new(name).ok().filter(is_known);
         let unknown = || {
             let near = nearest(name, self.assets.iter().map(|it| it.as_str()));
             let what = format!("`{}`: no instrument has the asset {name:?}{near}", at.path);

@@ -1,5 +1,6 @@
 //! `outcry feed …`: books of other venues, live and from recordings.
 
+pub(crate) mod mirroring;
 mod record;
 pub(crate) mod serving;
 mod table;
@@ -82,6 +83,9 @@ pub struct Venues {
     /// Whole snapshots are asked for so often, needed or not; 0: only when needed
     #[arg(skip)]
     refresh_ns: u64,
+    /// Orders trade against the books
+    #[arg(skip)]
+    is_traded: bool,
 }
 
 impl Venues {
@@ -127,6 +131,7 @@ impl Venues {
         SessionOptions {
             depth_max: self.levels_max.unwrap_or(default.depth_max),
             refresh_ns: self.refresh_ns,
+            is_traded: self.is_traded,
             ..default
         }
     }

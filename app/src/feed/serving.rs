@@ -5,6 +5,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow};
 use console::Signals;
+use feed::adapter::Trade;
 use feed::escaped::Escaped;
 use feed::log::{FeedLog, FeedLogOptions};
 use feed::shell::clock::now_ns;
@@ -12,6 +13,7 @@ use feed::shell::{Failure, Listener};
 use protocol::{FeedEvent, SECOND_NS};
 
 use super::Venues;
+use super::mirroring::Following;
 use crate::config::local::FeedSettings;
 
 /// Notes are printed no more often than so many in so long; the others are counted.
@@ -52,11 +54,13 @@ impl Keeper {
         Ok(Some(Keeper { venues, log }))
     }
 
-    pub(crate) fn start(self) -> Result<Keeping> {
-        let Keeper { venues, log } = self;
+    pub(crate) fn start(self, mirrors: Option<Following>) -> Result<Keeping> {
+        let Keeper { mut venues, log } = self;
+        venues.is_traded = mirrors.is_some();
         let signals = Signals::default();
         let ours = Signals { stop: signals.stop.clone(), snapshot: signals.snapshot.clone() };
-        let listener = Telling { log, noted: 0, left_out: 0, since_ns: now_ns(), is_full: false };
+        let listener =
+            Telling { log, mirrors, noted: 0, left_out: 0, since_ns: now_ns(), is_full: false };
         let run = move || {
             let ended = super::run(&venues, listener, &ours).map(drop);
             if let Err(error) = &ended {
@@ -71,7 +75,7 @@ impl Keeper {
 
 impl Venues {
     /// As `[feed]` of the configuration has it.
-    fn configured(settings: &FeedSettings) -> Venues {
+    pub(super) fn configured(settings: &FeedSettings) -> Venues {
         let mut venues: Vec<String> = Vec::new();
         for (venue, _) in settings.sources.iter().filter_map(|it| it.split_once(':')) {
             if !venues.iter().any(|it| it == venue) {
@@ -91,6 +95,7 @@ impl Venues {
             bitget_channel: None,
             seconds: None,
             refresh_ns: 0,
+            is_traded: false,
         }
     }
 }
@@ -110,9 +115,10 @@ impl Keeping {
     }
 }
 
-/// Writes what the feed says into its log.
+/// Writes what the feed says into its log, and tells the mirrors.
 struct Telling {
     log: FeedLog,
+    mirrors: Option<Following>,
     noted: u32,
     left_out: u64,
     since_ns: u64,
@@ -140,8 +146,13 @@ impl Telling {
 
 impl Listener for Telling {
     fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<(), Failure> {
+        self.mirrors.as_mut().map_or(Ok(()), |it| it.changes(receive_ns, changes))?;
         changes.iter().for_each(|change| self.log.append(change));
         self.publish(receive_ns)
+    }
+
+    fn trade(&mut self, trade: &Trade) -> Result<(), Failure> {
+        Ok(self.mirrors.as_mut().map_or(Ok(()), |it| it.trade(trade))?)
     }
 
     fn note(&mut self, source: Option<u32>, note: &str) {

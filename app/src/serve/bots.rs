@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use clients::bots::{BotOptions, BotSymbol, Rates};
-use protocol::{InstrumentDefinition, Quantity, SCALE};
+use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
 
+use super::sources::is_mirrored;
 use super::{demo, joined, runtime, spawn};
-use crate::config::Config;
+use crate::config::{Config, Instrument};
 
 /// Requests a second of each bot: some 200 changes of the books together.
 const RATES: Rates = Rates { maker: 120, noise: 40, taker: 40 };
@@ -42,8 +43,8 @@ impl Bots {
         keys: &demo::Keys,
         seed: u64,
     ) -> Result<Bots> {
-        let definitions = demo.venue.instruments.iter().map(|it| &it.definition);
-        let traded = definitions.filter(|it| it.symbol.as_str() != demo::QUIET_SYMBOL);
+        let instruments = demo.venue.instruments.iter();
+        let traded = instruments.filter(|it| it.definition.symbol.as_str() != demo::QUIET_SYMBOL);
         let slower = Arc::new(AtomicU64::new(1));
         let options = BotOptions {
             ws,
@@ -80,7 +81,8 @@ impl Bots {
     }
 }
 
-fn symbol(definition: &InstrumentDefinition) -> BotSymbol {
+fn symbol(instrument: &Instrument) -> BotSymbol {
+    let definition = &instrument.definition;
     let (price, step) = (definition.reference_price, definition.filters.lot_size.step);
     // Whole steps of the usual notional.
     let units = u128::from(NOTIONAL) * u128::from(SCALE) * u128::from(SCALE);
@@ -95,6 +97,7 @@ fn symbol(definition: &InstrumentDefinition) -> BotSymbol {
         tick: definition.filters.price.tick,
         step,
         order_quantity: Quantity(quantity),
-        min_notional: definition.filters.notional.min,
+        min_notional: definition.filters.notional.min.max(definition.filters.min_notional.min),
+        is_mirror: is_mirrored(instrument),
     }
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clients::Credentials;
-use node::seal::{Sealer, random_bytes};
+use node::seal::{Sealer, random_bytes, write_key};
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
@@ -56,8 +56,9 @@ pub(super) fn missing_keys(state: &VenueState, sealer: &Sealer) -> Result<Vec<Co
         if key_of(state, name).is_some() {
             continue;
         }
-        let key = ApiKey::new(&draw()?).context("a key of 64 letters")?;
-        let sealed = sealer.seal(draw()?.as_bytes(), key.as_bytes())?;
+        let draw = |what: &[u8]| sealer.draw(&[what, name.as_bytes()]).map(letters);
+        let key = ApiKey::new(&draw(b"key")?).context("a key of 64 letters")?;
+        let sealed = sealer.seal(draw(b"secret")?.as_bytes(), key.as_bytes())?;
         let both = key_permission::TRADE | key_permission::USER_DATA;
         let unlimited = if is_unlimited { key_permission::UNLIMITED } else { 0 };
         let command = AddKey {
@@ -101,10 +102,18 @@ pub(super) fn keys(state: &VenueState, sealer: &Sealer) -> Result<Keys> {
 
 /// 64 letters and digits.
 pub(crate) fn draw() -> Result<String> {
+    random_bytes().map(letters)
+}
+
+fn letters(bytes: [u8; 64]) -> String {
     const CHARACTERS: &[u8; 64] =
         b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789ab";
-    let bytes: [u8; 64] = random_bytes()?;
-    Ok(bytes.iter().map(|byte| char::from(CHARACTERS[usize::from(byte & 63)])).collect())
+    bytes.iter().map(|byte| char::from(CHARACTERS[usize::from(byte & 63)])).collect()
+}
+
+/// A `secret.key` that is none: everybody who knows the seed has it, and with it the demo's keys.
+pub(super) fn write_seeded_key(data: &Path, seed: u64) -> Result<()> {
+    write_key(data, &std::array::from_fn(|at| seed.to_le_bytes()[at % size_of::<u64>()]))
 }
 
 /// The admin token of a folder; drawn the first time.

@@ -20,6 +20,7 @@ use tokio::sync::watch;
 use super::bots::Bots;
 use super::link::{FeedLog, SlotLink};
 use super::port::Port;
+use super::sources::is_mirrored;
 use super::{Start, demo, joined, page, past, runtime, spawn};
 use crate::admin::reachable;
 use crate::config::Durability;
@@ -75,8 +76,11 @@ impl Edge {
         }
         let thread = spawn("gateway", move || run(gateway, listener, bell))?;
         let bots = match (&start.demo, &demo) {
-            (Some(venue), Some((keys, _))) if !start.args.no_bots => {
-                Some(Bots::start(venue, vec![format!("ws://{address}")], keys, start.args.seed)?)
+            (Some(venue), Some((keys, _))) if !start.args.no_bots && !start.is_lockstep() => {
+                let mut venue = venue.clone();
+                let are_asked = start.sources.as_ref().is_some_and(|it| it.asked.mirror_bots);
+                venue.venue.instruments.retain(|it| are_asked || !is_mirrored(it));
+                Some(Bots::start(&venue, vec![format!("ws://{address}")], keys, start.args.seed)?)
             }
             _ => None,
         };

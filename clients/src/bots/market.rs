@@ -16,6 +16,8 @@ pub struct BotSymbol {
     pub order_quantity: Quantity,
     /// In the quote asset.
     pub min_notional: Amount,
+    /// Another market makes its prices, so the maker stays out.
+    pub is_mirror: bool,
 }
 
 /// Orders stand this far above the smallest notional, in percent: prices move.
@@ -85,6 +87,7 @@ pub(super) mod tests {
             step: Quantity::parse(step).unwrap(),
             order_quantity: Quantity(Quantity::parse(step).unwrap().0 * 20),
             min_notional: Amount::parse("5").unwrap(),
+            is_mirror: false,
         }
     }
 

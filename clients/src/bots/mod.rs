@@ -133,9 +133,10 @@ pub async fn run(
     // Each begins on a node of its own, as far as there are some.
     let nodes = |first| endpoints.iter().cycle().skip(first % endpoints.len());
     let seed = |lane| protocol::random::Random::lane(options.seed, lane).number();
-    let maker = Maker::new(&symbols, options.levels.min(LEVELS_MAX), seed(0));
+    let made: Vec<_> = symbols.iter().filter(|symbol| !symbol.is_mirror).cloned().collect();
+    let maker = Maker::new(&made, options.levels.min(LEVELS_MAX), seed(0));
     let rates = options.rates;
-    let mut maker = Bot::new("maker", maker, options.maker, &symbols, rates.maker);
+    let mut maker = Bot::new("maker", maker, options.maker, &made, rates.maker);
     let mut noise = Bot::new("noise", Noise::new(seed(1)), options.noise, &symbols, rates.noise);
     let mut taker = Bot::new("taker", Taker::new(seed(2)), options.taker, &symbols, rates.taker);
     for slower in [&mut maker.slower, &mut noise.slower, &mut taker.slower] {

@@ -7,6 +7,7 @@ use protocol::command::{
 };
 use protocol::event::{FeesSet, TransferExecuted};
 use protocol::instrument::{AssetName, Symbol};
+use protocol::mirror::{MirrorPolicy, MirrorSet};
 use protocol::{
     AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind,
     RateLimitInterval, RateLimitKind,
@@ -55,6 +56,7 @@ pub struct VenueState {
     pub idempotency_window_s: u32,
     pub trading: BTreeMap<Symbol, TradingRules>,
     pub calendars: BTreeMap<Symbol, Calendar>,
+    pub mirrors: BTreeMap<Symbol, MirrorPolicy>,
     /// An empty name is every account, every instrument.
     pub risk: BTreeMap<(AccountName, Symbol), RiskLimits>,
     /// Every transfer that was executed, by its id.
@@ -129,6 +131,7 @@ impl VenueState {
                     self.calendars.insert(*symbol, event.entries);
                 }
             }
+            Event::MirrorSet(event) => self.set_mirror(event),
             Event::RiskLimitsSet(event) => {
                 let account = self.names.get(&event.account).copied().unwrap_or_default();
                 let symbol = self.symbols.get(&event.instrument).copied().unwrap_or_default();
@@ -142,6 +145,14 @@ impl VenueState {
             }
             _ => {}
         }
+    }
+
+    fn set_mirror(&mut self, event: &MirrorSet) {
+        let Some(symbol) = self.symbols.get(&event.instrument) else { return };
+        match event.account {
+            AccountId::NONE => self.mirrors.remove(symbol),
+            _ => self.mirrors.insert(*symbol, event.policy),
+        };
     }
 
     fn set_fees(&mut self, event: &FeesSet) {

@@ -1,0 +1,79 @@
+//! The feed of `serve` as the source of mirrors.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, anyhow, ensure};
+use feed::adapter::Trade;
+use feed::shell::clock::now_ns;
+use feed::shell::venues::VENUE_NAMES;
+use feed::step::{Listing, Step};
+use feed::stepper::Stepper;
+use mirror::Live;
+use protocol::FeedEvent;
+
+use super::{Venues, is_symbol};
+use crate::config::local::FeedSettings;
+
+/// Asks the venues what these sources are, and adds them to those of the feed.
+pub(crate) fn listings(sources: &[String], settings: &mut FeedSettings) -> Result<Vec<Listing>> {
+    for source in sources {
+        let is_good = |(venue, symbol)| VENUE_NAMES.contains(&venue) && is_symbol(symbol);
+        ensure!(
+            source.split_once(':').is_some_and(is_good),
+            "--mirror {source}: expected VENUE:SYMBOL as in binance:BTCUSDT, of {}",
+            VENUE_NAMES.join(", ")
+        );
+    }
+    settings.sources.extend_from_slice(sources);
+    let all = Venues::configured(settings);
+    let mut options = all.options().context("[feed]")?;
+    let mirrored = Venues { symbols: sources.to_vec(), ..all };
+    for (market, venue) in options.markets.iter_mut().zip(&mirrored.venues) {
+        market.symbols = mirrored.symbols_of(venue);
+    }
+    eprintln!("outcry: asking for the filters of {}", sources.join(", "));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    runtime.block_on(feed::shell::listings(&options)).map_err(|cause| {
+        anyhow!("cannot mirror {cause}; [feed] in docs/configuration.md has addresses and a proxy")
+    })
+}
+
+/// Makes steps of what a feed says. When it goes, the mirrors are withdrawn.
+pub(crate) struct Following {
+    stepper: Stepper,
+    steps: Vec<Step>,
+    live: Live,
+}
+
+impl Following {
+    pub(crate) fn new(listings: Vec<Listing>, live: Live) -> Following {
+        Following { stepper: Stepper::new(listings), steps: Vec::new(), live }
+    }
+
+    pub(super) fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<()> {
+        self.stepper.changes(receive_ns, changes, &mut self.steps);
+        self.send(receive_ns)
+    }
+
+    pub(super) fn trade(&mut self, trade: &Trade) -> Result<()> {
+        self.stepper.trade(trade, &mut self.steps);
+        self.send(trade.receive_ns)
+    }
+
+    fn send(&mut self, receive_ns: u64) -> Result<()> {
+        if !self.steps.is_empty() {
+            let (now, ago) = (Instant::now(), now_ns().saturating_sub(receive_ns));
+            let received = now.checked_sub(Duration::from_nanos(ago)).unwrap_or(now);
+            self.live.follow(&self.steps, received)?;
+            self.steps.clear();
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Following {
+    fn drop(&mut self) {
+        // A node that takes nothing any more withdraws them at its next start.
+        let _ = self.live.end("the feed has ended");
+    }
+}

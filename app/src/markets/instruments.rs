@@ -1,0 +1,140 @@
+//! What other markets' symbols are here, and the commands that make them mirrors.
+
+use anyhow::{Context, Result, bail, ensure};
+use feed::step::Listing;
+use node::venue::VenueState;
+use protocol::command::{AccountName, DefineAccount, SetFees, Transfer, account_permission};
+use protocol::instrument::{AssetName, LotSize, PriceFilter, Symbol, filter};
+use protocol::mirror::{MirrorPolicy, SetMirror, WithdrawMirror};
+use protocol::{
+    Amount, Command, Envelope, FeeScope, InstrumentDefinition, InstrumentStatus, Price, Quantity,
+    SCALE, StpMode, Text, TransferDirection,
+};
+
+use crate::config::Venue;
+use crate::import::import_answer;
+
+/// Owns the orders of all sources.
+const ACCOUNT: &str = "outcry-mirror";
+/// Of each asset: more than any book holds.
+const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
+/// What the demo's accounts get of an asset that the demo does not have.
+const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
+/// Of a price and of a quantity, where the venue names none: clients take 0 for a bound.
+const FILTER_MAX: u64 = 90_000_000_000 * SCALE;
+
+/// Binance Spot's symbols keep their names, and so do those of a recording that has them once. Others get
+/// their venue as a suffix.
+pub(crate) fn define(listings: &[Listing], is_live: bool) -> Result<Vec<InstrumentDefinition>> {
+    let mut all: Vec<InstrumentDefinition> = Vec::new();
+    for listing in listings {
+        let Listing { venue, market, symbol, .. } = listing;
+        let same =
+            listings.iter().filter(|it| (&it.base, &it.quote) == (&listing.base, &listing.quote));
+        let suffix = match (venue.as_str(), market.as_str()) {
+            ("binance", "spot") => String::new(),
+            _ if !is_live && same.count() == 1 => String::new(),
+            ("binance", other) | (other, "spot") => format!("_{other}"),
+            _ => format!("_{venue}_{market}"),
+        };
+        let defined = definition(listing, &suffix.to_uppercase().replace('-', "_"))
+            .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
+        ensure!(
+            all.iter().all(|it| it.symbol != defined.symbol),
+            "{symbol} of {venue} and another one would both be {}: leave one out",
+            defined.symbol
+        );
+        all.push(defined);
+    }
+    Ok(all)
+}
+
+fn definition(listing: &Listing, suffix: &str) -> Result<InstrumentDefinition> {
+    let bundle = if listing.bundle == 1 { String::new() } else { listing.bundle.to_string() };
+    let base = AssetName::new(&format!("{bundle}{}", listing.base))?;
+    let quote = AssetName::new(&listing.quote)?;
+    let mut defined = match listing.exchange_info.as_ref().filter(|_| listing.market == "spot") {
+        Some(answer) => {
+            let imported = import_answer("its exchangeInfo", answer.as_bytes())?;
+            if let Some(refused) = imported.refused.first() {
+                bail!("{refused}");
+            }
+            *imported.instruments.first().context("its exchangeInfo has no symbol")?
+        }
+        None => by_grid(
+            listing,
+            InstrumentDefinition::open(Symbol::new(&format!("{base}{quote}"))?, base, quote),
+        ),
+    };
+    defined.symbol = Symbol::new(&format!("{}{suffix}", defined.symbol))?;
+    (defined.status, defined.reference_price) = (InstrumentStatus::Trading, listing.price);
+    Ok(defined)
+}
+
+fn by_grid(listing: &Listing, mut open: InstrumentDefinition) -> InstrumentDefinition {
+    let (Listing { tick, lot, .. }, filters) = (listing, &mut open.filters);
+    filters.present = filter::PRICE | filter::LOT_SIZE | filter::NOTIONAL;
+    filters.price = PriceFilter { min: *tick, max: Price(FILTER_MAX), tick: *tick };
+    filters.lot_size = LotSize { min: *lot, max: Quantity(FILTER_MAX), step: *lot };
+    (filters.notional.min, filters.notional.max) =
+        (listing.notional_min, Amount(FILTER_MAX.into()));
+    InstrumentDefinition { default_stp_mode: StpMode::ExpireMaker, ..open }
+}
+
+/// Makes these instruments mirrors, all withdrawn, and ends the other mirrors of an earlier start.
+pub(crate) fn plan(
+    mirrored: &[InstrumentDefinition],
+    (configured, demo): (&Venue, Option<&Venue>),
+    state: &VenueState,
+) -> Result<Vec<Command>> {
+    let (envelope, account) = (Envelope::INTERNAL, AccountName::new(ACCOUNT)?);
+    let mut commands: Vec<Command> = Vec::new();
+    for (&symbol, &policy) in &state.mirrors {
+        let reason = Text::new("the exchange has started")?;
+        commands.push(match mirrored.iter().any(|it| it.symbol == symbol) {
+            true => WithdrawMirror { envelope, symbol, reason, keeps_orders: false }.into(),
+            false => SetMirror { envelope, symbol, account: Text::EMPTY, policy }.into(),
+        });
+    }
+    if !mirrored.is_empty() && !state.account_fees.contains_key(&account) {
+        let (name, permissions) = (account, account_permission::DEPOSIT);
+        commands.push(DefineAccount { envelope, name, trade_group: 0, permissions }.into());
+        commands
+            .push(SetFees { envelope, scope: FeeScope::Account, name, maker: 0, taker: 0 }.into());
+    }
+    commands.extend(deposits(mirrored, demo, state)?);
+    for &InstrumentDefinition { symbol, .. } in mirrored {
+        let table = |symbol| configured.mirrors.iter().find(|it| it.symbol == symbol);
+        let given = table(symbol).or(table(Symbol::EMPTY)).map(|it| it.policy);
+        let stands = state.mirrors.get(&symbol).copied();
+        let policy = given.or(stands).unwrap_or(MirrorPolicy::CONSERVATIVE);
+        if stands != Some(policy) {
+            commands.push(SetMirror { envelope, symbol, account, policy }.into());
+        }
+    }
+    Ok(commands)
+}
+
+fn deposits(
+    mirrored: &[InstrumentDefinition],
+    demo: Option<&Venue>,
+    state: &VenueState,
+) -> Result<Vec<Command>> {
+    let assets: std::collections::BTreeSet<_> =
+        mirrored.iter().flat_map(|it| [it.base, it.quote]).collect();
+    let mut commands = Vec::new();
+    for asset in assets {
+        let lacking = demo.filter(|demo| demo.deposits.iter().all(|it| it.asset != asset));
+        let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, DEMO_FUNDS));
+        for (account, amount) in users.chain([(AccountName::new(ACCOUNT)?, MIRROR_FUNDS)]) {
+            let transfer = Text::new(&format!("mirror/{account}/{asset}"))?;
+            let (envelope, direction) = (Envelope::INTERNAL, TransferDirection::Deposit);
+            if !state.transfers.contains_key(&transfer) {
+                commands.push(
+                    Transfer { envelope, transfer, account, asset, direction, amount }.into(),
+                );
+            }
+        }
+    }
+    Ok(commands)
+}

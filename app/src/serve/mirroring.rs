@@ -1,0 +1,128 @@
+//! The mirrors of a running exchange, on a thread of their own.
+
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use anyhow::{Result, ensure};
+use bus::{EventReader, GUEST_SLOTS, Slot, Waker};
+use engine::Engine;
+use marketdata::mirror::Speed;
+use mirror::{Board, Live, Mirrors, Player};
+use node::{Node, Running};
+use protocol::event::BookChanged;
+use protocol::{Event, LevelQuantity, Side};
+
+use super::sources::Sources;
+use super::{joined, spawn};
+use crate::feed::mirroring::Following;
+
+const SLOT: u8 = *GUEST_SLOTS.end() + 1;
+
+/// A slot of a node that does not run yet.
+pub(super) struct Attached {
+    slot: Slot,
+    /// Goes on behind `before`.
+    reader: EventReader,
+    before: Vec<Event>,
+}
+
+/// Mirrors that have joined.
+pub(super) enum Ready {
+    Live(Live),
+    Recorded(Box<Player>),
+}
+
+pub(super) struct Mirroring {
+    thread: JoinHandle<Result<()>>,
+    board: Arc<Board>,
+}
+
+impl Attached {
+    pub(super) fn to(node: &mut Node, sources: &Sources, ring_bytes: usize) -> Result<Attached> {
+        let readers = node.readers().named("mirror");
+        let (mut slot, consumer) = Slot::new(SLOT, ring_bytes, &readers, Waker::default())?;
+        slot.join_once();
+        node.ingest.attach(consumer);
+        let before = standing(node.apply.engine(), sources);
+        Ok(Attached { slot, reader: EventReader::from_now(&readers)?, before })
+    }
+
+    /// The venue is set up.
+    pub(super) fn join(
+        self,
+        sources: &Sources,
+        running: &Running,
+        turn: impl FnMut() -> Result<()>,
+    ) -> Result<Ready> {
+        let Attached { mut slot, reader, before } = self;
+        slot.set_waker(running.waker());
+        // Nobody else has this slot, so any nonce tells the answer.
+        slot.join(1, turn)?;
+        slot.read_with(reader);
+        let node = running.handle();
+        let may_wait = Box::new(move || {
+            ensure!(node.is_running(), "the node failed");
+            Ok(())
+        });
+        let mirrors = Mirrors::new(slot, Arc::clone(&sources.board), &before, may_wait)?;
+        let speed = sources.asked.speed.unwrap_or(Speed::REAL);
+        Ok(match sources.rounds.take() {
+            Some(rounds) => Ready::Recorded(Box::new(Player::new(mirrors, rounds, speed)?)),
+            None => Ready::Live(Live::new(mirrors)),
+        })
+    }
+}
+
+/// The venue and the books that are to be mirrors, as events.
+fn standing(engine: &Engine, sources: &Sources) -> Vec<Event> {
+    let mut events = Vec::new();
+    engine.describe(&mut events);
+    for instrument in
+        sources.instruments.iter().filter_map(|it| engine.instrument_named(&it.symbol))
+    {
+        let Some(book) = engine.order_book(instrument) else { continue };
+        for &side in Side::ALL {
+            events.extend(book.levels(side).map(|engine::Level { price, quantity, orders }| {
+                let (update, quantity) = (book.last_update(), LevelQuantity::new(quantity));
+                Event::from(BookChanged { instrument, update, side, price, quantity, orders })
+            }));
+        }
+    }
+    events
+}
+
+impl Ready {
+    /// What a feed is to tell.
+    pub(super) fn following(&self, sources: &Sources) -> Option<Following> {
+        match self {
+            Ready::Live(live) => Some(Following::new(sources.listings.clone(), live.clone())),
+            Ready::Recorded(_) => None,
+        }
+    }
+
+    pub(super) fn start(self, sources: &Sources) -> Result<Mirroring> {
+        let (board, is_held) = (Arc::clone(&sources.board), sources.asked.lockstep);
+        let thread = spawn("mirror", move || {
+            let outcome = match self {
+                Ready::Live(live) => live.run(),
+                Ready::Recorded(player) => player.run(is_held),
+            };
+            outcome.or_else(|error| if board.is_stopped() { Ok(()) } else { Err(error) })
+        })?;
+        Ok(Mirroring { thread, board: Arc::clone(&sources.board) })
+    }
+}
+
+impl Mirroring {
+    /// Errors: it has ended, and [`Mirroring::stop`] says why.
+    pub(super) fn look_after(&self, running: &Running) -> Result<()> {
+        self.board.set_short(running.handle().is_short());
+        ensure!(!self.thread.is_finished(), "the mirror failed");
+        Ok(())
+    }
+
+    pub(super) fn stop(self) -> Result<()> {
+        self.board.stop();
+        joined(self.thread)
+    }
+}

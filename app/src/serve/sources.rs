@@ -1,0 +1,163 @@
+//! The markets that a start is to mirror or play. All is found out before the data folder is touched.
+
+use std::cell::Cell;
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Context, Result, ensure};
+use chronicle::moment::utc;
+use feed::escaped::Escaped;
+use feed::shell::clock::now_ns;
+use feed::step::{Detail, Listing};
+use gateway::options::Time;
+use mirror::{Board, Rounds, Steps};
+use node::offline::Folder;
+use protocol::{InstrumentDefinition, Stamp};
+use recorded::Recording;
+
+use crate::cli;
+use crate::config::{Config, Instrument, Source};
+use crate::feed::mirroring;
+use crate::markets::{Markets, instruments};
+
+/// Beside the default data folder, so many are looked at for a new one.
+const FOLDERS_MAX: u32 = 10_000;
+
+pub(super) struct Sources {
+    pub(super) asked: Markets,
+    pub(super) listings: Vec<Listing>,
+    /// What each of them is here.
+    pub(super) instruments: Vec<InstrumentDefinition>,
+    pub(super) board: Arc<Board>,
+    /// None: they are live.
+    pub(super) recorded_from: Option<Stamp>,
+    /// Until a player takes them.
+    pub(super) rounds: Cell<Option<Rounds>>,
+}
+
+impl Sources {
+    /// Their instruments join the demo's, or else the configuration's; those that it defines stay.
+    pub(super) fn open(
+        (args, markets): (&cli::Serve, &Markets),
+        config: &mut Config,
+        demo: Option<&mut Config>,
+    ) -> Result<Option<Sources>> {
+        if markets.is_empty() {
+            return Ok(None);
+        }
+        let is_alone = config.local.cluster.node == 0;
+        ensure!(is_alone, "--mirror and --market run on one node alone: leave cluster.node out");
+        let is_live = markets.market.is_empty();
+        let (listings, rounds) = match is_live {
+            true => (mirroring::listings(&markets.mirror, &mut config.local.feed)?, None),
+            false => {
+                prepare_recorded(args, markets, config)?;
+                open_recording(markets).map(|(listings, rounds)| (listings, Some(rounds)))?
+            }
+        };
+        let mut instruments = instruments::define(&listings, is_live)?;
+        add_instruments(&mut instruments, config, demo);
+        let listed: Vec<_> = instruments.iter().map(|it| it.symbol).zip(listings.clone()).collect();
+        for table in config.venue.mirrors.iter().filter(|it| !it.symbol.is_empty()) {
+            if listed.iter().all(|it| it.0 != table.symbol) {
+                eprintln!("outcry: {}: {} is not mirrored", table.source, table.symbol);
+            }
+        }
+        Ok(Some(Sources {
+            asked: markets.clone(),
+            listings,
+            instruments,
+            board: Arc::new(Board::new(&listed, is_live)?),
+            recorded_from: rounds.as_ref().map(Rounds::start),
+            rounds: Cell::new(rounds),
+        }))
+    }
+
+    /// Lines of the banner.
+    pub(super) fn announce(&self) {
+        for (it, instrument) in self.listings.iter().zip(&self.instruments) {
+            let made_up =
+                if it.detail == Detail::Synthetic { ", with a synthetic book" } else { "" };
+            let line = format!("{} is {}/{} {}", instrument.symbol, it.venue, it.market, it.symbol);
+            eprintln!("  mirror         {}{made_up}", Escaped(&line));
+        }
+        if let Some(from) = self.recorded_from {
+            let does = if self.asked.lockstep { "stands at" } else { "runs from" };
+            eprintln!("  clock          {does} {}; POST /admin/v1/clock moves it", utc(from));
+        }
+    }
+}
+
+/// Has it come with `--mirror` or `--market`?
+pub(super) fn is_mirrored(instrument: &Instrument) -> bool {
+    matches!(instrument.source, Source::Flag(_))
+}
+
+fn add_instruments(
+    all: &mut [InstrumentDefinition],
+    config: &mut Config,
+    demo: Option<&mut Config>,
+) {
+    let mut new = Vec::new();
+    for definition in all {
+        match config.venue.instruments.iter().find(|it| it.definition.symbol == definition.symbol) {
+            Some(configured) => *definition = configured.definition,
+            None => new.push(Instrument {
+                definition: *definition,
+                status_given: false,
+                trading: None,
+                calendar: None,
+                source: Source::Flag("mirror".to_owned()),
+            }),
+        }
+    }
+    let instruments = &mut demo.unwrap_or(config).venue.instruments;
+    instruments.retain(|old| new.iter().all(|it| it.definition.symbol != old.definition.symbol));
+    // First, where a page and a terminal look.
+    instruments.splice(0..0, new);
+}
+
+fn open_recording(markets: &Markets) -> Result<(Vec<Listing>, Rounds)> {
+    let options = recorded::Options { symbols: markets.symbol.clone() };
+    let recording = Recording::open(&markets.market, &options)?;
+    recording.warnings().iter().for_each(|warning| eprintln!("outcry: {}", Escaped(warning)));
+    let from = markets.from.unwrap_or_default().max(recording.start());
+    let listings = recording.listings().to_vec();
+    let open = move || {
+        // Behind its end there are the last books, and nothing after them.
+        let (mut steps, books) = (recording.steps(from)?, recording.listings().len());
+        let head: Vec<_> = steps.by_ref().take(books + 1).collect();
+        let goes_on = head.len() > books || head.iter().flatten().any(|step| step.time > from);
+        ensure!(goes_on || from == recording.start(), "the recording has ended by then");
+        Ok(Box::new(head.into_iter().chain(steps)) as Steps)
+    };
+    let rounds = Rounds::new(open, markets.loops).with_context(|| {
+        format!("cannot play from {}; `outcry market info` tells the span", utc(from))
+    })?;
+    Ok((listings, if markets.now { rounds.moved_to(Stamp(now_ns())) } else { rounds }))
+}
+
+fn prepare_recorded(args: &cli::Serve, markets: &Markets, config: &mut Config) -> Result<()> {
+    let is_named = config.is_given("data.directory");
+    let local = &mut config.local;
+    let is_used = |data: &Path| Folder::open(data).is_ok();
+    if is_used(&local.data_directory) {
+        let data = local.data_directory.display();
+        let beside = (2..FOLDERS_MAX).map(|number| format!("{data}-{number}"));
+        let new = beside.take_while(|_| !is_named).find(|it| !Path::new(it).exists());
+        let new = new.with_context(|| {
+            format!(
+                "{data} has a log, and a recorded market takes a new folder: name one with --data"
+            )
+        })?;
+        eprintln!("outcry: {data} has a log, so this recorded market is in {new}");
+        local.data_directory = new.into();
+    }
+    local.gateway.time = Time::Recorded { own_clock: markets.own_clock };
+    if markets.lockstep {
+        let can_move = args.demo || local.admin_token.is_some();
+        ensure!(can_move, "with --lockstep the admin token moves the clock: set admin.token");
+        local.gateway.seed = Some(args.seed);
+    }
+    Ok(())
+}
