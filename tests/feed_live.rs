@@ -6,7 +6,7 @@
 //! exchange answered are its books at their ids; and ids do not repeat within the life of a folder.
 
 #[path = "feed_live/proxy.rs"]
-mod proxy;
+pub(super) mod proxy;
 #[path = "feed_live/tls.rs"]
 mod tls;
 

@@ -13,6 +13,7 @@ mod faults;
 mod feed_captures;
 mod format;
 mod golden;
+mod mirror;
 mod model;
 mod model_equals_engine;
 mod nats;

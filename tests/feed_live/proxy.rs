@@ -25,32 +25,32 @@ const HEAD_LENGTH_MAX: usize = 16 << 10;
 
 /// How often what happens to a message of a book, of 1,000.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Faults {
-    pub(super) cut: u64,
-    pub(super) delay: u64,
-    pub(super) duplicate: u64,
-    pub(super) drop: u64,
-    pub(super) swap: u64,
-    pub(super) corrupt: u64,
+pub(crate) struct Faults {
+    pub(crate) cut: u64,
+    pub(crate) delay: u64,
+    pub(crate) duplicate: u64,
+    pub(crate) drop: u64,
+    pub(crate) swap: u64,
+    pub(crate) corrupt: u64,
     /// The connection stays open and nothing comes any more.
-    pub(super) hang: u64,
+    pub(crate) hang: u64,
     /// Of 1,000 snapshots, those that go wrong in some way.
-    pub(super) snapshot: u64,
+    pub(crate) snapshot: u64,
 }
 
 /// What has happened so far.
 #[derive(Debug, Default)]
-pub(super) struct Counts {
-    pub(super) messages: AtomicU64,
-    pub(super) cut: AtomicU64,
-    pub(super) delayed: AtomicU64,
-    pub(super) duplicated: AtomicU64,
-    pub(super) dropped: AtomicU64,
-    pub(super) swapped: AtomicU64,
-    pub(super) corrupted: AtomicU64,
-    pub(super) hung: AtomicU64,
-    pub(super) snapshots: AtomicU64,
-    pub(super) snapshots_spoilt: AtomicU64,
+pub(crate) struct Counts {
+    pub(crate) messages: AtomicU64,
+    pub(crate) cut: AtomicU64,
+    pub(crate) delayed: AtomicU64,
+    pub(crate) duplicated: AtomicU64,
+    pub(crate) dropped: AtomicU64,
+    pub(crate) swapped: AtomicU64,
+    pub(crate) corrupted: AtomicU64,
+    pub(crate) hung: AtomicU64,
+    pub(crate) snapshots: AtomicU64,
+    pub(crate) snapshots_spoilt: AtomicU64,
 }
 
 fn count(of: &AtomicU64) {
@@ -58,7 +58,7 @@ fn count(of: &AtomicU64) {
 }
 
 /// A good snapshot that came by: its path and what it says.
-pub(super) type Snapshot = (String, Value);
+pub(crate) type Snapshot = (String, Value);
 
 struct Shared {
     /// `host:port`; none while there is no venue.
@@ -72,14 +72,14 @@ struct Shared {
 }
 
 /// A running proxy; it ends when it is dropped.
-pub(super) struct Proxy {
+pub(crate) struct Proxy {
     address: SocketAddr,
     shared: Arc<Shared>,
     accepting: Option<JoinHandle<()>>,
 }
 
 impl Proxy {
-    pub(super) fn start(seed: u64) -> Proxy {
+    pub(crate) fn start(seed: u64) -> Proxy {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         let shared = Arc::new(Shared {
@@ -96,37 +96,37 @@ impl Proxy {
         Proxy { address, shared, accepting: Some(accepting) }
     }
 
-    pub(super) fn ws(&self) -> String {
+    pub(crate) fn ws(&self) -> String {
         format!("ws://{}", self.address)
     }
 
-    pub(super) fn http(&self) -> String {
+    pub(crate) fn http(&self) -> String {
         format!("http://{}", self.address)
     }
 
     /// From now on new connections go there; those that are open are cut.
-    pub(super) fn lead_to(&self, http: Option<&str>) {
+    pub(crate) fn lead_to(&self, http: Option<&str>) {
         let upstream = http.map(|it| it.trim_start_matches("http://").to_owned());
         *self.shared.upstream.lock().unwrap() = upstream;
         self.cut();
     }
 
-    pub(super) fn set(&self, faults: Faults) {
+    pub(crate) fn set(&self, faults: Faults) {
         *self.shared.faults.lock().unwrap() = faults;
     }
 
-    pub(super) fn cut(&self) {
+    pub(crate) fn cut(&self) {
         for stream in self.shared.open.lock().unwrap().drain(..) {
             let _ = stream.shutdown(Shutdown::Both);
         }
     }
 
-    pub(super) fn counts(&self) -> &Counts {
+    pub(crate) fn counts(&self) -> &Counts {
         &self.shared.counts
     }
 
     /// The snapshots since the last call, as the venue sent them.
-    pub(super) fn snapshots(&self) -> Vec<Snapshot> {
+    pub(crate) fn snapshots(&self) -> Vec<Snapshot> {
         std::mem::take(&mut self.shared.snapshots.lock().unwrap())
     }
 }

@@ -26,6 +26,7 @@ mod latency;
 mod limits;
 mod listen_keys;
 mod lists;
+mod markets;
 mod metrics;
 mod neighbours;
 mod orders;

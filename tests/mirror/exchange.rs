@@ -1,0 +1,133 @@
+//! An engine with one mirror, and an audit of its events at each command.
+
+use std::collections::BTreeMap;
+
+use ::feed::step::{Change, Step};
+use ::mirror::SourceBook;
+use engine::{Engine, RULES_VERSION};
+use protocol::mirror::{MirrorPolicy, SetMirror, SourceChange, UpdateMirror, UpdateScope};
+use protocol::*;
+use story::{Language, Slots, Story};
+
+pub(super) const INSTRUMENT: InstrumentId = InstrumentId(1);
+pub(super) const MIRROR: AccountId = AccountId(1);
+
+pub(super) struct Exchange {
+    pub(super) engine: Engine,
+    pub(super) now: Stamp,
+    /// Since they were taken last.
+    pub(super) events: Vec<Event>,
+    slots: Slots,
+    language: Language,
+    story: Story,
+    source: SourceBook,
+    depth: u32,
+    balances: BTreeMap<(AccountId, AssetId), Amount>,
+    /// The ledger of own impact, as its events tell it.
+    pub(super) taken: BTreeMap<(Side, Price, u64), Quantity>,
+}
+
+impl Exchange {
+    pub(super) fn new(policy: MirrorPolicy, lot: Quantity) -> Exchange {
+        let mut exchange = Exchange {
+            engine: Engine::new(),
+            now: Stamp(0),
+            events: Vec::new(),
+            slots: simulation::slots(),
+            language: Language::new(RULES_VERSION),
+            story: Story::new(),
+            source: SourceBook::default(),
+            depth: policy.depth,
+            balances: BTreeMap::new(),
+            taken: BTreeMap::new(),
+        };
+        let mut lines = format!("genesis;join;instrument XY X/Y lot {lot}../{lot}");
+        let much = 10u128.pow(24);
+        for name in ["source", "alice"] {
+            lines += &format!(";account {name};deposit {name} {much} X;deposit {name} {much} Y");
+        }
+        for line in lines.split(';').chain(["fees venue maker 0.001 taker 0.002"]) {
+            exchange.ask(line);
+        }
+        let [symbol, account] = ["XY", "source"].map(|it| Text::new(it).unwrap());
+        exchange.apply(SetMirror { envelope: Envelope::INTERNAL, symbol, account, policy }.into());
+        assert_eq!(exchange.refusals(), []);
+        exchange
+    }
+
+    /// A line of a story, which has to be read back as it is written.
+    pub(super) fn ask(&mut self, line: &str) {
+        let command = self.language.parse(line).unwrap().unwrap().command;
+        if line.starts_with("mirror") || line.starts_with("clock") {
+            let again = self.language.parse(&self.story.command_line(&command));
+            assert_eq!(again.unwrap().unwrap().command, command);
+        }
+        self.apply(command);
+    }
+
+    /// Gives what the engine was told; none: nothing, or that the source is lost.
+    pub(super) fn follow(&mut self, step: &Step) -> Option<(UpdateScope, Vec<SourceChange>)> {
+        self.now = step.time;
+        step.changes.iter().for_each(|change| self.source.apply(change));
+        if let Some(Change::Lost { .. }) = step.changes.first() {
+            self.ask("mirror XY lost gap");
+        }
+        if step.update != 0 {
+            self.source.touch();
+        }
+        let (scope, changes) = self.source.take_update(self.depth)?;
+        UpdateMirror::parts(INSTRUMENT, scope, &changes).for_each(|part| self.apply(part.into()));
+        Some((scope, changes))
+    }
+
+    pub(super) fn levels(&self, side: Side) -> impl Iterator<Item = (Price, Amount)> {
+        self.engine.order_book(INSTRUMENT).unwrap().levels(side).map(|it| (it.price, it.quantity))
+    }
+
+    /// Takes the events.
+    pub(super) fn refusals(&mut self) -> Vec<RejectReason> {
+        let refusal = |it| if let Event::CommandRefused(it) = it { Some(it.reason) } else { None };
+        self.events.drain(..).filter_map(refusal).collect()
+    }
+
+    /// Goes on with the engine that its snapshot gives.
+    pub(super) fn restart(&mut self) {
+        let mut saved = Vec::new();
+        self.engine.save(&mut saved);
+        self.engine = Engine::load(&saved).unwrap();
+    }
+
+    fn apply(&mut self, command: Command) {
+        let (_, command) = self.slots.place(&story::Step::new(command));
+        let (sequence, mut events) = (self.engine.last_sequence().next(), Vec::new());
+        self.engine.apply(&Sequenced { sequence, stamp: self.now, command: &command }, &mut events);
+        if let Command::DefineInstrument(_) | Command::DefineAccount(_) = command {
+            events.iter().for_each(|event| self.language.observe(event));
+            events.iter().for_each(|event| drop(self.story.line(event)));
+        }
+        self.audit(&events);
+        self.events.append(&mut events);
+    }
+
+    /// Every asset is conserved, and each entry of the ledger goes on from the one before.
+    fn audit(&mut self, events: &[Event]) {
+        let mut sums = [Amount::ZERO; 3];
+        for event in events {
+            match event {
+                Event::BalanceChanged(it) => {
+                    let before = self.balances.insert((it.account, it.asset), it.free + it.locked);
+                    sums[it.asset.0 as usize] += it.free + it.locked - before.unwrap_or_default();
+                }
+                Event::OrderFilled(it) => sums[it.commission_asset.0 as usize] += it.commission,
+                Event::TransferExecuted(it) => sums[it.asset.0 as usize] -= it.amount,
+                Event::ImpactChanged(it) => {
+                    let before = self.taken.insert((it.side, it.price, it.order), it.taken);
+                    assert_eq!(before.unwrap_or_default(), it.taken_before);
+                    self.taken.retain(|_, taken| !taken.is_zero());
+                }
+                _ => {}
+            }
+        }
+        assert_eq!(sums, [Amount::ZERO; 3], "{events:?}");
+    }
+}

@@ -1,0 +1,7 @@
+//! Mirrors in the engine: against a naive model of docs/mirror.md, against recordings, and rule by rule.
+
+mod exchange;
+mod model;
+mod policies;
+mod recordings;
+mod rules;

@@ -1,0 +1,174 @@
+//! Local orders among a mirror's, under every policy: fills, books and the ledger of own impact are the
+//! model's after each command.
+
+use std::collections::BTreeMap;
+
+use ::feed::step::{Change, Step};
+use protocol::mirror::*;
+use protocol::random::Random;
+use protocol::*;
+
+use super::exchange::{Exchange, MIRROR};
+use super::model::Model;
+
+pub(super) fn policies() -> Vec<MirrorPolicy> {
+    let mut all = Vec::new();
+    for &impact in ImpactPolicy::ALL {
+        for &queue in QueuePolicy::ALL {
+            let policy =
+                MirrorPolicy { impact, impact_ms: 700, queue, ..MirrorPolicy::CONSERVATIVE };
+            all.extend(
+                CrossingPolicy::ALL.iter().map(|&crossing| MirrorPolicy { crossing, ..policy }),
+            );
+        }
+    }
+    all
+}
+
+struct Pair {
+    exchange: Exchange,
+    model: Model,
+    /// Of local orders, which are counted from 0.
+    ids: Vec<OrderId>,
+    filled_as_maker: u64,
+}
+
+/// Follows the steps while a local trader joins, improves and takes the best prices. Gives how much of the
+/// resting orders was filled.
+pub(super) fn compare(
+    policy: MirrorPolicy,
+    (tick, lot): (Price, Quantity),
+    steps: &[Step],
+    seed: u64,
+) -> u64 {
+    println!("seed {seed}, {policy:?}");
+    let (book, source, fills) = Default::default();
+    let model = Model { policy, lot: lot.0, now: 0, is_trusted: false, book, source, fills };
+    let exchange = Exchange::new(policy, lot);
+    let mut pair = Pair { exchange, model, ids: Vec::new(), filled_as_maker: 0 };
+    let mut random = Random::new(seed);
+    for step in steps {
+        (pair.exchange.now, pair.model.now) = (step.time, step.time.0);
+        if random.chance(1, 4) {
+            pair.exchange.ask("tick");
+            pair.model.tick();
+        }
+        match (pair.exchange.follow(step), step.changes.first()) {
+            (Some((scope, changes)), _) => pair.model.update(scope, &changes),
+            (None, Some(Change::Lost { .. })) => pair.model.withdraw(),
+            (None, _) => {}
+        }
+        pair.check(step);
+        if random.chance(1, 6) {
+            pair.act(tick, &mut random);
+            pair.check(step);
+        }
+        if random.chance(1, 100) {
+            pair.exchange.restart();
+        }
+    }
+    pair.filled_as_maker
+}
+
+impl Pair {
+    fn act(&mut self, tick: Price, random: &mut Random) {
+        let open = self.model.book.iter().filter(|it| it.quantity > 0);
+        let open: Vec<u64> = open.filter_map(|it| it.name).collect();
+        if open.len() > 5 {
+            let name = random.pick(&open);
+            self.model.book.retain(|it| it.name != Some(name));
+            return self.exchange.ask(&format!("alice cancel #{}", self.ids[name as usize]));
+        }
+        let (side, lot) = (random.pick(Side::ALL), self.model.lot);
+        let best = self.exchange.levels(random.pick(&[side, side, side.opposite()])).next();
+        let Some((best, there)) = best.filter(|_| self.model.is_trusted) else { return };
+        let price = Price(random.pick(&[best.0, best.0, best.0 - tick.0, best.0 + tick.0]));
+        let quantity = Quantity(lot * (1 + random.below(there.0 as u64 / lot * 3 / 2)));
+        self.model.place(self.ids.len() as u64, side, price, quantity.0);
+        self.exchange.ask(&format!("alice {} {quantity} @ {price}", side.as_str().to_lowercase()));
+    }
+
+    fn check(&mut self, step: &Step) {
+        let mut fills = Vec::new();
+        for event in self.exchange.events.drain(..) {
+            match event {
+                Event::OrderAccepted(it) if it.request.account != MIRROR => self.ids.push(it.order),
+                Event::OrderFilled(it) if it.account != MIRROR => {
+                    let name = self.ids.binary_search(&it.order).unwrap() as u64;
+                    fills.push(((name, it.price), it.quantity.0));
+                    self.filled_as_maker += it.quantity.0 * u64::from(it.is_maker);
+                }
+                Event::CommandRefused(it) => panic!("{it:?} at {step:?}"),
+                _ => {}
+            }
+        }
+        let expected = self.model.fills.drain(..).map(|it| ((it.0, it.1), it.2));
+        assert_eq!(sums(fills), sums(expected), "fills at {step:?}");
+        for &side in Side::ALL {
+            let levels = self.exchange.levels(side).map(|it| (it.0, it.1.0 as u64));
+            let resting = self.model.book.iter().filter(|it| it.place.0 == side);
+            assert_eq!(sums(levels), sums(resting.map(|it| (it.place.1, it.quantity))), "{step:?}");
+        }
+        let taken = self.exchange.taken.iter().map(|(place, taken)| (*place, taken.0));
+        let expected = self.model.source.iter().map(|(place, known)| (*place, known.taken));
+        assert_eq!(sums(taken), sums(expected), "the ledger at {step:?}");
+    }
+}
+
+fn sums<K: Ord>(all: impl IntoIterator<Item = (K, u64)>) -> BTreeMap<K, u64> {
+    let mut sums = BTreeMap::new();
+    all.into_iter().filter(|it| it.1 > 0).for_each(|it| *sums.entry(it.0).or_default() += it.1);
+    sums
+}
+
+/// A market of a few levels around a price that wanders; now and then it is lost.
+fn random_steps(seed: u64) -> Vec<Step> {
+    let (mut random, mut middle, mut is_lost) = (Random::lane(seed, 1), 100u64, true);
+    let level = |side, price: u64, quantity: u64| Change::Level {
+        side,
+        price: Price(price * SCALE),
+        quantity: Quantity(quantity * SCALE),
+    };
+    let step = |count: u64| {
+        let side = random.pick(Side::ALL);
+        let away = |side, by: u64| if side == Side::Buy { middle - by } else { middle + by };
+        let changes = match random.below(100) {
+            draw if std::mem::take(&mut is_lost) || draw == 0 => {
+                let places = Side::ALL.iter().flat_map(|&it| (1..5u64).map(move |by| (it, by)));
+                let levels = places.map(|(it, by)| level(it, away(it, by), random.below(40)));
+                [Change::Whole].into_iter().chain(levels).collect()
+            }
+            1 => {
+                is_lost = true;
+                vec![Change::Lost { reason: "gap".to_owned() }]
+            }
+            2..8 => {
+                let next = away(side, 1);
+                let before = std::mem::replace(&mut middle, next);
+                vec![level(side.opposite(), before, random.below(40)), level(side, next, 0)]
+            }
+            8..35 => {
+                let price = Price(away(side, random.pick(&[0, 1, 1, 1, 1, 2])) * SCALE);
+                let quantity = Quantity(random.between(1, 12) * SCALE);
+                vec![Change::Trade { taker: side.opposite(), price, quantity }]
+            }
+            _ => vec![level(side, away(side, random.pick(&[1, 1, 1, 2, 3])), random.below(40))],
+        };
+        Step { time: Stamp(count * 30 * MILLISECOND_NS), changes, ..Step::default() }
+    };
+    (1..1_000).map(step).collect()
+}
+
+#[test]
+fn every_policy_does_what_the_model_does_and_none_does_what_another_does() {
+    let markets: Vec<_> = (0..8).map(|seed| (seed, random_steps(seed))).collect();
+    let mut outcomes = BTreeMap::new();
+    for policy in policies() {
+        let run = |(seed, steps): &(u64, Vec<Step>)| {
+            let policy = MirrorPolicy { depth: [0, 0, 0, 2][*seed as usize % 4], ..policy };
+            compare(policy, (Price(SCALE), Quantity(SCALE)), steps, *seed)
+        };
+        let filled: Vec<u64> = markets.iter().map(run).collect();
+        assert_eq!(outcomes.insert(filled, policy), None, "{policy:?}");
+    }
+}

@@ -1,0 +1,171 @@
+//! One exchange mirrors another through a proxy that does everything wrong. Both logs are the judges: each
+//! book that the mirror ever had is one that the source had, in the same order.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use engine::Engine;
+use node::offline::Folder;
+use protocol::mirror::UpdateScope;
+use protocol::{Amount, Command, Event, Price, Records, Sequenced, Side, Stamp, Text};
+use serde_json::json;
+use store::reader::From;
+use store::segment::LogKind;
+
+use super::{depth, fidelity, status};
+use crate::serve::child::{Server, Setting, until};
+use crate::serve::feed_live::proxy::{Faults, Proxy};
+use crate::serve::socket::Socket;
+
+/// Without faults.
+const CALM_SECONDS: u64 = 60;
+
+type Book = [Vec<(Price, Amount)>; 2];
+
+/// The book after each of some commands of a log, by update id.
+fn books(data: &Path, is_meant: impl Fn(&Command) -> bool) -> BTreeMap<u64, Book> {
+    let (folder, mut engine, mut books) =
+        (Folder::open(data).unwrap(), Engine::new(), BTreeMap::new());
+    let end = folder.committed().unwrap();
+    let mut reader = folder.reader(LogKind::Commands, From::Start, end).unwrap();
+    while let Some(frame) = reader.next(end).unwrap() {
+        for view in Records::new(frame.payload) {
+            let command = &Command::decode(&view.unwrap()).unwrap();
+            let (sequence, stamp) = (engine.last_sequence().next(), Stamp(frame.header.stamp));
+            engine.apply(&Sequenced { sequence, stamp, command }, &mut Vec::<Event>::new());
+            let instrument = engine.instrument_named(&Text::new("BTCUSDT").unwrap());
+            if let Some(book) =
+                instrument.and_then(|it| engine.order_book(it)).filter(|_| is_meant(command))
+            {
+                let levels = |side| book.levels(side).map(|it| (it.price, it.quantity)).collect();
+                books.insert(book.last_update().0, [Side::Buy, Side::Sell].map(levels));
+            }
+        }
+    }
+    books
+}
+
+struct Watch {
+    server: Server,
+    /// Local update ids, and the source's that they were said to stand for.
+    ids: BTreeMap<u64, u64>,
+}
+
+impl Watch {
+    fn count(&mut self, what: &str) -> u64 {
+        let said = fidelity(&self.server);
+        let number = |name: &str| said[name].as_u64().unwrap();
+        if number("updates") > 0 {
+            self.ids.insert(number("lastUpdateId"), number("sourceUpdateId"));
+        }
+        number(what)
+    }
+
+    fn until_more(&mut self, what: &str, more: u64) {
+        let before = self.count(what);
+        until(what, || self.count(what) >= before + more);
+    }
+
+    fn until_withdrawn(&self) {
+        until("it is withdrawn", || fidelity(&self.server)["state"] == "withdrawn");
+        let book = depth(&self.server);
+        assert_eq!(
+            json!([status(&self.server), book["bids"], book["asks"]]),
+            json!(["CANCEL_ONLY", [], []])
+        );
+    }
+
+    fn stay_calm(&mut self) {
+        let mut stream = Socket::open(&self.server.ws, "/ws/btcusdt@mirror");
+        let began = Instant::now();
+        while began.elapsed().as_secs() < CALM_SECONDS {
+            assert_eq!(stream.next()["state"], "following");
+            self.count("updates");
+        }
+        let said = fidelity(&self.server);
+        let differed = &said["differedMs"];
+        assert_eq!(
+            (&differed["ownOrders"], &differed["withdrawn"]),
+            (&json!(0), &json!(0)),
+            "{said}"
+        );
+        // A machine that stalls the process makes lag, which is no fault of the mirror.
+        let is_stalled = said["delayNs"]["max"].as_u64().unwrap() >= 100_000_000;
+        assert!(said["fidelity"] == "100.00" || is_stalled, "{said}");
+    }
+
+    fn bear_faults(&mut self, proxy: &Proxy) {
+        let (none, counts) = (Faults::default(), proxy.counts());
+        proxy.set(Faults { delay: 200, duplicate: 400, ..none });
+        until("both happened", || {
+            [&counts.delayed, &counts.duplicated].iter().all(|it| it.load(Ordering::Relaxed) > 2)
+        });
+        assert_eq!(self.count("withdrawals"), 0);
+        for faults in [
+            Faults { corrupt: 500, ..none },
+            Faults { drop: 500, ..none },
+            Faults { swap: 500, ..none },
+            Faults { cut: 500, ..none },
+        ] {
+            let before = self.count("withdrawals");
+            proxy.set(faults);
+            until("it is withdrawn", || self.count("withdrawals") > before);
+            proxy.set(none);
+            self.until_more("updates", 5);
+        }
+    }
+}
+
+#[test]
+fn an_exchange_mirrors_another_and_never_has_a_wrong_book() {
+    let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let [source, mirror] =
+        folders.each_ref().map(|it| Setting::demo(it.path()).set("server.rate_limits", "false"));
+    let (mut venue, proxy) = (source.start(), Proxy::start(1));
+    proxy.lead_to(Some(&venue.http));
+    let plain = mirror.with(&["--no-bots"]);
+    let mirror = (plain.clone().with(&["--mirror", "binance:BTCUSDT"]))
+        .set("feed.ws_urls", &format!("binance={}", proxy.ws()))
+        .set("feed.rest_urls", &format!("binance={}", proxy.http()));
+    let mut watch = Watch { server: mirror.start(), ids: BTreeMap::new() };
+    watch.until_more("updates", 1);
+    assert_eq!(Socket::open(&watch.server.ws, "/ws/btcusdt@trade").next()["e"], "trade");
+    watch.stay_calm();
+    watch.bear_faults(&proxy);
+
+    venue.process.kill();
+    proxy.lead_to(None);
+    watch.until_withdrawn();
+    let venue = source.start();
+    proxy.lead_to(Some(&venue.http));
+    watch.until_more("updates", 5);
+    assert_eq!(status(&watch.server), "TRADING");
+    let said = fidelity(&watch.server);
+    assert_eq!(said["updates"], said["equalUpdates"]);
+
+    // What a killed mirror has left in the book is gone before anybody can trade with it.
+    watch.server.process.kill();
+    watch.server = mirror.clone().set("feed.ws_urls", "binance=ws://127.0.0.1:1").start();
+    watch.until_withdrawn();
+    watch.server.stop();
+    let server = plain.start();
+    assert_eq!(status(&server), "TRADING");
+    server.stop();
+    venue.stop();
+
+    let truth = books(&source.data(), |_| true);
+    let mirrored = books(
+        &mirror.data(),
+        |command| matches!(command, Command::UpdateMirror(it) if it.is_last && it.scope != UpdateScope::Trades),
+    );
+    assert!(watch.ids.len() > 20);
+    watch.ids.iter().for_each(|(ours, theirs)| assert_eq!(mirrored[ours], truth[theirs]));
+    let mut from = 0;
+    for (id, book) in &mirrored {
+        let found = truth.range(from..).find(|it| it.1 == book);
+        from = *found.unwrap_or_else(|| panic!("the source never had book {id}")).0;
+    }
+    assert!(chronicle::verify::verify(&mirror.data(), &mut Vec::new()).unwrap());
+}

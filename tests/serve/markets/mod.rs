@@ -1,0 +1,25 @@
+//! Other markets inside a running exchange.
+
+mod live;
+mod recorded;
+
+use serde_json::Value;
+
+use super::child::Server;
+use super::http::Http;
+
+fn get(server: &Server, target: &str) -> Value {
+    Http::new(&server.http).get(target).ok()
+}
+
+fn fidelity(server: &Server) -> Value {
+    get(server, "/feed/v1/mirror?symbol=BTCUSDT")[0].take()
+}
+
+fn status(server: &Server) -> Value {
+    get(server, "/api/v3/exchangeInfo?symbol=BTCUSDT")["symbols"][0]["status"].take()
+}
+
+fn depth(server: &Server) -> Value {
+    get(server, "/api/v3/depth?symbol=BTCUSDT&limit=100")
+}
