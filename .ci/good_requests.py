@@ -132,6 +132,7 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetStatus": [{"status": "TRADING"}, {"status": "HALT"}],
         "adminSetRules": [{"bidLimitMultUp": "1.5"}],
         "adminSetCalendar": [{"entries": [{"days": "mon-fri", "time": "09:00:00", "status": "TRADING"}]}],
+        "adminSetMirror": [{"queue": "front"}],
         "adminReplaceOrder": [{"price": "102", "quantity": "2"}],
         "adminSetRisk": [{"account": "demo-b", "openOrdersMax": 50}],
         "adminSetAccountKillSwitch": [{"engaged": False}, {"engaged": True}],
@@ -147,6 +148,8 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
     if "/checkpoints/" in operation.path:
         change("POST", "checkpoints", {"name": "demo-b"})
     there = {"name": "demo-b", "symbol": "BNBUSDT", "key": name, "client": "nobody"}
+    if operation.path.endswith("/mirror"):
+        there["symbol"] = "BTCUSDT"
     if "id" in wanted:
         there["id"] = call("POST", "order", **SELL)["orderId"]
     return {part: there[part] for part in wanted}
