@@ -3,11 +3,11 @@
 
 use crate::{as_from_a_shell, call, cargo, tidy};
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::{env, fs};
 
 const BUDGET: Duration = Duration::from_secs(25 * 60);
 const FUZZ_SECONDS: u64 = 10;
@@ -42,7 +42,9 @@ fn all(root: &Path, steps: &mut Steps) -> Result<()> {
         call(as_from_a_shell(Command::new("sh")).current_dir(root).args(["-c", tests]))
     })?;
     steps.step("loom: rings, cursors", LOOM_MEND, || loom(root))?;
-    steps.cargo(root, "fuzz: build", "build -p fuzz", "cargo build -p fuzz")?;
+    // With the features that the tests had, so that nothing is built twice.
+    let build = "build --workspace --tests --bin fuzz";
+    steps.cargo(root, "fuzz: build", build, "cargo build -p fuzz")?;
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
     for pair in fuzz_targets(root)?.chunks(FUZZ_AT_ONCE) {
         let name = format!("fuzz: {}", pair.join(", "));
@@ -124,8 +126,12 @@ fn test_command(readme: &str) -> Result<&str> {
     bail!("README.md has no code block with a line that starts with `cargo test`")
 }
 
+fn fuzz_program(root: &Path) -> PathBuf {
+    root.join(env::var_os("CARGO_TARGET_DIR").unwrap_or("target".into())).join("debug/fuzz")
+}
+
 fn fuzz_targets(root: &Path) -> Result<Vec<String>> {
-    let output = cargo(root).args(["run", "--quiet", "-p", "fuzz", "--", "--list"]).output()?;
+    let output = Command::new(fuzz_program(root)).arg("--list").output()?;
     ensure!(output.status.success(), "cargo run -p fuzz -- --list: {}", output.status);
     let text = String::from_utf8(output.stdout)?;
     let targets: Vec<String> = text.lines().map(|line| line.trim().to_owned()).collect();
@@ -149,11 +155,13 @@ fn fuzz(root: &Path, targets: &[String], seed: u64) -> Result<()> {
 
 fn fuzz_one(root: &Path, target: &str, seed: u64) -> Result<()> {
     let limit = FUZZ_SECONDS + FUZZ_GRACE_SECONDS;
-    let again = format!("cargo run -p fuzz -- {target} --seconds {FUZZ_SECONDS} --seed {seed}");
+    let arguments = format!("{target} --seconds {FUZZ_SECONDS} --seed {seed}");
+    let again = format!("cargo run -p fuzz -- {arguments}");
     let output = as_from_a_shell(Command::new("timeout"))
         .current_dir(root)
         .args(["--kill-after=5", &limit.to_string()])
-        .args(again.split(' '))
+        .arg(fuzz_program(root))
+        .args(arguments.split(' '))
         .output()
         .context("cannot start `timeout` of coreutils")?;
     if output.status.success() {
