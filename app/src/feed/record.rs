@@ -120,6 +120,10 @@ impl Listener for Recording {
         }
     }
 
+    fn wants_descriptions(&self) -> bool {
+        true
+    }
+
     fn wants_trades(&self) -> bool {
         true
     }
