@@ -82,7 +82,7 @@ pub fn run(options: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
     Ok(())
 }
 
-fn captures() -> PathBuf {
+pub(crate) fn captures() -> PathBuf {
     let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures");
     std::env::var_os("OUTCRY_CAPTURES").map_or_else(beside, PathBuf::from)
 }

@@ -14,10 +14,12 @@ pub mod instructions;
 mod json;
 pub mod machine;
 pub mod measuring_bench;
+pub mod mirror_bench;
 mod path;
 pub mod pipeline_bench;
 pub mod report_bench;
 pub mod restart_bench;
+pub mod site;
 pub mod tape;
 pub mod workload;
 

@@ -1,7 +1,4 @@
-//! `bench engine`, `bench pipeline`, `bench cluster`, `bench gateway`, `bench feed`, `bench measuring`,
-//! `bench report`, `bench restart`: figures of the engine alone, of the path behind the ring, of the same
-//! among three nodes, of the exchange as a client sees it, of a feed's books, of what measuring costs, of
-//! reports, and of a start after a crash.
+//! `cargo xtask bench …`: one command for each part of docs/figures.md.
 #![allow(clippy::print_stdout, reason = "a tool talks to its terminal")]
 
 use std::path::PathBuf;
@@ -10,8 +7,8 @@ use std::process::ExitCode;
 use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
-    Result, cluster_bench, engine_bench, feed_bench, measuring_bench, pipeline_bench, report_bench,
-    restart_bench,
+    Result, cluster_bench, engine_bench, feed_bench, measuring_bench, mirror_bench, pipeline_bench,
+    report_bench, restart_bench, site,
 };
 use clap::{Parser, ValueEnum};
 use node::Waiting;
@@ -76,7 +73,9 @@ enum Arguments {
     Report(report_bench::Arguments),
     /// From the start of a killed exchange to its first answer
     Restart(restart_bench::Arguments),
-    /// The processes of the restart bench
+    /// A recorded market through feed, mirror, engine and event log
+    Mirror(mirror_bench::Arguments),
+    /// The processes of these two
     #[command(hide = true)]
     Outcry {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
@@ -146,7 +145,8 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Measuring(arguments) => measuring_bench::run(&arguments, tell),
         Arguments::Report(arguments) => report_bench::run(&arguments, tell),
         Arguments::Restart(arguments) => restart_bench::run(&arguments, tell),
-        Arguments::Outcry { arguments } => restart_bench::outcry(&arguments),
+        Arguments::Outcry { arguments } => site::outcry(&arguments),
+        Arguments::Mirror(arguments) => mirror_bench::run(&arguments, tell),
         Arguments::Pipeline {
             commands,
             latency,

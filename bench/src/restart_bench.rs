@@ -1,20 +1,17 @@
 //! How long a killed exchange with many open orders and a long tail of commands takes to answer an order.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::PathBuf;
-use std::process::{Child, Command};
-use std::thread;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use bus::Bus;
 use clap::Args;
 use clients::{Credentials, http};
 use colo::{Session, Update};
-use outcry::{cli, serve};
 use protocol::hash::hash_bytes;
 use protocol::{OrderId, Price, Quantity, SCALE, Side};
 
-use crate::pipeline_bench::Folders;
+use crate::site::{Process, Site, wait_for};
 use crate::{Result, machine};
 
 const KEY: &str = "restart";
@@ -22,8 +19,6 @@ const SECRET: &str = "the-secret-of-the-bench";
 /// Price levels of each side.
 const LEVELS: u64 = 5_000;
 const IN_FLIGHT: usize = 2_000;
-const PATIENCE: Duration = Duration::from_secs(300);
-const LOOK: Duration = Duration::from_millis(2);
 
 #[derive(Debug, Args)]
 pub struct Arguments {
@@ -48,7 +43,7 @@ pub struct Arguments {
 pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
     let Arguments { orders, tail, rounds, .. } = *arguments;
     tell(&machine::describe());
-    let site = Site::new(arguments.program.clone())?;
+    let site = Site::new(arguments.program.clone(), &configuration())?;
     let mut node = site.start(&["run", "node"])?;
     let mut gateway = Some(site.start(&["run", "gateway"])?);
     // It stays to the end: the node cancels the orders of a program that is gone.
@@ -74,21 +69,9 @@ pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
     Ok(())
 }
 
-/// The hidden command `outcry`: the processes that are measured.
-pub fn outcry(arguments: &[String]) -> Result<()> {
-    let line = std::iter::once("outcry").chain(arguments.iter().map(String::as_str));
-    let signals = &console::Signals::default();
-    Ok(match <cli::Cli as clap::Parser>::try_parse_from(line)?.command {
-        cli::Command::Serve { serve, markets } => serve::serve(&serve, &markets, signals),
-        cli::Command::Run(cli::Run::Node(args)) => serve::run_node(&args, signals),
-        cli::Command::Run(cli::Run::Gateway(args)) => serve::run_gateway(&args, signals),
-        _ => return Err("the bench has only `serve`, `run node` and `run gateway`".into()),
-    }?)
-}
-
 /// Places an order over REST. It must get the id after the last one: no order was forgotten.
 fn order(gateway: &Process, last: &mut u64) -> Result<()> {
-    let base = gateway.ready.split('"').find(|it| it.starts_with("http://")).ok_or("no address")?;
+    let base = gateway.http()?;
     let order = [
         ("symbol", "XY"),
         ("side", "BUY"),
@@ -106,86 +89,23 @@ fn order(gateway: &Process, last: &mut u64) -> Result<()> {
     }
 }
 
-fn wait_for(what: &str, mut is_there: impl FnMut() -> Result<bool>) -> Result<()> {
-    let began = Instant::now();
-    while !is_there()? {
-        if began.elapsed() > PATIENCE {
-            return Err(format!("waited {PATIENCE:?} in vain for {what}").into());
-        }
-        thread::sleep(LOOK);
-    }
-    Ok(())
+fn configuration() -> String {
+    format!(
+        "[log]\nsnapshot_interval_s = 0\n\
+         [[instrument]]\nsymbol = \"XY\"\nbase = \"X\"\nquote = \"Y\"\n\
+         [[account]]\nname = \"maker\"\nbalances = {{ X = \"100000000\", Y = \"10000000000\" }}\n\
+         [[account.key]]\nkey = \"{KEY}\"\nkind = \"hmac\"\nsecret = \"{SECRET}\"\n\
+         permissions = [\"TRADE\", \"USER_DATA\", \"UNLIMITED\"]\n"
+    )
 }
 
-/// Killed when dropped.
-struct Process {
-    child: Child,
-    /// What its ready file says.
-    ready: String,
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-/// The folders of the exchange, and the program that runs there.
-struct Site {
-    folders: Folders,
-    program: Option<PathBuf>,
-}
-
-impl Site {
-    fn new(program: Option<PathBuf>) -> Result<Site> {
-        let site = Site { folders: Folders::new(None)?, program };
-        let runtime = site.folders.shared_memory.path();
-        let configuration = format!(
-            "[data]\nruntime_directory = {runtime:?}\n[server]\nlisten = \"127.0.0.1:0\"\n\
-             [log]\nsnapshot_interval_s = 0\n\
-             [[instrument]]\nsymbol = \"XY\"\nbase = \"X\"\nquote = \"Y\"\n\
-             [[account]]\nname = \"maker\"\nbalances = {{ X = \"100000000\", Y = \"10000000000\" }}\n\
-             [[account.key]]\nkey = \"{KEY}\"\nkind = \"hmac\"\nsecret = \"{SECRET}\"\n\
-             permissions = [\"TRADE\", \"USER_DATA\", \"UNLIMITED\"]\n"
-        );
-        fs::write(site.path("bench.toml"), configuration)?;
-        Ok(site)
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.folders.data.path().join(name)
-    }
-
-    /// Starts a process and waits until it is ready.
-    fn start(&self, words: &[&str]) -> Result<Process> {
-        let (ready, said) = (self.path("ready"), self.path(&words.join("-")));
-        let mut command =
-            Command::new(self.program.clone().map_or_else(std::env::current_exe, Ok)?);
-        command.args(self.program.is_none().then_some("outcry")).args(words);
-        command.arg("--config").arg(self.path("bench.toml")).arg("--data").arg(self.path("data"));
-        let child = command.arg("--ready-file").arg(&ready).stderr(File::create(&said)?).spawn();
-        let child =
-            child.map_err(|it| format!("cannot start {:?}: {it}", command.get_program()))?;
-        let mut process = Process { child, ready: String::new() };
-        wait_for("a start", || match process.child.try_wait()? {
-            None => Ok(ready.exists()),
-            Some(_) => Err(fs::read_to_string(&said)?.trim_end().into()),
-        })?;
-        process.ready = fs::read_to_string(&ready)?;
-        fs::remove_file(&ready)?;
-        Ok(process)
-    }
-
-    /// Has the first snapshot made. That of the views is written last.
-    fn snapshot(&self) -> Result<()> {
-        Bus::find(&self.path("data"), "bench")?.ok_or("the node is gone")?.request_snapshot();
-        wait_for("the snapshot", || {
-            let mut names =
-                fs::read_dir(self.path("data/views"))?.flatten().map(|it| it.file_name());
-            Ok(names.any(|name| name.to_str().and_then(store::snapshot::sequence_of).is_some()))
-        })
-    }
+/// Has the first snapshot made. That of the views is written last.
+fn snapshot(site: &Site) -> Result<()> {
+    Bus::find(&site.path("data"), "bench")?.ok_or("the node is gone")?.request_snapshot();
+    wait_for("the snapshot", || {
+        let mut names = fs::read_dir(site.path("data/views"))?.flatten().map(|it| it.file_name());
+        Ok(names.any(|name| name.to_str().and_then(store::snapshot::sequence_of).is_some()))
+    })
 }
 
 /// A co-located program whose orders rest. It is alone, so their ids count from 1.
@@ -199,7 +119,7 @@ impl Trader {
         let mut trader = Trader { session: Session::open(site.path("data"), KEY)?, placed: 0 };
         let mut ids = (0..arguments.orders).map(|_| trader.place()).collect::<Result<Vec<_>>>()?;
         trader.listen(0)?;
-        site.snapshot()?;
+        snapshot(site)?;
         for canceled in 0..arguments.tail / 2 {
             ids.push(trader.place()?);
             let open = &mut ids[canceled as usize..];

@@ -32,7 +32,7 @@ usage: cargo xtask <what>
   golden                       rewrites the golden stories in tests/golden
   bench engine [...]           the engine, its book, the whole path, a naive book and the books of
                                others, side by side
-  bench pipeline|cluster|gateway|feed|measuring|report|restart [...]
+  bench pipeline|cluster|gateway|feed|measuring|report|restart|mirror [...]
                                release benchmarks; further arguments go to the bench
   bench operations a|b|c FILE  writes an operation file, for `outcry bench engine --ops`
   crash [--serve | --processes] [--runs N]
@@ -74,7 +74,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         [
             "bench",
             "pipeline" | "cluster" | "gateway" | "feed" | "measuring" | "report" | "restart"
-            | "operations",
+            | "mirror" | "operations",
             ..,
         ] => call(bench(&root.join("bench/Cargo.toml")).arg("--").args(&arguments[1..])),
         ["crash"] => crash(root, "1000").and_then(|()| crash_serve(root, "500")),

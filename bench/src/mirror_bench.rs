@@ -1,0 +1,114 @@
+//! A recording of BTCUSDT through feed, mirror, engine, event log and the gateway's views: as fast as it
+//! goes, beside the feed alone; and at its own speed, for the delay.
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use clap::Args;
+use clients::http;
+use recorded::Recording;
+
+use crate::feed_bench::captures;
+use crate::figures::{grouped, median};
+use crate::site::{Process, Site};
+use crate::{Result, machine};
+
+const RECORDING: &str = "binance-hftbacktest/spot_btcusdt_20240808.gz";
+const CONFIGURATION: &str = "[admin]\ntoken = \"bench\"\n";
+const DAY_MS: u64 = 86_400_000;
+
+#[derive(Debug, Args)]
+pub struct Arguments {
+    /// Of BTCUSDT, at most a day; by default one in OUTCRY_CAPTURES
+    #[arg(long, value_name = "FILE")]
+    recording: Option<PathBuf>,
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..))]
+    rounds: u8,
+    /// How long it is played at its own speed
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=25))]
+    seconds: u64,
+    /// Measure this build of `outcry` instead of the bench's own
+    #[arg(long)]
+    program: Option<PathBuf>,
+}
+
+pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
+    let file = arguments.recording.clone().unwrap_or_else(|| captures().join(RECORDING));
+    let recording = Recording::open(std::slice::from_ref(&file), &recorded::Options::default())?;
+    let played = ["--market", file.to_str().ok_or("the name is no text")?, "--lockstep"];
+    tell(&machine::describe());
+    let (mut alone, mut whole, mut counts) = (Vec::new(), Vec::new(), [0; 3]);
+    for _ in 0..arguments.rounds {
+        let (began, mut changes) = (Instant::now(), 0);
+        for step in recording.steps(recording.start())? {
+            changes += step?.changes.len() as u64;
+        }
+        alone.push(began.elapsed().as_micros() as u64);
+        let (exchange, began) = (Exchange::start(arguments, &played)?, Instant::now());
+        let messages = exchange.run_for(DAY_MS, "max")?;
+        whole.push(began.elapsed().as_micros() as u64);
+        counts = [messages, number(&exchange.fidelity()?, "updates")?, changes];
+    }
+    tell(&row("a second", ["messages", "book updates", "levels, trades"]));
+    for (name, times) in [("the feed alone", alone), ("the whole way", whole)] {
+        tell(&row(name, counts.map(|count| grouped(count * 1_000_000 / median(&times).max(1)))));
+    }
+    delays(arguments, &played, tell)
+}
+
+/// Of the recording itself, and of a second exchange that mirrors the first over a WebSocket.
+fn delays(arguments: &Arguments, played: &[&str], tell: &mut dyn FnMut(&str)) -> Result<()> {
+    tell(&row("receipt to book at 1x, us", ["p50", "p90", "p99"]));
+    for (name, is_live) in [("--market", false), ("--mirror of that", true)] {
+        let source = Exchange::start(arguments, played)?;
+        let rest = format!("feed.rest_urls=binance={}", source.process.http()?);
+        let ws = rest.replace("rest_", "ws_").replace("http:", "ws:");
+        let live = ["--mirror", "binance:BTCUSDT", "--set", &rest, "--set", &ws];
+        let mirror = is_live.then(|| Exchange::start(arguments, &live)).transpose()?;
+        source.run_for(arguments.seconds * 1_000, "1")?;
+        let said = mirror.as_ref().unwrap_or(&source).fidelity()?;
+        let [p50, p90, p99] = ["p50", "p90", "p99"].map(|name| number(&said, name));
+        tell(&row(name, [p50?, p90?, p99?].map(|ns| ns / 1_000)));
+    }
+    Ok(())
+}
+
+fn row(name: &str, [first, second, third]: [impl std::fmt::Display; 3]) -> String {
+    format!("{name:<26}{first:>16}{second:>16}{third:>16}")
+}
+
+struct Exchange {
+    process: Process,
+    _site: Site,
+}
+
+impl Exchange {
+    fn start(arguments: &Arguments, options: &[&str]) -> Result<Exchange> {
+        let site = Site::new(arguments.program.clone(), CONFIGURATION)?;
+        Ok(Exchange { process: site.start(&[&["serve"], options].concat())?, _site: site })
+    }
+
+    fn ask(&self, method: &str, path: &str, body: &str) -> Result<String> {
+        let token = [("Authorization", "Bearer bench")];
+        Ok(http::request(self.process.http()?, method, path, &token, body)?.1)
+    }
+
+    /// Gives how many messages have been played.
+    fn run_for(&self, span_ms: u64, speed: &str) -> Result<u64> {
+        let wish = format!(r#"{{"action":"run","for":{span_ms},"speed":"{speed}"}}"#);
+        number(&self.ask("POST", "/admin/v1/clock", &wish)?, "played")
+    }
+
+    /// Errors: the book was not the source's after each update.
+    fn fidelity(&self) -> Result<String> {
+        let said = self.ask("GET", "/feed/v1/mirror?symbol=BTCUSDT", "")?;
+        let is_true = number(&said, "updates")?.max(1) == number(&said, "equalUpdates")?;
+        if is_true { Ok(said) } else { Err(format!("the mirror is wrong: {said}").into()) }
+    }
+}
+
+fn number(json: &str, name: &str) -> Result<u64> {
+    let rest = json.split_once(&format!("\"{name}\":")).map(|it| it.1);
+    let number = rest.and_then(|rest| rest.split([',', '}']).next()?.parse().ok());
+    Ok(number.ok_or_else(|| format!("no {name} in {json}"))?)
+}

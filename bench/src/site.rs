@@ -1,0 +1,100 @@
+//! Processes of `outcry` in folders of their own, for benches that look at them from outside.
+
+use std::fs::{self, File};
+use std::path::PathBuf;
+use std::process::{Child, Command};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use outcry::{cli, serve};
+
+use crate::Result;
+use crate::pipeline_bench::Folders;
+
+const PATIENCE: Duration = Duration::from_secs(300);
+const LOOK: Duration = Duration::from_millis(2);
+
+/// The hidden command `outcry`: the processes that are measured.
+pub fn outcry(arguments: &[String]) -> Result<()> {
+    let line = std::iter::once("outcry").chain(arguments.iter().map(String::as_str));
+    let signals = &console::Signals::default();
+    Ok(match <cli::Cli as clap::Parser>::try_parse_from(line)?.command {
+        cli::Command::Serve { serve, markets } => serve::serve(&serve, &markets, signals),
+        cli::Command::Run(cli::Run::Node(args)) => serve::run_node(&args, signals),
+        cli::Command::Run(cli::Run::Gateway(args)) => serve::run_gateway(&args, signals),
+        _ => return Err("the bench has only `serve`, `run node` and `run gateway`".into()),
+    }?)
+}
+
+pub(crate) fn wait_for(what: &str, mut is_there: impl FnMut() -> Result<bool>) -> Result<()> {
+    let began = Instant::now();
+    while !is_there()? {
+        if began.elapsed() > PATIENCE {
+            return Err(format!("waited {PATIENCE:?} in vain for {what}").into());
+        }
+        thread::sleep(LOOK);
+    }
+    Ok(())
+}
+
+/// Killed when dropped.
+pub(crate) struct Process {
+    child: Child,
+    /// What its ready file says.
+    ready: String,
+}
+
+impl Process {
+    pub(crate) fn http(&self) -> Result<&str> {
+        Ok(self.ready.split('"').find(|it| it.starts_with("http://")).ok_or("no address")?)
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// The folders of the exchange, and the program that runs there.
+pub(crate) struct Site {
+    folders: Folders,
+    program: Option<PathBuf>,
+}
+
+impl Site {
+    pub(crate) fn new(program: Option<PathBuf>, configuration: &str) -> Result<Site> {
+        let site = Site { folders: Folders::new(None)?, program };
+        let runtime = site.folders.shared_memory.path();
+        let place = format!(
+            "[data]\nruntime_directory = {runtime:?}\n[server]\nlisten = \"127.0.0.1:0\"\n"
+        );
+        fs::write(site.path("bench.toml"), place + configuration)?;
+        Ok(site)
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.folders.data.path().join(name)
+    }
+
+    /// Starts a process and waits until it is ready.
+    pub(crate) fn start(&self, words: &[&str]) -> Result<Process> {
+        let (ready, said) = (self.path("ready"), self.path(&words[..words.len().min(2)].join("-")));
+        let mut command =
+            Command::new(self.program.clone().map_or_else(std::env::current_exe, Ok)?);
+        command.args(self.program.is_none().then_some("outcry")).args(words);
+        command.arg("--config").arg(self.path("bench.toml")).arg("--data").arg(self.path("data"));
+        let child = command.arg("--ready-file").arg(&ready).stderr(File::create(&said)?).spawn();
+        let child =
+            child.map_err(|it| format!("cannot start {:?}: {it}", command.get_program()))?;
+        let mut process = Process { child, ready: String::new() };
+        wait_for("a start", || match process.child.try_wait()? {
+            None => Ok(ready.exists()),
+            Some(_) => Err(fs::read_to_string(&said)?.trim_end().into()),
+        })?;
+        process.ready = fs::read_to_string(&ready)?;
+        fs::remove_file(&ready)?;
+        Ok(process)
+    }
+}
