@@ -1,18 +1,20 @@
-//! Order ids in ascending order. One comes or goes in logarithmic time, wherever it stands.
+//! Order ids in ascending order. They come at the end, and go from anywhere without moving the others.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::VecDeque;
 
 use protocol::OrderId;
 
 /// Neighbouring ids that share a word: an account with many orders has placed them close together.
 const WORD: u64 = u64::BITS as u64;
 
-/// **Invariants:** no word is 0; `len` counts the bits of all.
+/// **Invariants:** the numbers of words rise; `len` counts the bits of all; `empty` counts the words without
+/// any, which are half of them at most.
 #[derive(Debug, Default)]
 pub(crate) struct IdSet {
-    words: BTreeMap<u64, u64>,
+    /// Number and bits.
+    words: VecDeque<(u64, u64)>,
     len: usize,
+    empty: usize,
 }
 
 const fn place(id: OrderId) -> (u64, u64) {
@@ -24,23 +26,46 @@ impl IdSet {
         self.len
     }
 
+    /// Where the word is, or would be. Mostly the youngest order is meant, or the oldest.
+    fn find(&self, number: u64) -> Result<usize, usize> {
+        match (self.words.front(), self.words.back()) {
+            (_, Some(last)) if last.0 == number => Ok(self.words.len() - 1),
+            (_, Some(last)) if last.0 < number => Err(self.words.len()),
+            (Some(first), _) if first.0 == number => Ok(0),
+            _ => self.words.binary_search_by_key(&number, |word| word.0),
+        }
+    }
+
+    /// Quick for an id above all others.
     pub(crate) fn insert(&mut self, id: OrderId) {
         let (number, bit) = place(id);
-        let word = match self.words.last_entry() {
-            Some(last) if *last.key() == number => last.into_mut(),
-            _ => self.words.entry(number).or_default(),
-        };
-        self.len += usize::from(*word & bit == 0);
-        *word |= bit;
+        match self.find(number) {
+            Ok(at) => {
+                let bits = &mut self.words[at].1;
+                self.empty -= usize::from(*bits == 0);
+                self.len += usize::from(*bits & bit == 0);
+                *bits |= bit;
+            }
+            Err(at) => {
+                self.words.insert(at, (number, bit));
+                self.len += 1;
+            }
+        }
     }
 
     pub(crate) fn remove(&mut self, id: OrderId) {
         let (number, bit) = place(id);
-        let Entry::Occupied(mut word) = self.words.entry(number) else { return };
-        self.len -= usize::from(word.get() & bit != 0);
-        *word.get_mut() &= !bit;
-        if *word.get() == 0 {
-            word.remove();
+        let Ok(at) = self.find(number) else { return };
+        let bits = &mut self.words[at].1;
+        self.empty += usize::from(*bits == bit);
+        self.len -= usize::from(*bits & bit != 0);
+        *bits &= !bit;
+        while self.words.pop_front_if(|word| word.1 == 0).is_some() {
+            self.empty -= 1;
+        }
+        if 2 * self.empty > self.words.len() {
+            self.words.retain(|word| word.1 != 0);
+            self.empty = 0;
         }
     }
 
@@ -86,7 +111,7 @@ mod tests {
 
     #[test]
     fn it_holds_what_a_set_holds() {
-        for (first, apart) in [(0, 1), (1, 37), (u64::MAX - 199, 1)] {
+        for (first, apart) in [(0, 1), (1, 37), (1, 1_000), (u64::MAX - 199, 1)] {
             let (mut ids, mut set) = (IdSet::default(), BTreeSet::new());
             for step in 0..2_000 {
                 let id = OrderId(first + hash_bytes(b"id", step) % 200 * apart);
@@ -100,7 +125,8 @@ mod tests {
                 assert_eq!(ids.len(), set.len(), "step {step}");
                 assert!(ids.iter().eq(set.iter().copied()), "step {step}");
                 assert!(ids.iter().rev().eq(set.iter().rev().copied()), "step {step}");
-                assert!(ids.words.values().all(|word| *word != 0), "step {step}");
+                let empty = ids.words.iter().filter(|word| word.1 == 0).count();
+                assert!(empty == ids.empty && 2 * empty <= ids.words.len(), "step {step}");
             }
         }
     }

@@ -164,6 +164,8 @@ impl Accounts {
             let Some(account) = accounts.accounts.get_mut(&account) else { continue };
             account.activity(instrument, seed).names.give_all(&named, &accounts.orders);
         }
+        let activities = accounts.accounts.values_mut().flat_map(|it| it.activity.values_mut());
+        activities.for_each(list_orders);
         accounts.settle();
         Ok(accounts)
     }
@@ -303,7 +305,6 @@ impl Accounts {
         let closed_max = self.kept.closed_orders_max;
         let Some(account) = self.accounts.get_mut(&state.account) else { return false };
         let activity = account.activity(state.instrument, self.seed);
-        activity.orders.insert(id);
         let hash = activity.names.hash(&state.client_order_id);
         if state.is_named {
             named.entry((state.account, state.instrument)).or_default().push((hash, id));
@@ -332,6 +333,15 @@ impl Accounts {
         let activity = self.activity(account, instrument);
         activity.map(|it| drop(push_bounded(rows(it), row, kept))).is_some()
     }
+}
+
+/// Lists all orders that were loaded; the closed ones did not come by id.
+fn list_orders(activity: &mut Activity) {
+    let closed = activity.closed.iter().map(|(id, _)| *id);
+    let mut ids: Vec<OrderId> = activity.open().chain(closed).collect();
+    // This sort takes the open ones as the run that they are.
+    ids.sort();
+    ids.into_iter().for_each(|id| activity.orders.insert(id));
 }
 
 fn list_state(list: &OrderList, lists: &Lists) -> ListState {
