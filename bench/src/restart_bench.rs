@@ -126,6 +126,10 @@ impl Trader {
             if arguments.scattered {
                 open.swap(0, hash_bytes(b"cancel", canceled) as usize % open.len());
             }
+            if trader.session.order(open[0]).is_none() {
+                // It is in flight.
+                trader.listen(0)?;
+            }
             trader.session.cancel(open[0])?;
         }
         trader.listen(0)?;
