@@ -27,6 +27,9 @@ pub struct Arguments {
     /// How long it is played at its own speed
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=25))]
     seconds: u64,
+    /// A setting of the exchanges
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<String>,
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long)]
     program: Option<PathBuf>,
@@ -85,7 +88,9 @@ struct Exchange {
 impl Exchange {
     fn start(arguments: &Arguments, options: &[&str]) -> Result<Exchange> {
         let site = Site::new(arguments.program.clone(), CONFIGURATION)?;
-        Ok(Exchange { process: site.start(&[&["serve"], options].concat())?, _site: site })
+        let mut words = [&["serve"], options].concat();
+        words.extend(arguments.set.iter().flat_map(|setting| ["--set", setting]));
+        Ok(Exchange { process: site.start(&words)?, _site: site })
     }
 
     fn ask(&self, method: &str, path: &str, body: &str) -> Result<String> {

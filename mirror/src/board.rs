@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering, fence};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::{self, Thread};
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use feed::step::Listing;
@@ -26,6 +27,9 @@ pub struct Board {
     /// None: nobody looks at them.
     pub(crate) wishes: Mutex<Option<VecDeque<(ClockWish, ClockAnswer)>>>,
     served: AtomicU64,
+    /// When the node last published what was awaited, since `began`.
+    published_ns: AtomicU64,
+    began: Instant,
     is_awaiting: AtomicBool,
     is_short: AtomicBool,
     is_stopped: AtomicBool,
@@ -42,6 +46,8 @@ impl Board {
             clock: Mutex::new(None),
             wishes: Mutex::new((!is_live).then(VecDeque::new)),
             served: AtomicU64::new(u64::MAX),
+            published_ns: AtomicU64::new(0),
+            began: Instant::now(),
             is_awaiting: AtomicBool::new(false),
             is_short: AtomicBool::new(false),
             is_stopped: AtomicBool::new(false),
@@ -69,17 +75,25 @@ impl Board {
 
     /// The node has published events.
     pub fn ring(&self) {
-        fence(Ordering::SeqCst);
-        if self.is_awaiting.load(Ordering::Relaxed) {
+        if self.is_awaiting() {
+            self.published_ns.store(self.began.elapsed().as_nanos() as u64, Ordering::Release);
             self.wake();
         }
+    }
+
+    /// When events that were just read had been published, of a command that was sent then.
+    pub(crate) fn published(&self, sent: Instant) -> Instant {
+        let rung = self.began + Duration::from_nanos(self.published_ns.load(Ordering::Acquire));
+        if rung > sent { rung } else { Instant::now() }
     }
 
     /// The gateway has told its clients of all commands up to this one. From the first call on a recording
     /// does not run ahead of it.
     pub fn serve(&self, sequence: Sequence) {
         self.served.store(sequence.0, Ordering::Release);
-        self.ring();
+        if self.is_awaiting() {
+            self.wake();
+        }
     }
 
     /// What room a full disk has left is for cancels: a recording waits, and live mirrors are withdrawn.
@@ -114,6 +128,11 @@ impl Board {
     /// It is the caller's thread that is woken.
     pub(crate) fn attend(&self) {
         self.thread.get_or_init(thread::current);
+    }
+
+    fn is_awaiting(&self) -> bool {
+        fence(Ordering::SeqCst);
+        self.is_awaiting.load(Ordering::Relaxed)
     }
 
     fn wake(&self) {

@@ -103,8 +103,7 @@ impl Gauge {
     }
 
     /// A message of the source is in the local book.
-    pub(crate) fn arrived(&mut self, received: Instant) {
-        let now = Instant::now();
+    pub(crate) fn arrived(&mut self, received: Instant, now: Instant) {
         self.delays.saturating_record((now - received).as_nanos() as u64);
         if let Some(counted) = &mut self.lag_counted {
             let from = std::mem::replace(counted, now).max(received + DELAY_ALLOWED);

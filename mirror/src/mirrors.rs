@@ -56,6 +56,7 @@ struct Flight {
     number: u64,
     listing: usize,
     received: Instant,
+    sent: Instant,
     /// None: it has trades alone.
     top: Option<Top>,
 }
@@ -135,9 +136,15 @@ impl Mirrors {
             return Ok(());
         }
         let Some((scope, changes)) = book.take_update(depth) else { return Ok(()) };
-        let top = (scope != UpdateScope::Trades).then(|| Top::of(book, depth, update));
         UpdateMirror::parts(instrument, scope, &changes).try_for_each(|it| self.send(it.into()))?;
-        self.known.flights.push_back(Flight { number: self.slot.sent(), listing, received, top });
+        let (number, sent) = (self.slot.sent(), Instant::now());
+        // A node that has nothing to do is not kept waiting for what only the gauge needs.
+        if self.known.flights.is_empty() {
+            self.wake();
+        }
+        let book = &self.known.mirrors[listing].book;
+        let top = (scope != UpdateScope::Trades).then(|| Top::of(book, depth, update));
+        self.known.flights.push_back(Flight { number, listing, received, sent, top });
         Ok(())
     }
 
@@ -298,9 +305,9 @@ impl Known {
             Event::CommandAnswered(_) => {
                 (self.answered, self.sequence) = (self.answered + 1, command.sequence);
                 let landed = self.flights.pop_front_if(|it| it.number == command.origin.number);
-                let Some(Flight { listing, received, top, .. }) = landed else { return };
+                let Some(Flight { listing, received, sent, top, .. }) = landed else { return };
                 let mut gauge = lock(&self.board.gauges[listing]);
-                gauge.arrived(received);
+                gauge.arrived(received, self.board.published(sent));
                 top.into_iter().for_each(|top| gauge.updated(top, command.stamp));
             }
             _ => {}

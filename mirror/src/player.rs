@@ -130,7 +130,6 @@ impl Player {
     }
 
     fn advance(&mut self, time: Stamp) -> Result<()> {
-        let received = Instant::now();
         self.time = time;
         self.mirrors.tick(time)?;
         if self.rounds.next_time().is_none() && !std::mem::replace(&mut self.has_ended, true) {
@@ -138,7 +137,7 @@ impl Player {
             self.mirrors.end(ENDED, true)?;
         }
         while let Some(step) = self.rounds.take(time) {
-            self.mirrors.follow(&step, received)?;
+            self.mirrors.follow(&step, Instant::now())?;
             (self.busy, self.played) = (time, self.played + 1);
         }
         Ok(())
