@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use engine::Engine;
-use protocol::{Command, Event, Sequence, Sequenced};
+use protocol::mirror::*;
+use protocol::*;
 use simulation::{RandomLog, Shape, slots};
 
 /// Steps within which a random log has shown every kind.
@@ -38,7 +39,38 @@ fn collect() -> Samples {
             events.entry(event.kind()).or_insert(event);
         }
     }
-    Samples { commands: commands.into_values().collect(), events: events.into_values().collect() }
+    let mirrors = of_mirrors();
+    Samples {
+        commands: commands.into_values().chain(mirrors.commands).collect(),
+        events: events.into_values().chain(mirrors.events).collect(),
+    }
+}
+
+/// A random log has no mirror.
+fn of_mirrors() -> Samples {
+    let (envelope, policy) = (Envelope::INTERNAL, MirrorPolicy::CONSERVATIVE);
+    let (instrument, account) = (InstrumentId(1), AccountId(1));
+    let (symbol, reason) =
+        (Text::new("XY").unwrap_or_default(), Text::new("gap").unwrap_or_default());
+    let (side, price, order, quantity) = (Side::Sell, Price(SCALE), 7, Quantity(SCALE));
+    let changes = [SourceChange { is_trade: true, side, price, order, quantity }];
+    let movement = ClockMove { action: ClockAction::Run, speed: SCALE, until: Stamp::NEVER };
+    let mut commands = vec![
+        SetMirror { envelope, symbol, account: symbol, policy }.into(),
+        WithdrawMirror { envelope, symbol, reason, keeps_orders: false }.into(),
+        MoveClock { envelope, movement }.into(),
+    ];
+    commands
+        .extend(UpdateMirror::parts(instrument, UpdateScope::Whole, &changes).map(Command::from));
+    let (taken, taken_before) = (quantity, Quantity::ZERO);
+    let events = vec![
+        MirrorSet { instrument, account, policy }.into(),
+        MirrorWithdrawn { instrument, reason }.into(),
+        ImpactChanged { instrument, side, price, order, taken, taken_before }.into(),
+        OrderRequeued { order: OrderId(1), account, instrument }.into(),
+        ClockMoved { movement }.into(),
+    ];
+    Samples { commands, events }
 }
 
 #[cfg(test)]
