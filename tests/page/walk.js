@@ -319,6 +319,11 @@ async function main() {
     await killLeader(three);
     await three.stop();
     console.log('page: everything passed');
+    return 0;
+  } catch (error) {
+    // Before the cleaning, whose own error would hide it.
+    console.error(error);
+    return 1;
   } finally {
     await Promise.allSettled([one.stop('SIGKILL'), three.stop()]);
     // A browser that is still open writes on.
@@ -327,7 +332,7 @@ async function main() {
 }
 
 main().then(
-  () => process.exit(0),
+  (status) => process.exit(status),
   (error) => {
     console.error(error);
     process.exit(1);
