@@ -8,7 +8,7 @@ part! {
     pub struct Origin {
         pub node: u8,
         pub slot: u8,
-        /// Which attachment to the slot; set by the engine at [`GatewayJoined`].
+        /// Which attachment to the slot; set by the engine at `GatewayJoined`.
         pub incarnation: u32,
         /// Counts the commands of one incarnation, from 1, without gaps.
         pub number: u64,
