@@ -128,9 +128,8 @@ impl Engine {
         };
         self.close_all(&orders, status, reason, out);
         let is_everything = account == AccountId::NONE && instrument == InstrumentId::NONE;
-        let left = self.orders.len();
-        let may_be_left = !is_everything || !self.venue.mirrored.is_empty();
-        assert!(may_be_left || left == 0, "{left} orders are left of none");
+        let are_gone = || self.orders.slots().all(|slot| self.is_mirrored(slot));
+        assert!(!is_everything || are_gone(), "a local order is left after all were canceled");
     }
 
     /// Closes orders; those that go with others of their list are gone at their turn.
