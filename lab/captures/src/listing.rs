@@ -38,7 +38,7 @@ pub(super) fn words_of(path: &Path) -> Vec<String> {
 }
 
 /// The greatest common divisor; 0 has every divisor.
-pub(super) fn divisor(mut one: u128, mut other: u128) -> u128 {
+pub fn divisor(mut one: u128, mut other: u128) -> u128 {
     while one > 0 {
         (one, other) = (other % one, one);
     }

@@ -14,7 +14,7 @@ use feed::step::{Listing, Step};
 use protocol::{Price, Quantity, Side, Stamp};
 
 use crate::flow::{Each, Moment};
-pub use crate::listing::split_symbol;
+pub use crate::listing::{divisor, split_symbol};
 use crate::{bitstamp, cme, lobster};
 
 /// What files are.

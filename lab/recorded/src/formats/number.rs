@@ -1,6 +1,7 @@
 //! Numbers of others as counts of 10^-12: decimal text, and the bits of IEEE 754.
 
 use anyhow::{Context, Result, bail, ensure};
+pub(crate) use captures::steps::divisor;
 
 const PLACES: u32 = 12;
 pub(crate) const ONE: u128 = 10u128.pow(PLACES);
@@ -12,14 +13,6 @@ const DOUBLE_BITS: u32 = 51;
 const TOO_FINE: &str = "more than 12 decimal places";
 const TOO_LARGE: &str = "too large";
 const MALFORMED: &str = "not a number like 1234.5, with a decimal point and no sign or grouping";
-
-/// The greatest common one.
-pub(crate) fn divisor(mut one: u128, mut other: u128) -> u128 {
-    while one != 0 {
-        (one, other) = (other % one, one);
-    }
-    other
-}
 
 /// Reads `12.5` and `1e-7` exactly, and `0.30000000000000004` as the 0.3 whose double was printed.
 pub(super) fn decimal(text: &[u8]) -> Result<u128> {
