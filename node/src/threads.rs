@@ -1,154 +1,20 @@
-//! Which thread runs which stage, how it waits, and how it is stopped.
+//! Which thread runs which stage, and how it is stopped.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::atomic::Ordering;
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Result, anyhow};
 use bus::Waker;
-use engine::Engine;
 use replication::NodeId;
-use store::{CursorKind, CursorsReader, Error, SnapshotFacts};
+use store::{CursorKind, CursorsReader, Error};
 
 use super::fetch::Giver;
+use super::idle::Idle;
 use super::shadow::{Differs, Shadow};
-use super::{Apply, Health, Ingest, Node, StageTimes, Standing, View};
-
-/// Called when events were published; it must be quick and must not wait.
-pub type OnPublished = Arc<dyn Fn() + Send + Sync>;
-
-/// Called when a snapshot was written, on the thread that did it: it may take its time, until the flag is
-/// set. A failure is told, and no reason to stop.
-pub type OnSnapshot = Arc<dyn Fn(&SnapshotFacts, &Engine, &AtomicBool) -> Result<()> + Send + Sync>;
-
-/// A stage spins for this long before it waits.
-const SPIN: Duration = Duration::from_micros(50);
-/// On a shared core it does so only after so many commands that came one at a time …
-const LONE_TURNS_MIN: u32 = 8;
-/// … and while that finds the next one; if not, it tries again after so many.
-const TRY_EVERY: u32 = 32;
-/// A look that finds a command makes up for a part of one in vain.
-const LUCK_LOST: u32 = 4;
-const LUCK_MAX: u32 = 16;
-/// A parked stage looks again after this long: ticks are due, and a wake-up may be missed.
-const PARK: Duration = Duration::from_millis(5);
-
-/// Bits of the stages that may wait for room on the disk …
-const INGEST: u8 = 1;
-const APPLY: u8 = 2;
-/// … and, shifted by so much, of those that have room for nothing but cancels.
-const SHORT_SHIFT: u8 = 2;
-
-/// What a stage does when it has nothing to do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Waiting {
-    /// Looks again at once, for ever.
-    Spin,
-    /// Gives the core away and looks again.
-    Yield,
-    /// Spins for 50 µs, then sleeps until woken. When all stages share a thread it gives the core away
-    /// instead of spinning, and sleeps at once where looking on saves nobody time.
-    Park,
-}
-
-/// Where the stages run.
-#[derive(Clone)]
-pub struct Threads {
-    /// One thread for all stages, for there are few cores; else one each.
-    pub is_fused: bool,
-    pub waiting: Waiting,
-    /// OS numbers of the cores to pin the stages to, in the order of the stages.
-    pub cores: Vec<usize>,
-    /// A core that cannot be had is an error, not a warning.
-    pub strict_pinning: bool,
-    /// For readers that sleep.
-    pub on_published: Option<OnPublished>,
-    /// For what belongs to a snapshot and is not the node's.
-    pub on_snapshot: Option<OnSnapshot>,
-    /// Where it is noted when commands pass the stages; none: nobody asks.
-    pub times: Option<StageTimes>,
-}
-
-/// Waits according to the setting, one idle turn after another.
-struct Idle {
-    waiting: Waiting,
-    /// Few cores: whoever could run instead must not wait for a stage that only looks.
-    yields: bool,
-    since: Option<Instant>,
-    has_parked: bool,
-    /// So many turns in a row had one command each: somebody may wait for each answer.
-    lone_turns: u32,
-    /// How often a look for the next command has found one lately.
-    luck: u32,
-}
-
-impl Idle {
-    fn new(waiting: Waiting, yields: bool) -> Idle {
-        Idle { waiting, yields, since: None, has_parked: false, lone_turns: 0, luck: 0 }
-    }
-
-    fn busy(&mut self) {
-        let has_parked = std::mem::take(&mut self.has_parked);
-        if self.since.take().is_some() && !has_parked {
-            self.luck = (self.luck + 1).min(LUCK_MAX);
-        }
-    }
-
-    /// So many commands came in one turn.
-    fn came(&mut self, commands: u64) {
-        match commands {
-            0 => {}
-            1 => self.lone_turns = self.lone_turns.saturating_add(1),
-            _ => self.lone_turns = 0,
-        }
-    }
-
-    /// On a core that others need, a stage looks for the next command only if that saves somebody a
-    /// wake-up: where several come at once, or seldom, it does not.
-    const fn is_worth_a_look(&self) -> bool {
-        !self.yields
-            || self.lone_turns >= LONE_TURNS_MIN
-                && (self.luck > 0 || self.lone_turns.is_multiple_of(TRY_EVERY))
-    }
-
-    /// True when the stage should park now.
-    fn wait(&mut self) -> bool {
-        match self.waiting {
-            Waiting::Spin => std::hint::spin_loop(),
-            Waiting::Yield => thread::yield_now(),
-            Waiting::Park => {
-                if self.has_parked || !self.is_worth_a_look() {
-                    self.has_parked = true;
-                    return true;
-                }
-                let now = Instant::now();
-                if now - *self.since.get_or_insert(now) >= SPIN {
-                    self.luck = self.luck.saturating_sub(LUCK_LOST);
-                    self.has_parked = true;
-                    return true;
-                }
-                match self.yields {
-                    true => thread::yield_now(),
-                    false => std::hint::spin_loop(),
-                }
-            }
-        }
-        false
-    }
-}
-
-/// Asks the stages for something, from other threads.
-#[derive(Debug, Default)]
-struct Requests {
-    stop: AtomicBool,
-    snapshot: AtomicBool,
-    /// Said by a stage that has ended.
-    ended: AtomicBool,
-    /// How the stages fare with a full disk: two bits each.
-    disk: AtomicU8,
-}
+use super::stage::{APPLY, INGEST, OnSnapshot, PARK, Requests, Stage, Threads};
+use super::{Apply, Health, Ingest, Node, Standing, View};
 
 /// A node whose stages run on threads of their own.
 pub struct Running {
@@ -387,113 +253,6 @@ fn join<T>(stage: JoinHandle<Result<T>>) -> Result<T> {
         .map_err(|_| anyhow!("a stage panicked: this is a bug; the data folder is intact"))?
 }
 
-/// What a stage's thread is told.
-struct Stage {
-    name: &'static str,
-    core: Option<usize>,
-    strict_pinning: bool,
-    waiting: Waiting,
-    waker: Waker,
-    requests: Arc<Requests>,
-    on_published: Option<OnPublished>,
-}
-
-impl Stage {
-    fn new(
-        name: &'static str,
-        number: usize,
-        threads: &Threads,
-        waker: &Waker,
-        requests: &Arc<Requests>,
-    ) -> Stage {
-        Stage {
-            name,
-            core: threads.cores.get(number).copied(),
-            strict_pinning: threads.strict_pinning,
-            waiting: threads.waiting,
-            waker: waker.clone(),
-            requests: Arc::clone(requests),
-            on_published: threads.on_published.clone(),
-        }
-    }
-
-    /// One that is none of the stages of the way, and runs anywhere.
-    fn beside(name: &'static str, waker: &Waker, requests: &Arc<Requests>) -> Stage {
-        Stage {
-            name,
-            core: None,
-            strict_pinning: false,
-            waiting: Waiting::Park,
-            waker: waker.clone(),
-            requests: Arc::clone(requests),
-            on_published: None,
-        }
-    }
-
-    /// Says how the stage of this bit fares with a full disk.
-    fn tell_disk(&self, bit: u8, is_stalled: bool, is_short: bool) {
-        let (disk, of_stage) = (&self.requests.disk, bit | bit << SHORT_SHIFT);
-        let told = (u8::from(is_stalled) * bit) | (u8::from(is_short) * (bit << SHORT_SHIFT));
-        let before = disk.load(Ordering::Relaxed) & of_stage;
-        if before != told {
-            disk.fetch_xor(before ^ told, Ordering::Relaxed);
-            if is_short && before == 0 {
-                eprintln!(
-                    "outcry: the disk is full: only cancels and queries go on until there is room"
-                );
-            }
-        }
-    }
-
-    /// Sleeps for a while, unless something came in the meantime.
-    fn park(&self, has_work: impl FnOnce() -> bool) {
-        self.waker.park(has_work, PARK);
-    }
-
-    /// Tells readers that sleep; after a turn that published something.
-    fn tell(&self) {
-        if let Some(tell) = &self.on_published {
-            tell();
-        }
-    }
-
-    fn spawn<T: Send + 'static>(
-        self,
-        run: impl FnOnce(&Stage) -> Result<T> + Send + 'static,
-    ) -> Result<JoinHandle<Result<T>>> {
-        let thread = thread::Builder::new().name(self.name.to_owned());
-        let run = move || {
-            self.waker.adopt_current_thread();
-            let outcome = self.pin().and_then(|()| run(&self));
-            self.requests.ended.store(true, Ordering::Release);
-            outcome
-        };
-        thread.spawn(run).context("cannot start a thread")
-    }
-
-    fn pin(&self) -> Result<()> {
-        let Some(core) = self.core else { return Ok(()) };
-        if core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
-            return Ok(());
-        }
-        let what = format!("cannot pin stage {} to core {core}", self.name);
-        if self.strict_pinning {
-            return Err(anyhow!("{what}; choose one of the allowed cores"));
-        }
-        eprintln!("outcry: {what}; it runs anywhere");
-        Ok(())
-    }
-
-    fn is_stopped(&self) -> bool {
-        self.requests.stop.load(Ordering::Acquire)
-    }
-
-    fn takes_snapshot(&self) -> bool {
-        self.requests.snapshot.load(Ordering::Relaxed)
-            && self.requests.snapshot.swap(false, Ordering::AcqRel)
-    }
-}
-
 /// Makes a snapshot whenever one is asked for.
 fn make_snapshots(shadow: &Shadow, stage: &Stage, on_snapshot: Option<&OnSnapshot>) -> Result<()> {
     lower_priority();
@@ -602,40 +361,4 @@ fn run_apply(
         }
     }
     Ok(apply)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Turns with so many commands each, the next one found while the stage looks.
-    fn after(turns: &[u64]) -> Idle {
-        let mut idle = Idle::new(Waiting::Park, true);
-        for commands in turns {
-            let _ = idle.wait();
-            idle.busy();
-            idle.came(*commands);
-        }
-        idle
-    }
-
-    #[test]
-    fn a_shared_core_is_spent_on_looking_only_where_one_command_follows_the_other() {
-        assert!(after(&[]).wait(), "nothing came yet");
-        assert!(!after(&[1; 40]).wait(), "somebody waits for each answer");
-        assert!(after(&[[1; 40].as_slice(), &[2]].concat()).wait(), "several come at once");
-        let mut seldom = after(&[1; 40]);
-        for _ in 0..LUCK_MAX {
-            while !seldom.wait() {}
-            seldom.busy();
-            seldom.came(1);
-        }
-        seldom.lone_turns = LONE_TURNS_MIN + 1;
-        assert!(seldom.wait(), "commands that come seldom are not looked for");
-    }
-
-    #[test]
-    fn a_core_of_its_own_is_always_used_to_look() {
-        assert!(!Idle::new(Waiting::Park, false).wait());
-    }
 }

@@ -1,0 +1,166 @@
+//! The thread of a stage: where it runs, what it is asked, and what it tells.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow};
+use bus::Waker;
+use engine::Engine;
+use store::SnapshotFacts;
+
+use super::idle::Waiting;
+use super::times::StageTimes;
+
+/// A parked stage looks again after this long: ticks are due, and a wake-up may be missed.
+pub(super) const PARK: Duration = Duration::from_millis(5);
+
+/// Bits of the stages that may wait for room on the disk …
+pub(super) const INGEST: u8 = 1;
+pub(super) const APPLY: u8 = 2;
+/// … and, shifted by so much, of those that have room for nothing but cancels.
+const SHORT_SHIFT: u8 = 2;
+
+/// Called when events were published; it must be quick and must not wait.
+pub type OnPublished = Arc<dyn Fn() + Send + Sync>;
+
+/// Called when a snapshot was written, on the thread that did it: it may take its time, until the flag is
+/// set. A failure is told, and no reason to stop.
+pub type OnSnapshot = Arc<dyn Fn(&SnapshotFacts, &Engine, &AtomicBool) -> Result<()> + Send + Sync>;
+
+/// Where the stages run.
+#[derive(Clone)]
+pub struct Threads {
+    /// One thread for all stages, for there are few cores; else one each.
+    pub is_fused: bool,
+    pub waiting: Waiting,
+    /// OS numbers of the cores to pin the stages to, in the order of the stages.
+    pub cores: Vec<usize>,
+    /// A core that cannot be had is an error, not a warning.
+    pub strict_pinning: bool,
+    /// For readers that sleep.
+    pub on_published: Option<OnPublished>,
+    /// For what belongs to a snapshot and is not the node's.
+    pub on_snapshot: Option<OnSnapshot>,
+    /// Where it is noted when commands pass the stages; none: nobody asks.
+    pub times: Option<StageTimes>,
+}
+
+/// Asks the stages for something, from other threads.
+#[derive(Debug, Default)]
+pub(super) struct Requests {
+    pub(super) stop: AtomicBool,
+    pub(super) snapshot: AtomicBool,
+    /// Said by a stage that has ended.
+    pub(super) ended: AtomicBool,
+    /// How the stages fare with a full disk: two bits each.
+    pub(super) disk: AtomicU8,
+}
+
+/// What a stage's thread is told.
+pub(super) struct Stage {
+    name: &'static str,
+    core: Option<usize>,
+    strict_pinning: bool,
+    pub(super) waiting: Waiting,
+    pub(super) waker: Waker,
+    pub(super) requests: Arc<Requests>,
+    on_published: Option<OnPublished>,
+}
+
+impl Stage {
+    pub(super) fn new(
+        name: &'static str,
+        number: usize,
+        threads: &Threads,
+        waker: &Waker,
+        requests: &Arc<Requests>,
+    ) -> Stage {
+        Stage {
+            name,
+            core: threads.cores.get(number).copied(),
+            strict_pinning: threads.strict_pinning,
+            waiting: threads.waiting,
+            waker: waker.clone(),
+            requests: Arc::clone(requests),
+            on_published: threads.on_published.clone(),
+        }
+    }
+
+    /// One that is none of the stages of the way, and runs anywhere.
+    pub(super) fn beside(name: &'static str, waker: &Waker, requests: &Arc<Requests>) -> Stage {
+        Stage {
+            name,
+            core: None,
+            strict_pinning: false,
+            waiting: Waiting::Park,
+            waker: waker.clone(),
+            requests: Arc::clone(requests),
+            on_published: None,
+        }
+    }
+
+    /// Says how the stage of this bit fares with a full disk.
+    pub(super) fn tell_disk(&self, bit: u8, is_stalled: bool, is_short: bool) {
+        let (disk, of_stage) = (&self.requests.disk, bit | bit << SHORT_SHIFT);
+        let told = (u8::from(is_stalled) * bit) | (u8::from(is_short) * (bit << SHORT_SHIFT));
+        let before = disk.load(Ordering::Relaxed) & of_stage;
+        if before != told {
+            disk.fetch_xor(before ^ told, Ordering::Relaxed);
+            if is_short && before == 0 {
+                eprintln!(
+                    "outcry: the disk is full: only cancels and queries go on until there is room"
+                );
+            }
+        }
+    }
+
+    /// Sleeps for a while, unless something came in the meantime.
+    pub(super) fn park(&self, has_work: impl FnOnce() -> bool) {
+        self.waker.park(has_work, PARK);
+    }
+
+    /// Tells readers that sleep; after a turn that published something.
+    pub(super) fn tell(&self) {
+        if let Some(tell) = &self.on_published {
+            tell();
+        }
+    }
+
+    pub(super) fn spawn<T: Send + 'static>(
+        self,
+        run: impl FnOnce(&Stage) -> Result<T> + Send + 'static,
+    ) -> Result<JoinHandle<Result<T>>> {
+        let thread = thread::Builder::new().name(self.name.to_owned());
+        let run = move || {
+            self.waker.adopt_current_thread();
+            let outcome = self.pin().and_then(|()| run(&self));
+            self.requests.ended.store(true, Ordering::Release);
+            outcome
+        };
+        thread.spawn(run).context("cannot start a thread")
+    }
+
+    fn pin(&self) -> Result<()> {
+        let Some(core) = self.core else { return Ok(()) };
+        if core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
+            return Ok(());
+        }
+        let what = format!("cannot pin stage {} to core {core}", self.name);
+        if self.strict_pinning {
+            return Err(anyhow!("{what}; choose one of the allowed cores"));
+        }
+        eprintln!("outcry: {what}; it runs anywhere");
+        Ok(())
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.requests.stop.load(Ordering::Acquire)
+    }
+
+    pub(super) fn takes_snapshot(&self) -> bool {
+        self.requests.snapshot.load(Ordering::Relaxed)
+            && self.requests.snapshot.swap(false, Ordering::AcqRel)
+    }
+}
