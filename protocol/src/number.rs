@@ -269,11 +269,14 @@ impl fmt::Display for LevelQuantity {
 /// Price × quantity in the quote asset, computed in 128 bits and cut down to 10^-8.
 ///
 /// Buyer and seller use the same cut amount, so a trade conserves the quote asset.
+#[inline]
 pub fn notional(price: Price, quantity: Quantity) -> Amount {
     let product = u128::from(price.0) * u128::from(quantity.0);
-    // A 64-bit division is several times cheaper, and nearly every real product fits.
-    match u64::try_from(product) {
-        Ok(product) => Amount(i128::from(product / SCALE)),
+    // A 64-bit division is several times cheaper. Without the twos of the scale a product fits, up to a
+    // notional of 470,000.
+    const TWOS: u32 = SCALE.trailing_zeros();
+    match u64::try_from(product >> TWOS) {
+        Ok(shifted) => Amount(i128::from(shifted / (SCALE >> TWOS))),
         Err(_) => Amount((product / u128::from(SCALE)) as i128),
     }
 }
@@ -315,6 +318,21 @@ mod tests {
             assert_eq!(Price::parse(&Price(units).to_string()), Ok(Price(units)));
         }
         assert_eq!(Amount(-150_000_000).to_string(), "-1.50000000");
+    }
+
+    #[test]
+    fn a_notional_is_the_quotient_on_both_sides_of_every_power_of_two() {
+        let around = (0..63).flat_map(|bits| [(1 << bits) - 1, 1 << bits, (1 << bits) + 1]);
+        let numbers: alloc::vec::Vec<u64> = around.chain([SCALE - 1, SCALE, 390_625]).collect();
+        for (&price, &quantity) in numbers.iter().flat_map(|a| numbers.iter().map(move |b| (a, b)))
+        {
+            let expected = i128::from(price) * i128::from(quantity) / i128::from(SCALE);
+            assert_eq!(
+                notional(Price(price), Quantity(quantity)).0,
+                expected,
+                "{price} {quantity}"
+            );
+        }
     }
 
     #[test]
