@@ -40,7 +40,7 @@ struct Replayed {
 }
 
 impl EventSink for Replayed {
-    #[inline]
+    #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
         self.hash.add(&event);
         if self.keeps_events {

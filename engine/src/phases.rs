@@ -54,7 +54,7 @@ impl Market {
     }
 
     /// Emits the change of a level, or notes that there is one while the instrument collects.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn emit_level(&mut self, side: Side, level: Level, out: &mut impl EventSink) {
         match &mut self.collection {
             None => out.emit(self.book_changed(side, level)),

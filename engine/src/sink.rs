@@ -30,7 +30,7 @@ impl<'a, S: EventSink> Counted<'a, S> {
 }
 
 impl<S: EventSink> EventSink for Counted<'_, S> {
-    #[inline]
+    #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
         self.count += 1;
         self.answers += u32::from(E::KIND == CommandAnswered::KIND);

@@ -2,20 +2,21 @@
 //! published at the ends of commands. While a node recovers, the events that replay gives are
 //! compared with those that are there.
 
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use engine::EventSink;
-use protocol::record::{RECORD_LENGTH_MAX, encode_into, encoded_length};
-use protocol::{EventRecord, RecordView, RollingHash};
+use protocol::record::{encode_into, encoded_length};
+use protocol::{EventRecord, RollingHash};
 use store::reader::From;
 use store::segment::LogKind;
 use store::{
     CursorKind, Cursors, Error, FrameFlags, FrameKind, FrameMeta, Reader, Storage, Syncer, Writer,
 };
+
+use super::comparison::{Comparison, Divergence};
 
 /// A batch is written when it is this long, even when more is to be applied.
 const BATCH_BYTES_MAX: usize = 64 << 10;
@@ -33,7 +34,7 @@ const UNSYNCED_SEGMENTS_MAX: usize = 64;
 /// **Invariants:** `hash` covers the first `hashed` bytes of the open frame and every event before it;
 /// the open frame holds events of commands
 /// `first_sequence ..= sequence` and has room for `room` bytes more, and none is open when that is 0.
-/// While events are compared, `hash` covers all of the frame that they are compared with.
+/// While events are compared no frame is open, and `hash` covers all of the frame that they are compared with.
 pub struct EventLog {
     writer: Writer,
     hash: RollingHash,
@@ -86,23 +87,12 @@ impl EventLog {
         directory: &std::path::Path,
         from: u64,
     ) -> Result<(), Error> {
-        let limit = self.writer.tail().position;
-        let last_sequence = self.writer.tail().sequence;
-        let from = From::Position(from);
+        let tail = *self.writer.tail();
         // The writer has verified these frames when it opened the log, and each byte is compared.
-        let reader = Reader::open(storage, directory, LogKind::Events, from, limit, false)?;
-        let comparison = Comparison {
-            reader,
-            limit,
-            last_sequence,
-            event: Box::new([0; RECORD_LENGTH_MAX]),
-            frame: Vec::new(),
-            at: 0,
-            frame_hash: 0,
-            frames: 0,
-            divergence: None,
-        };
-        self.comparison = Some(comparison).filter(|_| last_sequence > self.completed);
+        let from = From::Position(from);
+        let reader = Reader::open(storage, directory, LogKind::Events, from, tail.position, false)?;
+        let comparison = Comparison::new(reader, &tail);
+        self.comparison = Some(comparison).filter(|_| tail.sequence > self.completed);
         Ok(())
     }
 
@@ -122,6 +112,7 @@ impl EventLog {
     }
 
     /// The command's events are complete.
+    #[inline]
     pub(super) fn end_command(&mut self) -> Result<(), Divergence> {
         self.completed = self.sequence;
         let Some(comparison) = &mut self.comparison else {
@@ -130,7 +121,7 @@ impl EventLog {
             }
             return Ok(());
         };
-        let over = comparison.end_command(self.completed, self.hash.0)?;
+        let over = comparison.end_command(self.completed, &mut self.hash)?;
         if over {
             self.comparison = None;
         }
@@ -212,15 +203,30 @@ impl EventLog {
         self.writer.syncer()
     }
 
-    #[inline]
-    fn append<E: EventRecord>(&mut self, event: &E) {
-        let length = encoded_length::<E>();
+    /// Where the next event is encoded.
+    #[inline(always)]
+    fn place_for(&mut self, length: usize) -> &mut [u8] {
         if length >= self.room {
-            self.begin_frame();
+            return self.place_elsewhere(length);
         }
+        self.place_in_frame(length)
+    }
+
+    #[inline(always)]
+    fn place_in_frame(&mut self, length: usize) -> &mut [u8] {
         self.room -= length;
         self.count += 1;
-        encode_into(event, self.writer.extend(length));
+        self.writer.extend(length)
+    }
+
+    /// No frame is open, or it is full.
+    #[inline(never)]
+    fn place_elsewhere(&mut self, length: usize) -> &mut [u8] {
+        if self.comparison.is_none() {
+            self.begin_frame();
+            return self.place_in_frame(length);
+        }
+        self.comparison.as_mut().map(|it| it.place_for(length)).unwrap_or_default()
     }
 
     #[cold]
@@ -241,17 +247,9 @@ impl EventLog {
 }
 
 impl EventSink for EventLog {
-    #[inline]
+    #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
-        match &mut self.comparison {
-            None => self.append(&event),
-            Some(comparison) => {
-                let length = encode_into(&event, &mut comparison.event[..]);
-                if !comparison.steps_over(length) {
-                    comparison.compare(E::KIND, length, self.sequence, &mut self.hash);
-                }
-            }
-        }
+        encode_into(&event, self.place_for(encoded_length::<E>()));
     }
 }
 
@@ -282,116 +280,6 @@ impl Drop for SyncThread {
             thread.thread().unpark();
             // A panic there was printed by its own hook; there is nothing to add.
             let _ = thread.join();
-        }
-    }
-}
-
-/// Replay and the event log differ: the log was damaged, or this build's engine is another.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Divergence {
-    pub sequence: u64,
-    /// Of the event-log frame.
-    pub position: u64,
-    pub what: &'static str,
-}
-
-impl fmt::Display for Divergence {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Divergence { sequence, position, what } = self;
-        write!(
-            f,
-            "replay of command {sequence} differs from the event log at position {position}: \
-             {what}; run the build that wrote the log, or restore the folder from a backup"
-        )
-    }
-}
-
-impl std::error::Error for Divergence {}
-
-/// The events that are there, beside those that replay gives.
-struct Comparison {
-    reader: Reader,
-    limit: u64,
-    /// The last command whose events are there.
-    last_sequence: u64,
-    /// Begins with the record of the event that replay gave.
-    event: Box<[u8; RECORD_LENGTH_MAX]>,
-    /// The payload of the frame being compared, and how far it is.
-    frame: Vec<u8>,
-    at: usize,
-    frame_hash: u64,
-    frames: u64,
-    divergence: Option<Divergence>,
-}
-
-impl Comparison {
-    /// Goes on behind the event, if it is the next of this frame.
-    #[inline]
-    fn steps_over(&mut self, length: usize) -> bool {
-        let is_next = self.frame.get(self.at..self.at + length) == Some(&self.event[..length]);
-        if is_next {
-            self.at += length;
-        }
-        is_next
-    }
-
-    /// An event that is not the next of this frame begins another one, or differs.
-    #[cold]
-    fn compare(&mut self, kind: u16, length: usize, sequence: u64, hash: &mut RollingHash) {
-        if self.divergence.is_some() {
-            return;
-        }
-        if self.at == self.frame.len()
-            && let Err(what) = self.next_frame(hash)
-        {
-            self.diverge(sequence, what);
-            return;
-        }
-        if !self.steps_over(length) {
-            let rest = self.frame.get(self.at..).unwrap_or_default();
-            let other_kind = RecordView::read(rest, 0).is_ok_and(|view| view.kind != kind);
-            self.diverge(
-                sequence,
-                if other_kind { "another kind of event" } else { "other values" },
-            );
-        }
-    }
-
-    /// Hashes all of it at once: either replay gives the same bytes, or the start fails.
-    fn next_frame(&mut self, hash: &mut RollingHash) -> Result<(), &'static str> {
-        match self.reader.next(self.limit) {
-            Ok(Some(frame)) => {
-                self.frame.clear();
-                self.frame.extend_from_slice(frame.payload);
-                hash.add(&self.frame);
-                self.frame_hash = frame.header.hash;
-                self.at = 0;
-                self.frames += 1;
-                Ok(())
-            }
-            Ok(None) => Err("the log has fewer events"),
-            Err(_) => Err("the event log cannot be read"),
-        }
-    }
-
-    fn diverge(&mut self, sequence: u64, what: &'static str) {
-        let position = self.reader.position();
-        self.divergence = Some(Divergence { sequence, position, what });
-    }
-
-    /// True when everything that is there was compared.
-    fn end_command(&mut self, sequence: u64, hash: u64) -> Result<bool, Divergence> {
-        let at_frame_end = self.at == self.frame.len();
-        if at_frame_end && self.frames > 0 && hash != self.frame_hash {
-            self.diverge(sequence, "the events hash of the frame is another");
-        }
-        if sequence >= self.last_sequence && !(at_frame_end && self.reader.position() == self.limit)
-        {
-            self.diverge(sequence, "the log has more events");
-        }
-        match self.divergence.clone() {
-            Some(divergence) => Err(divergence),
-            None => Ok(sequence >= self.last_sequence),
         }
     }
 }

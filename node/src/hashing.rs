@@ -23,7 +23,7 @@ impl EventsHash {
         EventsHash { hash: RollingHash(hash), records: Box::new([0; HASHED_BYTES]), end: 0 }
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn add<E: EventRecord>(&mut self, event: &E) {
         if encoded_length::<E>() > self.records.len() - self.end {
             self.hash();
@@ -32,6 +32,7 @@ impl EventsHash {
     }
 
     /// Over all events so far.
+    #[inline(never)]
     pub fn hash(&mut self) -> u64 {
         self.hash.add(&self.records[..self.end]);
         self.end = 0;
@@ -40,7 +41,7 @@ impl EventsHash {
 }
 
 impl EventSink for EventsHash {
-    #[inline]
+    #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
         self.add(&event);
     }

@@ -9,6 +9,7 @@
 mod apply;
 mod archive;
 mod command_log;
+mod comparison;
 mod copy;
 mod event_log;
 mod executed;
@@ -40,8 +41,9 @@ pub use apply::{apply_each, commands_in, each_command};
 pub use archive::{Archive, unarchive};
 pub use bus::{NodeFile, Place, runtime_folder};
 pub use command_log::begin_cluster;
+pub use comparison::Divergence;
 pub use copy::{Part, copy};
-pub use event_log::{Divergence, EventLog};
+pub use event_log::EventLog;
 pub use fetch::Behind;
 pub use hashing::EventsHash;
 pub use health::Health;

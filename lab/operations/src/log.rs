@@ -94,7 +94,7 @@ impl MemoryLog {
 }
 
 impl EventSink for MemoryLog {
-    #[inline]
+    #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
         let at = if self.length > BATCH_BYTES { self.begin_batch() } else { self.length };
         self.length = at + encode_into(&event, &mut self.batch[at..]);

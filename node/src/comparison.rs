@@ -1,0 +1,206 @@
+//! While a node recovers: the events that replay gives, held against those that the event log has.
+
+use std::fmt;
+
+use protocol::{RecordView, Records, RollingHash};
+use store::Reader;
+use store::segment::Tail;
+
+/// Replay and the event log differ: the log was damaged, or this build's engine is another.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Divergence {
+    pub sequence: u64,
+    /// Of the event-log frame.
+    pub position: u64,
+    pub what: &'static str,
+}
+
+impl fmt::Display for Divergence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Divergence { sequence, position, what } = self;
+        write!(
+            f,
+            "replay of command {sequence} differs from the event log at position {position}: \
+             {what}; run the build that wrote the log, or restore the folder from a backup"
+        )
+    }
+}
+
+impl std::error::Error for Divergence {}
+
+/// The events that are there, beside those that replay gives.
+pub(super) struct Comparison {
+    reader: Reader,
+    limit: u64,
+    /// The last command whose events are there.
+    last_sequence: u64,
+    /// The records that replay has given for the current command, up to `replayed_end`.
+    replayed: Vec<u8>,
+    replayed_end: usize,
+    /// The payload of the frame being compared, and how far it is.
+    frame: Vec<u8>,
+    at: usize,
+    /// What the frame says of the hash; none before the first.
+    frame_hash: Option<u64>,
+}
+
+impl Comparison {
+    /// Of what `reader` has before it, up to the log's tail.
+    pub(super) fn new(reader: Reader, tail: &Tail) -> Comparison {
+        Comparison {
+            reader,
+            limit: tail.position,
+            last_sequence: tail.sequence,
+            replayed: Vec::new(),
+            replayed_end: 0,
+            frame: Vec::new(),
+            at: 0,
+            frame_hash: None,
+        }
+    }
+
+    /// Where the next event of the current command is encoded.
+    #[inline]
+    pub(super) fn place_for(&mut self, length: usize) -> &mut [u8] {
+        let start = self.replayed_end;
+        self.replayed_end += length;
+        if self.replayed_end > self.replayed.len() {
+            self.replayed.resize(2 * self.replayed_end, 0);
+        }
+        &mut self.replayed[start..self.replayed_end]
+    }
+
+    /// Compares the command's events. True when everything that is there was compared.
+    pub(super) fn end_command(
+        &mut self,
+        sequence: u64,
+        hash: &mut RollingHash,
+    ) -> Result<bool, Divergence> {
+        let is_over = sequence >= self.last_sequence;
+        match self.compare(hash).and_then(|()| self.check_end(is_over, hash.0)) {
+            Ok(()) => Ok(is_over),
+            Err(what) => Err(Divergence { sequence, position: self.reader.position(), what }),
+        }
+    }
+
+    /// A command's events may go on in further frames.
+    fn compare(&mut self, hash: &mut RollingHash) -> Result<(), &'static str> {
+        let (mut done, end) = (0, std::mem::take(&mut self.replayed_end));
+        while done < end {
+            if self.at == self.frame.len() {
+                self.next_frame(hash)?;
+            }
+            let (replayed, there) = (&self.replayed[done..end], &self.frame[self.at..]);
+            let length = replayed.len().min(there.len());
+            if replayed[..length] != there[..length] {
+                return Err(difference(replayed, there));
+            }
+            (done, self.at) = (done + length, self.at + length);
+        }
+        Ok(())
+    }
+
+    /// Hashes all of it at once: either replay gives the same bytes, or the start fails.
+    fn next_frame(&mut self, hash: &mut RollingHash) -> Result<(), &'static str> {
+        let frame = self.reader.next(self.limit).map_err(|_| "the event log cannot be read")?;
+        let frame = frame.ok_or("the log has fewer events")?;
+        self.frame.clear();
+        self.frame.extend_from_slice(frame.payload);
+        hash.add(&self.frame);
+        (self.frame_hash, self.at) = (Some(frame.header.hash), 0);
+        Ok(())
+    }
+
+    fn check_end(&self, is_over: bool, hash: u64) -> Result<(), &'static str> {
+        let at_frame_end = self.at == self.frame.len();
+        if is_over && !(at_frame_end && self.reader.position() == self.limit) {
+            return Err("the log has more events");
+        }
+        match at_frame_end && self.frame_hash.is_some_and(|there| there != hash) {
+            true => Err("the events hash of the frame is another"),
+            false => Ok(()),
+        }
+    }
+}
+
+/// What the first records differ in that do.
+#[cold]
+fn difference(replayed: &[u8], there: &[u8]) -> &'static str {
+    let mut pairs = Records::new(replayed).flatten().zip(Records::new(there).flatten());
+    let differs = |(one, other): &(RecordView<'_>, RecordView<'_>)| one.bytes != other.bytes;
+    match pairs.find(differs) {
+        Some((one, other)) if one.kind != other.kind => "another kind of event",
+        _ => "other values",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use protocol::event::{CommandAnswered, StateHashed};
+    use protocol::{EVENT_SCHEMA, Event, Sequence};
+    use store::{FrameFlags, FrameKind, FrameMeta, From, Identity, LogKind, LogOptions};
+    use store::{SimDisk, Spares, Writer};
+
+    use super::*;
+
+    /// A digit is an answer with that number, `h` an event of another kind.
+    fn records(events: &str) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        for letter in events.chars() {
+            let event: Event = match letter.to_digit(10) {
+                Some(digit) => CommandAnswered { sequence: Sequence(digit.into()) }.into(),
+                None => StateHashed { sequence: Sequence(0), state_hash: 0 }.into(),
+            };
+            event.encode(&mut bytes);
+        }
+        bytes
+    }
+
+    /// A log of three commands. The second one begins in the first frame, and ends in the third.
+    fn log(disk: &SimDisk) -> Comparison {
+        let (folder, identity) = (Path::new("/log"), Identity { cluster: 1, node: 1 });
+        let mut options = LogOptions::new(LogKind::Events, identity, EVENT_SCHEMA);
+        (options.spares, options.segment_bytes) = (Spares::Inline, 1 << 20);
+        let (mut writer, _) = Writer::open(disk.shared(), folder, options).unwrap();
+        let mut hash = RollingHash::default();
+        let goes_on = FrameFlags::default();
+        for (events, first_sequence, last_sequence, flags) in
+            [("12", 1, 1, goes_on), ("3", 2, 1, goes_on), ("456", 2, 3, FrameFlags::ENDS_COMMAND)]
+        {
+            hash.add(&records(events));
+            let (kind, count, hash) = (FrameKind::Events, events.len() as u32, hash.0);
+            let (term, stamp) = (0, 1);
+            let meta =
+                FrameMeta { kind, flags, count, term, first_sequence, last_sequence, stamp, hash };
+            writer.append(&meta, &records(events));
+        }
+        let end = writer.write().unwrap();
+        let reader = Reader::open(disk.shared(), folder, LogKind::Events, From::Start, end, false);
+        Comparison::new(reader.unwrap(), writer.tail())
+    }
+
+    #[test]
+    fn a_replay_is_held_against_the_log_wherever_frames_end() {
+        for (commands, hash_before, expected) in [
+            ("1 234 56", 0, Ok(3)),
+            ("9 234 56", 0, Err((1, "other values"))),
+            ("1 239 56", 0, Err((2, "other values"))),
+            ("1 23h 56", 0, Err((2, "another kind of event"))),
+            ("1 234 5", 0, Err((3, "the log has more events"))),
+            ("1 234 567", 0, Err((3, "the log has fewer events"))),
+            ("1 234 56", 1, Err((3, "the events hash of the frame is another"))),
+        ] {
+            let (mut comparison, mut hash) = (log(&SimDisk::new()), RollingHash(hash_before));
+            let outcome = commands.split(' ').zip(1..).find_map(|(events, sequence)| {
+                let bytes = records(events);
+                comparison.place_for(bytes.len()).copy_from_slice(&bytes);
+                let is_over = comparison.end_command(sequence, &mut hash);
+                is_over.map(|is_over| is_over.then_some(sequence)).transpose()
+            });
+            let outcome = outcome.unwrap().map_err(|it| (it.sequence, it.what));
+            assert_eq!(outcome, expected, "{commands}");
+        }
+    }
+}
