@@ -11,7 +11,7 @@ use crate::market::Market;
 use crate::orders::Owner;
 use crate::plan::{Appetite, Taker};
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
+use crate::slab::{Order, Phase, cost};
 use crate::slot::Slot;
 use crate::table::NONE;
 use protocol::command::*;
@@ -275,10 +275,7 @@ impl Engine {
         let market = self.venue.market_mut(instrument);
         let row = before.paying;
         let held = if is_plain { before.hold() } else { self.orders.held(slot) };
-        let needed = match side {
-            Side::Buy => notional(price, quantity),
-            Side::Sell => quantity.into(),
-        };
+        let needed = cost(side, price, quantity);
         if self.ledger.entry(row).balance.free + held < needed {
             return Err(RejectReason::InsufficientBalance);
         }

@@ -10,6 +10,7 @@ use crate::orders::Owner;
 use crate::plan::{Appetite, Fitted};
 use crate::reference::{is_outside, times};
 use crate::risk::Applicable;
+use crate::slab::cost;
 use protocol::command::*;
 use protocol::instrument::{filter, flag};
 use protocol::*;
@@ -28,7 +29,7 @@ pub(crate) struct Checked {
 
 impl Engine {
     /// §3, 1 to 17.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check(&self, draft: &mut Draft<'_>) -> Result<Checked, RejectReason> {
         let market = self.check_identity(draft.request.account, draft.request.instrument)?;
         let owner = self.orders.find_owner(Owner::of(draft.request));
@@ -52,7 +53,7 @@ impl Engine {
     }
 
     /// §3.2 to 13, and risk: what the request itself and the filters say.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check_request(
         &self,
         draft: &mut Draft<'_>,
@@ -75,7 +76,6 @@ impl Engine {
     }
 
     /// §3.2 to 5: shape, what the instrument allows, and the price of a peg.
-    #[inline]
     pub(crate) fn check_terms(&self, draft: &mut Draft<'_>, market: &Market) -> Refusal {
         check_shape(draft)?;
         check_allowed(draft, market)?;
@@ -99,7 +99,7 @@ impl Engine {
     }
 
     /// §3.14 to 17: what depends on the account's orders and funds, and on the book.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check_state(
         &self,
         draft: &Draft<'_>,
@@ -235,12 +235,9 @@ impl Engine {
     #[inline]
     pub(crate) fn need_of(&self, draft: &Draft<'_>) -> Amount {
         let OrderRequest { kind, side, quantity, .. } = *draft.request;
-        match side {
-            Side::Buy if kind.is_limit() || kind == OrderKind::Market => {
-                notional(draft.price, quantity)
-            }
-            Side::Buy => Amount::ZERO,
-            Side::Sell => quantity.into(),
+        match kind.is_limit() || kind == OrderKind::Market || side == Side::Sell {
+            true => cost(side, draft.price, quantity),
+            false => Amount::ZERO,
         }
     }
 

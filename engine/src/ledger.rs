@@ -1,6 +1,7 @@
 //! Balances. Money only moves from somewhere to somewhere, so every asset sums to zero over all
 //! accounts, the venue's own (which is negative by what users hold) included.
 
+use crate::prefetch::fetch;
 use crate::table::{Table, mix};
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -52,8 +53,9 @@ pub(crate) struct Leg {
     pub(crate) commission: Amount,
 }
 
-/// One balance and whose it is.
+/// One balance and whose it is: a line of memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(align(64))]
 pub(crate) struct Entry {
     pub(crate) account: AccountId,
     pub(crate) asset: AssetId,
@@ -113,6 +115,11 @@ impl Ledger {
     #[inline]
     pub(crate) fn entry(&self, row: Row) -> &Entry {
         &self.entries[row.0 as usize]
+    }
+
+    #[inline(always)]
+    pub(crate) fn fetch(&self, row: Row) {
+        fetch(&self.entries, row.0 as usize);
     }
 
     pub(crate) fn balance(&self, account: AccountId, asset: AssetId) -> Balance {

@@ -14,6 +14,12 @@ impl Slot {
         self == Slot::NONE
     }
 
+    /// `then` where this is nobody's place. No branch: whether an order has a neighbour is a matter of chance.
+    #[inline(always)]
+    pub(crate) fn if_none(self, then: Slot, otherwise: Slot) -> Slot {
+        core::hint::select_unpredictable(self.is_none(), then, otherwise)
+    }
+
     #[inline]
     pub(crate) fn some(self) -> Option<Slot> {
         Some(self).filter(|slot| !slot.is_none())

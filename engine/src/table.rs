@@ -5,6 +5,7 @@
 //! for. What is in a table stays; what comes and goes is in [`crate::chains`]. Nothing here depends
 //! on the order in which things came.
 
+use crate::prefetch::fetch;
 use alloc::vec::Vec;
 use core::ops::Range;
 
@@ -31,6 +32,18 @@ impl Table {
     #[inline]
     fn home(&self, hash: u32) -> usize {
         (hash >> self.shift) as usize
+    }
+
+    #[inline(always)]
+    pub(crate) fn fetch(&self, hash: u32) {
+        fetch(&self.cells, self.home(hash));
+    }
+
+    /// The place under this hash if it is at home or next to it; any number otherwise.
+    #[inline(always)]
+    pub(crate) fn guess(&self, hash: u32) -> u32 {
+        let cell = |at: usize| self.cells.get(self.home(hash) + at).copied().unwrap_or(EMPTY);
+        core::hint::select_unpredictable((cell(0) >> 32) as u32 == hash, cell(0), cell(1)) as u32
     }
 
     /// The place under this hash that `is_it`.

@@ -4,7 +4,7 @@
 use super::Mirroring;
 use crate::mirrored::Place;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
+use crate::slab::{Order, Phase, cost};
 use crate::slot::Slot;
 use alloc::format;
 use alloc::vec::Vec;
@@ -79,10 +79,7 @@ impl<S: EventSink> Mirroring<'_, S> {
         let owner = engine.orders.find_owner(who).unwrap_or_else(|| engine.add_owner(who));
         let hash = engine.orders.name_hash(who, &request.client_order_id);
         let free = engine.ledger.entry(engine.orders.owned(owner).paying(place.side)).balance.free;
-        let needed = match place.side {
-            Side::Buy => notional(place.price, quantity),
-            Side::Sell => quantity.into(),
-        };
+        let needed = cost(place.side, place.price, quantity);
         let namesake = engine.orders.find_hashed(owner, hash, &request.client_order_id);
         if free < needed || namesake.is_some() {
             return None;
