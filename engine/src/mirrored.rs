@@ -1,6 +1,7 @@
 //! What the engine knows of a mirrored market: its book, and what of it is not shown. What follows from
 //! it is in [`crate::mirror`].
 
+use alloc::collections::btree_map::Entry;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use protocol::mirror::*;
@@ -43,6 +44,11 @@ part! {
 impl SourceEntry {
     pub(crate) fn shown(&self) -> u64 {
         self.quantity.0.saturating_sub(self.traded.0).saturating_sub(self.taken.0)
+    }
+
+    fn is_unsettled(&self) -> bool {
+        let is_all_shown = self.taken.is_zero() && self.traded.is_zero();
+        !self.quantity.is_zero() && !is_all_shown
     }
 
     pub(crate) fn take(&mut self, quantity: Quantity, now: Stamp) {
@@ -139,20 +145,31 @@ impl Mirrored {
         self.entries.get(&place).copied().unwrap_or_default()
     }
 
-    pub(crate) fn put(&mut self, place: Place, mut entry: SourceEntry) {
-        if entry.quantity.is_zero() {
-            self.entries.remove(&place);
-            self.unsettled.remove(&place);
-            return;
-        }
+    /// Changes what is known of a place. Gives that as it was and as it is.
+    pub(crate) fn change(
+        &mut self,
+        place: Place,
+        change: impl FnOnce(&mut SourceEntry),
+    ) -> [SourceEntry; 2] {
+        let mut kept = match self.entries.entry(place) {
+            Entry::Occupied(kept) => kept,
+            Entry::Vacant(none) => none.insert_entry(SourceEntry::default()),
+        };
+        let (before, entry) = (*kept.get(), kept.get_mut());
+        change(entry);
         if entry.taken.is_zero() {
             (entry.peak, entry.peak_at, entry.turnover) = Default::default();
         }
-        match entry.taken.is_zero() && entry.traded.is_zero() {
-            true => self.unsettled.remove(&place),
-            false => self.unsettled.insert(place),
-        };
-        self.entries.insert(place, entry);
+        let after = *entry;
+        if after.quantity.is_zero() {
+            kept.remove();
+        }
+        match (before.is_unsettled(), after.is_unsettled()) {
+            (false, true) => drop(self.unsettled.insert(place)),
+            (true, false) => drop(self.unsettled.remove(&place)),
+            _ => {}
+        }
+        [before, after]
     }
 
     pub(crate) fn places(&self) -> impl ExactSizeIterator<Item = Place> + '_ {

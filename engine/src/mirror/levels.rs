@@ -48,14 +48,13 @@ impl<S: EventSink> Mirroring<'_, S> {
         let (policy, now) = (self.mirror().policy, self.engine.now);
         let lot = self.market().rules.lots.unit();
         for place in self.mirror().unsettled() {
-            let shown = self.mirror().entry(place).shown();
-            self.change(place, |entry| {
+            let [before, shown] = self.change(place, |entry| {
                 entry.pass_time(&policy, lot, now);
                 if is_book_new {
                     entry.traded = Quantity::ZERO;
                 }
             });
-            if self.mirror().is_trusted && self.mirror().entry(place).shown() > shown {
+            if self.mirror().is_trusted && shown > before {
                 self.grow(place);
             }
         }
@@ -64,10 +63,10 @@ impl<S: EventSink> Mirroring<'_, S> {
     /// Notes the source's quantity, and takes out of the queue what is too much now.
     fn set(&mut self, place: Place, quantity: Quantity) {
         let MirrorPolicy { impact, queue, .. } = self.mirror().policy;
-        self.change(place, |entry| entry.update(quantity, impact));
+        let [_, shown] = self.change(place, |entry| entry.update(quantity, impact));
         let slots = self.orders_at(place);
         let all = self.sum_of(&slots);
-        let decrease = all.saturating_sub(self.mirror().entry(place).shown());
+        let decrease = all.saturating_sub(shown);
         let lot = self.market().rules.lots.unit();
         if decrease == 0 {
             return;

@@ -20,7 +20,9 @@ impl Engine {
         if view.is::<SourceEntryState>() {
             let SourceEntryState { instrument, side, price, order, entry } = view.decode()?;
             let mirror = self.loaded(instrument).filter(|_| is_possible(price, entry.quantity));
-            return Ok(mirror.map(|mirror| mirror.put(Place { side, price, order }, entry)));
+            return Ok(mirror.map(|mirror| {
+                mirror.change(Place { side, price, order }, |it| *it = entry);
+            }));
         }
         let StagedChangeState { instrument, change } = view.decode()?;
         let mirror = self.loaded(instrument).filter(|_| is_possible(change.price, change.quantity));

@@ -151,17 +151,16 @@ impl<S: EventSink> Mirroring<'_, S> {
         self.market().rules.status == InstrumentStatus::Trading && !self.market().is_collecting()
     }
 
-    /// Changes what is known of a place, and tells the ledger.
-    fn change(&mut self, place: Place, change: impl FnOnce(&mut SourceEntry)) {
-        let mut entry = self.mirror().entry(place);
-        let taken_before = entry.taken;
-        change(&mut entry);
-        self.mirror_mut().put(place, entry);
+    /// Changes what is known of a place, and tells the ledger. Gives what it showed, and what it shows.
+    fn change(&mut self, place: Place, change: impl FnOnce(&mut SourceEntry)) -> [u64; 2] {
+        let [before, entry] = self.mirror_mut().change(place, change);
+        let taken_before = before.taken;
         let (Place { side, price, order }, taken) = (place, entry.taken);
         if taken != taken_before {
             let instrument = self.instrument;
             self.out.emit(ImpactChanged { instrument, side, price, order, taken, taken_before });
         }
+        [before.shown(), entry.shown()]
     }
 
     /// The status says whether the source is trusted, unless somebody else has stopped the trading.
