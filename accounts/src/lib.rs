@@ -143,10 +143,10 @@ impl Activity {
     /// Forgets the order that was closed first.
     fn forget_oldest(&mut self, orders: &mut Orders) {
         let Some((id, name)) = self.closed.pop_front() else { return };
-        self.names.take(name, id);
         if let Some(gone) = orders.remove(id) {
             self.gone.order(&gone);
         }
+        self.names.forget((name, id), orders);
         self.orders.remove(id);
     }
 
@@ -433,8 +433,8 @@ impl Accounts {
         let activity = account.activity(order.instrument, self.seed);
         activity.orders.insert(id);
         activity.open.insert(id);
-        activity.names.give(&name, id, &self.orders);
         self.orders.insert(order);
+        activity.names.give(&name, id, &self.orders);
     }
 
     /// Puts an open order list back. Its orders follow.
@@ -555,15 +555,19 @@ impl Accounts {
     }
 
     fn order_amended(&mut self, event: &OrderAmended, stamp: Stamp) {
-        let Some(order) = self.orders.get_mut(event.order) else { return };
-        order.amend(event, stamp);
-        let list = order.list;
+        let Some(list) = self.orders.get(event.order).map(|order| order.list) else { return };
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
         account.lists.named(list, event.order, event.client_order_id, stamp);
         let kept = self.kept.fills_max;
         let activity = account.activity(event.instrument, self.seed);
-        activity.names.take(activity.names.hash(&event.client_order_id_before), event.order);
-        activity.names.give(&event.client_order_id, event.order, &self.orders);
+        let is_renamed = event.client_order_id != event.client_order_id_before;
+        if is_renamed {
+            activity.names.take(&event.client_order_id_before, event.order, &self.orders);
+        }
+        self.orders.get_mut(event.order).into_iter().for_each(|order| order.amend(event, stamp));
+        if is_renamed {
+            activity.names.give(&event.client_order_id, event.order, &self.orders);
+        }
         push_bounded(&mut activity.amendments, Amendment { event: *event, stamp }, kept);
     }
 

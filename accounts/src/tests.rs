@@ -136,3 +136,50 @@ fn scattered_cancels_leave_the_same_orders_and_names_before_and_after_a_load() {
         assert_eq!(found, [Some(1), None, Some(301), Some(290)]);
     }
 }
+
+#[test]
+fn a_name_means_its_latest_order_while_names_come_change_and_go() {
+    for (kept, names) in [(0, 5), (3, 20), (50, 200)] {
+        let (mut accounts, mut open, mut latest) = (accounts(kept), Vec::new(), BTreeMap::new());
+        for step in 1..3_000 {
+            let draw = |what: &[u8]| protocol::hash::hash_bytes(what, step) as usize;
+            let name = format!("name-{}", draw(b"name") % names);
+            let is_free = open.iter().all(|(_, taken)| *taken != name);
+            match (draw(b"what") % 8, is_free) {
+                (0, true) if !open.is_empty() => {
+                    let at = draw(b"which") % open.len();
+                    let (id, before): &mut (u64, String) = &mut open[at];
+                    tell(&mut accounts, [renamed(*id, before, &name)]);
+                    latest.remove(&std::mem::replace(before, name.clone()));
+                    latest.insert(name, *id);
+                }
+                (0..5, true) => {
+                    tell(&mut accounts, [order(step, 0, &name, false)]);
+                    open.push((step, name.clone()));
+                    latest.insert(name, step);
+                }
+                _ if open.is_empty() => {}
+                _ => tell(&mut accounts, [closed(open.swap_remove(draw(b"which") % open.len()).0)]),
+            }
+            for name in (0..names).map(|number| format!("name-{number}")) {
+                let expected = latest.get(&name).and_then(|id| accounts.order(OrderId(*id)));
+                let found = accounts.find_named(ALICE, INSTRUMENT, &text(&name));
+                assert_eq!(found.map(|it| it.id), expected.map(|it| it.id), "{name}, step {step}");
+            }
+        }
+    }
+}
+
+fn renamed(id: u64, before: &str, name: &str) -> Event {
+    OrderAmended {
+        order: OrderId(id),
+        account: ALICE,
+        instrument: INSTRUMENT,
+        execution: ExecutionId(id),
+        quantity: Quantity(1),
+        quantity_before: Quantity(SCALE),
+        client_order_id: text(name),
+        client_order_id_before: text(before),
+    }
+    .into()
+}
