@@ -76,7 +76,20 @@ impl VenueState {
     }
 
     /// Folds one event. Events of orders and trades change nothing here.
+    #[inline]
     pub fn apply(&mut self, event: &Event) {
+        use Event::*;
+        // A start passes millions of these.
+        let is_frequent = matches!(
+            event,
+            CommandBegan(_) | CommandAnswered(_) | BalanceChanged(_) | BookChanged(_)
+        );
+        if !is_frequent {
+            self.fold(event);
+        }
+    }
+
+    fn fold(&mut self, event: &Event) {
         match event {
             Event::RulesSet(event) => self.rules = Some(event.rules),
             Event::AssetDefined(event) => {
