@@ -27,6 +27,7 @@ mod retention;
 mod rules;
 mod serve;
 mod shadow;
+mod stand_in;
 mod story;
 mod support;
 mod views;

@@ -3,16 +3,15 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use node::offline::Folder;
-use node::{Differs, Node, NodeOptions, Running, Threads, Waiting};
+use node::{Differs, Node, NodeOptions, Running, Threads};
 use replication::{Durability, SystemClock};
 use simulation::Lockstep;
 use store::SnapshotFacts;
 
-use crate::support::{on_disk, small};
+use crate::support::{fused, on_disk, small, until};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -23,15 +22,7 @@ fn run(node: Node) -> (Running, Receiver<SnapshotFacts>) {
         sender.send(*facts).unwrap();
         Ok(())
     };
-    let threads = Threads {
-        is_fused: true,
-        waiting: Waiting::Park,
-        cores: Vec::new(),
-        strict_pinning: false,
-        on_published: None,
-        on_snapshot: Some(Arc::new(on_snapshot)),
-        times: None,
-    };
+    let threads = Threads { on_snapshot: Some(Arc::new(on_snapshot)), ..fused() };
     (Running::start(node, &threads).unwrap(), taken)
 }
 
@@ -79,11 +70,7 @@ fn an_exchange_that_has_done_something_else_stops_and_keeps_both_states() {
     snapshots.write(&SnapshotFacts { events_hash, ..facts }, &state).unwrap();
     let (running, taken) = run(node);
     running.request_snapshot();
-    let began = Instant::now();
-    while running.is_running() {
-        assert!(began.elapsed() < PATIENCE, "it goes on");
-        thread::park_timeout(Duration::from_millis(5));
-    }
+    until("the end", || !running.is_running());
     let Err(error) = running.stop() else { panic!("it ended well") };
     let differs = error.downcast_ref::<Differs>().unwrap();
     assert_eq!(differs.from, before.sequence);

@@ -2,9 +2,11 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::thread;
+use std::time::{Duration, Instant};
 
-use node::NodeOptions;
+use bus::{Slot, Waker};
+use node::{Node, NodeOptions, Threads, Waiting};
 use protocol::{RecordView, Records, RollingHash};
 use replication::Durability;
 use simulation::{Shape, Simulation};
@@ -44,6 +46,35 @@ fn options(data: &Path, storage: Arc<dyn Storage>, durability: Durability) -> No
         shared_memory: "/dev/shm".into(),
         makes_events: false,
         is_simulated: false,
+    }
+}
+
+/// All stages on one thread that sleeps when it has nothing to do.
+pub(crate) fn fused() -> Threads {
+    Threads {
+        is_fused: true,
+        waiting: Waiting::Park,
+        cores: Vec::new(),
+        strict_pinning: false,
+        on_published: None,
+        on_snapshot: None,
+        times: None,
+    }
+}
+
+/// A producer of a node that does not run yet.
+pub(crate) fn attach(node: &mut Node, slot: u8) -> Slot {
+    let (slot, ring) = Slot::new(slot, 1 << 16, &node.readers(), Waker::default()).unwrap();
+    node.ingest.attach(ring);
+    slot
+}
+
+/// Waits for what other threads bring about.
+pub(crate) fn until(what: &str, mut is_there: impl FnMut() -> bool) {
+    let began = Instant::now();
+    while !is_there() {
+        assert!(began.elapsed() < Duration::from_secs(60), "waited in vain for {what}");
+        thread::park_timeout(Duration::from_micros(200));
     }
 }
 

@@ -16,6 +16,9 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 /// A join that got no answer may be lost. It is asked for again, as another one.
 const JOIN_AGAIN: Duration = Duration::from_millis(500);
 
+/// More commands are worth a wake-up: the producer goes on meanwhile.
+const STAND_IN_COMMANDS_MAX: u32 = 64;
+
 /// Leads from one nonce to the next; none comes again for 2^64 times.
 const NONCE_FACTOR: u64 = 6_364_136_223_846_793_005;
 
@@ -68,6 +71,8 @@ pub struct Slot {
     waker: Waker,
     origin: Origin,
     buffer: Vec<u8>,
+    /// Commands that were put since the node last heard of any.
+    undelivered: u32,
     /// How long an answer may take before the node counts as stuck.
     patience: Duration,
     join_again: Duration,
@@ -90,7 +95,8 @@ impl Slot {
         let reader = EventReader::from_now(readers)?;
         let origin = Origin { node: readers.node, slot, incarnation: 0, number: 0 };
         let (buffer, patience) = (Vec::new(), ANSWER_TIMEOUT);
-        Ok(Slot { ring, reader, waker, origin, buffer, patience, join_again: JOIN_AGAIN })
+        let (undelivered, join_again) = (0, JOIN_AGAIN);
+        Ok(Slot { ring, reader, waker, origin, buffer, undelivered, patience, join_again })
     }
 
     /// Among other processes an answer takes until there are enough of them.
@@ -182,7 +188,8 @@ impl Slot {
         Ok(())
     }
 
-    /// As [`Slot::send`], but a node that sleeps is woken by [`Slot::wake`] only: once for many.
+    /// As [`Slot::send`], but a node that sleeps hears of it with [`Slot::wake`] or
+    /// [`Slot::deliver`] only: once for many.
     #[inline]
     pub fn add(&mut self, mut command: Command, deadline: Stamp) -> Result<(), Full> {
         let number = self.origin.number + 1;
@@ -196,8 +203,24 @@ impl Slot {
 
     /// Wakes the node if it sleeps.
     #[inline]
-    pub fn wake(&self) {
+    pub fn wake(&mut self) {
+        self.undelivered = 0;
         self.waker.wake();
+    }
+
+    /// Gets what was put executed. A few commands for a node that sleeps in this process are executed on this
+    /// thread (true); for anything else the node is woken.
+    pub fn deliver(&mut self) -> bool {
+        match std::mem::take(&mut self.undelivered) {
+            0 => false,
+            count => {
+                let is_done = count <= STAND_IN_COMMANDS_MAX && self.waker.stand_in();
+                if !is_done {
+                    self.wake();
+                }
+                is_done
+            }
+        }
     }
 
     /// Sends a command as it is: for those that carry no number, and for tests.
@@ -212,7 +235,9 @@ impl Slot {
         self.buffer.clear();
         command.encode(&mut self.buffer);
         let class = if places_an_order(command) { Class::Order } else { Class::Urgent };
-        self.ring.push(&self.buffer, class)
+        self.ring.push(&self.buffer, class)?;
+        self.undelivered = self.undelivered.saturating_add(1);
+        Ok(())
     }
 
     /// Commands sent in this incarnation.

@@ -1,7 +1,7 @@
 //! How a stage that sleeps is woken.
 
 use std::sync::atomic::{AtomicBool, Ordering, fence};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::thread::{self, Thread};
 use std::time::Duration;
 
@@ -21,6 +21,13 @@ struct Parked {
     thread: OnceLock<Thread>,
     /// Of a stage that waits for more than its producers.
     alarm: OnceLock<Alarm>,
+    stand_in: OnceLock<Weak<dyn StandIn>>,
+}
+
+/// Lets a producer do the work of a stage that sleeps.
+pub trait StandIn: Send + Sync {
+    /// One turn on the caller's thread. False: somebody else is at work, or something is left to do.
+    fn take_turn(&self) -> bool;
 }
 
 type Alarm = Box<dyn Fn() + Send + Sync>;
@@ -46,6 +53,16 @@ impl Waker {
             (None, Some(thread)) => thread.unpark(),
             (None, None) => {}
         }
+    }
+
+    /// Takes the stage's turn, where that is allowed and it sleeps. False: it has to be woken.
+    pub(crate) fn stand_in(&self) -> bool {
+        self.parked.stand_in.get().and_then(Weak::upgrade).is_some_and(|it| it.take_turn())
+    }
+
+    /// Producers of this process may stand in for the stage, as long as it lives.
+    pub fn set_stand_in<S: StandIn + 'static>(&self, stand_in: &Arc<S>) {
+        let _ = self.parked.stand_in.set(Arc::<S>::downgrade(stand_in));
     }
 
     /// The stage runs on this thread, and sleeps there by parking it.

@@ -80,8 +80,7 @@ impl<D: Dialect> Gateway<D> {
     }
 }
 
-/// Somebody works at the desk. The commands that he sends go on their way when he leaves: the node is
-/// woken once for all of them.
+/// Somebody works at the desk. The commands that he sends go on their way when he leaves, all at once.
 pub struct AtDesk<'a, D>(MutexGuard<'a, Desk<D>>);
 
 impl<D> Deref for AtDesk<'_, D> {
@@ -100,7 +99,7 @@ impl<D> DerefMut for AtDesk<'_, D> {
 
 impl<D> Drop for AtDesk<'_, D> {
     fn drop(&mut self) {
-        self.0.link.wake();
+        self.0.link.deliver();
     }
 }
 

@@ -57,6 +57,8 @@ struct Flight {
     listing: usize,
     received: Instant,
     sent: Instant,
+    /// None: the node was woken for it, and rings when it is.
+    published: Option<Instant>,
     /// None: it has trades alone.
     top: Option<Top>,
 }
@@ -113,7 +115,7 @@ impl Mirrors {
         self.sent
     }
 
-    /// Its commands may lie until [`Mirrors::wake`].
+    /// An update goes on its way at once; a withdrawal may lie until [`Mirrors::wake`].
     pub(crate) fn follow(&mut self, step: &Step, received: Instant) -> Result<()> {
         let mirror = self.known.mirrors.get_mut(step.listing).context("a step of no listing")?;
         step.changes.iter().for_each(|change| mirror.book.apply(change));
@@ -138,13 +140,11 @@ impl Mirrors {
         let Some((scope, changes)) = book.take_update(depth) else { return Ok(()) };
         UpdateMirror::parts(instrument, scope, &changes).try_for_each(|it| self.send(it.into()))?;
         let (number, sent) = (self.slot.sent(), Instant::now());
-        // A node that has nothing to do is not kept waiting for what only the gauge needs.
-        if self.known.flights.is_empty() {
-            self.wake();
-        }
+        // The book is not kept waiting for what only the gauge needs.
+        let published = self.slot.deliver().then(|| self.known.board.published(sent));
         let book = &self.known.mirrors[listing].book;
         let top = (scope != UpdateScope::Trades).then(|| Top::of(book, depth, update));
-        self.known.flights.push_back(Flight { number, listing, received, sent, top });
+        self.known.flights.push_back(Flight { number, listing, received, sent, published, top });
         Ok(())
     }
 
@@ -211,7 +211,7 @@ impl Mirrors {
         }
     }
 
-    pub(crate) fn wake(&self) {
+    pub(crate) fn wake(&mut self) {
         self.slot.wake();
     }
 
@@ -223,7 +223,7 @@ impl Mirrors {
         Ok(())
     }
 
-    fn wait(&self) -> Result<()> {
+    fn wait(&mut self) -> Result<()> {
         ensure!(!self.board().is_stopped(), "the exchange stops");
         (self.may_wait)()?;
         self.wake();
@@ -305,9 +305,11 @@ impl Known {
             Event::CommandAnswered(_) => {
                 (self.answered, self.sequence) = (self.answered + 1, command.sequence);
                 let landed = self.flights.pop_front_if(|it| it.number == command.origin.number);
-                let Some(Flight { listing, received, sent, top, .. }) = landed else { return };
+                let Some(Flight { listing, received, sent, published, top, .. }) = landed else {
+                    return;
+                };
                 let mut gauge = lock(&self.board.gauges[listing]);
-                gauge.arrived(received, self.board.published(sent));
+                gauge.arrived(received, published.unwrap_or_else(|| self.board.published(sent)));
                 top.into_iter().for_each(|top| gauge.updated(top, command.stamp));
             }
             _ => {}

@@ -1,4 +1,4 @@
-//! How a stage waits when it has nothing to do.
+//! How a stage waits when it has nothing to do, and a gateway that stands in for one.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -26,7 +26,7 @@ pub enum Waiting {
 }
 
 /// Waits according to the setting, one idle turn after another.
-pub(super) struct Idle {
+pub struct Idle {
     waiting: Waiting,
     /// Few cores: whoever could run instead must not wait for a stage that only looks.
     yields: bool,
@@ -39,11 +39,13 @@ pub(super) struct Idle {
 }
 
 impl Idle {
-    pub(super) fn new(waiting: Waiting, yields: bool) -> Idle {
+    /// `yields`: it shares its core.
+    pub fn new(waiting: Waiting, yields: bool) -> Idle {
         Idle { waiting, yields, since: None, has_parked: false, lone_turns: 0, luck: 0 }
     }
 
-    pub(super) fn busy(&mut self) {
+    /// There was something to do.
+    pub fn busy(&mut self) {
         let has_parked = std::mem::take(&mut self.has_parked);
         if self.since.take().is_some() && !has_parked {
             self.luck = (self.luck + 1).min(LUCK_MAX);
@@ -51,7 +53,7 @@ impl Idle {
     }
 
     /// So many commands came in one turn.
-    pub(super) fn came(&mut self, commands: u64) {
+    pub fn came(&mut self, commands: u64) {
         match commands {
             0 => {}
             1 => self.lone_turns = self.lone_turns.saturating_add(1),
@@ -68,7 +70,7 @@ impl Idle {
     }
 
     /// True when the stage should park now.
-    pub(super) fn wait(&mut self) -> bool {
+    pub fn wait(&mut self) -> bool {
         match self.waiting {
             Waiting::Spin => std::hint::spin_loop(),
             Waiting::Yield => thread::yield_now(),

@@ -16,6 +16,7 @@ mod executed;
 mod fetch;
 mod fetched;
 mod files;
+mod fused;
 mod guest_rings;
 mod hashing;
 mod health;
@@ -47,7 +48,7 @@ pub use event_log::EventLog;
 pub use fetch::Behind;
 pub use hashing::EventsHash;
 pub use health::Health;
-pub use idle::Waiting;
+pub use idle::{Idle, Waiting};
 pub use ingest::Ingest;
 pub use links::{Links, Seat};
 pub use recover::Recovered;
@@ -132,6 +133,7 @@ pub(crate) struct Shared {
     pub(crate) place: Place,
     pub(crate) identity: Identity,
     pub(crate) cursors: Cursors,
+    durability: Durability,
     executed: ExecutedSlots,
     /// Held for life; the last clone frees it.
     _lock: Option<Arc<Lock>>,
@@ -185,6 +187,7 @@ impl Node {
             place,
             identity,
             cursors,
+            durability: options.durability,
             executed: ExecutedSlots::of(number_of(&identity)?),
             _lock: lock,
             runtime,

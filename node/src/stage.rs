@@ -59,6 +59,7 @@ pub(super) struct Requests {
 }
 
 /// What a stage's thread is told.
+#[derive(Clone)]
 pub(super) struct Stage {
     name: &'static str,
     core: Option<usize>,

@@ -7,10 +7,11 @@ use std::thread::{self, JoinHandle};
 
 use anyhow::{Result, anyhow};
 use bus::Waker;
-use replication::NodeId;
+use replication::{Durability, NodeId};
 use store::{CursorKind, CursorsReader, Error};
 
 use super::fetch::Giver;
+use super::fused::Fused;
 use super::idle::Idle;
 use super::shadow::{Differs, Shadow};
 use super::stage::{APPLY, INGEST, OnSnapshot, PARK, Requests, Stage, Threads};
@@ -151,7 +152,12 @@ impl Running {
         // A node among others must speak in time, whatever it executes.
         let stages = if threads.is_fused && ingest.links().is_none() {
             let stage = Stage::new("node", 0, threads, &waker, &requests);
-            Stages::Fused(stage.spawn(move |stage| run_fused(ingest, apply, stage))?)
+            let fused = Fused::new(ingest, apply, stage.clone());
+            // A producer never waits for a sync, and an engine that is pinned stays on its core.
+            if shared.durability != Durability::Sync && threads.cores.is_empty() {
+                waker.set_stand_in(&fused);
+            }
+            Stages::Fused(stage.spawn(move |_| fused.run())?)
         } else {
             let first = Stage::new("ingest", 0, threads, &waker, &requests);
             let second = Stage::new("apply", 1, threads, &apply_waker, &requests);
@@ -289,29 +295,6 @@ pub fn lower_priority() {
     const NICE: i32 = 10;
     // It works without, too.
     let _ = rustix::process::nice(NICE);
-}
-
-fn run_fused(mut ingest: Ingest, mut apply: Apply, stage: &Stage) -> Result<(Ingest, Apply)> {
-    let mut idle = Idle::new(stage.waiting, true);
-    let mut sequence = 0;
-    while !stage.is_stopped() {
-        let ingested = ingest.poll()?;
-        let applied = apply.poll()?;
-        if applied {
-            stage.tell();
-        }
-        stage.tell_disk(INGEST, ingest.is_stalled(), ingest.is_short());
-        stage.tell_disk(APPLY, apply.is_stalled(), apply.is_short());
-        let busy = ingested | applied;
-        if busy {
-            let before = std::mem::replace(&mut sequence, ingest.committed().sequence);
-            idle.busy();
-            idle.came(sequence - before);
-        } else if idle.wait() {
-            stage.park(|| ingest.has_work() || stage.is_stopped());
-        }
-    }
-    Ok((ingest, apply))
 }
 
 fn run_ingest(mut ingest: Ingest, stage: &Stage, next: &Waker) -> Result<Ingest> {

@@ -146,6 +146,7 @@ fn read(
             break;
         }
     }
+    desk.link.deliver();
     // What is published already is answered in the same turn.
     let _ = desk.pump();
     // Then there may be no answer left to wait for.

@@ -21,13 +21,19 @@ use crate::latency::Passed;
 /// The gateway's end of its slot: commands out, every published event in.
 pub trait Link: Send {
     /// Sends a command as this gateway's next; sets its origin, keeps the rest of the envelope. It may
-    /// lie until [`Link::wake`].
+    /// lie until [`Link::deliver`].
     ///
     /// Errors: the ring has no room for it; nothing was sent.
     fn send(&mut self, command: Command) -> Result<(), Full>;
 
-    /// Whatever was sent goes on its way: called once after many commands.
-    fn wake(&mut self) {}
+    /// Whatever was sent goes on its way: called once after many commands. It may be executed by the time
+    /// this returns.
+    fn deliver(&mut self) {}
+
+    /// There is nothing to do. True: the next request is so near that looking for it beats sleeping.
+    fn lingers(&mut self) -> bool {
+        false
+    }
 
     /// Hands over events that were published since the last call, with their commands, in order: all
     /// of them, or a little more than `events_max`.

@@ -2,7 +2,7 @@
 //! [`Views`], sends commands, keeps the requests that wait for them, and counts who used what.
 //!
 //! A [`Dialect`] says it to clients: the desk hands it events and views, and knows no codes, no JSON and
-//! no sockets. One lock guards a desk; what runs under it never waits.
+//! no sockets. One lock guards a desk; what runs under it waits for nobody.
 
 pub mod access;
 pub mod checkpoints;

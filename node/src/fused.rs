@@ -1,0 +1,94 @@
+//! Both stages on one thread. While that thread sleeps, a producer of the same process may take a turn in
+//! its place: a few commands take less time than a thread needs to wake (docs/decisions/pipeline.md).
+
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use anyhow::{Result, anyhow};
+use bus::StandIn;
+
+use super::idle::Idle;
+use super::stage::{APPLY, INGEST, Stage};
+use super::{Apply, Ingest};
+
+/// **Invariants:** the stage's thread holds the lock unless it sleeps; whoever else wants it never waits.
+pub(super) struct Fused {
+    stage: Stage,
+    /// None: the stage's thread has ended.
+    stages: Mutex<Option<Box<Stages>>>,
+}
+
+struct Stages {
+    ingest: Ingest,
+    apply: Apply,
+    /// Of a producer's turn. The stage's thread ends with it, and no turn follows.
+    failure: Option<anyhow::Error>,
+}
+
+impl Fused {
+    pub(super) fn new(ingest: Ingest, apply: Apply, stage: Stage) -> Arc<Fused> {
+        let stages = Mutex::new(Some(Box::new(Stages { ingest, apply, failure: None })));
+        Arc::new(Fused { stage, stages })
+    }
+
+    /// The stage's thread, until it is stopped or a turn fails.
+    pub(super) fn run(&self) -> Result<(Ingest, Apply)> {
+        let mut idle = Idle::new(self.stage.waiting, true);
+        loop {
+            let mut held = self.lock()?;
+            let mut stages = held.take().expect("only this thread takes the stages");
+            stages.work(&self.stage, &mut idle)?;
+            if self.stage.is_stopped() {
+                return Ok((stages.ingest, stages.apply));
+            }
+            // The lock goes with this closure, before the sleep.
+            let has_work = move || held.insert(stages).ingest.has_work() || self.stage.is_stopped();
+            self.stage.park(has_work);
+        }
+    }
+
+    fn lock(&self) -> Result<MutexGuard<'_, Option<Box<Stages>>>> {
+        let panicked = |_| anyhow!("a stage panicked: this is a bug; the data folder is intact");
+        self.stages.lock().map_err(panicked)
+    }
+}
+
+impl StandIn for Fused {
+    fn take_turn(&self) -> bool {
+        let Ok(mut held) = self.stages.try_lock() else { return false };
+        let Some(stages) = held.as_mut().filter(|it| it.failure.is_none()) else { return false };
+        stages.failure = stages.turn(&self.stage).err();
+        let Stages { ingest, apply, failure } = &**stages;
+        failure.is_none() && !(ingest.is_stalled() || apply.is_stalled() || ingest.has_work())
+    }
+}
+
+impl Stages {
+    /// Takes turns until it is time to sleep or to stop.
+    fn work(&mut self, stage: &Stage, idle: &mut Idle) -> Result<()> {
+        self.failure.take().map_or(Ok(()), Err)?;
+        let mut sequence = self.ingest.committed().sequence;
+        while !stage.is_stopped() {
+            if self.turn(stage)? {
+                let before = std::mem::replace(&mut sequence, self.ingest.committed().sequence);
+                idle.busy();
+                idle.came(sequence - before);
+            } else if idle.wait() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// True when there was something to do.
+    fn turn(&mut self, stage: &Stage) -> Result<bool> {
+        let Stages { ingest, apply, .. } = self;
+        let ingested = ingest.poll()?;
+        let applied = apply.poll()?;
+        if applied {
+            stage.tell();
+        }
+        stage.tell_disk(INGEST, ingest.is_stalled(), ingest.is_short());
+        stage.tell_disk(APPLY, apply.is_stalled(), apply.is_short());
+        Ok(ingested | applied)
+    }
+}

@@ -1,0 +1,125 @@
+//! A producer that takes the turn of a node that sleeps.
+
+use std::thread;
+
+use bus::{Executions, Seen, Slot};
+use node::{Node, NodeOptions, Running, Threads};
+use protocol::command::{Genesis, MassCancel};
+use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause, Stamp};
+use replication::{Durability, SystemClock};
+use store::SimDisk;
+
+use crate::support::{attach, fused, on_disk, simulated, until};
+
+/// A node that runs, and two producers that have joined.
+fn start(options: &NodeOptions, threads: &Threads) -> (Running, [Slot; 2]) {
+    let (mut node, _) = Node::open(options, Box::new(SystemClock::default())).unwrap();
+    let mut slots = [1, 2].map(|slot| attach(&mut node, slot));
+    let genesis = Genesis { envelope: Envelope::INTERNAL, seed: 1, rules: engine::RULES_VERSION };
+    for slot in &mut slots {
+        slot.join_after(&[genesis.into()], 1, || node.poll().map(drop)).unwrap();
+    }
+    let running = Running::start(node, threads).unwrap();
+    slots.iter_mut().for_each(|slot| slot.set_waker(running.waker()));
+    (running, slots)
+}
+
+fn command() -> Command {
+    let (account, instrument) = (AccountId::NONE, InstrumentId::NONE);
+    let cause = MassCancelCause::Administrator;
+    MassCancel { envelope: Envelope::INTERNAL, account, instrument, cause }.into()
+}
+
+/// Delivers so many commands and reads their answers: each once, in order. True: it executed them itself.
+fn ask(slot: &mut Slot, count: u64) -> bool {
+    let (mut answered, mut executions) = (slot.sent(), Executions::of(slot));
+    (0..count).for_each(|_| slot.add(command(), Stamp::NEVER).unwrap());
+    let (stood_in, last) = (slot.deliver(), slot.sent());
+    until("the answers", || {
+        let polled = slot.poll(|seen| {
+            if let Some(number) = executions.see(&seen) {
+                answered += 1;
+                assert_eq!(number, answered);
+            }
+            Ok(())
+        });
+        polled.unwrap();
+        assert!(answered == last || !stood_in, "its own turn has left {last} unanswered");
+        answered == last
+    });
+    stood_in
+}
+
+#[test]
+fn producers_and_the_node_take_turns_and_write_a_log_that_replays() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = on_disk(folder.path(), Durability::Async);
+    let (running, slots) = start(&options, &fused());
+    thread::scope(|scope| {
+        for mut slot in slots {
+            scope.spawn(move || {
+                for _ in 0..50 {
+                    until("a turn of its own", || ask(&mut slot, 1));
+                    ask(&mut slot, 7);
+                    assert!(!ask(&mut slot, 100), "many commands are the node's");
+                }
+            });
+        }
+    });
+    let node = running.stop().unwrap();
+    let live = (node.apply.engine().last_sequence().0, node.apply.events_hash());
+    drop(node);
+    let (_, recovered) = Node::open(&options, Box::new(SystemClock::default())).unwrap();
+    assert_eq!((recovered.replayed, recovered.events_hash), live);
+}
+
+#[test]
+fn nobody_stands_in_for_a_sync_for_a_pinned_engine_or_for_stages_apart() {
+    for (durability, threads) in [
+        (Durability::Sync, fused()),
+        (Durability::Async, Threads { cores: vec![0], ..fused() }),
+        (Durability::Async, Threads { is_fused: false, ..fused() }),
+    ] {
+        let (running, [mut slot, _]) =
+            start(&simulated(SimDisk::new().shared(), durability), &threads);
+        assert!((0..200).all(|_| !ask(&mut slot, 2)), "{durability:?}, {:?}", threads.cores);
+        running.stop().unwrap();
+    }
+}
+
+#[test]
+fn what_a_full_disk_keeps_from_a_producers_turn_is_the_nodes_to_finish() {
+    let disk = SimDisk::new();
+    let (running, [mut slot, _]) = start(&simulated(disk.shared(), Durability::Async), &fused());
+    until("a turn of its own", || ask(&mut slot, 1));
+    disk.fail_writes_after(Some(0));
+    slot.add(command(), Stamp::NEVER).unwrap();
+    assert!(!slot.deliver());
+    until("the stall", || running.handle().is_stalled());
+    disk.fail_writes_after(None);
+    let (mut executions, mut answered, last) = (Executions::of(&slot), None, slot.sent());
+    until("the answer", || {
+        let see = |seen: Seen<'_>| {
+            answered = executions.see(&seen).or(answered);
+            Ok(())
+        };
+        slot.poll(see).unwrap();
+        answered == Some(last)
+    });
+    running.stop().unwrap();
+}
+
+#[test]
+fn a_failure_in_a_producers_turn_ends_the_node() {
+    let disk = SimDisk::new();
+    let (running, [mut slot, _]) = start(&simulated(disk.shared(), Durability::Async), &fused());
+    until("a turn of its own", || ask(&mut slot, 1));
+    disk.power_off_after(Some(0));
+    for _ in 0..2 {
+        slot.add(command(), Stamp::NEVER).unwrap();
+        assert!(!slot.deliver());
+    }
+    until("the end", || !running.is_running());
+    let Err(error) = running.stop() else { panic!("it ended well") };
+    assert!(error.downcast_ref().is_some_and(store::Error::is_fatal), "{error:#}");
+}
