@@ -1,6 +1,7 @@
 //! Mirrors in the engine: against a naive model of docs/mirror.md, against recordings, and rule by rule.
 
 mod exchange;
+mod full_disk;
 mod model;
 mod policies;
 mod recordings;

@@ -1,0 +1,93 @@
+//! A live mirror before a node whose disk has room for cancels alone.
+
+use std::sync::Arc;
+use std::thread;
+
+use ::feed::step::{Change, Detail, Listing, Step};
+use ::mirror::{Board, Live, Mirrors};
+use bus::EventReader;
+use node::{Node, Running, venue};
+use protocol::mirror::{MirrorPolicy, SetMirror};
+use protocol::*;
+use replication::{Durability, SystemClock};
+use store::SimDisk;
+use story::Language;
+
+use super::exchange::INSTRUMENT;
+use crate::support::{attach, fused, simulated, until};
+
+fn venue() -> Vec<Command> {
+    let mut language = Language::new(engine::RULES_VERSION);
+    let lines = "genesis;instrument XY X/Y;account source;deposit source 1000 Y";
+    let commands = lines.split(';').map(|line| language.parse(line).unwrap().unwrap().command);
+    let [symbol, account] = ["XY", "source"].map(|it| Text::new(it).unwrap());
+    let (envelope, policy) = (Envelope::INTERNAL, MirrorPolicy::CONSERVATIVE);
+    commands.chain([SetMirror { envelope, symbol, account, policy }.into()]).collect()
+}
+
+fn board() -> Board {
+    let [venue, market, symbol, base, quote] = ["binance", "spot", "XY", "X", "Y"].map(Into::into);
+    let listing = Listing {
+        venue,
+        market,
+        symbol,
+        base,
+        quote,
+        bundle: 1,
+        tick: Price(1),
+        lot: Quantity(1),
+        notional_min: Amount::ZERO,
+        price: Price::ZERO,
+        detail: Detail::Levels,
+        exchange_info: None,
+    };
+    Board::new(&[(Text::new("XY").unwrap(), listing)], true).unwrap()
+}
+
+fn bid(price: u64) -> Change {
+    Change::Level { side: Side::Buy, price: Price(price * SCALE), quantity: Quantity(SCALE) }
+}
+
+#[test]
+fn a_mirror_is_withdrawn_while_the_disk_is_full_and_comes_back_with_what_it_missed() {
+    let options = simulated(SimDisk::new().shared(), Durability::Async);
+    let (mut node, _) = Node::open(&options, Box::new(SystemClock::default())).unwrap();
+    let reader = EventReader::from_now(&node.readers()).unwrap();
+    let [admin, mut slot] = [0, 1].map(|slot| attach(&mut node, slot));
+    venue::set_up(admin, 1, &venue(), || node.poll().map(drop)).unwrap();
+    slot.join(1, || node.poll().map(drop)).unwrap();
+    slot.read_with(reader);
+    let running = Running::start(node, &fused()).unwrap();
+    slot.set_waker(running.waker());
+    let board = Arc::new(board());
+    let live = Live::new(Mirrors::new(slot, Arc::clone(&board), &[], Box::new(|| Ok(()))).unwrap());
+    let watching = thread::spawn({
+        let live = live.clone();
+        move || live.run()
+    });
+    let follow = |update, changes| {
+        let step = Step { update, changes, ..Step::default() };
+        live.follow(&[step], std::time::Instant::now()).unwrap();
+    };
+    let fidelity = || board.fidelity().remove(0);
+
+    follow(1, vec![Change::Whole, bid(5)]);
+    until("the first book", || fidelity().source_update == 1);
+    board.set_short(true);
+    until("the withdrawal", || fidelity().withdrawn.is_some());
+    assert_eq!(fidelity().withdrawn.unwrap().as_str(), "the disk is full");
+    follow(2, vec![bid(6)]);
+    board.set_short(false);
+    until("the second book", || fidelity().source_update == 2);
+    let said = fidelity();
+    assert_eq!(
+        (said.withdrawn, said.withdrawals, said.updates, said.equal_updates),
+        (None, 1, 2, 2)
+    );
+
+    board.stop();
+    watching.join().unwrap().unwrap();
+    let node = running.stop().unwrap();
+    let bids = node.apply.engine().order_book(INSTRUMENT).unwrap().levels(Side::Buy);
+    assert_eq!(bids.map(|level| level.price.0 / SCALE).collect::<Vec<_>>(), [6, 5]);
+}
