@@ -231,7 +231,7 @@ fn is_sound(message: &Message) -> bool {
     if asks {
         return message.entries.len() == 1;
     }
-    let mut follows = message.index;
+    let (mut follows, mut term) = (message.index, message.log_term.max(1));
     let is_append = message.msg_type == MessageType::MsgAppend;
     (1..TERM_MAX).contains(&message.term)
         && (is_append || message.entries.is_empty())
@@ -239,7 +239,8 @@ fn is_sound(message: &Message) -> bool {
         && (!is_append || (message.index == 0) == (message.log_term == 0))
         && message.entries.iter().all(|entry| {
             follows = follows.saturating_add(1);
-            entry.index == follows && entry.term > 0 && entry.term <= message.term
+            let before = std::mem::replace(&mut term, entry.term);
+            entry.index == follows && (before..=message.term).contains(&entry.term)
         })
 }
 
@@ -366,6 +367,8 @@ mod tests {
         assert!(refused(&|message| message.log_term = 0));
         assert!(refused(&|message| message.entries[1].index = 6));
         assert!(refused(&|message| message.entries[1].term = 4));
+        assert!(refused(&|message| message.entries[1].term = 2));
+        assert!(refused(&|message| message.entries[0].term = 1));
         assert!(refused(&|message| {
             message.entries[1].entry_type = EntryType::EntryConfChange;
             message.entries[1].data = vec![0; 2000].into();

@@ -296,7 +296,7 @@ fn cost(entry: &Entry) -> usize {
 
 /// What the frame of an entry says; none when it does not follow the tail.
 fn meta_of(entry: &Entry, tail: &Tail) -> Option<FrameMeta> {
-    let follows = tail.index.checked_add(1) == Some(entry.index);
+    let follows = tail.index.checked_add(1) == Some(entry.index) && entry.term >= tail.term;
     let mut meta = FrameMeta {
         kind: FrameKind::Empty,
         flags: FrameFlags::ENDS_COMMAND,
