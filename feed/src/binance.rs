@@ -306,10 +306,11 @@ impl<'a> Fields<'a> {
     fn enveloped(&mut self, scan: &mut Scan<'a>, read: &mut Read) -> Result<()> {
         let mut is_inside = false;
         scan.object(|name, scan| match (name, scan.peek()) {
-            (b"data", Some(b'{')) => {
+            // Of a name that stands twice the last value counts, whatever it is.
+            (b"data", first) if is_inside || first == Some(b'{') => {
                 is_inside = true;
                 *self = Fields { stream: self.stream.take(), ..Fields::default() };
-                self.scan(scan, read)
+                if first == Some(b'{') { self.scan(scan, read) } else { scan.skip() }
             }
             (b"stream", _) => self.field(name, scan, read),
             _ if is_inside => scan.skip(),

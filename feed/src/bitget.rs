@@ -261,10 +261,11 @@ impl<'a> Message<'a> {
                 (b"code", _) => self.code = scan.maybe(Scan::whole)?,
                 (b"ts", _) => self.sent = scan.maybe(Scan::whole)?,
                 (b"arg", Some(b'{')) => self.argument(scan)?,
-                (b"data", Some(b'[')) => {
-                    self.has_data = true;
+                // Of a name that stands twice the last value counts, whatever it is.
+                (b"data", first) => {
+                    self.has_data = first == Some(b'[');
                     read.clear();
-                    scan.array(|scan| entry(scan, read))?;
+                    if self.has_data { scan.array(|scan| entry(scan, read))? } else { scan.skip()? }
                 }
                 _ => scan.skip()?,
             }

@@ -74,6 +74,8 @@ const MESSAGES: &[&str] = &[
     r#"{"action":"update","arg":{"instType":"mc","channel":"trade","instId":"X"},"data":[["5","9.5","1","buy"]]}"#,
     r#"{"event":"error","arg":{},"code":30001,"msg":"no"}"#,
     "pong",
+    r#"{"action":"update","arg":{"topic":"books","symbol":"X"},"data":[{"a":[],"b":[["9","0"]]}],"data":{}}"#,
+    r#"{"data":{"e":"depthUpdate","E":5,"s":"X","U":11,"u":12,"b":[],"a":[["10","2.5"]]},"data":5}"#,
 ];
 
 fn corpus() -> Vec<Vec<u8>> {
