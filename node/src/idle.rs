@@ -12,6 +12,11 @@ const TRY_EVERY: u32 = 32;
 /// A look that finds a command makes up for a part of one in vain.
 const LUCK_LOST: u32 = 4;
 const LUCK_MAX: u32 = 16;
+/// A core that was given away for so long is wanted by strangers. Whoever sleeps gets it back at once when he
+/// is woken, and whoever yields does not: so nobody looks …
+const CROWDED: Duration = Duration::from_millis(1);
+/// … for this long.
+const CROWDED_FOR: Duration = Duration::from_millis(500);
 
 /// What a stage does when it has nothing to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,12 +41,14 @@ pub struct Idle {
     lone_turns: u32,
     /// How often a look for the next command has found one lately.
     luck: u32,
+    crowded_until: Option<Instant>,
 }
 
 impl Idle {
     /// `yields`: it shares its core.
     pub fn new(waiting: Waiting, yields: bool) -> Idle {
-        Idle { waiting, yields, since: None, has_parked: false, lone_turns: 0, luck: 0 }
+        let (since, crowded_until) = (None, None);
+        Idle { waiting, yields, since, has_parked: false, lone_turns: 0, luck: 0, crowded_until }
     }
 
     /// There was something to do.
@@ -75,23 +82,34 @@ impl Idle {
             Waiting::Spin => std::hint::spin_loop(),
             Waiting::Yield => thread::yield_now(),
             Waiting::Park => {
-                if self.has_parked || !self.is_worth_a_look() {
-                    self.has_parked = true;
-                    return true;
-                }
-                let now = Instant::now();
-                if now - *self.since.get_or_insert(now) >= SPIN {
-                    self.luck = self.luck.saturating_sub(LUCK_LOST);
-                    self.has_parked = true;
-                    return true;
-                }
-                match self.yields {
-                    true => thread::yield_now(),
-                    false => std::hint::spin_loop(),
+                let Some(now) = self.look(Instant::now) else { return true };
+                if self.yields {
+                    thread::yield_now();
+                    self.came_back(now, Instant::now());
+                } else {
+                    std::hint::spin_loop();
                 }
             }
         }
         false
+    }
+
+    /// The time, if it is one to look for the next command once more.
+    fn look(&mut self, clock: impl FnOnce() -> Instant) -> Option<Instant> {
+        let now = (!self.has_parked && self.is_worth_a_look()).then(clock);
+        let now = now.filter(|now| self.crowded_until.is_none_or(|until| *now >= until));
+        let is_in_vain = now.is_some_and(|now| now - *self.since.get_or_insert(now) >= SPIN);
+        if is_in_vain {
+            self.luck = self.luck.saturating_sub(LUCK_LOST);
+        }
+        self.has_parked = now.is_none() || is_in_vain;
+        now.filter(|_| !is_in_vain)
+    }
+
+    fn came_back(&mut self, yielded: Instant, now: Instant) {
+        if now - yielded >= CROWDED {
+            self.crowded_until = Some(now + CROWDED_FOR);
+        }
     }
 }
 
@@ -100,10 +118,10 @@ mod tests {
     use super::*;
 
     /// Turns with so many commands each, the next one found while the stage looks.
-    fn after(turns: &[u64]) -> Idle {
+    fn after(turns: &[u64], now: Instant) -> Idle {
         let mut idle = Idle::new(Waiting::Park, true);
         for commands in turns {
-            let _ = idle.wait();
+            idle.look(|| now);
             idle.busy();
             idle.came(*commands);
         }
@@ -112,17 +130,34 @@ mod tests {
 
     #[test]
     fn a_shared_core_is_spent_on_looking_only_where_one_command_follows_the_other() {
-        assert!(after(&[]).wait(), "nothing came yet");
-        assert!(!after(&[1; 40]).wait(), "somebody waits for each answer");
-        assert!(after(&[[1; 40].as_slice(), &[2]].concat()).wait(), "several come at once");
-        let mut seldom = after(&[1; 40]);
+        let now = Instant::now();
+        let looks = |turns: &[u64]| after(turns, now).look(|| now).is_some();
+        assert!(!looks(&[]), "nothing came yet");
+        assert!(looks(&[1; 40]), "somebody waits for each answer");
+        assert!(!looks(&[[1; 40].as_slice(), &[2]].concat()), "several come at once");
+        let mut seldom = after(&[1; 40], now);
         for _ in 0..LUCK_MAX {
-            while !seldom.wait() {}
+            seldom.look(|| now);
+            assert_eq!(seldom.look(|| now + SPIN), None);
             seldom.busy();
             seldom.came(1);
         }
         seldom.lone_turns = LONE_TURNS_MIN + 1;
         assert!(seldom.wait(), "commands that come seldom are not looked for");
+    }
+
+    #[test]
+    fn a_core_that_strangers_want_is_not_given_away_for_a_while() {
+        let now = Instant::now();
+        for (away, later, looks) in [
+            (CROWDED / 2, Duration::ZERO, true),
+            (CROWDED, CROWDED_FOR / 2, false),
+            (CROWDED, CROWDED_FOR, true),
+        ] {
+            let mut idle = after(&[1; 40], now);
+            idle.came_back(now, now + away);
+            assert_eq!(idle.look(|| now + away + later).is_some(), looks, "{away:?}, {later:?}");
+        }
     }
 
     #[test]
