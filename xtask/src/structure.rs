@@ -1,5 +1,5 @@
-//! The tree's structure: no dependencies that nobody uses, no long files, and circles of modules that may
-//! only get fewer.
+//! The tree's structure: no dependencies that nobody uses, no engine without checked sums, no long files, and
+//! circles of modules that may only get fewer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,6 +51,33 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
         }
     }
     findings
+}
+
+/// Crates that use the engine and are never released.
+const TESTS_ONLY: &[&str] = &["tests", "fuzz"];
+
+/// Crates in whose release builds a sum of the engine would wrap. Generic and inlined code is compiled where
+/// it is used, and loses its checks if that crate has none.
+pub(crate) fn unchecked_engines(files: &[File]) -> Vec<Finding> {
+    let manifests = files.iter().filter(|file| file.name() == "Cargo.toml");
+    let manifests: Vec<(&File, Table)> =
+        manifests.filter_map(|file| Some((file, file.text.parse().ok()?))).collect();
+    let Some((_, root)) = manifests.iter().find(|(file, _)| file.path == "Cargo.toml") else {
+        return Vec::new();
+    };
+    let is_checked = |name: &str| {
+        let of_package = root.get("profile")?.get("release")?.get("package")?.get(name)?;
+        of_package.get("overflow-checks")?.as_bool()
+    };
+    let unchecked = |(file, table): &(&File, Table)| {
+        let name = table.get("package")?.get("name")?.as_str()?;
+        let uses = table.get("dependencies").is_some_and(|it| it.get("engine").is_some());
+        let has_sums =
+            (uses || ["engine", "protocol"].contains(&name)) && !TESTS_ONLY.contains(&name);
+        let what = format!("`{name}` needs `overflow-checks` in [profile.release.package]");
+        (has_sums && is_checked(name) != Some(true)).then(|| file.finding(0, what))
+    };
+    manifests.iter().filter_map(unchecked).collect()
 }
 
 /// Crates in which more modules use one another in a circle than there were, or fewer.
@@ -147,6 +174,24 @@ mod tests {
             File::new("new/src/e.rs", "#[cfg(test)]\nmod tests { use crate::a::A; }\n"),
         ];
         assert_eq!(told(circles(&files)), ["new/src:1: more modules in circles than 0: a, b"]);
+    }
+
+    #[test]
+    fn a_crate_that_compiles_the_engine_without_checked_sums_is_found() {
+        let root = "[profile.release.package]\nchecked = { overflow-checks = true }\n";
+        let manifest = |name: &str, dependency: &str| {
+            let text = format!("[package]\nname = \"{name}\"\n[dependencies]\n{dependency} = 1\n");
+            File::new(&format!("{name}/Cargo.toml"), &text)
+        };
+        let files = [
+            File::new("Cargo.toml", root),
+            manifest("checked", "engine"),
+            manifest("wraps", "engine"),
+            manifest("apart", "store"),
+        ];
+        let expected =
+            "wraps/Cargo.toml:1: `wraps` needs `overflow-checks` in [profile.release.package]";
+        assert_eq!(told(unchecked_engines(&files)), [expected]);
     }
 
     #[test]

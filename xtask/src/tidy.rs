@@ -68,6 +68,7 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     findings.extend(broken_links(files));
     findings.extend(structure::unused_dependencies(files));
     findings.extend(structure::circles(files));
+    findings.extend(structure::unchecked_engines(files));
     findings
 }
 
