@@ -91,7 +91,9 @@ words! {
 impl OrderKind {
     /// Has a limit price.
     pub const fn is_limit(self) -> bool {
-        !matches!(self, OrderKind::Market | OrderKind::StopLoss | OrderKind::TakeProfit)
+        let at_market =
+            OrderKind::Market.bit() | OrderKind::StopLoss.bit() | OrderKind::TakeProfit.bit();
+        self.bit() & at_market == 0
     }
 
     /// Waits for a trade at or past its stop price.
