@@ -4,6 +4,7 @@
 
 mod arrows;
 mod capture;
+mod cascade;
 mod copies;
 mod crash;
 mod description;

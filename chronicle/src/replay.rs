@@ -47,6 +47,11 @@ impl EventSink for Replayed {
             self.events.push(event.into());
         }
     }
+
+    #[inline(always)]
+    fn count(&self) -> u32 {
+        self.hash.count()
+    }
 }
 
 /// Where a frame of the event log ends with a command: its sequence and the hash there.

@@ -20,6 +20,7 @@ pub(crate) struct Average {
 }
 
 impl Average {
+    #[inline]
     pub(crate) fn add(&mut self, now: Stamp, quantity: Quantity, quote: Amount) {
         let minute = now.minute();
         match self.minutes.back_mut() {

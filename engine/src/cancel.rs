@@ -3,9 +3,10 @@
 use crate::engine::{Engine, Refusal};
 use crate::orders::Owner;
 use crate::sink::EventSink;
-use crate::slab::Order;
+use crate::slab::{Order, cost};
 use crate::slot::Slot;
 use alloc::vec::Vec;
+use core::hint::cold_path;
 use protocol::command::*;
 use protocol::*;
 
@@ -19,7 +20,7 @@ pub(crate) struct Name<'a> {
 }
 
 impl Engine {
-    #[inline]
+    #[inline(always)]
     pub(crate) fn cancel_order(
         &mut self,
         cancel: &CancelOrder,
@@ -45,7 +46,7 @@ impl Engine {
         self.cancel(slot, cancel.restrictions, cancel.cancel_client_order_id, out)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn cancel(
         &mut self,
         slot: Slot,
@@ -62,9 +63,16 @@ impl Engine {
             return Err(RejectReason::CancelRestricted);
         }
         let (status, reason) = (OrderStatus::Canceled, CloseReason::Requested);
-        let held = self.orders.held(slot);
-        let id = self.orders.get(slot).id;
-        self.close(slot, held, status, reason, cancel_client_order_id, out);
+        let order = self.orders.get(slot);
+        let id = order.id;
+        if order.rests_plainly() {
+            let held = cost(order.side, order.price, order.remaining);
+            self.close_as::<true>(slot, held, status, reason, cancel_client_order_id, out);
+        } else {
+            cold_path();
+            let held = self.orders.held(slot);
+            self.close(slot, held, status, reason, cancel_client_order_id, out);
+        }
         debug_assert!(self.orders.find(id).is_none(), "order {id} is open after its cancel");
         Ok(())
     }
@@ -148,7 +156,7 @@ impl Engine {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn find_by_id(
         &self,
         account: AccountId,
@@ -162,6 +170,7 @@ impl Engine {
         if let Some(slot) = self.orders.find(order).filter(is_owned) {
             return Ok(slot);
         }
+        cold_path();
         Err(if self.venue.market(instrument).is_none() {
             RejectReason::UnknownInstrument
         } else if self.venue.account(account).is_none() {

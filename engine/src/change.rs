@@ -1,19 +1,19 @@
 //! An open order becomes another: amended, replaced, or canceled for a new one (docs/rules.md §7).
 
-use crate::book::{Level, crosses};
+use crate::book::Level;
 use crate::cancel::Name;
 use crate::closed_names::Named;
 use crate::draft::Draft;
-use crate::engine::{Engine, Refusal};
+use crate::engine::{Engine, Refusal, require};
 use crate::filters::{check_iceberg_parts, check_lots, check_price_grid, has_value};
 use crate::lists::OrderList;
-use crate::market::Market;
 use crate::orders::Owner;
 use crate::plan::{Appetite, Taker};
 use crate::sink::EventSink;
 use crate::slab::{Order, Phase, cost};
 use crate::slot::Slot;
 use crate::table::NONE;
+use core::hint::cold_path;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{filter, flag};
@@ -31,6 +31,17 @@ pub(crate) struct Amended {
     level: Option<Level>,
     client_order_id_before: ClientOrderId,
     client_order_id_after: ClientOrderId,
+}
+
+/// What the checks of a replace found on their way.
+struct Replacing {
+    /// The order's quantity, with what is gone of it.
+    whole: Quantity,
+    /// What it will hold, and by how much that is more than now.
+    needed: Amount,
+    more: Amount,
+    /// It will trade.
+    takes: bool,
 }
 
 impl Engine {
@@ -237,82 +248,85 @@ impl Engine {
     }
 
     /// Another price and open quantity for a resting order, behind all others (docs/rules.md §7).
-    #[inline]
+    #[inline(always)]
     pub(crate) fn replace_order(
         &mut self,
         replace: &ReplaceOrder,
         out: &mut impl EventSink,
     ) -> Refusal {
+        let ReplaceOrder { account, instrument, order, .. } = *replace;
+        let slot = match self.find_by_id(account, instrument, order) {
+            Ok(slot) => slot,
+            Err(RejectReason::UnknownOrder) => {
+                self.check_alive(account)?;
+                return Err(RejectReason::UnknownOrder);
+            }
+            Err(unknown) => return Err(unknown),
+        };
+        self.check_alive(account)?;
+        match self.orders.get(slot).extra {
+            NONE => self.replace::<true>(slot, replace, out),
+            _ => self.replace_with_extra(slot, replace, out),
+        }
+    }
+
+    /// Of an account that exists.
+    #[inline(always)]
+    fn check_alive(&self, account: AccountId) -> Refusal {
+        require(!self.venue.is_killed, RejectReason::KillSwitch)?;
+        require(!self.venue.accounts[account.0 as usize].is_killed, RejectReason::KillSwitch)
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn replace_with_extra(
+        &mut self,
+        slot: Slot,
+        replace: &ReplaceOrder,
+        out: &mut impl EventSink,
+    ) -> Refusal {
+        self.replace::<false>(slot, replace, out)
+    }
+
+    /// `IS_PLAIN`: the order has no extra.
+    #[inline(always)]
+    fn replace<const IS_PLAIN: bool>(
+        &mut self,
+        slot: Slot,
+        replace: &ReplaceOrder,
+        out: &mut impl EventSink,
+    ) -> Refusal {
         let ReplaceOrder { account, instrument, order, price, quantity, .. } = *replace;
-        let found = self.find_by_id(account, instrument, order);
-        if self.venue.is_killed || self.venue.account(account).is_some_and(|it| it.is_killed) {
-            return Err(match found {
-                Err(unknown) if unknown != RejectReason::UnknownOrder => unknown,
-                _ => RejectReason::KillSwitch,
-            });
-        }
-        let slot = found?;
-        let before = *self.orders.get(slot);
-        let Order { side, kind, .. } = before;
-        let gone = self.orders.gone(slot);
+        let Replacing { whole, needed, more, takes } =
+            self.check_replace::<IS_PLAIN>(slot, replace)?;
+        let Order { side, paying, price: price_before, remaining, .. } = *self.orders.get(slot);
         let market = self.venue.market_mut(instrument);
-        check_replace(&before, gone, (price, quantity), market)?;
-        let is_plain = before.extra == NONE;
-        if !is_plain {
-            self.check_unbound(slot)?;
-        }
-        let market = self.venue.market_mut(instrument);
-        check_price_grid(market, price)?;
-        check_lots(kind, quantity, Quantity::ZERO, market)?;
-        let mut iceberg = Quantity::ZERO;
-        if let Some(extra) = self.orders.extra(slot).filter(|extra| extra.is_iceberg()) {
-            iceberg = extra.terms.iceberg;
-            check_iceberg_parts(quantity, iceberg, market)?;
-        }
-        if !has_value(price, quantity) || !iceberg.is_zero() {
-            self.check_value([price].into_iter(), quantity, iceberg)?;
-        }
-        let market = self.venue.market_mut(instrument);
-        let row = before.paying;
-        let held = if is_plain { before.hold() } else { self.orders.held(slot) };
-        let needed = cost(side, price, quantity);
-        if self.ledger.entry(row).balance.free + held < needed {
-            return Err(RejectReason::InsufficientBalance);
-        }
-        let best = market.book.best(side.opposite());
-        let is_crossed = best.is_some_and(|best| crosses(side, price, best));
-        let takes = is_crossed && !market.is_collecting();
-        if takes && kind == OrderKind::LimitMaker {
-            return Err(RejectReason::WouldMatchImmediately);
-        }
-        let shown = if is_plain { before.remaining } else { self.orders.shown(slot) };
-        let level = market.book.remove(&mut self.orders.slab, slot, shown);
-        if !is_plain {
-            market.forget_iceberg(&self.orders, slot);
-        }
-        self.orders.set_remaining(slot, quantity);
-        self.orders.slab.get_mut(slot).price = price;
         out.emit(OrderReplaced {
             order,
             account,
             instrument,
             execution: market.next_execution(),
             price,
-            quantity: Quantity(gone.0 + quantity.0),
-            price_before: before.price,
+            quantity: whole,
+            price_before,
         });
-        if let Some(extra) = self.orders.extra_mut(slot) {
-            extra.held = needed;
+        if !more.is_zero() {
+            out.emit(self.ledger.hold(paying, more));
         }
-        if needed != held {
-            self.ledger.hold(row, needed - held);
-            out.emit(self.ledger.changed(row));
-        }
+        let shown = if IS_PLAIN { remaining } else { self.orders.shown(slot) };
+        let level = market.book.remove(&mut self.orders.slab, slot, shown);
         market.emit_level(side, level, out);
+        self.orders.slab.get_mut(slot).price = price;
+        self.orders.set_remaining(slot, quantity);
+        if !IS_PLAIN {
+            market.forget_iceberg(&self.orders, slot);
+            self.orders.extra_mut(slot).expect("it is not plain").held = needed;
+        }
         if takes {
+            cold_path();
             let appetite = Appetite::Base { remaining: quantity };
             self.run(Taker::of(&self.orders, slot), appetite, out);
-        } else if is_plain {
+        } else if IS_PLAIN {
             // It rests, like any that runs and meets nobody; its terms are not looked at.
             let level = market.book.insert(&mut self.orders.slab, slot, quantity);
             market.emit_level(side, level, out);
@@ -321,6 +335,50 @@ impl Engine {
             self.venue.market_mut(instrument).emit_level(side, level, out);
         }
         Ok(())
+    }
+
+    #[inline(always)]
+    fn check_replace<const IS_PLAIN: bool>(
+        &self,
+        slot: Slot,
+        replace: &ReplaceOrder,
+    ) -> Result<Replacing, RejectReason> {
+        let ReplaceOrder { instrument, price, quantity, .. } = *replace;
+        let (order, gone) = (self.orders.get(slot), self.orders.gone(slot));
+        let market = self.venue.market(instrument).expect("the order's instrument exists");
+        require(order.phase == Phase::Resting, RejectReason::NotInBook)?;
+        debug_assert!(order.kind.is_limit(), "order {} rests without a limit", order.id);
+        require(!price.is_zero() && price.is_valid(), RejectReason::InvalidPrice)?;
+        let is_counted = !quantity.is_zero() && quantity.0 <= Quantity::MAX.0 - gone.0;
+        require(is_counted, RejectReason::InvalidQuantity)?;
+        let status = market.rules.status;
+        let is_open = status == InstrumentStatus::Trading || status.is_auction();
+        require(is_open, RejectReason::MarketClosed)?;
+        if !IS_PLAIN {
+            self.check_unbound(slot)?;
+        }
+        check_price_grid(market, price)?;
+        require(market.rules.lots.fits_quantity(quantity), RejectReason::LotSize)?;
+        let extra = if IS_PLAIN { None } else { self.orders.extra(slot) };
+        let iceberg = extra.map_or(Quantity::ZERO, |extra| extra.terms.iceberg);
+        if !iceberg.is_zero() {
+            check_iceberg_parts(quantity, iceberg, market)?;
+        }
+        if !has_value(price, quantity) || !iceberg.is_zero() {
+            cold_path();
+            self.check_value([price].into_iter(), quantity, iceberg)?;
+        }
+        let held = extra.map_or(cost(order.side, order.price, order.remaining), |extra| extra.held);
+        let needed = cost(order.side, price, quantity);
+        let more = needed - held;
+        let free = self.ledger.entry(order.paying).balance.free;
+        require(free >= more, RejectReason::InsufficientBalance)?;
+        let takes = market.book.is_reached_by(order.side, price) && !market.is_collecting();
+        require(
+            !takes || order.kind != OrderKind::LimitMaker,
+            RejectReason::WouldMatchImmediately,
+        )?;
+        Ok(Replacing { whole: Quantity(gone.0 + quantity.0), needed, more, takes })
     }
 
     /// A pegged order, or one whose list goes on, is not replaced.
@@ -334,29 +392,5 @@ impl Engine {
             true => Err(RejectReason::UnsupportedCombination),
             false => Ok(()),
         }
-    }
-}
-
-/// What a replace refuses before it looks at funds and at the other side of the book.
-#[inline]
-fn check_replace(
-    order: &Order,
-    gone: Quantity,
-    (price, quantity): (Price, Quantity),
-    market: &Market,
-) -> Refusal {
-    if order.phase != Phase::Resting {
-        return Err(RejectReason::NotInBook);
-    }
-    if price.is_zero() || !price.is_valid() {
-        return Err(RejectReason::InvalidPrice);
-    }
-    if quantity.is_zero() || quantity.0 > Quantity::MAX.0 - gone.0 {
-        return Err(RejectReason::InvalidQuantity);
-    }
-    let status = market.rules.status;
-    match status == InstrumentStatus::Trading || status.is_auction() {
-        true => Ok(()),
-        false => Err(RejectReason::MarketClosed),
     }
 }

@@ -1,6 +1,5 @@
 //! Every refusal of an order, in the order in which the venue reports them (docs/rules.md §3).
 
-use crate::book::crosses;
 use crate::closed_names::Named;
 use crate::draft::Draft;
 use crate::engine::{Engine, RULES_VALUE, Refusal, require};
@@ -37,6 +36,19 @@ impl Engine {
         self.check_state(draft, owner, market)
     }
 
+    /// The same of an order that [`is_usual`] on its market.
+    #[inline(always)]
+    pub(crate) fn check_usual(
+        &self,
+        draft: &Draft<'_>,
+        market: &Market,
+    ) -> Result<Checked, RejectReason> {
+        self.check_account(draft.request.account)?;
+        let owner = self.orders.find_owner(Owner::of(draft.request));
+        self.check_usual_request(draft, owner, market)?;
+        self.check_state(draft, owner, market)
+    }
+
     /// §3.1.
     #[inline]
     pub(crate) fn check_identity(
@@ -45,34 +57,48 @@ impl Engine {
         instrument: InstrumentId,
     ) -> Result<&Market, RejectReason> {
         let market = self.venue.market(instrument).ok_or(RejectReason::UnknownInstrument)?;
-        let account = self.venue.account(account).ok_or(RejectReason::UnknownAccount)?;
-        let may_trade = account.permissions & account_permission::TRADE != 0;
-        require(may_trade, RejectReason::AccountMayNotTrade)?;
-        require(!self.venue.is_killed && !account.is_killed, RejectReason::KillSwitch)?;
+        self.check_account(account)?;
         Ok(market)
     }
 
-    /// §3.2 to 13, and risk: what the request itself and the filters say.
     #[inline(always)]
+    fn check_account(&self, account: AccountId) -> Refusal {
+        let account = self.venue.account(account).ok_or(RejectReason::UnknownAccount)?;
+        let may_trade = account.permissions & account_permission::TRADE != 0;
+        require(may_trade, RejectReason::AccountMayNotTrade)?;
+        require(!self.venue.is_killed && !account.is_killed, RejectReason::KillSwitch)
+    }
+
+    /// §3.2 to 13, and risk: what the request itself and the filters say.
     pub(crate) fn check_request(
         &self,
         draft: &mut Draft<'_>,
         owner: Option<u32>,
         market: &Market,
     ) -> Refusal {
-        let is_usual = is_usual(draft, market);
-        if !is_usual {
-            self.check_terms(draft, market)?;
+        if is_usual(draft, market) {
+            return self.check_usual_request(draft, owner, market);
         }
-        if !is_usual || market.rules.has(BEYOND_GRIDS) {
-            self.check_filters(draft, owner, market)?;
-        }
+        self.check_terms(draft, market)?;
+        self.check_filters(draft, owner, market)?;
         self.check_counts(draft.request.account, owner, draft.adds(), market)?;
         self.check_risk(draft, 1, owner, market)?;
-        match is_usual {
-            true => Ok(()),
-            false => self.bound_market_price(draft, market),
+        self.bound_market_price(draft, market)
+    }
+
+    /// What is left of that for an order that [`is_usual`].
+    #[inline(always)]
+    fn check_usual_request(
+        &self,
+        draft: &Draft<'_>,
+        owner: Option<u32>,
+        market: &Market,
+    ) -> Refusal {
+        if market.rules.has(BEYOND_GRIDS) {
+            self.check_filters(&{ *draft }, owner, market)?;
         }
+        self.check_counts(draft.request.account, owner, draft.adds(), market)?;
+        self.check_risk(draft, 1, owner, market)
     }
 
     /// §3.2 to 5: shape, what the instrument allows, and the price of a peg.
@@ -108,8 +134,10 @@ impl Engine {
     ) -> Result<Checked, RejectReason> {
         let new = draft.request;
         let name_hash = self.orders.name_hash(Owner::of(new), &new.client_order_id);
-        let named = |owner| self.orders.find_hashed(owner, name_hash, &new.client_order_id);
-        require(owner.and_then(named).is_none(), RejectReason::DuplicateClientOrderId)?;
+        if let Some(owner) = owner {
+            let named = self.orders.find_hashed(owner, name_hash, &new.client_order_id);
+            require(named.is_none(), RejectReason::DuplicateClientOrderId)?;
+        }
         if self.closed_names.are_kept() {
             self.check_closed(Owner::of(new), &new.client_order_id, false)?;
         }
@@ -143,15 +171,14 @@ impl Engine {
     }
 
     /// §3.16 and 17.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check_triggers(&self, draft: &Draft<'_>, market: &Market) -> Refusal {
         let new = draft.request;
         require(!would_trigger(new, market), RejectReason::WouldTriggerImmediately)?;
         if new.kind != OrderKind::LimitMaker || market.is_collecting() {
             return Ok(());
         }
-        let best = market.book.best(new.side.opposite());
-        let takes = best.is_some_and(|best| crosses(new.side, draft.price, best));
+        let takes = market.book.is_reached_by(new.side, draft.price);
         require(!takes, RejectReason::WouldMatchImmediately)
     }
 
@@ -167,7 +194,7 @@ impl Engine {
     }
 
     /// §13, for one of `new` orders.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check_risk(
         &self,
         draft: &Draft<'_>,
@@ -178,7 +205,7 @@ impl Engine {
         let OrderRequest { account, instrument, .. } = *draft.request;
         match self.venue.risk.of(account, instrument) {
             None => Ok(()),
-            Some(applicable) => self.check_limits(draft, new, owner, market, &applicable),
+            Some(applicable) => self.check_limits(&{ *draft }, new, owner, market, &applicable),
         }
     }
 
@@ -232,7 +259,7 @@ impl Engine {
     }
 
     /// What an order needs (§3.15) but a market order outside of an auction.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn need_of(&self, draft: &Draft<'_>) -> Amount {
         let OrderRequest { kind, side, quantity, .. } = *draft.request;
         match kind.is_limit() || kind == OrderKind::Market || side == Side::Sell {
@@ -242,7 +269,7 @@ impl Engine {
     }
 
     /// §3.15.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check_funds(
         &self,
         draft: &Draft<'_>,
@@ -376,8 +403,8 @@ impl Market {
 
 /// What most orders are, in one look: a limit order that §3.2 to 5 let pass, on the grids of prices
 /// and quantities, worth something, while the market trades.
-#[inline]
-fn is_usual(draft: &Draft<'_>, market: &Market) -> bool {
+#[inline(always)]
+pub(crate) fn is_usual(draft: &Draft<'_>, market: &Market) -> bool {
     let (new, rules) = (draft.request, &market.rules);
     new.kind == OrderKind::Limit
         && new.quantity_unit == QuantityUnit::Base
@@ -472,7 +499,7 @@ fn check_allowed(draft: &Draft<'_>, market: &Market) -> Refusal {
 }
 
 /// §3.16.
-#[inline]
+#[inline(always)]
 fn would_trigger(new: &OrderRequest, market: &Market) -> bool {
     new.kind.is_contingent()
         && !new.stop_price.is_zero()

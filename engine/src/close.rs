@@ -5,7 +5,6 @@ use crate::engine::Engine;
 use crate::sink::EventSink;
 use crate::slab::{Order, Phase};
 use crate::slot::Slot;
-use crate::table::NONE;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;
@@ -17,8 +16,21 @@ impl Engine {
     }
 
     /// Closes an order that is not filled: emits that, releases its hold, takes it out of wherever it stands.
-    #[inline]
     pub(crate) fn close(
+        &mut self,
+        slot: Slot,
+        held: Amount,
+        status: OrderStatus,
+        reason: CloseReason,
+        cancel_client_order_id: ClientOrderId,
+        out: &mut impl EventSink,
+    ) {
+        self.close_as::<false>(slot, held, status, reason, cancel_client_order_id, out);
+    }
+
+    /// The same. `RESTS_PLAINLY`: it is known to be in the book, without an extra.
+    #[inline(always)]
+    pub(crate) fn close_as<const RESTS_PLAINLY: bool>(
         &mut self,
         slot: Slot,
         held: Amount,
@@ -51,10 +63,9 @@ impl Engine {
             cancel_client_order_id,
         });
         if !held.is_zero() {
-            self.ledger.hold(order.paying, -held);
-            out.emit(self.ledger.changed(order.paying));
+            out.emit(self.ledger.hold(order.paying, -held));
         }
-        if order.extra == NONE && order.phase == Phase::Resting {
+        if RESTS_PLAINLY || order.rests_plainly() {
             let level = market.book.remove(&mut self.orders.slab, slot, order.remaining);
             market.emit_level(side, level, out);
             if self.closed_names.are_kept() {

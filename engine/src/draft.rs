@@ -3,7 +3,8 @@
 use protocol::command::*;
 use protocol::*;
 
-/// A new order under examination.
+/// A new order under examination. On the way of a usual order, what is not inlined gets a copy, `&{ *draft }`:
+/// the draft itself then stays in registers, and the compiler goes on knowing what it says.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Draft<'a> {
     pub(crate) request: &'a OrderRequest,

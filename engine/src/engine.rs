@@ -8,12 +8,13 @@ use crate::ledger::{Balance, Ledger};
 use crate::lists::{OrderList, OrderLists};
 use crate::orders::{Extra, Orders, Owner};
 use crate::risk::{DAY_NS, day_of};
-use crate::sink::{Counted, EventSink};
+use crate::sink::EventSink;
 use crate::slab::{Order, Phase};
 use crate::slot::Slot;
 use crate::venue::Venue;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+use core::hint::cold_path;
 use protocol::command::{
     AccountName, CancelOrder, ClientOrderId, Genesis, NewOrder, OrderRequest, OrderTerms,
     ReplaceOrder, Tick,
@@ -65,13 +66,21 @@ impl<'a> Frame<'a> {
     }
 }
 
+/// Of the command that is applied. Handed on, though the engine has both: they were stored a moment ago, one
+/// by one, and a load of both at once would wait until all stores before them have left the core.
+type Turn = (Sequence, Stamp);
+
 /// Ok, or why not: nothing has changed then.
 pub(crate) type Refusal = Result<(), RejectReason>;
 
 /// Refuses with this reason unless something `holds`.
-#[inline]
+#[inline(always)]
 pub(crate) fn require(holds: bool, reason: RejectReason) -> Refusal {
-    if holds { Ok(()) } else { Err(reason) }
+    if holds {
+        return Ok(());
+    }
+    cold_path();
+    Err(reason)
 }
 
 /// How far the sweep of the state's hash is.
@@ -135,86 +144,118 @@ impl Engine {
     ///
     /// # Panics
     /// When the sequence has a gap or time runs backwards: the log itself is corrupt.
+    #[inline(always)]
     pub fn apply(&mut self, input: &Sequenced<'_>, events: &mut impl EventSink) {
-        assert_eq!(input.sequence, self.sequence.next(), "gap in the command log");
+        assert!(
+            input.sequence == self.sequence.next(),
+            "gap in the command log after {}",
+            self.sequence
+        );
         assert!(input.stamp >= self.now, "time ran backwards in the command log");
         self.sequence = input.sequence;
         (self.now, self.orders.now) = (input.stamp, input.stamp);
         if self.now.0 >= self.day_end {
             self.begin_day();
         }
-        let out = &mut Counted::new(events);
+        let turn = (input.sequence, input.stamp);
         // What comes most often has a copy of the frame to itself.
         match input.command {
-            Command::NewOrder(new) => {
-                let frame = Frame::order::<NewOrder>(&new.envelope);
-                self.execute(input, frame, out, |engine, out| engine.new_order(new, out));
-            }
-            Command::CancelOrder(cancel) => {
-                let frame = Frame::order::<CancelOrder>(&cancel.envelope);
-                self.execute(input, frame, out, |engine, out| engine.cancel_order(cancel, out));
-            }
-            Command::ReplaceOrder(replace) => {
-                let frame = Frame::order::<ReplaceOrder>(&replace.envelope);
-                self.execute(input, frame, out, |engine, out| engine.replace_order(replace, out));
-            }
-            other => {
-                let frame = Frame {
-                    envelope: other.envelope(),
-                    kind: other.kind(),
-                    is_numbered: other.is_numbered(),
-                    is_order: other.is_order(),
-                };
-                self.execute(input, frame, out, |engine, out| engine.route(other, out));
-            }
+            Command::NewOrder(new) => self.apply_new(turn, new, events),
+            Command::CancelOrder(cancel) => self.apply_cancel(turn, cancel, events),
+            Command::ReplaceOrder(replace) => self.apply_replace(turn, replace, events),
+            other => self.apply_other(turn, other, events),
         }
+    }
+
+    #[inline(never)]
+    fn apply_new(&mut self, turn: Turn, new: &NewOrder, out: &mut impl EventSink) {
+        let frame = Frame::order::<NewOrder>(&new.envelope);
+        self.execute(
+            turn,
+            frame,
+            out,
+            #[inline(always)]
+            |engine, out| engine.new_order(new, out),
+        );
+    }
+
+    #[inline(never)]
+    fn apply_cancel(&mut self, turn: Turn, cancel: &CancelOrder, out: &mut impl EventSink) {
+        let frame = Frame::order::<CancelOrder>(&cancel.envelope);
+        self.execute(
+            turn,
+            frame,
+            out,
+            #[inline(always)]
+            |engine, out| engine.cancel_order(cancel, out),
+        );
+    }
+
+    #[inline(never)]
+    fn apply_replace(&mut self, turn: Turn, replace: &ReplaceOrder, out: &mut impl EventSink) {
+        let frame = Frame::order::<ReplaceOrder>(&replace.envelope);
+        self.execute(
+            turn,
+            frame,
+            out,
+            #[inline(always)]
+            |engine, out| engine.replace_order(replace, out),
+        );
+    }
+
+    #[inline(never)]
+    fn apply_other(&mut self, turn: Turn, command: &Command, out: &mut impl EventSink) {
+        let frame = Frame {
+            envelope: command.envelope(),
+            kind: command.kind(),
+            is_numbered: command.is_numbered(),
+            is_order: command.is_order(),
+        };
+        self.execute(turn, frame, out, |engine, out| engine.route(command, out));
     }
 
     /// The frame around a command.
     #[inline(always)]
     fn execute<S: EventSink>(
         &mut self,
-        input: &Sequenced<'_>,
+        (sequence, stamp): Turn,
         frame: Frame<'_>,
-        out: &mut Counted<'_, S>,
-        run: impl FnOnce(&mut Engine, &mut Counted<'_, S>) -> Refusal,
+        out: &mut S,
+        run: impl FnOnce(&mut Engine, &mut S) -> Refusal,
     ) {
         let Some(checked) = self.check_envelope(&frame) else { return };
         let Envelope { origin, session, request, .. } = *frame.envelope;
-        out.emit(CommandBegan {
-            sequence: input.sequence,
-            stamp: input.stamp,
-            origin,
-            session,
-            request,
-            kind: frame.kind,
-        });
-        let result = checked.and_then(|()| run(self, out));
+        let before = out.count();
+        out.emit(CommandBegan { sequence, stamp, origin, session, request, kind: frame.kind });
+        let result = match checked {
+            Ok(()) => run(self, out),
+            refused => refused,
+        };
         if let Err(reason) = result {
+            cold_path();
             out.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
-        out.emit(CommandAnswered { sequence: input.sequence });
+        out.emit(CommandAnswered { sequence: self.sequence });
         let is_tick = frame.kind == Tick::KIND && result.is_ok();
         if is_tick {
             self.closed_names.pass_time(self.now);
             self.pass_time(out);
         }
         if is_tick || !self.traded.is_empty() {
-            self.run_consequences(out);
+            self.run_consequences(before, out);
         }
-        assert!(out.answers == 1, "command {} has {} answers", self.sequence, out.answers);
         debug_assert!(self.filled_lists.is_empty(), "lists were filled and do not go on");
-        if input.sequence.0.is_multiple_of(COMMANDS_PER_SLICE) {
+        if self.sequence.0.is_multiple_of(COMMANDS_PER_SLICE) {
             self.hash_state(out);
         }
     }
 
-    /// What the command's trades, or time, made due.
+    /// What the command's trades, or time, made due. `before`: the sink's count when it began.
     #[inline(never)]
-    fn run_consequences<S: EventSink>(&mut self, out: &mut Counted<'_, S>) {
+    fn run_consequences(&mut self, before: u32, out: &mut impl EventSink) {
         self.collect_due(out);
         if !self.triggered.is_empty() {
-            self.run_triggers(out);
+            self.run_triggers(before, out);
         }
         assert!(self.traded.is_empty(), "nobody looked at the trades of command {}", self.sequence);
     }
@@ -231,30 +272,31 @@ impl Engine {
     }
 
     /// None: a copy of a command that was executed; it is dropped without an event.
-    #[inline]
+    #[inline(always)]
     fn check_envelope(&mut self, frame: &Frame<'_>) -> Option<Refusal> {
         let Envelope { origin, deadline, .. } = frame.envelope;
         if self.genesis.is_none() && frame.kind != Genesis::KIND {
+            cold_path();
             return Some(Err(RejectReason::NoGenesis));
         }
         if frame.is_numbered {
             let slot = self.gateways.get_mut(origin.node, origin.slot);
             let Some(slot) = slot.filter(|slot| slot.incarnation == origin.incarnation) else {
+                cold_path();
                 return Some(Err(RejectReason::StaleIncarnation));
             };
             if origin.number <= slot.last_number {
+                cold_path();
                 return None;
             }
             if origin.number - slot.last_number > 1 {
+                cold_path();
                 slot.gaps += 1;
                 return Some(Err(RejectReason::NumberGap));
             }
             slot.last_number = origin.number;
         }
-        match frame.is_order && self.now > *deadline {
-            true => Some(Err(RejectReason::DeadlinePassed)),
-            false => Some(Ok(())),
-        }
+        Some(require(!frame.is_order || self.now <= *deadline, RejectReason::DeadlinePassed))
     }
 
     fn route(&mut self, command: &Command, out: &mut impl EventSink) -> Refusal {
@@ -320,9 +362,9 @@ impl Engine {
     /// nothing trades, nothing runs: those orders keep their place.
     #[cold]
     #[inline(never)]
-    fn run_triggers<S: EventSink>(&mut self, out: &mut Counted<'_, S>) {
+    fn run_triggers(&mut self, before: u32, out: &mut impl EventSink) {
         let mut halted = Vec::new();
-        while out.count <= EVENTS_PER_COMMAND_MAX {
+        while out.count().wrapping_sub(before) <= EVENTS_PER_COMMAND_MAX {
             let Some(order) = self.triggered.pop_front() else { break };
             let Some(slot) = self.orders.find(order) else { continue };
             let instrument = self.orders.get(slot).instrument;
@@ -396,6 +438,7 @@ impl Engine {
     }
 
     /// The last command that was applied.
+    #[inline]
     pub fn last_sequence(&self) -> Sequence {
         self.sequence
     }

@@ -177,7 +177,7 @@ impl Engine {
     }
 
     /// §3.13.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn check_counts(
         &self,
         account: AccountId,
@@ -216,8 +216,9 @@ impl Engine {
     }
 }
 
+#[inline(always)]
 pub(crate) fn exceeds(open: u32, new: u32, bound: u32) -> bool {
-    new != 0 && bound != 0 && open.saturating_add(new) > bound
+    bound != 0 && new != 0 && open.saturating_add(new) > bound
 }
 
 /// Does price × quantity come to the smallest amount?

@@ -24,12 +24,19 @@ pub(crate) struct Gateways {
 }
 
 impl Gateways {
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get_mut(&mut self, node: u8, slot: u8) -> Option<&mut GatewaySlot> {
         let is_last = |held: &GatewaySlot| held.node == node && held.slot == slot;
-        if !self.slots.get(self.last).is_some_and(is_last) {
-            self.last = self.place(node, slot).ok()?;
+        match self.slots.get(self.last).is_some_and(is_last) {
+            true => self.slots.get_mut(self.last),
+            false => self.search(node, slot),
         }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn search(&mut self, node: u8, slot: u8) -> Option<&mut GatewaySlot> {
+        self.last = self.place(node, slot).ok()?;
         self.slots.get_mut(self.last)
     }
 

@@ -4,6 +4,7 @@
 use crate::prefetch::fetch;
 use crate::table::{Table, mix};
 use alloc::vec::Vec;
+use core::hint::cold_path;
 use core::ops::Range;
 use protocol::event::BalanceChanged;
 use protocol::{AccountId, Amount, AssetId};
@@ -60,6 +61,14 @@ pub(crate) struct Entry {
     pub(crate) account: AccountId,
     pub(crate) asset: AssetId,
     pub(crate) balance: Balance,
+}
+
+impl Entry {
+    #[inline(always)]
+    fn changed(&self) -> BalanceChanged {
+        let Entry { account, asset, balance: Balance { free, locked } } = *self;
+        BalanceChanged { account, asset, free, locked }
+    }
 }
 
 /// **Invariants:** nothing is below zero but the venue's free balances; each asset sums to zero; an
@@ -126,13 +135,14 @@ impl Ledger {
         self.find(account, asset).map_or(Balance::default(), |row| self.entry(row).balance)
     }
 
-    /// Moves free money under the hold of an order, or back if `amount` is negative.
+    /// Moves free money under the hold of an order, or back if `amount` is negative. Gives the event of it.
     #[inline(always)]
-    pub(crate) fn hold(&mut self, row: Row, amount: Amount) {
+    pub(crate) fn hold(&mut self, row: Row, amount: Amount) -> BalanceChanged {
         let entry = &mut self.entries[row.0 as usize];
         entry.balance.free -= amount;
         entry.balance.locked += amount;
         assert_sound(entry);
+        entry.changed()
     }
 
     /// Moves free money of one asset from one row to another.
@@ -194,8 +204,7 @@ impl Ledger {
     /// The event of a balance's change.
     #[inline]
     pub(crate) fn changed(&self, row: Row) -> BalanceChanged {
-        let Entry { account, asset, balance } = *self.entry(row);
-        BalanceChanged { account, asset, free: balance.free, locked: balance.locked }
+        self.entry(row).changed()
     }
 
     /// All balances, by account, then asset.
@@ -220,7 +229,14 @@ impl Ledger {
 #[inline(always)]
 fn assert_sound(entry: &Entry) {
     let Balance { free, locked } = entry.balance;
-    let may_owe = entry.account == AccountId::VENUE;
-    let sound = (may_owe || free >= Amount::ZERO) && locked >= Amount::ZERO;
-    assert!(sound, "account {} has {:?} of asset {}", entry.account, entry.balance, entry.asset);
+    // One look at both signs.
+    if free.0 | locked.0 < 0 {
+        cold_path();
+        let may_owe = entry.account == AccountId::VENUE && locked >= Amount::ZERO;
+        assert!(
+            may_owe,
+            "account {} has {:?} of asset {}",
+            entry.account, entry.balance, entry.asset
+        );
+    }
 }

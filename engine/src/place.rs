@@ -1,8 +1,8 @@
 //! An order from its placing to its rest: taken in, begun, run, rested, triggered
 //! (docs/rules.md §4 and 8).
 
-use crate::book::{Level, crosses};
-use crate::check::Checked;
+use crate::book::Level;
+use crate::check::{Checked, is_usual};
 use crate::draft::Draft;
 use crate::engine::{Engine, RULES_VALUE, Refusal};
 use crate::market::Market;
@@ -17,24 +17,27 @@ use protocol::event::*;
 use protocol::*;
 
 /// Would the order run, meet nobody, and rest?
-#[inline]
+#[inline(always)]
 fn rests_at_once(request: &OrderRequest, market: &Market) -> bool {
-    let best = market.book.best(request.side.opposite());
     request.kind.is_limit()
         && request.time_in_force == TimeInForce::Gtc
-        && !best.is_some_and(|best| crosses(request.side, request.price, best))
+        && !market.book.is_reached_by(request.side, request.price)
 }
 
 impl Engine {
-    #[inline]
+    #[inline(always)]
     pub(crate) fn new_order(&mut self, new: &NewOrder, out: &mut impl EventSink) -> Refusal {
-        let mut draft = Draft::new(&new.request, OrderTerms::NONE);
-        if new.dry_run {
-            return self.test_order(&mut draft, out);
+        let draft = Draft::new(&new.request, OrderTerms::NONE);
+        if !new.dry_run
+            && let Some(market) = self.venue.market(new.request.instrument)
+            && is_usual(&draft, market)
+        {
+            // The same steps as below. Knowing what is usual, the compiler leaves most of them out.
+            let checked = self.check_usual(&draft, market)?;
+            self.place(&draft, checked, out);
+            return Ok(());
         }
-        let checked = self.check(&mut draft)?;
-        self.place(&draft, checked, out);
-        Ok(())
+        self.any_order(&new.request, &OrderTerms::NONE, new.dry_run, out)
     }
 
     pub(crate) fn new_order_with_terms(
@@ -42,8 +45,19 @@ impl Engine {
         new: &NewOrderWithTerms,
         out: &mut impl EventSink,
     ) -> Refusal {
-        let mut draft = Draft::new(&new.request, new.terms);
-        if new.dry_run {
+        self.any_order(&new.request, &new.terms, new.dry_run, out)
+    }
+
+    #[inline(never)]
+    fn any_order(
+        &mut self,
+        request: &OrderRequest,
+        terms: &OrderTerms,
+        dry_run: bool,
+        out: &mut impl EventSink,
+    ) -> Refusal {
+        let mut draft = Draft::new(request, *terms);
+        if dry_run {
             return self.test_order(&mut draft, out);
         }
         let checked = self.check(&mut draft)?;
@@ -63,12 +77,12 @@ impl Engine {
     }
 
     /// Takes a checked order in.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn place(&mut self, draft: &Draft<'_>, checked: Checked, out: &mut impl EventSink) {
         let request = draft.request;
         let market = self.venue.market_mut(request.instrument);
         if draft.has_terms || market.is_collecting() {
-            let slot = self.accept(draft, checked.owner, OrderListId::NONE, out);
+            let slot = self.accept(&{ *draft }, checked.owner, OrderListId::NONE, out);
             self.hold_and_begin(slot, out);
             return;
         }
@@ -81,9 +95,7 @@ impl Engine {
         out.emit(OrderAccepted { order, execution: market.next_execution(), request: *request });
         debug_assert!(self.orders.held(slot) == checked.hold, "order {order} holds another amount");
         if !checked.hold.is_zero() {
-            let row = self.orders.get(slot).paying;
-            self.ledger.hold(row, checked.hold);
-            out.emit(self.ledger.changed(row));
+            out.emit(self.ledger.hold(self.orders.get(slot).paying, checked.hold));
         }
         if request.kind.is_contingent() {
             self.wait(slot);
@@ -227,6 +239,7 @@ impl Engine {
     }
 
     /// Lets an order trade, then rest or expire.
+    #[inline(never)]
     pub(crate) fn run(&mut self, taker: Taker, appetite: Appetite, out: &mut impl EventSink) {
         let Taker { slot, time_in_force, .. } = taker;
         if time_in_force == TimeInForce::Fok && !self.is_fillable(taker) {

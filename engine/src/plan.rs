@@ -75,7 +75,7 @@ impl Appetite {
     }
 
     /// The quantity wanted at a price.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn at(&self, price: Price) -> Quantity {
         match *self {
             Appetite::Base { remaining } => remaining,

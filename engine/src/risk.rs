@@ -49,11 +49,12 @@ pub(crate) struct Applicable {
 
 impl RiskTable {
     /// The most particular entry, whole.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn of(&self, account: AccountId, instrument: InstrumentId) -> Option<Applicable> {
-        if self.entries.is_empty() {
-            return None;
-        }
+        if self.entries.is_empty() { None } else { self.search(account, instrument) }
+    }
+
+    fn search(&self, account: AccountId, instrument: InstrumentId) -> Option<Applicable> {
         let (everyone, everywhere) = (AccountId::NONE, InstrumentId::NONE);
         let scopes = [
             (account, instrument),

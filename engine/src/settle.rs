@@ -69,10 +69,10 @@ impl Engine {
         instrument: InstrumentId,
         (quantity, quote): (Quantity, Amount),
     ) {
-        let (buyer, seller) = match taker_side {
-            Side::Buy => (taker, maker),
-            Side::Sell => (maker, taker),
-        };
+        // No branch: the side is a matter of chance.
+        let parties = [taker, maker];
+        let (buyer, seller) =
+            (parties[taker_side as usize], parties[taker_side.opposite() as usize]);
         let market = self.venue.market_mut(instrument);
         let (venue_base, venue_quote) = (market.venue_base, market.venue_quote);
         let owned = |party: Party| self.orders.owned(self.orders.get(party.slot).owner);

@@ -47,7 +47,7 @@ impl Table {
     }
 
     /// The place under this hash that `is_it`.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn find(&self, hash: u32, is_it: impl Fn(u32) -> bool) -> Option<u32> {
         let mask = self.cells.len().wrapping_sub(1);
         let mut at = self.home(hash);

@@ -48,7 +48,7 @@ impl Account {
     }
 
     /// An order comes (1) or goes (-1).
-    #[inline]
+    #[inline(always)]
     pub(crate) fn count(&mut self, kind: OrderKind, terms: OrderTerms, change: i32) {
         let count = |orders: &mut u32| {
             let changed = orders.checked_add_signed(change);

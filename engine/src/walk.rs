@@ -222,7 +222,7 @@ impl Engine {
     }
 
     /// The lists of a trade's orders learn of it, the taker's first.
-    #[inline]
+    #[inline(always)]
     fn fill_lists(
         &mut self,
         parties: [Party; 2],
@@ -230,7 +230,7 @@ impl Engine {
         quantity: Quantity,
         out: &mut impl EventSink,
     ) {
-        let [maker, taker] = parties.map(|party| *self.orders.get(party.slot));
+        let (maker, taker) = (self.orders.get(parties[0].slot), self.orders.get(parties[1].slot));
         if maker.extra == NONE && taker.extra == NONE {
             return;
         }

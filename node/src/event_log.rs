@@ -2,6 +2,7 @@
 //! published at the ends of commands. While a node recovers, the events that replay gives are
 //! compared with those that are there.
 
+use std::hint::cold_path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
@@ -23,7 +24,7 @@ const BATCH_BYTES_MAX: usize = 64 << 10;
 
 /// Events are hashed when there are so many bytes of them: they are in the nearest cache still, and
 /// those of one command are too few for the hash to get going.
-const HASHED_BYTES: usize = 2 << 10;
+const HASHED_BYTES: usize = 8 << 10;
 
 /// The log is derived and no commit waits for it, but each full segment stays open until it is
 /// synced, and the next snapshot has to wait for all of them: a thread syncs now and then …
@@ -42,8 +43,9 @@ pub struct EventLog {
     room: usize,
     /// What is being compared, until replay has reached the end of what is there.
     comparison: Option<Comparison>,
-    /// Events in the open frame.
+    /// Counts all events, and wraps; and where it stood when the open frame began.
     count: u32,
+    count_before: u32,
     first_sequence: u64,
     /// The command being applied, its stamp, and the last one completed.
     sequence: u64,
@@ -61,6 +63,7 @@ impl EventLog {
             room: 0,
             comparison: None,
             count: 0,
+            count_before: 0,
             first_sequence: 0,
             sequence: completed,
             stamp: 0,
@@ -130,7 +133,7 @@ impl EventLog {
 
     /// Ends the open frame where a command ends.
     fn end_frame(&mut self) {
-        if self.count > 0 {
+        if self.room > 0 {
             self.finish_frame(FrameFlags::ENDS_COMMAND);
         }
     }
@@ -140,7 +143,7 @@ impl EventLog {
         let meta = FrameMeta {
             kind: FrameKind::Events,
             flags: FrameFlags(flags.0 | FrameFlags::HASHED.0),
-            count: self.count,
+            count: self.count.wrapping_sub(self.count_before),
             term: 0,
             first_sequence: self.first_sequence,
             last_sequence: self.completed,
@@ -148,7 +151,7 @@ impl EventLog {
             hash: self.hash.0,
         };
         self.writer.resume().finish(&meta);
-        (self.count, self.hashed, self.room) = (0, 0, 0);
+        (self.hashed, self.room) = (0, 0);
     }
 
     /// Events of the open frame that are not in the hash.
@@ -207,6 +210,7 @@ impl EventLog {
     #[inline(always)]
     fn place_for(&mut self, length: usize) -> &mut [u8] {
         if length >= self.room {
+            cold_path();
             return self.place_elsewhere(length);
         }
         self.place_in_frame(length)
@@ -215,7 +219,6 @@ impl EventLog {
     #[inline(always)]
     fn place_in_frame(&mut self, length: usize) -> &mut [u8] {
         self.room -= length;
-        self.count += 1;
         self.writer.extend(length)
     }
 
@@ -231,10 +234,10 @@ impl EventLog {
 
     #[cold]
     fn begin_frame(&mut self) {
-        if self.count > 0 {
+        if self.room > 0 {
             self.finish_frame(FrameFlags::default());
         }
-        self.first_sequence = self.sequence;
+        (self.first_sequence, self.count_before) = (self.sequence, self.count);
         // One more than what fits: 0 is no frame.
         self.room = self.payload_length_max() + 1;
         self.writer.begin();
@@ -250,6 +253,12 @@ impl EventSink for EventLog {
     #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
         encode_into(&event, self.place_for(encoded_length::<E>()));
+        self.count = self.count.wrapping_add(1);
+    }
+
+    #[inline(always)]
+    fn count(&self) -> u32 {
+        self.count
     }
 }
 

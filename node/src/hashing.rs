@@ -1,5 +1,7 @@
 //! Events that are only hashed, as the event log does it.
 
+use std::hint::cold_path;
+
 use engine::EventSink;
 use protocol::record::{RECORD_LENGTH_MAX, encode_into, encoded_length};
 use protocol::{EventRecord, RollingHash};
@@ -15,20 +17,30 @@ pub struct EventsHash {
     /// Records that are not in the hash yet, up to `end`.
     records: Box<[u8; HASHED_BYTES]>,
     end: usize,
+    count: u32,
 }
 
 impl EventsHash {
     /// Goes on from the hash over all events before.
     pub fn after(hash: u64) -> EventsHash {
-        EventsHash { hash: RollingHash(hash), records: Box::new([0; HASHED_BYTES]), end: 0 }
+        EventsHash {
+            hash: RollingHash(hash),
+            records: Box::new([0; HASHED_BYTES]),
+            end: 0,
+            count: 0,
+        }
     }
 
     #[inline(always)]
     pub fn add<E: EventRecord>(&mut self, event: &E) {
-        if encoded_length::<E>() > self.records.len() - self.end {
+        let mut at = self.end;
+        if at > HASHED_BYTES - encoded_length::<E>() {
+            cold_path();
             self.hash();
+            at = 0;
         }
-        self.end += encode_into(event, &mut self.records[self.end..]);
+        self.end = at + encode_into(event, &mut self.records[at..]);
+        self.count = self.count.wrapping_add(1);
     }
 
     /// Over all events so far.
@@ -44,5 +56,10 @@ impl EventSink for EventsHash {
     #[inline(always)]
     fn emit<E: EventRecord>(&mut self, event: E) {
         self.add(&event);
+    }
+
+    #[inline(always)]
+    fn count(&self) -> u32 {
+        self.count
     }
 }

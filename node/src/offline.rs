@@ -141,7 +141,7 @@ impl Folder {
         let mut commands = Commands::of(self, from)?;
         let apply = |engine: &mut Engine, input: &Sequenced<'_>| {
             if input.sequence.0 <= last {
-                engine.apply(input, &mut Forgotten);
+                engine.apply(input, &mut Forgotten(0));
             }
             Ok(())
         };
@@ -150,11 +150,17 @@ impl Folder {
     }
 }
 
-/// Takes events that nobody asks for.
-struct Forgotten;
+/// Counts events that nobody asks for.
+struct Forgotten(u32);
 
 impl EventSink for Forgotten {
-    fn emit<E: EventRecord>(&mut self, _: E) {}
+    fn emit<E: EventRecord>(&mut self, _: E) {
+        self.0 = self.0.wrapping_add(1);
+    }
+
+    fn count(&self) -> u32 {
+        self.0
+    }
 }
 
 /// The engine of a snapshot, its hash checked.

@@ -11,7 +11,7 @@ const BATCH_BYTES: usize = 64 << 10;
 
 /// Events are hashed when there are so many bytes of them, as the node's event log does it: they are
 /// in the nearest cache still, and a command alone is too short for the hash to get going.
-const HASHED_BYTES: usize = 2 << 10;
+const HASHED_BYTES: usize = 8 << 10;
 
 /// Where events go. The batch has room for the longest record behind its end.
 pub struct MemoryLog {
@@ -98,7 +98,7 @@ impl EventSink for MemoryLog {
     fn emit<E: EventRecord>(&mut self, event: E) {
         let at = if self.length > BATCH_BYTES { self.begin_batch() } else { self.length };
         self.length = at + encode_into(&event, &mut self.batch[at..]);
-        self.events += 1;
+        self.events = self.events.wrapping_add(1);
         if E::KIND == Trade::KIND
             && let Event::Trade(trade) = event.clone().into()
         {
@@ -109,5 +109,10 @@ impl EventSink for MemoryLog {
         {
             self.refused.get_or_insert((self.commands, refused.reason));
         }
+    }
+
+    #[inline(always)]
+    fn count(&self) -> u32 {
+        self.events as u32
     }
 }
