@@ -2,6 +2,7 @@
 
 use crate::ledger::Row;
 use crate::market::{Market, Rates};
+use crate::prefetch::fetch;
 use crate::registry::Registry;
 use crate::risk::RiskTable;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -135,6 +136,11 @@ impl Venue {
     #[inline]
     pub(crate) fn account(&self, id: AccountId) -> Option<&Account> {
         self.accounts.get(id.0 as usize).filter(|_| id != AccountId::VENUE)
+    }
+
+    #[inline(always)]
+    pub(crate) fn fetch_account(&self, id: AccountId) {
+        fetch(&self.accounts, id.0 as usize);
     }
 
     pub(crate) fn instrument_named(&self, symbol: &Symbol) -> Option<InstrumentId> {

@@ -47,7 +47,8 @@ pub fn apply_each(
     frame: &Frame<'_>,
     mut apply: impl FnMut(&mut Engine, &Sequenced<'_>) -> Result<()>,
 ) -> Result<()> {
-    let mut ahead = Ahead::over(Records::new(commands_in(frame)), engine);
+    let count = frame.header.count as usize;
+    let mut ahead = Ahead::over(Records::new(commands_in(frame)), count, engine);
     each_command(frame, |input| {
         if let Some(ahead) = &mut ahead {
             ahead.look(engine);

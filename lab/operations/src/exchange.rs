@@ -8,8 +8,8 @@ use engine::{Engine, OperationKind};
 use protocol::command::*;
 use protocol::{
     AccountId, Amount, CancelRestrictions, Command, Envelope, FeeScope, InstrumentDefinition,
-    InstrumentId, OrderId, OrderKind, Origin, Price, Quantity, QuantityUnit, SECOND_NS, Sequence,
-    Sequenced, Side, Stamp, StpMode, Text, TimeInForce, TransferDirection,
+    InstrumentId, OrderId, OrderKind, Origin, Price, Quantity, QuantityUnit, SECOND_NS, Sequenced,
+    Side, Stamp, StpMode, Text, TimeInForce, TransferDirection,
 };
 
 use super::{BUY, Kind, MemoryLog, Operation, Outcome};
@@ -31,7 +31,6 @@ const STEP_NS: u64 = 1_000;
 #[derive(Default)]
 pub struct Exchange {
     engine: Engine,
-    sequence: u64,
     pub log: MemoryLog,
 }
 
@@ -46,9 +45,9 @@ impl Exchange {
     /// Applies the next command of the log.
     #[inline]
     pub fn apply(&mut self, command: &Command) {
-        self.sequence += 1;
-        let stamp = Stamp(BEGINNING_NS + STEP_NS * self.sequence);
-        let input = Sequenced { sequence: Sequence(self.sequence), stamp, command };
+        let sequence = self.engine.last_sequence().next();
+        let stamp = Stamp(BEGINNING_NS.wrapping_add(STEP_NS.wrapping_mul(sequence.0)));
+        let input = Sequenced { sequence, stamp, command };
         self.engine.apply(&input, &mut self.log);
         self.log.end_command();
     }
@@ -57,7 +56,7 @@ impl Exchange {
     /// behind it need, as in the node.
     #[inline]
     pub fn apply_all<T>(&mut self, batch: &[T], command: impl Fn(&T) -> &Command) {
-        let mut ahead = Ahead::over(batch.iter().map(&command), &self.engine);
+        let mut ahead = Ahead::over(batch.iter().map(&command), batch.len(), &self.engine);
         for each in batch {
             if let Some(ahead) = &mut ahead {
                 ahead.look(&self.engine);
