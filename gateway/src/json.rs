@@ -3,12 +3,17 @@
 //! Every value is followed by a comma, and what closes takes the last one away: so a writer is a
 //! plain buffer, nothing nests, and a name is one piece with what stands around it.
 
-use std::io::Write as _;
+mod digits;
+mod terms;
+
+pub use terms::Term;
+
 use std::ops::Range;
 
-use protocol::{Amount, Price, Quantity, SCALE, Stamp};
+use protocol::{Amount, Price, Quantity, Stamp, Text};
 
-use crate::scan::special;
+use crate::scan::first_special;
+use digits::DIGITS;
 
 /// In which unit times are shown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -51,19 +56,19 @@ impl Decimal for Amount {
     }
 }
 
-/// Digits after the point of every number that counts 10^-8.
-const DIGITS: usize = 8;
 /// Most texts fit without growing.
 const ROOM: usize = 1_024;
 /// Times in milliseconds that have 13 digits: from 2001 to 2286.
 const USUAL_TIMES: Range<u64> = 1_000_000_000_000..10_000_000_000_000;
-/// Longer names are written in pieces.
-const NAME_MAX: usize = 28;
 
 /// A JSON text being written.
+///
+/// **Invariants:** the text is `out[..at]`. What lies behind it means nothing, and is there so that a value is
+/// written in pieces of fixed lengths, after one look at the room.
 #[derive(Debug, Clone, Default)]
 pub struct Json {
     out: Vec<u8>,
+    at: usize,
     unit: TimeUnit,
     /// The time written last, and its digits with their comma: most texts say the same one several times.
     time: (u64, [u64; 2]),
@@ -71,23 +76,27 @@ pub struct Json {
 
 impl Json {
     pub fn new(unit: TimeUnit) -> Json {
-        Json { out: Vec::with_capacity(ROOM), unit, time: (0, [0; 2]) }
+        Json::with_room(ROOM, unit)
     }
 
-    /// Writes into a buffer that was used before.
-    pub fn over(mut buffer: Vec<u8>, unit: TimeUnit) -> Json {
-        buffer.clear();
-        Json { out: buffer, unit, time: (0, [0; 2]) }
+    /// For a text of about so many bytes.
+    pub fn with_room(bytes: usize, unit: TimeUnit) -> Json {
+        Json { out: vec![0; bytes], unit, ..Json::default() }
     }
 
     /// Goes on behind a text whose last array or object is still open.
     pub fn onward(text: String, unit: TimeUnit) -> Json {
-        Json { out: text.into_bytes(), ..Json::over(Vec::new(), unit) }
+        Json { at: text.len(), out: text.into_bytes(), unit, ..Json::default() }
+    }
+
+    /// Begins another text in the same room.
+    pub fn begin_anew(&mut self, unit: TimeUnit) {
+        (self.at, self.unit) = (0, unit);
     }
 
     /// Bytes of the text so far.
     pub fn length(&self) -> usize {
-        self.out.len()
+        self.at
     }
 
     /// So many bytes more fit without a copy of the text.
@@ -116,15 +125,17 @@ impl Json {
         json.finish()
     }
 
-    pub fn finish(self) -> String {
+    pub fn finish(mut self) -> String {
+        self.uncomma();
+        self.out.truncate(self.at);
         // It is made of texts.
-        String::from_utf8(self.finish_bytes()).unwrap_or_default()
+        String::from_utf8(self.out).unwrap_or_default()
     }
 
-    /// The same for those who write bytes: nobody looks at each again.
-    pub fn finish_bytes(mut self) -> Vec<u8> {
+    /// The text for those who write bytes: nobody looks at each again.
+    pub fn bytes(&mut self) -> &[u8] {
         self.uncomma();
-        self.out
+        &self.out[..self.at]
     }
 
     pub fn unit(&self) -> TimeUnit {
@@ -133,61 +144,70 @@ impl Json {
 
     /// The text so far; the buffer is empty after and keeps its room.
     pub fn take(&mut self) -> String {
-        self.uncomma();
-        let text = String::from_utf8_lossy(&self.out).into_owned();
-        self.out.clear();
+        let text = String::from_utf8_lossy(self.bytes()).into_owned();
+        self.at = 0;
         text
     }
 
+    #[inline]
     fn uncomma(&mut self) {
-        if self.out.last() == Some(&b',') {
-            self.out.pop();
-        }
+        self.at -= usize::from(self.out.get(self.at.wrapping_sub(1)) == Some(&b','));
     }
 
+    /// So many bytes behind the text.
     #[inline(always)]
-    fn put(&mut self, bytes: &[u8]) {
-        self.out.extend_from_slice(bytes);
-    }
-
-    // Inlined: names are literals, so that each is one copy of a known length.
-    #[inline(always)]
-    fn name(&mut self, name: &str) {
-        let length = name.len();
-        let mut piece = [b'"'; NAME_MAX + 3];
-        match piece.get_mut(1..=length) {
-            Some(place) if length <= NAME_MAX => {
-                place.copy_from_slice(name.as_bytes());
-                piece[length + 2] = b':';
-                self.put(&piece[..length + 3]);
-            }
-            _ => self.long_name(name),
-        }
-    }
-
-    /// A name and the quotation mark of its value.
-    #[inline(always)]
-    fn name_of_text(&mut self, name: &str) {
-        let length = name.len();
-        let mut piece = [b'"'; NAME_MAX + 4];
-        match piece.get_mut(1..=length) {
-            Some(place) if length <= NAME_MAX => {
-                place.copy_from_slice(name.as_bytes());
-                piece[length + 2] = b':';
-                self.put(&piece[..length + 4]);
-            }
-            _ => {
-                self.long_name(name);
-                self.put(b"\"");
-            }
+    fn room(&mut self, length: usize) -> &mut [u8] {
+        let (at, end) = (self.at, self.at + length);
+        match at <= end && end <= self.out.len() {
+            true => &mut self.out[at..end],
+            false => &mut self.grow(length)[..length],
         }
     }
 
     #[cold]
-    fn long_name(&mut self, name: &str) {
-        self.put(b"\"");
-        self.put(name.as_bytes());
-        self.put(b"\":");
+    #[inline(never)]
+    fn grow(&mut self, length: usize) -> &mut [u8] {
+        self.out.resize(self.at + length + ROOM / 4, 0);
+        &mut self.out[self.at..]
+    }
+
+    #[inline(always)]
+    fn put(&mut self, bytes: &[u8]) {
+        let end = self.at + bytes.len();
+        self.room(bytes.len()).copy_from_slice(bytes);
+        self.at = end;
+    }
+
+    /// A value of at most `N` bytes, with a name or without. `write` says how many it has.
+    // Inlined: names are literals, so that each is one copy of a known length.
+    #[inline(always)]
+    fn piece<const N: usize>(
+        &mut self,
+        name: Option<&str>,
+        write: impl FnOnce(&mut [u8; N]) -> usize,
+    ) {
+        let (at, before) = (self.at, name.map_or(0, |name| name.len() + 3));
+        let (head, value) = self.room(before + N).split_at_mut(before);
+        if let Some(name) = name {
+            head[0] = b'"';
+            head[1..=name.len()].copy_from_slice(name.as_bytes());
+            head[before - 2..].copy_from_slice(b"\":");
+        }
+        self.at = at + before + value.first_chunk_mut().map_or(0, write);
+    }
+
+    /// A value that is known.
+    #[inline(always)]
+    fn known<const N: usize>(&mut self, name: &str, value: &[u8; N]) {
+        self.piece(Some(name), |out| {
+            *out = *value;
+            N
+        });
+    }
+
+    #[inline(always)]
+    fn name(&mut self, name: &str) {
+        self.known(name, b"");
     }
 
     // Values: elements of an array, or the whole text.
@@ -208,14 +228,38 @@ impl Json {
 
     pub fn text(&mut self, text: &str) {
         self.put(b"\"");
-        self.quoted(text);
+        match first_special(text.as_bytes()) {
+            None => self.put(text.as_bytes()),
+            Some(_) => self.escape(text),
+        }
+        self.put(b"\",");
     }
 
-    /// What stands behind the first quotation mark.
-    #[inline(always)]
-    fn quoted(&mut self, text: &str) {
-        escape(text, &mut self.out);
-        self.put(b"\",");
+    /// Text inside quotation marks, as RFC 8259 wants it.
+    #[cold]
+    fn escape(&mut self, text: &str) {
+        for byte in text.bytes() {
+            match byte {
+                b'"' | b'\\' => self.put(&[b'\\', byte]),
+                b'\n' => self.put(b"\\n"),
+                0..=0x1f => self.put(format!("\\u{byte:04x}").as_bytes()),
+                other => self.put(&[other]),
+            }
+        }
+    }
+
+    /// The same of a text that is stored inline: it is copied with its padding.
+    fn inline_text<const N: usize>(&mut self, text: &Text<N>) {
+        let length = text.as_bytes().len();
+        // Padding is special, too.
+        if first_special(text.padded()).is_some_and(|at| at < length) {
+            return self.text(text.as_str());
+        }
+        let room = self.room(N + 3);
+        room[0] = b'"';
+        room[1..=N].copy_from_slice(text.padded());
+        room[1 + length..3 + length].copy_from_slice(b"\",");
+        self.at += length + 3;
     }
 
     /// JSON that is written already.
@@ -225,48 +269,48 @@ impl Json {
     }
 
     pub fn decimal(&mut self, value: impl Decimal) {
-        self.put(b"\"");
-        self.quoted_decimal(value.parts(), DIGITS);
-    }
-
-    /// What stands behind the first quotation mark.
-    fn quoted_decimal(&mut self, parts: (bool, u128), places: usize) {
-        match (parts, places, u64::try_from(parts.1)) {
-            ((_, 0), DIGITS, _) => self.put(b"0.00000000\","),
-            ((is_negative, _), DIGITS, Ok(units)) => {
-                if is_negative {
-                    self.put(b"-");
-                }
-                whole(units / SCALE, &mut self.out);
-                let [a, b, c, d, e, f, g, h] = eight_digits(units % SCALE).to_le_bytes();
-                self.put(&[b'.', a, b, c, d, e, f, g, h, b'"', b',']);
-            }
-            _ => {
-                decimal(parts, places, &mut self.out);
-                self.put(b"\",");
-            }
-        }
+        self.any_decimal(None, value.parts(), DIGITS);
     }
 
     /// Counts of 10^-`places` as text.
     pub fn scaled(&mut self, units: u128, places: u8) {
-        self.put(b"\"");
-        self.quoted_decimal((false, units), usize::from(places));
+        self.any_decimal(None, (false, units), usize::from(places));
     }
 
-    #[inline]
-    pub fn number(&mut self, value: impl Into<i128>) {
-        match value.into() {
-            // The venue's word for none, everywhere.
-            -1 => self.put(b"-1,"),
-            value => {
-                match u64::try_from(value) {
-                    Ok(value) => whole(value, &mut self.out),
-                    Err(_) => self.put(itoa::Buffer::new().format(value).as_bytes()),
-                }
-                self.put(b",");
+    #[inline(always)]
+    fn any_decimal(
+        &mut self,
+        name: Option<&str>,
+        (is_negative, units): (bool, u128),
+        places: usize,
+    ) {
+        match u64::try_from(units) {
+            Ok(units) if places == DIGITS && !is_negative => {
+                self.piece(name, |out| digits::quoted_decimal(units, out));
             }
+            _ => self.rare(name, &digits::any_quoted_decimal(is_negative, units, places)),
         }
+    }
+
+    pub fn number(&mut self, value: impl Into<i128>) {
+        self.any_number(None, value.into());
+    }
+
+    #[inline(always)]
+    fn any_number(&mut self, name: Option<&str>, value: i128) {
+        match (u64::try_from(value), name) {
+            (Ok(value), _) => self.piece(name, |out| digits::number(value, out)),
+            // The venue's word for none, everywhere.
+            (_, Some(name)) if value == -1 => self.known(name, b"-1,"),
+            _ => self.rare(name, itoa::Buffer::new().format(value)),
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn rare(&mut self, name: Option<&str>, json: &str) {
+        name.into_iter().for_each(|name| self.name(name));
+        self.raw(json);
     }
 
     pub fn time(&mut self, stamp: Stamp) {
@@ -275,14 +319,14 @@ impl Json {
             return self.number(time);
         }
         if time != self.time.0 {
-            // Made in registers: read back from the text, digits would wait for their own stores.
-            let (first, last) = (eight_digits(time / SCALE), eight_digits(time % SCALE));
-            self.time = (time, [first >> 24 | last << 40, last >> 24 | u64::from(b',') << 40]);
+            self.time = (time, digits::thirteen(time));
         }
-        for half in self.time.1 {
-            self.put(&half.to_le_bytes());
-        }
-        self.out.truncate(self.out.len() - 2);
+        let [first, last] = self.time.1;
+        self.piece(None, |out: &mut [u8; 16]| {
+            out[..8].copy_from_slice(&first.to_le_bytes());
+            out[8..].copy_from_slice(&last.to_le_bytes());
+            14
+        });
     }
 
     // Fields of an object.
@@ -299,16 +343,33 @@ impl Json {
 
     #[inline(always)]
     pub fn text_field(&mut self, name: &str, text: &str) {
-        self.name_of_text(name);
-        self.quoted(text);
+        self.name(name);
+        self.text(text);
+    }
+
+    /// The same of a symbol, an asset or a client's id.
+    #[inline(always)]
+    pub fn inline_field<const N: usize>(&mut self, name: &str, text: &Text<N>) {
+        self.name(name);
+        self.inline_text(text);
     }
 
     /// One of our own words: nothing in it needs an escape.
     #[inline(always)]
     pub fn word_field(&mut self, name: &str, word: &'static str) {
-        self.name_of_text(name);
+        self.known(name, b"\"");
         self.put(word.as_bytes());
         self.put(b"\",");
+    }
+
+    /// The same of a word that every order has.
+    #[inline(always)]
+    pub fn term_field(&mut self, name: &str, term: impl Term) {
+        let quoted = term.quoted();
+        self.piece(Some(name), |out| {
+            *out = quoted.bytes;
+            quoted.length
+        });
     }
 
     #[inline(always)]
@@ -319,26 +380,25 @@ impl Json {
 
     #[inline(always)]
     pub fn decimal_field(&mut self, name: &str, value: impl Decimal) {
-        self.name_of_text(name);
-        self.quoted_decimal(value.parts(), DIGITS);
+        self.any_decimal(Some(name), value.parts(), DIGITS);
     }
 
     #[inline(always)]
     pub fn number_field(&mut self, name: &str, value: impl Into<i128>) {
-        self.name(name);
-        self.number(value);
+        self.any_number(Some(name), value.into());
     }
 
     #[inline(always)]
     pub fn flag_field(&mut self, name: &str, value: bool) {
-        self.name(name);
-        self.put(if value { b"true," } else { b"false," });
+        self.piece(Some(name), |out| {
+            *out = if value { *b"true,   " } else { *b"false,  " };
+            6 - usize::from(value)
+        });
     }
 
     #[inline(always)]
     pub fn null_field(&mut self, name: &str) {
-        self.name(name);
-        self.put(b"null,");
+        self.known(name, b"null,");
     }
 
     #[inline(always)]
@@ -349,105 +409,19 @@ impl Json {
 
     /// Counts of 10^-`places` as text.
     pub fn scaled_field(&mut self, name: &str, units: u128, places: u8) {
-        self.name_of_text(name);
-        self.quoted_decimal((false, units), usize::from(places));
+        self.any_decimal(Some(name), (false, units), usize::from(places));
     }
 
     /// A fixed-point number as text: `value` counts 10^-`digits`.
     pub fn fixed_field(&mut self, name: &str, value: i128, digits: usize) {
-        self.name_of_text(name);
-        self.quoted_decimal((value < 0, value.unsigned_abs()), digits);
-    }
-}
-
-/// The eight digits of a number below 10^8, the first in the lowest byte: halves, pairs and digits
-/// are each divided side by side in one word.
-const fn eight_digits(number: u64) -> u64 {
-    let halves = (number / 10_000) | ((number % 10_000) << 32);
-    let hundreds = ((halves * 10_486) >> 20) & 0x0000_007f_0000_007f;
-    let pairs = hundreds | ((halves - hundreds * 100) << 16);
-    let tens = ((pairs * 103) >> 10) & 0x000f_000f_000f_000f;
-    let digits = tens | ((pairs - tens * 10) << 8);
-    digits | ASCII_ZEROS
-}
-
-const ASCII_ZEROS: u64 = 0x3030_3030_3030_3030;
-
-fn whole(number: u64, out: &mut Vec<u8>) {
-    if number >= SCALE * SCALE {
-        return out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-    }
-    if number < 10 {
-        return out.push(b'0' + number as u8);
-    }
-    let (first, last) = (number / SCALE, number % SCALE);
-    let front = if first > 0 { first } else { last };
-    let digits = eight_digits(front);
-    // The last digit stays, whatever it is.
-    let zeros = ((digits ^ ASCII_ZEROS) | (1 << 56)).trailing_zeros() / 8;
-    out.extend_from_slice(&(digits >> (8 * zeros)).to_le_bytes());
-    out.truncate(out.len() - zeros as usize);
-    if first > 0 {
-        out.extend_from_slice(&eight_digits(last).to_le_bytes());
-    }
-}
-
-#[cold]
-fn decimal((negative, units): (bool, u128), places: usize, out: &mut Vec<u8>) {
-    if negative {
-        out.push(b'-');
-    }
-    let mut room = itoa::Buffer::new();
-    let digits = room.format(units);
-    let zeros = (places + 1).saturating_sub(digits.len());
-    let padded = "0".repeat(zeros) + digits;
-    let (whole, fraction) = padded.split_at(padded.len() - places);
-    out.extend_from_slice(whole.as_bytes());
-    if places > 0 {
-        out.push(b'.');
-        out.extend_from_slice(fraction.as_bytes());
-    }
-}
-
-/// Is there a byte that JSON wants escaped? Eight at a time.
-#[inline]
-fn has_special(text: &[u8]) -> bool {
-    let (words, rest) = text.as_chunks::<8>();
-    let found = words.iter().fold(0, |found, word| found | special(u64::from_le_bytes(*word)));
-    // Blanks fill the last word up: they are not special.
-    let blanks = BLANKS << (8 * rest.len());
-    let last = rest.iter().rev().fold(0, |last, byte| last << 8 | u64::from(*byte));
-    found | special(last | blanks) != 0
-}
-
-const BLANKS: u64 = 0x2020_2020_2020_2020;
-
-/// Text inside quotation marks, as RFC 8259 wants it.
-#[inline]
-fn escape(text: &str, out: &mut Vec<u8>) {
-    if !has_special(text.as_bytes()) {
-        return out.extend_from_slice(text.as_bytes());
-    }
-    escape_each(text, out);
-}
-
-#[cold]
-fn escape_each(text: &str, out: &mut Vec<u8>) {
-    for byte in text.bytes() {
-        match byte {
-            b'"' | b'\\' => out.extend([b'\\', byte]),
-            b'\n' => out.extend(b"\\n"),
-            0..=0x1f => {
-                // Writing to a buffer does not fail.
-                let _ = write!(out, "\\u{byte:04x}");
-            }
-            other => out.push(other),
-        }
+        self.any_decimal(Some(name), (value < 0, value.unsigned_abs()), digits);
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use protocol::SCALE;
+
     use super::*;
 
     #[test]
@@ -504,17 +478,39 @@ mod tests {
     fn what_needs_an_escape_is_found_at_every_place() {
         for length in 0..40 {
             for place in 0..length {
-                for special in ['"', '\\', '\n', '\u{1f}', 'a', '\u{7f}', ' ', '!'] {
+                for special in ['"', '\\', '\n', '\0', '\u{1f}', 'a', '\u{7f}', ' ', '!'] {
                     let mut text = vec!['x'; length];
                     text[place] = special;
                     let text: String = text.into_iter().collect();
                     let mut json = Json::new(TimeUnit::Millisecond);
                     json.text(&text);
-                    let read: String = serde_json::from_str(&json.finish()).unwrap();
-                    assert_eq!(read, text);
+                    let written = json.take();
+                    assert_eq!(serde_json::from_str::<String>(&written).unwrap(), text);
+                    json.inline_text(&Text::<39>::new(&text).unwrap());
+                    assert_eq!(json.finish(), written);
                 }
             }
         }
+    }
+
+    #[test]
+    fn a_text_is_the_same_wherever_its_room_ends() {
+        let write = |room| {
+            let mut json = Json::with_room(room, TimeUnit::Millisecond);
+            json.object(|json| {
+                json.decimal_field("a", Price(u64::MAX));
+                json.number_field("b", u64::MAX);
+                json.term_field("c", protocol::OrderKind::TakeProfitLimit);
+                json.inline_field("d", &Text::<8>::new("12345678").unwrap());
+                json.time_field("e", Stamp(1_700_000_000_123_456_789));
+                json.flag_field("f", false);
+                json.number_field("g", -2i64);
+            });
+            json.finish()
+        };
+        let expected = "{\"a\":\"184467440737.09551615\",\"b\":18446744073709551615,\
+            \"c\":\"TAKE_PROFIT_LIMIT\",\"d\":\"12345678\",\"e\":1700000000123,\"f\":false,\"g\":-2}";
+        (0..200).for_each(|room| assert_eq!(write(room), expected, "{room}"));
     }
 
     #[test]

@@ -4,6 +4,7 @@
 mod tests;
 
 use protocol::event::{OrderClosed, OrderFilled};
+use protocol::instrument::Symbol;
 use protocol::{
     AccountId, CommandPart, Event, InstrumentId, OrderId, OrderKind, RejectReason, Sequence,
 };
@@ -77,7 +78,11 @@ impl Facts<'_> {
     }
 
     fn symbol(&self, instrument: InstrumentId) -> &str {
-        self.market.instrument(instrument).map_or("", |it| it.definition.symbol.as_str())
+        self.inline_symbol(instrument).as_str()
+    }
+
+    fn inline_symbol(&self, instrument: InstrumentId) -> &Symbol {
+        self.market.instrument(instrument).map_or(&Symbol::EMPTY, |it| &it.definition.symbol)
     }
 
     /// The orders that the command placed.
@@ -101,7 +106,7 @@ impl Facts<'_> {
             ResponseKind::Full => self.fills(order.id).copied().collect(),
             _ => Vec::new(),
         };
-        let symbol = self.symbol(order.instrument);
+        let symbol = self.inline_symbol(order.instrument);
         executions::new_order(json, symbol, order, response, &fills, self.market);
         if response == ResponseKind::Full {
             self.prevented(json, order);
@@ -196,7 +201,8 @@ impl Facts<'_> {
     }
 
     fn canceled_order(&self, json: &mut Json, closed: &OrderClosed, order: &Order) {
-        let (symbol, name) = (self.symbol(order.instrument), cancel_id(closed, self.sequence));
+        let (symbol, name) =
+            (self.inline_symbol(order.instrument), cancel_id(closed, self.sequence));
         executions::canceled(json, symbol, order, &name);
     }
 

@@ -8,6 +8,7 @@ pub use lists::{ListStatus, amended_list, list_status, order_list};
 use marketdata::{Instrument, Market};
 use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderFilled};
+use protocol::instrument::{AssetName, Symbol};
 use protocol::{
     Amount, CloseReason, ExecutionId, OrderListId, RejectReason, Stamp, StpMode, notional,
 };
@@ -16,6 +17,7 @@ use crate::json::Json;
 use accounts::{Account, Fill, Order};
 
 /// The list that an order is of; -1 for none.
+#[inline(always)]
 fn list_field(json: &mut Json, name: &str, list: OrderListId) {
     match list {
         OrderListId::NONE => json.number_field(name, -1i64),
@@ -67,23 +69,23 @@ const fn reject_reason(order: &Order) -> &'static str {
 /// Answer to a new order. `fills`: this command's fills of the order.
 pub fn new_order(
     json: &mut Json,
-    symbol: &str,
+    symbol: &Symbol,
     order: &Order,
     kind: ResponseKind,
     fills: &[OrderFilled],
     market: &Market,
 ) {
-    json.text_field("symbol", symbol);
+    json.inline_field("symbol", symbol);
     json.number_field("orderId", order.id.0);
     list_field(json, "orderListId", order.list);
-    json.text_field("clientOrderId", order.client_order_id.as_str());
+    json.inline_field("clientOrderId", &order.client_order_id);
     json.time_field("transactTime", order.updated);
     if kind == ResponseKind::Ack {
         return;
     }
     terms(json, order);
     working_time(json, order);
-    json.word_field("selfTradePreventionMode", order.stp_mode.as_str());
+    json.term_field("selfTradePreventionMode", order.stp_mode);
     conditional(json, order);
     if kind == ResponseKind::Full {
         json.array_field("fills", |json| {
@@ -93,7 +95,7 @@ pub fn new_order(
                     json.decimal_field("qty", fill.quantity);
                     json.decimal_field("commission", fill.commission);
                     let asset = market.asset(fill.commission_asset);
-                    json.text_field("commissionAsset", asset.map_or("", |name| name.as_str()));
+                    json.inline_field("commissionAsset", asset.unwrap_or(&AssetName::EMPTY));
                     json.number_field("tradeId", fill.trade.0);
                 });
             }
@@ -110,10 +112,10 @@ fn terms(json: &mut Json, order: &Order) {
     json.decimal_field("executedQty", order.executed);
     json.decimal_field("origQuoteOrderQty", order.quote_quantity);
     json.decimal_field("cummulativeQuoteQty", order.executed_quote);
-    json.word_field("status", order.status.as_str());
-    json.word_field("timeInForce", order.time_in_force.as_str());
-    json.word_field("type", order.kind.as_str());
-    json.word_field("side", order.side.as_str());
+    json.term_field("status", order.status);
+    json.term_field("timeInForce", order.time_in_force);
+    json.term_field("type", order.kind);
+    json.term_field("side", order.side);
 }
 
 fn working_time(json: &mut Json, order: &Order) {
@@ -121,6 +123,7 @@ fn working_time(json: &mut Json, order: &Order) {
 }
 
 /// A time, or -1 for what is still to come.
+#[inline(always)]
 fn since(json: &mut Json, name: &str, stamp: Option<Stamp>) {
     match stamp {
         Some(stamp) => json.time_field(name, stamp),
@@ -178,15 +181,15 @@ fn peg(json: &mut Json, order: &Order, [kind, offset, level, price]: [&str; 4]) 
 }
 
 /// Answer to a cancel. `client_order_id`: of the cancel.
-pub fn canceled(json: &mut Json, symbol: &str, order: &Order, client_order_id: &ClientOrderId) {
-    json.text_field("symbol", symbol);
-    json.text_field("origClientOrderId", order.client_order_id.as_str());
+pub fn canceled(json: &mut Json, symbol: &Symbol, order: &Order, client_order_id: &ClientOrderId) {
+    json.inline_field("symbol", symbol);
+    json.inline_field("origClientOrderId", &order.client_order_id);
     json.number_field("orderId", order.id.0);
     list_field(json, "orderListId", order.list);
-    json.text_field("clientOrderId", client_order_id.as_str());
+    json.inline_field("clientOrderId", client_order_id);
     json.time_field("transactTime", order.updated);
     terms(json, order);
-    json.word_field("selfTradePreventionMode", order.stp_mode.as_str());
+    json.term_field("selfTradePreventionMode", order.stp_mode);
     conditional(json, order);
 }
 
@@ -195,7 +198,7 @@ pub fn order(json: &mut Json, symbol: &str, order: &Order) {
     json.text_field("symbol", symbol);
     json.number_field("orderId", order.id.0);
     list_field(json, "orderListId", order.list);
-    json.text_field("clientOrderId", order.client_order_id.as_str());
+    json.inline_field("clientOrderId", &order.client_order_id);
     terms(json, order);
     json.decimal_field("stopPrice", order.stop_price);
     json.decimal_field("icebergQty", order.terms.iceberg);
@@ -204,7 +207,7 @@ pub fn order(json: &mut Json, symbol: &str, order: &Order) {
     // "Did it come onto the book": stays true when it is filled or canceled.
     json.flag_field("isWorking", order.working.is_some());
     working_time(json, order);
-    json.word_field("selfTradePreventionMode", order.stp_mode.as_str());
+    json.term_field("selfTradePreventionMode", order.stp_mode);
     labels_and_ends(json, order);
 }
 
@@ -222,22 +225,22 @@ pub fn amended(
         json.text_field("symbol", symbol);
         json.number_field("orderId", order.id.0);
         list_field(json, "orderListId", order.list);
-        json.text_field("origClientOrderId", original_client_order_id.as_str());
-        json.text_field("clientOrderId", order.client_order_id.as_str());
+        json.inline_field("origClientOrderId", original_client_order_id);
+        json.inline_field("clientOrderId", &order.client_order_id);
         json.decimal_field("price", order.price);
         json.decimal_field("qty", order.quantity);
         json.decimal_field("executedQty", order.executed);
         json.decimal_field("preventedQty", order.prevented);
         json.decimal_field("quoteOrderQty", order.quote_quantity);
         json.decimal_field("cumulativeQuoteQty", order.executed_quote);
-        json.word_field("status", order.status.as_str());
-        json.word_field("timeInForce", order.time_in_force.as_str());
-        json.word_field("type", order.kind.as_str());
-        json.word_field("side", order.side.as_str());
+        json.term_field("status", order.status);
+        json.term_field("timeInForce", order.time_in_force);
+        json.term_field("type", order.kind);
+        json.term_field("side", order.side);
         if let Some(stamp) = order.working {
             json.time_field("workingTime", stamp);
         }
-        json.word_field("selfTradePreventionMode", order.stp_mode.as_str());
+        json.term_field("selfTradePreventionMode", order.stp_mode);
         conditional(json, order);
     });
 }
@@ -267,9 +270,9 @@ pub struct Execution<'a> {
     /// `x`: NEW, CANCELED, REPLACED, REJECTED, TRADE, EXPIRED, TRADE_PREVENTION.
     pub kind: &'static str,
     /// `c`: the id of the request that did it.
-    pub client_order_id: &'a str,
+    pub client_order_id: &'a ClientOrderId,
     /// `C`: the order's own id where `c` is another's.
-    pub original_client_order_id: &'a str,
+    pub original_client_order_id: &'a ClientOrderId,
     pub fill: Option<&'a OrderFilled>,
     pub prevention: Option<&'a MatchPrevented>,
     pub stamp: Stamp,
@@ -296,19 +299,19 @@ pub fn execution(
     let reject_reason = if report.kind == "REJECTED" { reject_reason(order) } else { "NONE" };
     json.word_field("e", "executionReport");
     json.time_field("E", stamp);
-    json.text_field("s", instrument.definition.symbol.as_str());
-    json.text_field("c", report.client_order_id);
-    json.word_field("S", order.side.as_str());
-    json.word_field("o", order.kind.as_str());
-    json.word_field("f", order.time_in_force.as_str());
+    json.inline_field("s", &instrument.definition.symbol);
+    json.inline_field("c", report.client_order_id);
+    json.term_field("S", order.side);
+    json.term_field("o", order.kind);
+    json.term_field("f", order.time_in_force);
     json.decimal_field("q", order.shown_quantity());
     json.decimal_field("p", order.price);
     json.decimal_field("P", order.stop_price);
     json.decimal_field("F", order.terms.iceberg);
     list_field(json, "g", order.list);
-    json.text_field("C", report.original_client_order_id);
+    json.inline_field("C", report.original_client_order_id);
     json.word_field("x", report.kind);
-    json.word_field("X", order.status.as_str());
+    json.term_field("X", order.status);
     json.word_field("r", reject_reason);
     json.number_field("i", order.id.0);
     json.decimal_field("l", fill.map_or(protocol::Quantity::ZERO, |fill| fill.quantity));
@@ -318,7 +321,7 @@ pub fn execution(
         Some(fill) => {
             json.decimal_field("n", fill.commission);
             let asset = market.asset(fill.commission_asset);
-            json.text_field("N", asset.map_or("", |name| name.as_str()));
+            json.inline_field("N", asset.unwrap_or(&AssetName::EMPTY));
         }
         None => {
             json.word_field("n", "0");
@@ -345,7 +348,7 @@ pub fn execution(
     if let Some(working) = order.working {
         json.time_field("W", working);
     }
-    json.word_field("V", order.stp_mode.as_str());
+    json.term_field("V", order.stp_mode);
     if order.is_trailing() {
         json.number_field("d", order.terms.trailing_delta);
         since(json, "D", order.trailing);
@@ -382,7 +385,7 @@ fn prevented_fields(
     json.decimal_field("B", last);
     json.number_field("u", group_of(prevention));
     json.number_field("U", counter.0);
-    json.text_field("Cs", instrument.definition.symbol.as_str());
+    json.inline_field("Cs", &instrument.definition.symbol);
     json.decimal_field("pl", last);
     json.decimal_field("pL", prevention.price);
     json.decimal_field("pY", notional(prevention.price, last));
@@ -419,7 +422,7 @@ pub fn account_position(
         for asset in assets {
             let balance = account.balances.get(asset).copied().unwrap_or_default();
             json.object(|json| {
-                json.text_field("a", market.asset(*asset).map_or("", |name| name.as_str()));
+                json.inline_field("a", market.asset(*asset).unwrap_or(&AssetName::EMPTY));
                 json.decimal_field("f", balance.free);
                 json.decimal_field("l", balance.locked);
             });

@@ -42,27 +42,27 @@ impl Reply {
             // Whoever asked may have gone.
             Reply::Rest(sender) => drop(sender.send((answer, measured))),
             Reply::Socket { outbox, id, with_limits } => {
-                outbox.answer(&socket_answer(id.as_str(), &answer, with_limits), measured);
+                outbox.answer(socket_answer(id.as_str(), &answer, with_limits).bytes(), measured);
             }
         }
     }
 }
 
 /// Room for what an answer has around its result, and for each limit it shows.
-const ANSWER_ROOM: usize = 64;
+const ANSWER_ROOM: usize = 96;
 const LIMIT_ROOM: usize = 104;
 
 /// An answer in the form of the WebSocket API.
-pub fn socket_answer(id: &str, answer: &Answer, with_limits: bool) -> Vec<u8> {
+pub fn socket_answer(id: &str, answer: &Answer, with_limits: bool) -> Json {
     let result_length = answer.result.as_ref().map_or(0, String::len);
     let limits_length = if with_limits { LIMIT_ROOM * answer.used.iter().count() } else { 0 };
     let room = ANSWER_ROOM + id.len() + result_length + limits_length;
-    let mut json = Json::over(Vec::with_capacity(room), TimeUnit::Millisecond);
+    let mut json = Json::with_room(room, TimeUnit::Millisecond);
     json.object(|json| {
         json.raw_field("id", id);
         match &answer.result {
             Ok(result) => {
-                json.number_field("status", 200u16);
+                json.raw_field("status", "200");
                 json.raw_field("result", result);
             }
             Err(error) => {
@@ -74,7 +74,7 @@ pub fn socket_answer(id: &str, answer: &Answer, with_limits: bool) -> Vec<u8> {
             json.array_field("rateLimits", |json| limits(json, answer.used.iter()));
         }
     });
-    json.finish_bytes()
+    json
 }
 
 /// The items of `rateLimits`.

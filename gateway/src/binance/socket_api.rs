@@ -321,7 +321,7 @@ impl Session<'_> {
 
     fn answer(&mut self, id: &str, answer: &Answer, with_limits: bool) {
         self.judge(answer.result.as_ref().err().and_then(Fault::of));
-        self.outbox.push(&[&socket_answer(id, answer, with_limits)]);
+        self.outbox.push(&[socket_answer(id, answer, with_limits).bytes()]);
     }
 
     /// What cannot be read costs what the smallest request costs.

@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use marketdata::Market;
-use protocol::command::key_permission;
+use protocol::command::{ClientOrderId, key_permission};
 use protocol::event::{OrderClosed, OrderFilled};
 use protocol::{
     AccountId, Amount, ApiKey, AssetId, Event, ExecutionId, InstrumentId, OrderId, OrderStatus,
@@ -89,13 +89,15 @@ impl Listener {
 pub struct Users {
     listeners: FxHashMap<AccountId, Vec<Listener>>,
     /// Keeps its room from event to event.
-    scratch: RefCell<Vec<u8>>,
+    scratch: RefCell<Json>,
     /// A prevented match that is still to be told.
     deferred: Option<(OrderId, ExecutionId)>,
     /// A trigger that is told when the order's peg has found its price.
     triggered: Option<(OrderId, ExecutionId)>,
     /// Balances that the current command changed, of accounts somebody listens to.
     touched: Vec<(AccountId, AssetId)>,
+    /// Those of one account; it keeps its room.
+    assets: Vec<AssetId>,
     /// Open listen keys (legacy), with the account and key they were made for.
     pub listen_keys: HashMap<String, (AccountId, ApiKey, Stamp)>,
 }
@@ -234,11 +236,11 @@ impl Users {
             if of_unit.peek().is_none() {
                 continue;
             }
-            let mut json = Json::over(std::mem::take(&mut *self.scratch.borrow_mut()), unit);
+            let mut json = self.scratch.borrow_mut();
+            json.begin_anew(unit);
             json.object(&write);
-            let event = json.finish_bytes();
-            of_unit.for_each(|listener| listener.send(&event));
-            *self.scratch.borrow_mut() = event;
+            let event = json.bytes();
+            of_unit.for_each(|listener| listener.send(event));
         }
     }
 
@@ -295,7 +297,7 @@ impl Users {
             Event::OrderAmended(it) => {
                 self.touch(it.account, it.instrument, market);
                 report(it.order, it.execution, "REPLACED")
-                    .replaced(self, it.client_order_id_before.as_str());
+                    .replaced(self, &it.client_order_id_before);
                 let list = accounts.order(it.order).and_then(|order| accounts.list_of(order));
                 if it.client_order_id != it.client_order_id_before
                     && let Some(list) = list.filter(|list| !list.is_done)
@@ -307,7 +309,7 @@ impl Users {
                 self.touch(it.account, it.instrument, market);
                 if let Some(order) = accounts.order(it.order) {
                     report(it.order, it.execution, "REPLACED")
-                        .replaced(self, order.client_order_id.as_str());
+                        .replaced(self, &order.client_order_id);
                 }
             }
             Event::OrderListDone(it) => {
@@ -407,13 +409,15 @@ impl Users {
             return;
         }
         let mut touched = std::mem::take(&mut self.touched);
+        let mut assets = std::mem::take(&mut self.assets);
         touched.sort_unstable();
         touched.dedup();
         for of_account in touched.chunk_by(|a, b| a.0 == b.0) {
             let Some(account) = of_account.first().and_then(|it| accounts.account(it.0)) else {
                 continue;
             };
-            let assets: Vec<AssetId> = of_account.iter().map(|it| it.1).collect();
+            assets.clear();
+            assets.extend(of_account.iter().map(|it| it.1));
             let event = "outboundAccountPosition";
             let about = About { event, assets: &assets, ..About::default() };
             self.send(account.id, about, |json| {
@@ -421,7 +425,7 @@ impl Users {
             });
         }
         touched.clear();
-        self.touched = touched;
+        (self.touched, self.assets) = (touched, assets);
     }
 }
 
@@ -445,8 +449,8 @@ impl<'a> Report<'a> {
             order,
             execution: self.execution,
             kind: self.kind,
-            client_order_id: order.client_order_id.as_str(),
-            original_client_order_id: "",
+            client_order_id: &order.client_order_id,
+            original_client_order_id: &ClientOrderId::EMPTY,
             fill: None,
             prevention: None,
             stamp: self.stamp,
@@ -477,7 +481,7 @@ impl<'a> Report<'a> {
         self.write(users, &Execution { fill: Some(fill), ..self.of(order) });
     }
 
-    fn replaced(&self, users: &Users, original_client_order_id: &str) {
+    fn replaced(&self, users: &Users, original_client_order_id: &ClientOrderId) {
         let Some(order) = self.order() else { return };
         self.write(users, &Execution { original_client_order_id, ..self.of(order) });
     }
@@ -493,13 +497,12 @@ impl<'a> Report<'a> {
         match closed.status {
             OrderStatus::Canceled => {
                 let id = cancel_id(closed, sequence);
-                let own = order.client_order_id;
                 self.write(
                     users,
                     &Execution {
                         kind: "CANCELED",
-                        client_order_id: id.as_str(),
-                        original_client_order_id: own.as_str(),
+                        client_order_id: &id,
+                        original_client_order_id: &order.client_order_id,
                         ..plain
                     },
                 );

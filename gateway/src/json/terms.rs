@@ -1,0 +1,46 @@
+//! The words that every order has, ready to be copied whole: a copy of a length that is a matter of chance
+//! takes a call, and a branch that is guessed wrong.
+
+use protocol::{OrderKind, OrderStatus, Side, StpMode, TimeInForce};
+
+/// A word in quotation marks, with its comma.
+#[derive(Debug, Clone, Copy)]
+pub struct Quoted {
+    pub(super) bytes: [u8; 24],
+    pub(super) length: usize,
+}
+
+impl Quoted {
+    /// A word that is too long does not compile.
+    const fn of(word: &str) -> Quoted {
+        let mut bytes = [b'"'; 24];
+        bytes.split_at_mut(1).1.split_at_mut(word.len()).0.copy_from_slice(word.as_bytes());
+        bytes[word.len() + 2] = b',';
+        Quoted { bytes, length: word.len() + 3 }
+    }
+}
+
+/// One of these words.
+pub trait Term {
+    fn quoted(self) -> &'static Quoted;
+}
+
+macro_rules! terms {
+    ($($name:ident)*) => { $(impl Term for $name {
+        #[inline(always)]
+        fn quoted(self) -> &'static Quoted {
+            static ALL: [Quoted; $name::ALL.len()] = {
+                let mut all = [Quoted::of(""); $name::ALL.len()];
+                let mut at = 0;
+                while at < all.len() {
+                    all[$name::ALL[at] as usize] = Quoted::of($name::ALL[at].as_str());
+                    at += 1;
+                }
+                all
+            };
+            &ALL[self as usize]
+        }
+    })* };
+}
+
+terms!(Side OrderKind TimeInForce StpMode OrderStatus);
