@@ -36,6 +36,15 @@ pub struct Params<'a> {
     entries: Vec<Param<'a>>,
     /// Those above the bound: counted, not kept. There are none when a request is run.
     excess: usize,
+    /// The [`mark`]s of all entries. Most names that are asked for were not sent.
+    marks: u64,
+}
+
+/// One bit of 64, by what tells most names apart.
+#[inline(always)]
+fn mark(name: &str) -> u64 {
+    let (first, last) = (name.bytes().next().unwrap_or(0), name.bytes().next_back().unwrap_or(0));
+    1 << ((5 * name.len() + 3 * usize::from(first) + usize::from(last)) % 64)
 }
 
 impl<'a> Params<'a> {
@@ -74,6 +83,7 @@ impl<'a> Params<'a> {
     /// The same of an object of the usual shape; None: `serde_json` must look at it.
     pub(crate) fn scan(from: &mut Scanner<'a>) -> Option<Params<'a>> {
         let mut entries: Vec<Param<'a>> = Vec::with_capacity(16);
+        let mut marks = 0;
         if !from.takes(b'{') {
             return None;
         }
@@ -82,12 +92,14 @@ impl<'a> Params<'a> {
                 return None;
             }
             let (name, (_, value)) = (from.name()?, from.value()?);
-            if entries.len() == PARAMS_MAX || entries.iter().any(|it| it.name == name) {
+            let is_twice = marks & mark(name) != 0 && entries.iter().any(|it| it.name == name);
+            if entries.len() == PARAMS_MAX || is_twice {
                 return None;
             }
+            marks |= mark(name);
             entries.push(Param { name: name.into(), value: value.into(), is_null: false });
         }
-        Some(Params { entries, excess: 0 })
+        Some(Params { entries, excess: 0, marks })
     }
 
     /// The same, of the text's own.
@@ -98,10 +110,15 @@ impl<'a> Params<'a> {
             value: own(&it.value),
             is_null: it.is_null,
         };
-        Params { entries: self.entries.iter().map(entry).collect(), excess: self.excess }
+        Params {
+            entries: self.entries.iter().map(entry).collect(),
+            excess: self.excess,
+            marks: self.marks,
+        }
     }
 
     fn push(&mut self, name: Cow<'a, str>, value: Cow<'a, str>, is_null: bool) {
+        self.marks |= mark(&name);
         match self.entries.len() < PARAMS_MAX {
             true => self.entries.push(Param { name, value, is_null }),
             false => self.excess += 1,
@@ -136,7 +153,12 @@ impl<'a> Params<'a> {
     }
 
     /// What was sent under this name; empty text and null count as not sent.
+    #[inline]
     pub fn get(&self, name: &str) -> Option<&str> {
+        if self.marks & mark(name) == 0 { None } else { self.find(name) }
+    }
+
+    fn find(&self, name: &str) -> Option<&str> {
         let found = self.entries.iter().find(|it| it.name == name && !it.is_null)?;
         Some(&*found.value).filter(|value| !value.is_empty())
     }
@@ -235,7 +257,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Params<'a> {
             }
 
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Params<'de>, A::Error> {
-                let mut params = Params { entries: Vec::with_capacity(16), excess: 0 };
+                let mut params = Params { entries: Vec::with_capacity(16), ..Params::default() };
                 while let Some(Name(name)) = map.next_key()? {
                     let raw: &'de RawValue = map.next_value()?;
                     if params.entries.iter().any(|it| it.name == name) {
