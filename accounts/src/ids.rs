@@ -20,11 +20,13 @@ const ID_CHARACTERS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghi
 /// An id of 22 letters and digits, drawn from two numbers.
 pub fn id_from(first: u64, second: u64) -> ClientOrderId {
     let mut text = [0u8; ID_LENGTH];
-    for (half, seed) in [first, second].into_iter().enumerate() {
-        let mut bits = mix(seed.wrapping_add(mix(first ^ second.rotate_left(32) ^ half as u64)));
-        for place in text.iter_mut().skip(half * ID_LENGTH / 2).take(ID_LENGTH / 2) {
-            *place = ID_CHARACTERS[(bits % 62) as usize];
-            bits /= 62;
+    let draw = |seed: u64, half| mix(seed.wrapping_add(mix(first ^ second.rotate_left(32) ^ half)));
+    // Side by side: each division waits for the one before it.
+    let mut halves = [draw(first, 0), draw(second, 1)];
+    for at in 0..ID_LENGTH / 2 {
+        for (half, bits) in halves.iter_mut().enumerate() {
+            text[half * ID_LENGTH / 2 + at] = ID_CHARACTERS[(*bits % 62) as usize];
+            *bits /= 62;
         }
     }
     let text = std::str::from_utf8(&text).unwrap_or_default();
