@@ -163,21 +163,26 @@ impl Engine {
         instrument: InstrumentId,
         order: OrderId,
     ) -> Result<Slot, RejectReason> {
-        let is_owned = |slot: &Slot| {
-            let order = self.orders.get(*slot);
-            order.account == account && order.instrument == instrument
-        };
-        if let Some(slot) = self.orders.find(order).filter(is_owned) {
+        if let Some(slot) = self.orders.find(order)
+            && self.orders.get(slot).account == account
+            && self.orders.get(slot).instrument == instrument
+        {
             return Ok(slot);
         }
-        cold_path();
-        Err(if self.venue.market(instrument).is_none() {
+        Err(self.what_is_unknown(account, instrument))
+    }
+
+    /// Of an order that is not found.
+    #[cold]
+    #[inline(never)]
+    fn what_is_unknown(&self, account: AccountId, instrument: InstrumentId) -> RejectReason {
+        if self.venue.market(instrument).is_none() {
             RejectReason::UnknownInstrument
         } else if self.venue.account(account).is_none() {
             RejectReason::UnknownAccount
         } else {
             RejectReason::UnknownOrder
-        })
+        }
     }
 
     pub(crate) fn find_order(&self, name: Name<'_>) -> Result<Slot, RejectReason> {

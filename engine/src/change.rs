@@ -316,8 +316,7 @@ impl Engine {
         let shown = if IS_PLAIN { remaining } else { self.orders.shown(slot) };
         let level = market.book.remove(&mut self.orders.slab, slot, shown);
         market.emit_level(side, level, out);
-        self.orders.slab.get_mut(slot).price = price;
-        self.orders.set_remaining(slot, quantity);
+        self.orders.set_remaining(slot, quantity).price = price;
         if !IS_PLAIN {
             market.forget_iceberg(&self.orders, slot);
             self.orders.extra_mut(slot).expect("it is not plain").held = needed;

@@ -19,11 +19,11 @@ impl RollingHash {
     pub fn add(&mut self, records: &[u8]) {
         let (blocks, rest) = records.as_chunks::<16>();
         debug_assert!(rest.is_empty(), "records are padded to 16");
-        let (fours, rest) = blocks.as_chunks::<4>();
+        let (eights, rest) = blocks.as_chunks::<8>();
         let mut hash = self.0;
-        for four in fours {
-            let sum = four.iter().fold(0, step);
-            hash = hash.wrapping_mul(9 * 9 * 9 * 9).wrapping_add(sum);
+        for eight in eights {
+            let sum = eight.iter().fold(0, step);
+            hash = hash.wrapping_mul(9u64.pow(8)).wrapping_add(sum);
         }
         self.0 = rest.iter().fold(hash, step);
     }

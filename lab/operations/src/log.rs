@@ -68,8 +68,8 @@ impl MemoryLog {
     /// The command's events are complete.
     #[inline]
     pub fn end_command(&mut self) {
-        self.commands += 1;
-        if self.length - self.hashed >= HASHED_BYTES {
+        self.commands = self.commands.wrapping_add(1);
+        if self.length.wrapping_sub(self.hashed) >= HASHED_BYTES {
             self.hash_events();
         }
     }
