@@ -60,8 +60,8 @@ fn a_node_its_next_start_and_replays_stop_a_cascade_at_the_same_event() {
     // They fill several frames of the event log.
     let (sequence, events) = asker.ask("alice buy 1 @ 100");
     assert!((10_000..10_010).contains(&events.len()), "{} events", events.len());
-    let mut node = asker.node;
-    node.settle().unwrap();
+    // As if it were killed: with a snapshot at the end nothing would be executed again.
+    let node = asker.node;
     let live = (node.apply.engine().last_sequence().0, node.apply.events_hash());
     drop(node);
 
