@@ -116,7 +116,6 @@ fn read(
 ) -> Result<Heard, Ended> {
     let mut desk = gateway.desk();
     let mut heard = Heard::Some;
-    desk.sent = None;
     while heard == Heard::Some {
         if !session.write_on(&desk) {
             break;
@@ -143,9 +142,7 @@ fn read(
         if session.end.is_some() {
             return Err(session.end);
         }
-        // A request that became a command has just read the clock.
-        let now = desk.sent.take().map_or_else(Instant::now, Instant::from_std);
-        if now.duration_since(began) > TURN || session.outbox.waiting_bytes() > BATCH_BYTES {
+        if began.elapsed() > TURN || session.outbox.waiting_bytes() > BATCH_BYTES {
             break;
         }
     }

@@ -126,8 +126,6 @@ pub struct Desk<D> {
     pub options: Options,
     /// No new commands: the exchange is about to stop.
     pub is_draining: bool,
-    /// When the last command was sent, for whoever has asked for it and wants to know the time.
-    pub sent: Option<Instant>,
     swept: Stamp,
 }
 
@@ -152,7 +150,6 @@ impl<D: Dialect> Desk<D> {
             latency: Arc::new(latency),
             options,
             is_draining: false,
-            sent: None,
             swept: Stamp(0),
         }
     }
@@ -263,7 +260,6 @@ impl<D: Dialect> Desk<D> {
         if let Err(Full) = self.link.send(command) {
             return Err((Failure::Busy, question));
         }
-        self.sent = Some(since);
         let departure = came.and_then(|came| self.latency.sent(account, came, since));
         let question = Box::new(question);
         self.pending.insert(Waiting { account, orders, since, departure, question });
