@@ -41,7 +41,7 @@ struct Replayed {
 
 impl EventSink for Replayed {
     #[inline(always)]
-    fn emit<E: EventRecord>(&mut self, event: E) {
+    fn append<E: EventRecord>(&mut self, event: E) {
         self.hash.add(&event);
         if self.keeps_events {
             self.events.push(event.into());

@@ -235,7 +235,7 @@ impl Engine {
             cold_path();
             out.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
-        out.emit(CommandAnswered { sequence: self.sequence });
+        out.append(CommandAnswered { sequence: self.sequence });
         let is_tick = frame.kind == Tick::KIND && result.is_ok();
         if is_tick {
             self.closed_names.pass_time(self.now);

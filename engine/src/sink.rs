@@ -1,11 +1,20 @@
 //! Where events go: the log's writer encodes them in place, tests collect them, benches count.
 
 use alloc::vec::Vec;
-use protocol::{Event, EventRecord};
+use protocol::event::CommandAnswered;
+use protocol::{Event, EventRecord, Record};
 
 /// Takes events in the order in which they happen.
 pub trait EventSink {
-    fn emit<E: EventRecord>(&mut self, event: E);
+    fn append<E: EventRecord>(&mut self, event: E);
+
+    /// What the engine calls. A command has one answer, which the frame around it appends: a second one does
+    /// not compile.
+    #[inline(always)]
+    fn emit<E: EventRecord>(&mut self, event: E) {
+        const { assert!(E::KIND != CommandAnswered::KIND, "only its frame answers a command") };
+        self.append(event);
+    }
 
     /// Grows by one with each event, and wraps. It may begin anew between commands. The engine asks
     /// because a command stops running its consequences after a bound.
@@ -13,7 +22,7 @@ pub trait EventSink {
 }
 
 impl EventSink for Vec<Event> {
-    fn emit<E: EventRecord>(&mut self, event: E) {
+    fn append<E: EventRecord>(&mut self, event: E) {
         self.push(event.into());
     }
 

@@ -251,7 +251,7 @@ impl EventLog {
 
 impl EventSink for EventLog {
     #[inline(always)]
-    fn emit<E: EventRecord>(&mut self, event: E) {
+    fn append<E: EventRecord>(&mut self, event: E) {
         encode_into(&event, self.place_for(encoded_length::<E>()));
         self.count = self.count.wrapping_add(1);
     }

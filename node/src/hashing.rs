@@ -54,7 +54,7 @@ impl EventsHash {
 
 impl EventSink for EventsHash {
     #[inline(always)]
-    fn emit<E: EventRecord>(&mut self, event: E) {
+    fn append<E: EventRecord>(&mut self, event: E) {
         self.add(&event);
     }
 

@@ -154,7 +154,7 @@ impl Folder {
 struct Forgotten(u32);
 
 impl EventSink for Forgotten {
-    fn emit<E: EventRecord>(&mut self, _: E) {
+    fn append<E: EventRecord>(&mut self, _: E) {
         self.0 = self.0.wrapping_add(1);
     }
 

@@ -95,7 +95,7 @@ impl MemoryLog {
 
 impl EventSink for MemoryLog {
     #[inline(always)]
-    fn emit<E: EventRecord>(&mut self, event: E) {
+    fn append<E: EventRecord>(&mut self, event: E) {
         let at = if self.length > BATCH_BYTES { self.begin_batch() } else { self.length };
         self.length = at + encode_into(&event, &mut self.batch[at..]);
         self.events = self.events.wrapping_add(1);
