@@ -1,9 +1,9 @@
 //! Books and engines on the same operations, one beside the other: speed, percentiles, instructions.
 
+use std::io::{IsTerminal, stderr};
 use std::path::Path;
 use std::thread::available_parallelism;
 
-use console::progress::Progress;
 use operations::{
     BookAlone, FullEngine, OperationFile, Operations, Outcome, Stopwatch, Subject, Timing, replay,
 };
@@ -170,14 +170,14 @@ impl Contest<'_> {
 
     fn time(&self, workload: &Workload, expected: Outcome) -> Result<Vec<Row>> {
         let mut rows = vec![Row::default(); self.contestants.len()];
-        let (mut progress, mut runs) = (Progress::new("bench", true), 0);
-        let (all, operations) = (self.rounds * rows.len(), workload.operations.len() as u64);
         for round in 0..self.rounds {
             for (contestant, row) in self.contestants.iter().zip(&mut rows) {
-                progress.show(runs, all as u64, runs * operations);
-                runs += 1;
                 if contestant.once && round > 0 {
                     continue;
+                }
+                if stderr().is_terminal() {
+                    let (mix, name) = (self.mix.name(), &contestant.name);
+                    eprintln!("mix {mix}, round {} of {}: {name}", round + 1, self.rounds);
                 }
                 row.outcome = contestant.time(workload, &mut row.figures)?;
                 if contestant.agrees {
