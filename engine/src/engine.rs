@@ -394,8 +394,8 @@ impl Engine {
             let trade = self.traded[at];
             let (instrument, price) = trade;
             let market = self.venue.market_mut(instrument);
-            let waits = !market.stops.is_empty() || !market.trailing.is_empty();
-            if waits && before.replace(trade) != Some(trade) {
+            let matters = market.stops.is_reached(price) || !market.trailing.is_empty();
+            if matters && before.replace(trade) != Some(trade) {
                 self.collect_due_by(instrument, price, out);
             }
         }
@@ -407,12 +407,11 @@ impl Engine {
         let market = self.venue.market_mut(instrument);
         let mut due = Vec::new();
         market.trailing.follow(price, &mut due);
-        let (trailing, reached): (Vec<_>, Vec<_>) =
-            market.stops.take_due(price).into_iter().partition(|(_, slot)| {
-                self.orders.extra(*slot).is_some_and(|extra| extra.terms.trailing_delta != 0)
-            });
-        let mut started: Vec<_> = market.trailing.take_unstarted().into_iter().collect();
-        started.extend(trailing);
+        let mut started = market.trailing.take_unstarted();
+        market.stops.take_due(price, |order, slot| {
+            let trails = self.orders.extra(slot).is_some_and(|it| it.terms.trailing_delta != 0);
+            if trails { &mut started } else { &mut due }.push((order, slot));
+        });
         started.sort_unstable();
         for (order, slot) in started {
             let Order { account, side, .. } = *self.orders.get(slot);
@@ -421,7 +420,6 @@ impl Engine {
             self.orders.begin_to_trail(slot);
             out.emit(TrailingStarted { order, account, instrument, price });
         }
-        due.extend(reached);
         due.sort_unstable();
         for (order, slot) in due {
             self.orders.slab.get_mut(slot).phase = Phase::Due;

@@ -30,23 +30,22 @@ impl Stops {
         assert!(removed.is_some(), "order {order} does not wait");
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.rising.is_empty() && self.falling.is_empty()
+    /// Does a trade at `price` make anything due?
+    pub(crate) fn is_reached(&self, price: Price) -> bool {
+        self.rising.first_key_value().is_some_and(|((stop, _), _)| *stop <= price)
+            || self.falling.last_key_value().is_some_and(|((stop, _), _)| *stop >= price)
     }
 
-    /// Takes out what a trade at `price` makes due, by order id.
-    pub(crate) fn take_due(&mut self, price: Price) -> Vec<(OrderId, Slot)> {
-        let mut due = Vec::new();
+    /// Takes out what a trade at `price` makes due, in no order.
+    pub(crate) fn take_due(&mut self, price: Price, mut take: impl FnMut(OrderId, Slot)) {
         while let Some(entry) = self.rising.first_entry().filter(|entry| entry.key().0 <= price) {
             let ((_, order), slot) = entry.remove_entry();
-            due.push((order, slot));
+            take(order, slot);
         }
         while let Some(entry) = self.falling.last_entry().filter(|entry| entry.key().0 >= price) {
             let ((_, order), slot) = entry.remove_entry();
-            due.push((order, slot));
+            take(order, slot);
         }
-        due.sort_unstable();
-        due
     }
 
     /// All that wait, by order id.

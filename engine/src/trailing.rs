@@ -32,10 +32,10 @@ fn is_beyond(side: Side, price: Price, other: Price) -> bool {
     }
 }
 
-/// The largest delta that fires at `price`: `price × 10^4 ≤ extreme × (10^4 − delta)` for a sell,
-/// `price × 10^4 ≥ extreme × (10^4 + delta)` for a buy, solved for delta.
-fn largest_due(extreme: Price, price: Price) -> u128 {
-    u128::from(extreme.0.abs_diff(price.0)) * SCALE_BIPS / u128::from(extreme.0.max(1))
+/// `price × 10^4 ≤ extreme × (10^4 − delta)` for a sell, `price × 10^4 ≥ extreme × (10^4 + delta)` for a buy.
+fn fires(delta: u32, extreme: Price, price: Price) -> bool {
+    let distance = u128::from(extreme.0.abs_diff(price.0));
+    u128::from(delta) * u128::from(extreme.0.max(1)) <= distance * SCALE_BIPS
 }
 
 impl Followers {
@@ -67,20 +67,22 @@ impl Followers {
 
     /// Takes out what fires at `price`, then moves the extremes.
     fn follow(&mut self, side: Side, price: Price, due: &mut Vec<(OrderId, Slot)>) {
+        let before = due.len();
         for group in &mut self.groups {
             if !is_beyond(side, group.extreme, price) {
                 break;
             }
-            let largest = largest_due(group.extreme, price);
             while let Some(first) = group.by_delta.first_entry() {
-                if u128::from(first.key().0) > largest {
+                if !fires(first.key().0, group.extreme, price) {
                     break;
                 }
                 let ((_, order), slot) = first.remove_entry();
                 due.push((order, slot));
             }
         }
-        self.groups.retain(|group| !group.by_delta.is_empty());
+        if due.len() > before {
+            self.groups.retain(|group| !group.by_delta.is_empty());
+        }
         self.raise(side, price);
     }
 
@@ -130,8 +132,12 @@ impl Trailing {
     }
 
     /// Those that waited for the first trade, by id.
-    pub(crate) fn take_unstarted(&mut self) -> BTreeMap<OrderId, Slot> {
-        core::mem::take(&mut self.unstarted)
+    #[inline]
+    pub(crate) fn take_unstarted(&mut self) -> Vec<(OrderId, Slot)> {
+        match self.unstarted.is_empty() {
+            true => Vec::new(),
+            false => core::mem::take(&mut self.unstarted).into_iter().collect(),
+        }
     }
 
     pub(crate) fn start(
