@@ -49,9 +49,12 @@ impl Average {
         if quantity == 0 {
             return None;
         }
-        // floor(quote × 10^8 / quantity) without leaving 128 bits.
         let scale = u128::from(SCALE);
-        let price = quote / quantity * scale + quote % quantity * scale / quantity;
+        let price = match quote.checked_mul(scale) {
+            Some(scaled) => scaled / quantity,
+            // The same without leaving 128 bits.
+            None => quote / quantity * scale + quote % quantity * scale / quantity,
+        };
         Some(Price(u64::try_from(price).unwrap_or(u64::MAX).min(Price::MAX.0)))
     }
 }
