@@ -263,6 +263,7 @@ impl Engine {
             }
             Err(unknown) => return Err(unknown),
         };
+        self.fetch_around(slot);
         self.check_alive(account)?;
         match self.orders.get(slot).extra {
             NONE => self.replace::<true>(slot, replace, out),
