@@ -4,7 +4,7 @@ use std::hint::cold_path;
 
 use engine::EventSink;
 use protocol::record::{RECORD_LENGTH_MAX, encode_into, encoded_length};
-use protocol::{EventRecord, RollingHash};
+use protocol::{Event, EventRecord, RollingHash};
 
 /// Events are hashed when there are so many bytes of them, or when somebody asks for the hash: they
 /// are in the nearest cache then, and one command's are too few for the hash to get going.
@@ -41,6 +41,14 @@ impl EventsHash {
         }
         self.end = at + encode_into(event, &mut self.records[at..]);
         self.count = self.count.wrapping_add(1);
+    }
+
+    /// Events that another sink has taken.
+    pub fn add_all(&mut self, events: &[Event]) {
+        let mut records = Vec::new();
+        events.iter().for_each(|event| event.encode(&mut records));
+        self.hash();
+        self.hash.add(&records);
     }
 
     /// Over all events so far.

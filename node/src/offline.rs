@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use engine::{Engine, EventSink, RULES_VERSION};
 use protocol::{EventRecord, Sequenced};
 use store::reader::From;
-use store::segment::{self, LogKind};
+use store::segment::{self, LogKind, SegmentHeader};
 use store::{Disk, Durable, Frame, Reader, SnapshotFacts, Snapshots, Storage};
 
 use crate::{NodeFile, Place, apply_each, each_command};
@@ -56,8 +56,13 @@ impl Folder {
     /// Where the part of the command log ends that counts. In a cluster the rest may be cut again, and
     /// a start does not apply it.
     pub fn committed(&self) -> Result<u64> {
+        self.walk_committed(&mut |_| {})
+    }
+
+    /// Finds where that is, and shows every frame up to there.
+    pub fn walk_committed(&self, see: &mut dyn FnMut(&Frame<'_>)) -> Result<u64> {
         if !self.node.in_cluster {
-            return self.end(LogKind::Commands);
+            return self.walk(LogKind::Commands, see);
         }
         let facts = Durable::peek(self.storage.as_ref(), &self.place.durable)?;
         let known = facts.cluster.unwrap_or_default().committed_position;
@@ -69,9 +74,22 @@ impl Folder {
             let end = frame.end();
             if end <= known || frame.header.last_sequence <= executed {
                 committed = end;
+                see(frame);
             }
         })?;
         Ok(committed)
+    }
+
+    /// Where the command log ends at the latest: its last segment is not read.
+    pub fn commands_end_max(&self) -> Result<u64> {
+        let last = self.command_segments()?.last();
+        Ok(last.map_or(0, |header| header.first_position.saturating_add(header.segment_bytes)))
+    }
+
+    fn command_segments(&self) -> Result<impl Iterator<Item = SegmentHeader> + use<>> {
+        let segments = store::inspect(self.storage.as_ref(), &self.place.log)?.segments;
+        let headers = segments.into_iter().filter_map(|segment| segment.header.ok());
+        Ok(headers.filter(|header| header.kind == LogKind::Commands))
     }
 
     /// How far a log is known to be on disk; nothing of a log in memory is.
@@ -97,11 +115,7 @@ impl Folder {
 
     /// The very start of the log, or the oldest snapshot if the start is gone.
     pub fn beginning(&self) -> Result<Beginning> {
-        let first = store::inspect(self.storage.as_ref(), &self.place.log)?
-            .segments
-            .into_iter()
-            .filter_map(|segment| segment.header.ok())
-            .find(|header| header.kind == LogKind::Commands);
+        let first = self.command_segments()?.next();
         let begins_at = first.map_or(0, |header| header.first_position);
         if begins_at == 0 {
             return Ok(Beginning { engine: Engine::new(), facts: SnapshotFacts::default() });

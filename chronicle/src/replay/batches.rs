@@ -1,0 +1,83 @@
+//! The command log on its way to a replay: checked and decoded in one pass, beside the engine.
+
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+
+use anyhow::Result;
+use node::each_command;
+use node::offline::Folder;
+use protocol::{Command, Sequence, Stamp};
+use store::From;
+use store::segment::LogKind;
+
+/// A batch is handed over from so many commands on: to wake the other thread takes as long as a hundred.
+const BATCH_COMMANDS: usize = 16_384;
+/// There are no others: they go round, so the engine's thread frees nothing.
+const BATCHES: usize = 3;
+
+/// The commands of whole frames.
+#[derive(Default)]
+pub(super) struct Batch {
+    pub(super) commands: Vec<(Sequence, Stamp, Command)>,
+    /// Where in the log the last frame ends.
+    pub(super) end: u64,
+    /// Why what follows them is no command.
+    pub(super) problem: Option<anyhow::Error>,
+}
+
+/// One thread's end of the round. Once either is dropped, nothing more comes to the other.
+pub(super) struct Batches {
+    coming: Receiver<Batch>,
+    going: SyncSender<Batch>,
+}
+
+impl Batches {
+    /// The reader's end, and the engine's.
+    pub(super) fn round() -> (Batches, Batches) {
+        let ((to_reader, empty), (to_engine, full)) =
+            (sync_channel(BATCHES), sync_channel(BATCHES));
+        let engine = Batches { coming: full, going: to_reader };
+        (0..BATCHES).for_each(|_| engine.pass_on(Batch::default()));
+        (Batches { coming: empty, going: to_engine }, engine)
+    }
+
+    pub(super) fn take(&self) -> Option<Batch> {
+        self.coming.recv().ok()
+    }
+
+    pub(super) fn pass_on(&self, batch: Batch) {
+        drop(self.going.send(batch));
+    }
+
+    fn take_empty(&self) -> Option<Batch> {
+        let mut batch = self.take()?;
+        batch.commands.clear();
+        Some(batch)
+    }
+}
+
+/// Checks the command log and hands over what counts of it, from the frame at `from` on.
+pub(super) fn read(folder: &Folder, from: u64, batches: Batches) -> Result<()> {
+    // None: the replay has ended. The rest of the log is checked all the same.
+    let (mut open, mut next) = (batches.take_empty(), from);
+    let end = folder.walk_committed(&mut |frame| {
+        let Some(mut batch) = open.take_if(|_| frame.position == next) else { return };
+        (batch.end, next) = (frame.end(), frame.end());
+        let decoded = each_command(frame, |input| {
+            batch.commands.push((input.sequence, input.stamp, input.command.clone()));
+            Ok(())
+        });
+        batch.problem = decoded.err();
+        open = if batch.commands.len() >= BATCH_COMMANDS || batch.problem.is_some() {
+            batches.pass_on(batch);
+            batches.take_empty()
+        } else {
+            Some(batch)
+        };
+    })?;
+    if next == from {
+        // Says why, unless the log ends there.
+        folder.reader(LogKind::Commands, From::Position(from), end)?;
+    }
+    open.into_iter().for_each(|batch| batches.pass_on(batch));
+    Ok(())
+}

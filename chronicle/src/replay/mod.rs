@@ -1,0 +1,204 @@
+//! `outcry replay`: the command log as lines for people or as a story that can be run again, and what it
+//! comes to.
+
+mod batches;
+mod marks;
+
+use std::io::Write;
+use std::panic::resume_unwind;
+use std::path::Path;
+use std::sync::mpsc::sync_channel;
+use std::thread;
+
+use anyhow::Result;
+use engine::ahead::{Ahead, fetch_whole};
+use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
+use protocol::{Event, Records, RollingHash, Sequenced};
+use store::segment::LogKind;
+
+use console::progress::Progress;
+use node::EventsHash;
+use node::offline::{Beginning, Folder};
+use story::{Scribe, Slots, Story};
+
+use batches::Batches;
+use marks::{MARKS_AHEAD_MAX, Mark, Marks};
+
+/// Another core has written the commands: each is asked for so many before its turn, and before [`Ahead`]
+/// looks at it.
+const FETCHED_AHEAD: usize = 48;
+
+/// What a log comes to: equal on every node, live and replayed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Outcome {
+    pub sequence: u64,
+    pub events_hash: u64,
+    pub state_hash: u64,
+}
+
+impl std::fmt::Display for Outcome {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Outcome { sequence, events_hash, state_hash } = self;
+        write!(f, "sequence {sequence} events {events_hash:016x} state {state_hash:016x}")
+    }
+}
+
+/// Who tells the log while it is replayed.
+enum Teller {
+    /// Numbered lines, as short as people like them.
+    Lines(Story),
+    Story(Scribe, Slots),
+}
+
+impl Teller {
+    /// Has the engine apply a command, and tells it with its events.
+    fn apply(
+        &mut self,
+        engine: &mut Engine,
+        input: &Sequenced<'_>,
+        hash: &mut EventsHash,
+        out: &mut dyn Write,
+    ) -> Result<()> {
+        out.write_all(self.ask(input).as_bytes())?;
+        let mut events = Vec::new();
+        engine.apply(input, &mut events);
+        hash.add_all(&events);
+        for event in &events {
+            out.write_all(self.tell(event).as_bytes())?;
+        }
+        Ok(())
+    }
+
+    /// What is asked.
+    fn ask(&mut self, input: &Sequenced<'_>) -> String {
+        match self {
+            Teller::Lines(story) => {
+                let line = story.command_line(input.command);
+                format!("{} {}\n", input.sequence, line.trim_end())
+            }
+            Teller::Story(scribe, slots) => scribe.ask(&slots.step(input.stamp, input.command)),
+        }
+    }
+
+    /// What happened; nothing for the frame around a command.
+    fn tell(&mut self, event: &Event) -> String {
+        match self {
+            Teller::Lines(story) => match story.line(event).trim_end() {
+                "" => String::new(),
+                line => format!("  {line}\n"),
+            },
+            Teller::Story(scribe, _) => scribe.tell(event),
+        }
+    }
+}
+
+/// Replays a folder's command log up to `to` and compares it with its event log. Each log is checked on
+/// a thread of its own.
+///
+/// Errors name what cannot be read, or the first command whose events differ.
+pub fn replay(data: &Path, to: u64, quiet: bool, out: &mut dyn Write) -> Result<Outcome> {
+    let folder = Folder::open(data)?;
+    let begin = folder.beginning()?;
+    let teller = (!quiet).then(|| Teller::Lines(Story::new()));
+    replay_folder(&folder, begin, to, teller, out)
+}
+
+/// The same, told as a golden story: run again, it comes to the same hashes.
+pub fn replay_as_story(data: &Path, to: u64, out: &mut dyn Write) -> Result<Outcome> {
+    let folder = Folder::open(data)?;
+    let begin = folder.beginning()?;
+    anyhow::ensure!(
+        begin.facts.sequence == 0,
+        "a story needs the whole log, and retention has removed the beginning of this one"
+    );
+    let slots = Slots::new(RULES_VERSION_OLDEST..=RULES_VERSION);
+    replay_folder(&folder, begin, to, Some(Teller::Story(Scribe::new(), slots)), out)
+}
+
+fn replay_folder(
+    folder: &Folder,
+    begin: Beginning,
+    to: u64,
+    teller: Option<Teller>,
+    out: &mut dyn Write,
+) -> Result<Outcome> {
+    if teller.is_some() {
+        // No story is told of a folder that is damaged.
+        folder.end(LogKind::Events)?;
+        folder.committed()?;
+    }
+    let (facts, room) = (begin.facts, folder.commands_end_max()?);
+    let (to_marks, marks) = sync_channel(MARKS_AHEAD_MAX);
+    let (to_batches, batches) = Batches::round();
+    let (outcome, compared) = thread::scope(|scope| {
+        let readers = [
+            scope.spawn(|| marks::read(folder, facts.events_position, to_marks)),
+            scope.spawn(|| batches::read(folder, facts.commands_position, to_batches)),
+        ];
+        let marks = Marks::new(marks.into_iter().flatten());
+        let replayed = replay_commands(begin, (batches, room), marks, to, teller, out);
+        for reader in readers {
+            reader.join().unwrap_or_else(|panic| resume_unwind(panic))?;
+        }
+        replayed
+    })?;
+    writeln!(out, "{outcome}")?;
+    writeln!(out, "equal to the event log at {compared} of its frames")?;
+    Ok(outcome)
+}
+
+/// Gives what the log comes to and at how many marks it was compared; has it told to `out`. `room`: where
+/// the log ends at the latest.
+fn replay_commands(
+    Beginning { mut engine, facts }: Beginning,
+    (batches, room): (Batches, u64),
+    mut marks: Marks<impl Iterator<Item = Mark>>,
+    to: u64,
+    mut teller: Option<Teller>,
+    out: &mut dyn Write,
+) -> Result<(Outcome, u64)> {
+    let mut hash = EventsHash::after(facts.events_hash);
+    let mut progress = Progress::new("replay", teller.is_none());
+    'log: while let Some(mut batch) = batches.take() {
+        let commands = &batch.commands;
+        let coming = commands.iter().map(|(.., command)| command);
+        let mut ahead = Ahead::over(coming, commands.len(), &engine);
+        for (at, &(sequence, stamp, ref command)) in commands.iter().enumerate() {
+            fetch_whole(commands, at + FETCHED_AHEAD);
+            if sequence.0 > to {
+                break 'log;
+            }
+            if let Some(ahead) = &mut ahead {
+                ahead.look(&engine);
+            }
+            let input = Sequenced { sequence, stamp, command };
+            match &mut teller {
+                None => engine.apply(&input, &mut hash),
+                Some(teller) => teller.apply(&mut engine, &input, &mut hash, out)?,
+            }
+            marks.pass(sequence.0, &mut hash)?;
+        }
+        batch.problem.take().map_or(Ok(()), Err)?;
+        progress.show(batch.end, room, engine.last_sequence().0);
+        batches.pass_on(batch);
+    }
+    progress.end();
+    engine.check_invariants();
+    Ok((outcome_of(&engine, hash.hash()), marks.compared))
+}
+
+/// What an engine and its events come to.
+pub fn outcome_of(engine: &Engine, events_hash: u64) -> Outcome {
+    Outcome { sequence: engine.last_sequence().0, events_hash, state_hash: engine.state_hash() }
+}
+
+/// Decodes every record of a frame's payload and adds it to the hash; gives how many there are.
+pub fn check_records(payload: &[u8], hash: &mut RollingHash) -> Result<u32> {
+    let mut count = 0;
+    for view in Records::new(payload) {
+        Event::decode(&view?)?;
+        count += 1;
+    }
+    hash.add(payload);
+    Ok(count)
+}
