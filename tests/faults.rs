@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use console::Signals;
 use node::Node;
+use node::offline::Folder;
 use replication::{Durability, SystemClock, VirtualClock};
 use simulation::Lockstep;
 use store::SimDisk;
@@ -205,6 +206,31 @@ fn a_replay_does_not_pass_over_damage() {
     let mut text = Vec::new();
     let error = chronicle::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap_err();
     assert!(format!("{error:#}").contains("offset"), "{error:#}");
+}
+
+/// It has more commands than wait between the replay's threads.
+#[test]
+fn a_long_log_is_replayed_in_order_and_checked_to_its_end() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut options = on_disk(folder.path(), Durability::Async);
+    options.segment_bytes = 4 << 20;
+    let lockstep = Lockstep::open(&small(10, 90_000), &options, None).unwrap();
+    let live = lockstep.finish(&Signals::default()).unwrap().outcome;
+    let replay = |to| chronicle::replay::replay(&options.data, to, true, &mut Vec::new());
+    assert_eq!(replay(u64::MAX).unwrap(), live);
+    let (part, then) = (replay(20_000).unwrap(), Folder::open(&options.data).unwrap().at(20_000));
+    assert_eq!((part.sequence, part.state_hash), (20_000, then.unwrap().state_hash()));
+
+    let finished =
+        Finished { data: options.data.clone(), outcome: live.to_string(), _folder: folder };
+    let last = finished.log_files().into_iter().rfind(|file| !is_of_events(file)).unwrap();
+    change(&last, |bytes| bytes[4_200] ^= 1);
+    for (to, is_quiet) in [(u64::MAX, true), (100, true), (100, false)] {
+        let mut text = Vec::new();
+        let error = chronicle::replay::replay(&options.data, to, is_quiet, &mut text).unwrap_err();
+        assert!(format!("{error:#}").contains(last.to_str().unwrap()), "{to}: {error:#}");
+        assert!(text.is_empty(), "{to}: something is told of a damaged log");
+    }
 }
 
 #[test]
