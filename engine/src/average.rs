@@ -58,3 +58,17 @@ impl Average {
         Some(Price(u64::try_from(price).unwrap_or(u64::MAX).min(Price::MAX.0)))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_average_is_cut_alike_whether_the_scaled_sum_fits_128_bits_or_not() {
+        for twos in [0, 90] {
+            let (quote, quantity) = (Amount(5_120 << twos), Amount(3 << twos));
+            let average = Average { minutes: [MinuteSum { minute: 0, quote, quantity }].into() };
+            assert_eq!(average.over(1, Stamp(0)), Some(Price(170_666_666_666)), "{twos}");
+        }
+    }
+}
