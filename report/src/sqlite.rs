@@ -1,12 +1,17 @@
 //! Reports in a file of SQLite.
+//!
+//! Only SQLite may open that file. Closing any other descriptor of it releases all POSIX locks that this
+//! process holds on it. The next program to close the database would then delete the write-ahead log that
+//! this process still writes to.
 
-use std::fs::OpenOptions;
-use std::os::unix::fs::OpenOptionsExt;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Statement, TransactionBehavior};
+use rustix::fs::{CWD, FileType, Mode, mknodat};
+use rustix::io::Errno;
 
 use crate::database::{Database, Put};
 use crate::ddl::Dialect;
@@ -35,9 +40,7 @@ impl Sqlite {
     /// Opens the file, or makes it; nobody but its owner may read it.
     pub(crate) fn open(path: &Path) -> Result<Sqlite, Error> {
         let name = path.display().to_string();
-        let made =
-            OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(path);
-        if let Err(error) = made {
+        if let Err(error) = create_if_missing(path) {
             let cause = format!("cannot open it: {error}; make its folder and file writable");
             return Err(Error::Unavailable { database: name, cause });
         }
@@ -116,6 +119,21 @@ impl Sqlite {
         transaction.pragma_update(None, "application_id", APPLICATION_ID)?;
         transaction.pragma_update(None, "user_version", SCHEMA_VERSION)?;
         transaction.commit()
+    }
+}
+
+/// Creates an empty file that only its owner may read, without opening it.
+fn create_if_missing(path: &Path) -> io::Result<()> {
+    if path.try_exists()? {
+        return Ok(());
+    }
+    if let Ok(target) = path.read_link() {
+        // A symbolic link to a file that does not exist yet.
+        return create_if_missing(&path.parent().unwrap_or(path).join(target));
+    }
+    match mknodat(CWD, path, FileType::RegularFile, Mode::RUSR | Mode::WUSR, 0) {
+        Ok(()) | Err(Errno::EXIST) => Ok(()),
+        Err(error) => Err(error.into()),
     }
 }
 

@@ -116,6 +116,18 @@ fn the_file_of_another_program_stays_as_it_is() {
 }
 
 #[test]
+fn a_new_file_is_private_also_behind_a_symbolic_link() {
+    use std::os::unix::fs::{PermissionsExt, symlink};
+    let folder = tempfile::tempdir().unwrap();
+    symlink("target.db", folder.path().join("link.db")).unwrap();
+    for (opened, created) in [("plain.db", "plain.db"), ("link.db", "target.db")] {
+        Sqlite::open(&folder.path().join(opened)).unwrap().prepare().unwrap();
+        let metadata = fs::metadata(folder.path().join(created)).unwrap();
+        assert_eq!(metadata.permissions().mode() & 0o777, 0o600, "{opened}");
+    }
+}
+
+#[test]
 fn a_full_database_is_waited_for_and_loses_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("report.db");

@@ -7,7 +7,7 @@ use report::tables::{ACCOUNTS, TRANSFERS};
 use serde_json::json;
 
 use super::tables::{check_ledger, rows, target};
-use crate::serve::child::{PATIENCE, Setting};
+use crate::serve::child::{PATIENCE, Setting, until};
 use crate::serve::http::Http;
 
 /// 32 bytes at most.
@@ -40,4 +40,23 @@ fn a_server_reports_what_happens_and_names_arrive_whole() {
     let transfers = rows(&report, &TRANSFERS);
     assert!(transfers.iter().any(|row| row.contains(&told)), "{transfers:?}");
     check_ledger(&report);
+}
+
+/// This process is the other program: each of its reads opens the database and closes it again.
+#[test]
+fn another_program_can_read_the_report_again_and_again_after_a_restart() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::quiet(folder.path(), "").set("report.enabled", "true");
+    setting.start().stop();
+    let server = setting.start();
+    let report = target(&format!("sqlite:{}", setting.data().join("report.db").display()));
+    for name in ["first", "second", "third"] {
+        server.admin("POST", "accounts", &json!({ "name": name })).ok();
+        until("the report has the new account", || {
+            report.read(&ACCOUNTS, &mut |_| ()).is_ok()
+                && rows(&report, &ACCOUNTS).iter().any(|row| row.contains(name))
+        });
+        let log = setting.data().join("report.db-wal");
+        assert!(log.exists(), "a reader deleted the write-ahead log: the server holds no lock");
+    }
 }
