@@ -9,6 +9,7 @@
 # They serve on the ports 8081 to 8083.
 x-node: &node
   image: outcry:0.1.0
+  pull_policy: never
   command: serve --config /etc/outcry.toml
   network_mode: host
   shm_size: 1g

@@ -6,6 +6,7 @@
 services:
   exchange:
     image: outcry:0.1.0
+    pull_policy: never
     environment:
       OUTCRY_SERVER_LISTEN: 0.0.0.0:8080
     # This machine alone reaches it.

@@ -2,8 +2,8 @@ name: outcry
 description: Starts a real exchange with Binance Spot's API for the steps that follow
 inputs:
   package:
-    description: What pip installs - a name with or without a version, a file or a URL
-    default: outcry
+    description: A wheel for pip to install, as a file or a URL. Without it, cargo builds this action's commit
+    default: ""
   options:
     description: Further options of `outcry serve --demo`, for example `--no-bots`
     default: ""

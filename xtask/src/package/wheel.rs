@@ -22,9 +22,11 @@ pub(super) fn make(parts: &Parts<'_>) -> Result<Package> {
     // The program needs no library: it runs with every glibc, and with musl.
     let machine = parts.architecture.machine;
     let tag = format!("py3-none-manylinux_2_17_{machine}.musllinux_1_1_{machine}");
-    let information = format!("outcry-{VERSION}.dist-info");
+    let name = project.get("name").and_then(Value::as_str).context("no name in [project]")?;
+    let stem = format!("{}-{VERSION}", name.replace('-', "_"));
+    let information = format!("{stem}.dist-info");
     let mut entries = modules(parts)?;
-    entries.push(Entry::program(format!("outcry-{VERSION}.data/scripts/outcry"), &parts.program));
+    entries.push(Entry::program(format!("{stem}.data/scripts/outcry"), &parts.program));
     for license in LICENSES {
         let path = format!("{information}/licenses/{license}");
         entries.push(Entry::file(path, read(parts.root, license)?));
@@ -35,7 +37,7 @@ pub(super) fn make(parts: &Parts<'_>) -> Result<Package> {
     entries.push(Entry::file(format!("{information}/entry_points.txt"), points));
     let record = format!("{information}/RECORD");
     entries.push(Entry::file(&record, recorded(&entries, &record)));
-    Ok(Package { name: format!("outcry-{VERSION}-{tag}.whl"), bytes: zip(&entries)? })
+    Ok(Package { name: format!("{stem}-{tag}.whl"), bytes: zip(&entries)? })
 }
 
 /// The files of the Python package.

@@ -1,4 +1,4 @@
-"""An exchange in a container, for those who test with testcontainers: `pip install 'outcry[containers]'`.
+"""An exchange in a container, for those who test with testcontainers (the wheel's extra `containers`).
 
     with OutcryContainer() as container, container.exchange() as exchange:
         exchange.ask("BTCUSDT", price="60000", quantity="1")
@@ -27,7 +27,7 @@ PORT = 8080
 class OutcryContainer(DockerContainer):
     """The demo without bots, on a free port of the machine that runs Docker."""
 
-    def __init__(self, image: str = f"outcry:{version('outcry')}", **options: Any) -> None:
+    def __init__(self, image: str = f"outcry:{version('open-outcry')}", **options: Any) -> None:
         super().__init__(image, **options)
         self._token = secrets.token_hex(16)
         self.with_exposed_ports(PORT)
