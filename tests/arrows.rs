@@ -67,6 +67,7 @@ const ALL: &[&str] = &[
     "drill",
     "operations",
     "outcry",
+    "test-support",
     "bench",
     "fuzz",
 ];
@@ -120,6 +121,7 @@ const ROWS: &[Row] = &[
         "engine, gateway, sockets",
     ),
     row("lab", "beside", BELOW_APP, "app"),
+    row("tests/support", "beside", &[], "–"),
     row("bench", "beside", ALL, "–"),
     row("fuzz", "beside", ALL, "–"),
     row("xtask", "beside", &[], "–"),
@@ -285,7 +287,7 @@ fn read_dependency(key: &str, value: &Value, kind: Kind, catalog: &Table) -> Dep
 }
 
 /// Folders with crates in them, all in one row.
-const LEAVES: &[&str] = &["clients/", "lab/"];
+const LEAVES: &[&str] = &["clients/", "lab/", "tests/"];
 
 /// The row of a crate: its own, or for a leaf of a folder theirs.
 fn row_of(each: &Crate) -> Option<&'static Row> {
@@ -314,7 +316,9 @@ fn placement(each: &Crate) -> Vec<String> {
 
 fn arrows(each: &Crate, crates: &[Crate]) -> Vec<String> {
     let Some(row) = row_of(each) else { return Vec::new() };
-    let used = each.dependencies.iter().map(|dependency| dependency.name.as_str());
+    let is_test_helper = |it: &&Dependency| it.kind == Kind::Dev && it.name == "test-support";
+    let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
+    let used = used.map(|dependency| dependency.name.as_str());
     let wrong = used.filter(|name| is_ours(name, crates) && !row.may_use.contains(name));
     wrong.map(|name| format!("{}: may not use `{name}`", each.path)).collect()
 }

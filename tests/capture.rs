@@ -1,24 +1,6 @@
 //! Recorded order flow of real exchanges through the real engine.
-//!
-//! The recordings may not be redistributed, so they lie beside the repository: in the folder that
-//! `OUTCRY_CAPTURES` names, else in `../shared/captures`. Without them these tests say so and pass.
 
-use std::path::{Path, PathBuf};
-
-fn captures() -> PathBuf {
-    let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures");
-    std::env::var_os("OUTCRY_CAPTURES").map_or_else(beside, PathBuf::from)
-}
-
-/// The file, if it is there.
-pub(crate) fn recording(name: &str) -> Option<PathBuf> {
-    let path = captures().join(name);
-    let found = path.is_file().then_some(path);
-    if found.is_none() {
-        println!("skipped: no {name}");
-    }
-    found
-}
+use test_support::recording;
 
 #[track_caller]
 fn contains(report: &[u8], lines: &[&str]) {

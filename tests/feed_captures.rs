@@ -17,7 +17,7 @@ use feed::session::SessionOptions;
 use protocol::feed::FeedEvent;
 use serde_json::Value;
 
-use crate::capture::recording;
+use test_support::recording;
 
 struct Capture {
     files: &'static [&'static str],

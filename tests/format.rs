@@ -24,7 +24,7 @@ fn the_document_lists_every_kind() {
     for (kind, name, length) in Command::KINDS.iter().chain(Event::KINDS).chain(FeedEvent::KINDS) {
         expected += &format!("| {kind:#06x} | {name} | {length} |\n");
     }
-    let document = in_tests("../docs/format.md");
+    let document = test_support::repository_path("docs/format.md");
     let text = fs::read_to_string(&document).unwrap();
     let (begin, end) = ("## Kinds\n\n", "\nThe rolling events hash");
     let (before, rest) = text.split_once(begin).unwrap();
@@ -39,7 +39,7 @@ fn the_document_lists_every_kind() {
 /// The table of releases in the document: each file's schema, which this build has to know.
 #[test]
 fn every_released_schema_is_readable() {
-    let text = fs::read_to_string(in_tests("../docs/format.md")).unwrap();
+    let text = fs::read_to_string(test_support::repository_path("docs/format.md")).unwrap();
     let (_, table) =
         text.split_once("| file | format | schema | since |\n|---|---|---|---|\n").unwrap();
     let rows: Vec<Vec<&str>> = table

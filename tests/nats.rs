@@ -38,7 +38,7 @@ impl Nats {
     /// JetStream.
     pub(crate) fn start(folder: &Path, store: Option<&Path>, more: &[&str]) -> Option<Nats> {
         let Some(program) = program() else {
-            println!("skipped: nats-server is not installed");
+            test_support::skip("nats-server", "it is not on PATH");
             return None;
         };
         let ports = tempfile::tempdir_in(folder).unwrap();

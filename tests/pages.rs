@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::error::ErrorKind;
 use clap::{CommandFactory, Parser};
 use outcry::cli::Cli;
+use test_support::root;
 
 /// A fenced block of a page.
 pub(crate) struct Block {
@@ -16,10 +17,6 @@ pub(crate) struct Block {
     pub(crate) text: String,
     /// Of its fence, from 1.
     pub(crate) line: usize,
-}
-
-pub(crate) fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
 
 pub(crate) fn read(path: &str) -> String {

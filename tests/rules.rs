@@ -1,7 +1,6 @@
 //! docs/rules.md and its part docs/rules-venue.md know every reason of a refusal, and no other.
 
 use std::fs;
-use std::path::Path;
 
 use protocol::RejectReason;
 
@@ -64,7 +63,7 @@ fn unknown_reasons(rules: &str) -> Vec<String> {
 
 #[test]
 fn the_rules_say_when_each_reason_is_given() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
+    let docs = test_support::repository_path("docs");
     let page = docs.join("rules.md");
     let text = fs::read_to_string(&page).unwrap();
     let (rules, found) = text.split_once(REASONS).unwrap();

@@ -212,8 +212,8 @@ mod tests {
     use protocol::{Command, Envelope, FeeScope, Text};
 
     fn outcry(arguments: &[&str], data: &Path) -> String {
-        let example = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/example.toml");
-        let common = ["--config", example, "--data", data.to_str().unwrap()];
+        let example = test_support::repository_path("docs/example.toml");
+        let common = ["--config", example.to_str().unwrap(), "--data", data.to_str().unwrap()];
         let all = ["outcry"].iter().chain(arguments).chain(&common);
         let mut out = Vec::new();
         match cli::Cli::parse_from(all).command {

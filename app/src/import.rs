@@ -89,22 +89,9 @@ pub fn write_tables(imported: &Imported, out: &Path, report: &mut dyn io::Write)
 }
 
 #[cfg(test)]
-pub(crate) use tests::captured;
-
-#[cfg(test)]
 mod tests {
     use super::*;
     use crate::config;
-    use std::path::PathBuf;
-
-    /// The answer of 2021-10-12, 1,695 symbols, beside this repository or in `OUTCRY_CAPTURES`.
-    pub(crate) fn captured() -> PathBuf {
-        let folder = std::env::var_os("OUTCRY_CAPTURES").map_or_else(
-            || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures"),
-            PathBuf::from,
-        );
-        folder.join("binance-cryptofeed/binance_exchangeInfo_20211012.json.gz")
-    }
 
     /// One symbol of which nothing is said but what must be.
     const ANSWER: &str = r#"{"symbols": [{"symbol": "ETHBTC", "status": "TRADING",

@@ -61,7 +61,7 @@ struct Tape {
 
 pub fn run(options: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
     tell(&format!("feed: {} rounds, medians; {}", options.rounds, machine::describe()));
-    let folder = options.captures.clone().unwrap_or_else(captures);
+    let folder = options.captures.clone().unwrap_or_else(test_support::recordings_folder);
     for (name, market, files) in RECORDINGS {
         let files: Vec<PathBuf> = files.iter().map(|file| folder.join(file)).collect();
         if !files.iter().all(|file| file.is_file()) {
@@ -80,11 +80,6 @@ pub fn run(options: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
         }
     }
     Ok(())
-}
-
-pub(crate) fn captures() -> PathBuf {
-    let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures");
-    std::env::var_os("OUTCRY_CAPTURES").map_or_else(beside, PathBuf::from)
 }
 
 fn read(files: &[PathBuf], market: MarketOption, only_depth: bool) -> Result<Tape> {

@@ -8,7 +8,6 @@ use clap::Args;
 use clients::http;
 use recorded::Recording;
 
-use crate::feed_bench::captures;
 use crate::figures::{grouped, median};
 use crate::site::{Process, Site};
 use crate::{Result, machine};
@@ -36,7 +35,10 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
-    let file = arguments.recording.clone().unwrap_or_else(|| captures().join(RECORDING));
+    let file = arguments
+        .recording
+        .clone()
+        .unwrap_or_else(|| test_support::recordings_folder().join(RECORDING));
     let recording = Recording::open(std::slice::from_ref(&file), &recorded::Options::default())?;
     let played = ["--market", file.to_str().ok_or("the name is no text")?, "--lockstep"];
     tell(&machine::describe());

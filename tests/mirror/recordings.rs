@@ -15,7 +15,7 @@ use recorded::Recording;
 
 use super::exchange::Exchange;
 use super::policies::{compare, policies};
-use crate::capture::recording;
+use test_support::recording;
 
 const BY_LEVEL: [&[&str]; 8] = [
     &["binance-hftbacktest/spot_btcusdt_20240808.gz"],

@@ -96,7 +96,7 @@ fn check_with_promtool(reply: &Reply) {
     let mut promtool = Command::new("promtool");
     let checking = promtool.args(["check", "metrics"]).stdin(Stdio::piped()).spawn();
     let Ok(mut checking) = checking else {
-        println!("skipped: promtool is not installed");
+        test_support::skip("promtool", "it is not on PATH");
         return;
     };
     checking.stdin.take().unwrap().write_all(reply.text.as_bytes()).unwrap();

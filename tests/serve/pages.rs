@@ -41,7 +41,7 @@ fn the_page_for_clients_shows_what_its_examples_say() {
 /// Runs a page's examples; `look` sees the server, its data folder and the page's blocks.
 fn run(page: &str, look: impl Fn(&Server, &str, &[Block])) {
     if let Some(tool) = TOOLS.into_iter().find(|tool| !is_there(tool)) {
-        println!("skipped: the examples of {page} need `{tool}`");
+        test_support::skip(tool, &format!("the examples of {page} need it"));
         return;
     }
     let blocks = blocks(&read(page));

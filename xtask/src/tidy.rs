@@ -64,12 +64,20 @@ fn check_file(file: &File) -> Vec<Finding> {
 
 fn check_tree(files: &[File]) -> Vec<Finding> {
     let mut findings = no_std_declared(files);
+    findings.extend(missing_paths(files, &[UNSAFE_ALLOWED, FLOATS_ALLOWED, PURE].concat()));
     findings.extend(decisions_linked(files));
     findings.extend(broken_links(files));
     findings.extend(structure::unused_dependencies(files));
     findings.extend(structure::circles(files));
     findings.extend(structure::unchecked_engines(files));
     findings
+}
+
+/// A rule for a path that no longer exists would check nothing.
+fn missing_paths(files: &[File], listed: &[&str]) -> Vec<Finding> {
+    let missing = listed.iter().filter(|path| !files.iter().any(|file| file.is_below(&[path])));
+    let finding = |path| format!("a rule names `{path}`, which does not exist");
+    missing.map(|path| Finding { path: file!().into(), line: 1, what: finding(path) }).collect()
 }
 
 fn unfinished(file: &File) -> Vec<Finding> {
@@ -398,6 +406,13 @@ mod tests {
         let tests = "#[cfg(test)] extern crate std;\n#[cfg(test)] mod tests { use std::vec; }";
         check(impure, "engine/src/a.rs", tests, &[]);
         check(impure, "engine/src/a.rs", "#![no_std] // std\nuse core::mem; operand(a)", &[]);
+    }
+
+    #[test]
+    fn a_rule_for_a_path_that_does_not_exist_is_found() {
+        let files = [File::new("engine/src/lib.rs", "")];
+        assert_eq!(missing_paths(&files, &["engine/src/", "engine/src/lib.rs"]).len(), 0);
+        assert_eq!(missing_paths(&files, &["engine/src/", "protocol/src/"]).len(), 1);
     }
 
     #[test]

@@ -1,5 +1,4 @@
 use super::*;
-use crate::import::captured;
 use engine::Engine;
 use gateway::exchange_info::{import_bytes, to_toml};
 use node::seal::Sealer;
@@ -735,11 +734,8 @@ fn imported_instruments_are_read_back_from_their_tables() {
 
 #[test]
 fn the_captured_instruments_enter_a_log() {
-    let path = captured();
-    if !path.exists() {
-        println!("skipped: {} is not there", path.display());
-        return;
-    }
+    let name = "binance-cryptofeed/binance_exchangeInfo_20211012.json.gz";
+    let Some(path) = test_support::recording(name) else { return };
     let imported = crate::import::import(&path).unwrap().instruments;
     let tables = to_toml(&imported);
     let config = parse(&tables, "instruments.toml").unwrap();

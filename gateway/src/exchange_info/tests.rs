@@ -4,18 +4,8 @@ use protocol::instrument::flag;
 use protocol::number::parse_decimal;
 use serde_json::Value;
 use std::io::Read;
-use std::path::{Path, PathBuf};
 
 const CURRENT: &str = include_str!("current.json");
-
-/// The answer of 2021-10-12, 1,695 symbols, beside this repository or in `OUTCRY_CAPTURES`.
-fn captured() -> PathBuf {
-    let folder = std::env::var_os("OUTCRY_CAPTURES").map_or_else(
-        || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures"),
-        PathBuf::from,
-    );
-    folder.join("binance-cryptofeed/binance_exchangeInfo_20211012.json.gz")
-}
 
 /// One symbol in the layout of 2021.
 const OLD: &str = r#"{"symbols": [{"symbol": "ETHBTC", "status": "TRADING", "baseAsset": "ETH",
@@ -69,11 +59,8 @@ fn check_round_trip(sent: &Value, back: &Value) {
 
 #[test]
 fn the_captured_answer_is_imported_whole_and_comes_back() {
-    let path = captured();
-    if !path.exists() {
-        println!("skipped: {} is not there", path.display());
-        return;
-    }
+    let name = "binance-cryptofeed/binance_exchangeInfo_20211012.json.gz";
+    let Some(path) = test_support::recording(name) else { return };
     let mut bytes = Vec::new();
     let packed = std::fs::File::open(&path).unwrap();
     flate2::read::GzDecoder::new(packed).read_to_end(&mut bytes).unwrap();

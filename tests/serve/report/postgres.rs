@@ -68,7 +68,7 @@ impl Postgres {
 
     fn make() -> Option<Postgres> {
         let Some(programs) = programs() else {
-            println!("skipped: PostgreSQL is not installed");
+            test_support::skip("PostgreSQL", "initdb is not installed");
             return None;
         };
         let folder = tempfile::tempdir().unwrap();

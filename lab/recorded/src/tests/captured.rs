@@ -21,13 +21,8 @@ fn parts_of_a_capture_play_by_time_under_the_given_name_up_to_their_damage() {
 
 #[test]
 fn real_captures_are_recognized_in_their_folders_and_converted_exactly() {
-    let beside = || PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../shared/captures");
-    let root = std::env::var_os("OUTCRY_CAPTURES").map_or_else(beside, PathBuf::from);
-    for folder in ["bitget-cryptofeed", "bitstamp-l3", "cme-mbo"].map(|it| root.join(it)) {
-        if !folder.is_dir() {
-            println!("skipped: no {}", folder.display());
-            continue;
-        }
+    for name in ["bitget-cryptofeed", "bitstamp-l3", "cme-mbo"] {
+        let Some(folder) = test_support::recording(name) else { continue };
         let capture = Given { paths: vec![folder], ..given("unused", "") };
         let compact = given("a", capture.converted());
         let [capture, compact] = [&capture, &compact].map(Given::open);

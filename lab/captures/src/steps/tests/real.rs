@@ -14,15 +14,7 @@ use super::*;
 use crate::source::{self, Lines};
 
 fn files(folder: &str, names: &[&str]) -> Option<Vec<PathBuf>> {
-    let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/captures");
-    let folder =
-        std::env::var_os("OUTCRY_CAPTURES").map_or_else(beside, PathBuf::from).join(folder);
-    let paths: Vec<PathBuf> = names.iter().map(|name| folder.join(name)).collect();
-    let found = paths.iter().all(|path| path.is_file()).then_some(paths);
-    if found.is_none() {
-        println!("skipped: no {names:?}");
-    }
-    found
+    names.iter().map(|name| test_support::recording(&format!("{folder}/{name}"))).collect()
 }
 
 /// Plays on to the next message that changes a book, as `feed replay` does.

@@ -1,0 +1,112 @@
+//! Helpers for the tests and benchmarks of all crates: paths in the repository, recordings, skips and seeds.
+
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// The seed of random tests unless `OUTCRY_SEED` sets another.
+const DEFAULT_SEED: u64 = 1;
+const SKIP_SCRIPT: &str = ".ci/skip";
+
+/// The root of the repository.
+pub fn root() -> &'static Path {
+    let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    let root = folders.find(|folder| folder.join(SKIP_SCRIPT).is_file());
+    root.expect("the tests were built in a clone that no longer exists: run `cargo clean`")
+}
+
+/// A file or folder of the repository, named from its root.
+///
+/// # Panics
+/// If it does not exist.
+#[track_caller]
+pub fn repository_path(relative: &str) -> PathBuf {
+    let path = root().join(relative);
+    assert!(path.exists(), "the repository has no {relative}");
+    path
+}
+
+/// The folder of recordings: `OUTCRY_CAPTURES`, or else `../shared/captures`. They may not be redistributed,
+/// so they are not in the repository.
+pub fn recordings_folder() -> PathBuf {
+    env::var_os("OUTCRY_CAPTURES").map_or_else(|| root().join("../shared/captures"), PathBuf::from)
+}
+
+/// A file or folder among the recordings. If it is missing, the calling test is [skipped](skip).
+#[track_caller]
+pub fn recording(name: &str) -> Option<PathBuf> {
+    let path = recordings_folder().join(name);
+    if path.exists() {
+        return Some(path);
+    }
+    let is_plain_clone =
+        env::var_os("OUTCRY_CAPTURES").is_none() && !root().join("../shared").exists();
+    let what = if is_plain_clone { "../shared".to_owned() } else { format!("recording {name}") };
+    skip(&what, &format!("{} does not exist", path.display()));
+    None
+}
+
+/// Reports that the calling test cannot run without `what`. The test runner does not hide the report.
+///
+/// # Panics
+/// With `CI=true`, unless `.ci/skip` allows it.
+#[track_caller]
+pub fn skip(what: &str, reason: &str) {
+    let status = Command::new(root().join(SKIP_SCRIPT)).args([what, reason]).status();
+    assert!(status.is_ok_and(|status| status.success()), "missing: {what}: {reason}");
+}
+
+/// The seed of a random test. It is the same in every run unless `OUTCRY_SEED` sets it, as
+/// `cargo xtask soak` does. A test that fails shows it.
+#[allow(clippy::print_stdout, reason = "the test runner shows this when the test fails")]
+pub fn seed() -> u64 {
+    let seed = match env::var("OUTCRY_SEED") {
+        Ok(text) => text.parse().expect("OUTCRY_SEED must be a whole number"),
+        Err(_) => DEFAULT_SEED,
+    };
+    println!("OUTCRY_SEED={seed}");
+    seed
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    /// Runs a copy of the script in a clone of its own. Returns whether it passed, and its log.
+    fn run_script(what: &str, ci: &str, has_shared: bool) -> (bool, String) {
+        let folder = tempfile::tempdir().unwrap();
+        let (script, log) = (folder.path().join("clone/.ci/skip"), folder.path().join("log"));
+        fs::create_dir_all(script.parent().unwrap()).unwrap();
+        fs::copy(repository_path(SKIP_SCRIPT), &script).unwrap();
+        if has_shared {
+            fs::create_dir(folder.path().join("shared")).unwrap();
+        }
+        let mut command = Command::new("bash");
+        command.arg(script).args([what, "a reason"]).env("CI", ci).env("OUTCRY_SKIP_LOG", &log);
+        (command.output().unwrap().status.success(), fs::read_to_string(log).unwrap_or_default())
+    }
+
+    #[test]
+    fn in_ci_only_what_the_list_allows_may_be_missing() {
+        for (what, ci, has_shared, passes) in [
+            ("promtool", "", true, true),
+            ("promtool", "true", true, false),
+            ("recording a.gz", "true", true, false),
+            ("Docker", "true", true, true),
+            ("advisory database", "true", true, true),
+            ("../shared", "true", false, true),
+            ("../shared", "true", true, false),
+        ] {
+            let logged = if passes { format!("{what}\n") } else { String::new() };
+            assert_eq!(run_script(what, ci, has_shared), (passes, logged), "{what}, CI={ci}");
+        }
+    }
+
+    #[test]
+    fn the_root_is_the_workspace() {
+        let manifest = fs::read_to_string(repository_path("Cargo.toml")).unwrap();
+        assert!(manifest.contains("[workspace]"));
+    }
+}
