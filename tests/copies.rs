@@ -71,8 +71,7 @@ fn said(see: impl FnOnce(&mut Vec<u8>)) -> String {
 fn a_fork_has_the_past_and_a_future_of_its_own() {
     let folders = Folders::new();
     folders.trade("data", 6_000, &[]);
-    let seed = std::process::id().into();
-    println!("seed {seed}");
+    let seed = test_support::seed();
     let mut random = Random::new(seed);
     for round in 0..5 {
         let (last, name) = (1 + random.below(6_000), format!("fork-{round}"));

@@ -163,7 +163,7 @@ fn check(folder: &Path, durability: Durability, answers: &BTreeMap<u64, Answer>)
 #[test]
 fn nothing_acknowledged_is_lost_by_kill_9_at_any_moment() {
     let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
-    let mut random = Random::new(u64::from(std::process::id()));
+    let mut random = Random::new(test_support::seed());
     let (mut done, mut answered, mut placed, mut unanswered) = (0, 0, 0, 0);
     while done < runs {
         let all = [Durability::Async, Durability::Sync, Durability::Memory];

@@ -372,8 +372,7 @@ const GAPS_MIN: u64 = 6;
 fn whatever_happens_on_the_way_no_wrong_book_is_committed() {
     let seconds = std::env::var(SECONDS).map_or(SECONDS_IN_SUITE, |it| it.parse().unwrap());
     let time = Duration::from_secs(seconds);
-    let seed = u64::from(std::process::id());
-    println!("seed {seed}");
+    let seed = test_support::seed();
     let folder = tempfile::tempdir().unwrap();
     let (first, second) = (setting(&folder.path().join("a")), setting(&folder.path().join("b")));
     let proxy = Proxy::start(seed);

@@ -117,7 +117,7 @@ const MESSAGES: usize = 600;
 fn a_reader_that_comes_back_misses_nothing_and_gets_nothing_twice() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).start();
-    let seed = u64::from(std::process::id());
+    let seed = test_support::seed();
     let (base, other) = (server.http.clone(), server.http.clone());
     let mut whole = Events::open(&base, NAMES, None);
     let begin = whole.next();

@@ -128,8 +128,7 @@ fn jetstream_has_everything_once_whoever_is_killed() {
     let mut server = setting.start();
     let mut trading = trade(&setting, 0);
     let rounds = std::env::var(ROUNDS_VARIABLE).ok().and_then(|it| it.parse().ok());
-    let seed = std::time::UNIX_EPOCH.elapsed().unwrap().subsec_nanos().into();
-    println!("seed {seed}");
+    let seed = test_support::seed();
     let mut random = Random::new(seed);
     let wait = |random: &mut Random, ms| {
         thread::park_timeout(Duration::from_millis(random.below(ms)));

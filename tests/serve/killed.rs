@@ -68,7 +68,7 @@ struct Promised {
 #[test]
 fn nothing_acknowledged_is_lost_by_kill_9_under_load() {
     let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
-    let seed = u64::from(std::process::id());
+    let seed = test_support::seed();
     let mut random = Random::new(seed);
     let (mut done, mut answers, mut orders, mut cancels) = (0, 0, 0, 0);
     while done < runs {

@@ -33,8 +33,7 @@ const FAULTS: [RejectReason; 3] =
 #[test]
 fn nothing_is_lost_or_executed_twice_whichever_process_is_killed() {
     let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
-    let seed = u64::from(std::process::id());
-    println!("seed {seed}");
+    let seed = test_support::seed();
     let (mut random, mut answers, mut diffs) = (Random::new(seed), 0, 0);
     for (done, durability) in
         (0..runs).step_by(RUNS_PER_FOLDER as usize).zip(["async", "memory", "sync"].iter().cycle())

@@ -88,7 +88,7 @@ fn report(folder: &Path, url: &str) -> Process {
 
 /// Lets all of them live and die; gives the folder of the exchange, which has ended well.
 fn trade_and_die(url: &str, mut database: Option<&mut Postgres>, runs: u64) -> tempfile::TempDir {
-    let seed = u64::from(std::process::id());
+    let seed = test_support::seed();
     let mut random = Random::new(seed);
     let mut market = Market::begin(tempfile::tempdir().unwrap(), url);
     for _ in 0..runs {
