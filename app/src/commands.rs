@@ -13,8 +13,9 @@ use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{NodeFile, NodeOptions, Seat, Threads, Waiting};
+use random_market::Shape;
 use replication::{Clock, Durability, SystemClock};
-use simulation::{Answers, Lockstep, Planner, Shape, Simulation, Summary, run};
+use simulation::{Answers, Lockstep, Planner, Simulation, Summary, run};
 use story::plain::shown;
 
 use crate::cli;

@@ -1,6 +1,6 @@
-# The demo in a container. Its keys are in the log: `docker compose -f deploy/compose.yml logs`.
+# The demo in a container. Its keys are in the log: `docker compose -f packages/deploy/compose.yml logs`.
 #
-#   docker compose -f deploy/compose.yml up
+#   docker compose -f packages/deploy/compose.yml up
 #
 # For an exchange of your own: `command: serve --config /data/outcry.toml`, with that file in the volume.
 services:

@@ -721,7 +721,7 @@ fn the_documentation_has_a_row_for_every_setting() {
 
 #[test]
 fn imported_instruments_are_read_back_from_their_tables() {
-    let info = include_str!("../../../gateway/src/exchange_info/current.json");
+    let info = include_str!("../../../gateway/server/src/exchange_info/current.json");
     let imported = import_bytes("current.json", info.as_bytes()).unwrap();
     assert_eq!(imported.refused, []);
     let config = parse(&to_toml(&imported.instruments), "t.toml").unwrap();

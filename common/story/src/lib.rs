@@ -4,6 +4,7 @@
 //! `outcry replay` and `explain` print it, and the golden stories of the tests are written in it.
 //! A [`Scribe`] writes a log so that it can be run again, command by command.
 
+mod outcome;
 pub mod plain;
 mod read;
 mod slots;
@@ -11,6 +12,7 @@ mod step;
 mod words;
 mod write;
 
+pub use outcome::Outcome;
 pub use read::Language;
 pub use slots::Slots;
 pub use step::{Numbering, Step};

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::binance::request;
 use crate::binance::streams::name::Name;
 
-const PAGE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/binance.md"));
+const PAGE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/binance.md"));
 
 /// The texts in code style of a table's first cells, and whether the row says that they are there.
 fn rows(from: &str, to: &str) -> BTreeMap<String, bool> {

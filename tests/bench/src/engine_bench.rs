@@ -8,7 +8,7 @@ use clients::memory_bytes;
 use operations::{
     BUY, CHUNK, Exchange, Kind, Operation, QUANTILE_NAMES, Stopwatch, Timing, Translator, clock_ns,
 };
-use simulation::Shape;
+use random_market::Shape;
 
 use crate::contest::{self, Contest, Contestant};
 use crate::figures::{Figures, grouped};

@@ -12,8 +12,8 @@ use clients::CpuTime;
 use node::{Node, NodeOptions, Running, Threads, Waiting};
 use operations::QUANTILE_NAMES;
 use protocol::{Command, Event, Stamp};
+use random_market::Shape;
 use replication::{Durability, SystemClock};
-use simulation::Shape;
 use tempfile::TempDir;
 
 use crate::figures::{Figures, histogram};

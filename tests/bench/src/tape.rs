@@ -4,7 +4,7 @@
 use engine::Engine;
 use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Sequence, Sequenced};
-use simulation::{Market, Shape, slots, venue_commands};
+use random_market::{Market, Shape, slots, venue_commands};
 use story::{Slots, Step};
 
 /// Stored time between two commands.

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use engine::Engine;
 use protocol::mirror::*;
 use protocol::*;
-use simulation::{RandomLog, Shape, slots};
+use random_market::{RandomLog, Shape, slots};
 
 /// Steps within which a random log has shown every kind.
 const STEPS: u64 = 16_000;

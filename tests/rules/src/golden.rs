@@ -6,16 +6,12 @@
 //! `> ladder BTCUSDT` draws the public book: quantities to buy, prices, quantities to sell. A line
 //! `sequence …`, as `outcry replay` ends with, tells the hashes of events and state.
 
-use crate::model_equals_engine::Pair;
-use chronicle::replay::outcome_of;
+use crate::pair::Pair;
 use protocol::command::{GatewayJoined, Genesis};
 use protocol::{Amount, Envelope, Event, InstrumentId, Price, RollingHash, Side};
-use simulation::slots;
+use random_market::slots;
 use std::collections::BTreeMap;
-use std::panic::catch_unwind;
-use std::path::Path;
-use std::{env, fs};
-use story::{Language, Slots, Step, Story};
+use story::{Language, Outcome, Slots, Step, Story};
 
 struct Teller {
     pair: Pair,
@@ -115,7 +111,7 @@ impl Teller {
 
 /// Shows that a text could be saved as a golden story.
 #[track_caller]
-pub(crate) fn check(told: &str) {
+pub fn check(told: &str) {
     let retold = retell(told).unwrap();
     assert!(retold == told, "{}", first_difference(told, &retold));
 }
@@ -139,7 +135,11 @@ fn retell(text: &str) -> Result<String, String> {
             continue;
         }
         if line.starts_with("sequence ") {
-            let outcome = outcome_of(&teller.pair.engine, teller.hash.0);
+            let outcome = Outcome {
+                sequence: teller.pair.engine.last_sequence().0,
+                events_hash: teller.hash.0,
+                state_hash: teller.pair.engine.state_hash(),
+            };
             retold += &format!("{outcome}\n");
             continue;
         }
@@ -168,7 +168,10 @@ fn first_difference(told: &str, retold: &str) -> String {
 
 #[test]
 fn every_story_is_told_the_same_by_engine_and_model() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("golden");
+    use std::panic::catch_unwind;
+    use std::{env, fs};
+
+    let folder = test_support::repository_path("tests/rules/golden");
     let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|it| it.unwrap().path()).collect();
     paths.sort();
     assert!(!paths.is_empty());

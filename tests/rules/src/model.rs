@@ -30,7 +30,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// Everything that the venue remembers.
 #[derive(Clone, Default)]
-pub(crate) struct Model {
+pub struct Model {
     /// 0 before the genesis.
     rules: u32,
     now: u64,
@@ -262,17 +262,13 @@ const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 type Refusable = Result<(), RejectReason>;
 
 impl Model {
-    pub(crate) fn new() -> Model {
+    #[allow(clippy::new_without_default, reason = "the same constructor as the engine's")]
+    pub fn new() -> Model {
         Model::default()
     }
 
     /// Executes one command and returns its events. The hash in `StateHashed` is 0.
-    pub(crate) fn apply(
-        &mut self,
-        sequence: Sequence,
-        stamp: Stamp,
-        command: &Command,
-    ) -> Vec<Event> {
+    pub fn apply(&mut self, sequence: Sequence, stamp: Stamp, command: &Command) -> Vec<Event> {
         let Envelope { origin, session, request, deadline } = *command.envelope();
         let kind = command.kind();
         self.now = stamp.0;

@@ -1,5 +1,5 @@
 //! The same seed gives the same log, events and state: in another process, with another allocator,
-//! on another day. This test binary has an allocator of its own; `tests/determinism.txt` holds what
+//! on another day. This test binary has an allocator of its own; `tests/system/determinism.txt` holds what
 //! the binary, with the system's allocator, gave on the day when it was last rewritten:
 //!
 //! ```text
@@ -13,8 +13,9 @@ use console::Signals;
 use engine::Engine;
 use protocol::command::{DefineInstrument, GatewayJoined, NewOrder, OrderRequest};
 use protocol::*;
+use random_market::{Shape, venue_commands};
 use replication::Durability;
-use simulation::{Lockstep, Shape, Simulation, venue_commands};
+use simulation::{Lockstep, Simulation};
 use store::SimDisk;
 
 use crate::support::{simulated, small};

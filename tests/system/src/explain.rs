@@ -13,9 +13,9 @@ use engine::RULES_VERSION;
 use node::Node;
 use protocol::command::{GatewayJoined, Genesis};
 use protocol::*;
+use random_market::slots;
 use replication::{Durability, VirtualClock};
 use serde_json::Value;
-use simulation::slots;
 use story::{Language, Slots, Step};
 
 use crate::support::on_disk;

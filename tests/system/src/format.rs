@@ -8,8 +8,9 @@ use engine::{Engine, RULES_VERSION};
 use node::offline::Folder;
 use protocol::command::{SetIdempotencyWindow, SetRules};
 use protocol::{Command, Envelope, Event, FeedEvent};
+use random_market::Shape;
 use replication::Durability;
-use simulation::{Lockstep, Planner, Shape, Simulation};
+use simulation::{Lockstep, Planner, Simulation};
 use tempfile::TempDir;
 
 use crate::support::{on_disk, small};

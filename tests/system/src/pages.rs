@@ -173,7 +173,7 @@ fn words(line: &str) -> Vec<String> {
 
 /// `verb path`, with `*` for what is in the place of a name.
 pub(crate) fn admin_routes() -> Vec<(String, Vec<String>)> {
-    let code = read("gateway/src/admin/mod.rs");
+    let code = read("gateway/server/src/admin/mod.rs");
     let arms = code.lines().filter_map(|line| line.trim().strip_prefix("(\""));
     let routes = arms.filter_map(|arm| {
         let (verb, rest) = arm.split_once("\", [")?;
@@ -219,7 +219,7 @@ fn the_page_of_the_admin_api_lists_every_status() {
     let page = read("docs/admin.md");
     let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.split(" |").next());
     let told: BTreeSet<&str> = rows.flat_map(|cell| cell.split(", ")).collect();
-    for entry in fs::read_dir(root().join("gateway/src/admin")).unwrap() {
+    for entry in fs::read_dir(root().join("gateway/server/src/admin")).unwrap() {
         let code = fs::read_to_string(entry.unwrap().path()).unwrap();
         for start in ["refusal(", "with_status("] {
             let given = code.split(start).skip(1).map(|it| it.trim_start());
@@ -246,7 +246,7 @@ fn codes_that_the_page_about_binance_names_are_given_somewhere() {
         }
     }
     let mut code = String::new();
-    add(&root().join("gateway/src"), &mut code);
+    add(&root().join("gateway/server/src"), &mut code);
     let page = read("docs/binance.md");
     let numbers = page.split('-').skip(1).filter_map(|it| it.get(..4));
     let is_code =

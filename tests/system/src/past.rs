@@ -20,7 +20,7 @@ use protocol::event::CommandBegan;
 use protocol::instrument::Symbol;
 use protocol::random::Random;
 use protocol::{AccountId, ApiKey, Command, Event, Origin, Price, Stamp};
-use simulation::{RandomLog, Shape};
+use random_market::{RandomLog, Shape};
 
 struct Nobody;
 

@@ -13,14 +13,14 @@ use protocol::command::*;
 use protocol::instrument::InstrumentDefinition;
 use protocol::text::is_hidden;
 use protocol::*;
+use random_market::{RandomLog, Shape, slots};
 use replication::Durability;
-use simulation::{Lockstep, RandomLog, Shape, slots};
+use rule_tests::{Model, golden};
+use simulation::Lockstep;
 use story::plain::Screen;
 use story::{Language, Scribe, Slots, Step, Story};
 
 use crate::format::Released;
-use crate::golden;
-use crate::model::Model;
 use crate::support::{on_disk, small};
 
 #[test]
@@ -216,7 +216,7 @@ fn words() -> BTreeSet<String> {
     let strange =
         ["", "\"", "a b", "a\"b\\", "\\u0041", "/", "a/b", "\n> tick", "\u{202e}", "größe", " "];
     let mut words = BTreeSet::from(strange.map(str::to_owned));
-    for path in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("golden")).unwrap() {
+    for path in fs::read_dir(test_support::repository_path("tests/rules/golden")).unwrap() {
         let text = fs::read_to_string(path.unwrap().path()).unwrap();
         let asked = text.lines().filter_map(|line| line.strip_prefix("> "));
         let short = asked.flat_map(str::split_whitespace).filter(|word| word.len() <= 16);

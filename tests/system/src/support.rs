@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use bus::{Slot, Waker};
 use node::{Node, NodeOptions, Threads, Waiting};
 use protocol::{RecordView, Records, RollingHash};
+use random_market::Shape;
 use replication::Durability;
-use simulation::{Shape, Simulation};
+use simulation::Simulation;
 use store::segment::LogKind;
 use store::{Disk, Reader, Storage};
 

@@ -2,7 +2,7 @@
 
 use accounts::{Accounts, Kept};
 use protocol::Sequence;
-use simulation::{RandomLog, Shape};
+use random_market::{RandomLog, Shape};
 
 /// Runs a random log, and begins anew from the saved views every so many commands.
 fn check(seed: u64, kept: Kept, interval: u64) {

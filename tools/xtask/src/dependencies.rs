@@ -1,188 +1,95 @@
-//! Which crate may use which: the table of docs/ARCHITECTURE.md as data, held against the
-//! manifests. `cargo xtask tidy` reads this file too, so it needs nothing but `toml`.
+//! The rules for dependencies between crates: the table of docs/ARCHITECTURE.md as data, checked against the
+//! manifests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
 
+/// One crate, and which of our crates it may use.
 struct Row {
-    /// The folder, and the package in it.
-    name: &'static str,
-    floor: &'static str,
-    may_use: &'static [&'static str],
-    must_never_know: &'static str,
+    folder: &'static str,
+    package: &'static str,
+    /// Names of packages, separated by spaces, or [`ANY_ABOVE`].
+    may_use: &'static str,
 }
 
-/// What the binary is made of.
-const BELOW_APP: &[&str] = &[
-    "protocol",
-    "console",
-    "engine",
-    "store",
-    "marketdata",
-    "accounts",
-    "story",
-    "bus",
-    "sequencer",
-    "replication",
-    "gateway",
-    "feed",
-    "report",
-    "fanout",
-    "mirror",
-    "node",
-    "chronicle",
-    "clients",
-    "colo",
-    "simulation",
-    "captures",
-    "recorded",
-    "drill",
-    "operations",
-];
-const ALL: &[&str] = &[
-    "protocol",
-    "console",
-    "engine",
-    "store",
-    "marketdata",
-    "accounts",
-    "story",
-    "bus",
-    "sequencer",
-    "replication",
-    "gateway",
-    "feed",
-    "report",
-    "fanout",
-    "mirror",
-    "node",
-    "chronicle",
-    "clients",
-    "colo",
-    "simulation",
-    "captures",
-    "recorded",
-    "drill",
-    "operations",
-    "outcry",
-    "test-support",
-    "bench",
-    "fuzz",
-];
+const ANY_ABOVE: &str = "any above";
 
-/// Rows whose crate is still to come bind it from its first day.
+/// A crate uses only crates above it.
 const ROWS: &[Row] = &[
-    row("protocol", "0", &[], "JSON, I/O, clock"),
-    row("console", "0", &[], "orders, logs"),
+    row("common/protocol", "protocol", ""),
+    row("common/cli-support", "console", ""),
+    row("common/store", "store", "protocol"),
+    row("common/bus", "bus", "protocol store"),
+    row("common/story", "story", "protocol"),
+    row("engine", "engine", "protocol"),
+    row("replication/sequencer", "sequencer", "protocol store"),
+    row("replication/raft", "replication", "protocol store"),
     row(
-        "engine",
-        "1",
-        &["protocol"],
-        "store, tokio, `std::time`, threads, randomness, floats, hash-map order",
-    ),
-    row("store", "1", &["protocol"], "orders, trades"),
-    row("marketdata", "1", &["protocol"], "engine, store, JSON"),
-    row("accounts", "1", &["protocol"], "engine, store, JSON, signatures"),
-    row("story", "1", &["protocol"], "engine, store"),
-    row("bus", "2", &["protocol", "store"], "engine, gateway"),
-    row("sequencer", "2", &["protocol", "store"], "engine, gateway"),
-    row("replication", "2", &["protocol", "store"], "engine; what a command means"),
-    row("gateway", "2", &["protocol", "marketdata", "accounts"], "engine, replication, report"),
-    row("feed", "2", &["protocol", "marketdata", "store"], "engine, gateway"),
-    row("report", "2", &["protocol", "marketdata", "accounts", "store", "bus"], "engine, gateway"),
-    row(
-        "fanout",
-        "3",
-        &["protocol", "marketdata", "bus", "gateway"],
-        "engine, store, other venues",
-    ),
-    row("mirror", "3", &["protocol", "marketdata", "bus", "feed"], "engine, gateway, files"),
-    row(
+        "replication/node",
         "node",
-        "3",
-        &["protocol", "console", "engine", "store", "story", "bus", "sequencer", "replication"],
-        "gateway, command line, TOML",
+        "protocol console store bus story engine sequencer replication",
     ),
-    row(
-        "chronicle",
-        "4",
-        &["protocol", "console", "engine", "store", "marketdata", "story", "node"],
-        "gateway, sockets, anything that runs",
-    ),
-    row("app", "5", BELOW_APP, "rules of fields"),
-    row("tests", "6", ALL, "–"),
-    row("clients", "beside", &["protocol"], "everything behind the wire"),
-    row(
-        "clients/colo",
-        "beside",
-        &["protocol", "marketdata", "accounts", "bus"],
-        "engine, gateway, sockets",
-    ),
-    row("lab", "beside", BELOW_APP, "app"),
-    row("tests/support", "beside", &[], "–"),
-    row("bench", "beside", ALL, "–"),
-    row("fuzz", "beside", ALL, "–"),
-    row("xtask", "beside", &[], "–"),
+    row("marketdata/views", "marketdata", "protocol"),
+    row("marketdata/feed", "feed", "protocol store marketdata"),
+    row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
+    row("marketdata/captures", "captures", "protocol console engine marketdata feed"),
+    row("marketdata/recordings", "recorded", "protocol console feed captures"),
+    row("gateway/accounts", "accounts", "protocol"),
+    row("gateway/server", "gateway", "protocol marketdata accounts"),
+    row("gateway/fanout", "fanout", "protocol bus marketdata gateway"),
+    row("clients/bots", "clients", "protocol"),
+    row("clients/colo", "colo", "protocol bus marketdata accounts"),
+    row("tools/report", "report", "protocol store bus marketdata accounts"),
+    row("tools/inspect", "chronicle", "protocol console store story engine node marketdata"),
+    row("tools/random-market", "random-market", "protocol story engine"),
+    row("tools/workload", "operations", "protocol console engine clients"),
+    row("tools/simulation", "simulation", ANY_ABOVE),
+    row("tools/drill", "drill", ANY_ABOVE),
+    row("app", "outcry", ANY_ABOVE),
+    row("tests/support", TEST_SUPPORT, ""),
+    row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
+    row("tests/system", "system-tests", ANY_ABOVE),
+    row("tests/fuzz", "fuzz", ANY_ABOVE),
+    row("tests/bench", "bench", ANY_ABOVE),
+    row("tools/xtask", "xtask", ""),
 ];
 
-const fn row(
-    name: &'static str,
-    floor: &'static str,
-    may_use: &'static [&'static str],
-    must_never_know: &'static str,
-) -> Row {
-    Row { name, floor, may_use, must_never_know }
+/// Every crate may use this one in its tests.
+const TEST_SUPPORT: &str = "test-support";
+
+const fn row(folder: &'static str, package: &'static str, may_use: &'static str) -> Row {
+    Row { folder, package, may_use }
+}
+
+impl Row {
+    fn allows(&self, package: &str) -> bool {
+        let mut above = ROWS.iter().take_while(|row| row.folder != self.folder);
+        above.any(|row| row.package == package)
+            && (self.may_use == ANY_ABOVE || self.may_use.split(' ').any(|it| it == package))
+    }
 }
 
 /// All that the engine may be built from, its own dependencies' dependencies included.
 const ENGINE_CLOSURE: &[&str] = &["engine", "protocol", "hashbrown", "rkyv", "xxhash-rust"];
 /// Features by which those would bring in std, or a hasher with a random seed.
 const ENGINE_FEATURES_REFUSED: &[&str] = &["default", "std", "default-hasher", "rayon"];
-/// Packages of others that stay where they are.
-const ONLY_IN: &[(&str, &[&str])] = &[
+/// Third-party packages, and the only crates that may use them.
+const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        &[
-            "app",
-            "gateway",
-            "feed",
-            "report",
-            "clients",
-            "tests",
-            "xtask",
-            "chronicle",
-            "lab/captures",
-            "lab/drill",
-        ],
+        "outcry gateway feed report clients system-tests xtask chronicle captures drill",
     ),
     (
         "anyhow",
-        &[
-            "app",
-            "xtask",
-            "bus",
-            "clients/colo",
-            "console",
-            "node",
-            "chronicle",
-            "lab/captures",
-            "lab/drill",
-            "lab/operations",
-            "lab/recorded",
-            "mirror",
-            "lab/simulation",
-        ],
+        "outcry xtask bus colo console node chronicle captures drill operations recorded mirror simulation",
     ),
 ];
-/// Folder and package of the binary: `cargo install` asks for the package by the name of the program.
-const BINARY: (&str, &str) = ("app", "outcry");
-/// What a crate may take for its own tests and examples, besides what its floor allows.
+/// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.
 const DEV_ONLY: &[&str] = &["loom", "tempfile", "async-nats"];
-const TEST_CRATES: &[&str] = &["tests", "bench", "fuzz"];
 
-/// A manifest, reduced to what the arrows are about.
+/// A manifest, reduced to what these rules are about.
 struct Crate {
     /// The folder, seen from the root.
     path: String,
@@ -213,9 +120,11 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
     let mut found = Vec::new();
     for each in &crates {
         found.extend(placement(each));
-        found.extend(arrows(each, &crates));
-        found.extend(packages_of_others(each, &crates));
+        found.extend(forbidden_uses(each));
+        found.extend(packages_of_others(each));
     }
+    let stale = ROWS.iter().filter(|row| crates.iter().all(|each| each.path != row.folder));
+    found.extend(stale.map(|row| format!("{}: has a row and is no member", row.folder)));
     found.extend(engine_closure(&crates));
     match fs::read_to_string(root.join("docs/ARCHITECTURE.md")) {
         Ok(page) => found.extend(page_differs(&page)),
@@ -227,8 +136,8 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
 fn workspace(root: &Path) -> Result<Vec<Crate>, String> {
     let manifest = parse(&root.join("Cargo.toml"))?;
     let shared = manifest.get("workspace").and_then(Value::as_table).ok_or("no [workspace]")?;
-    let members = shared.get("members").and_then(Value::as_array).ok_or("no members")?;
     let catalog = shared.get("dependencies").and_then(Value::as_table).ok_or("no dependencies")?;
+    let members = shared.get("members").and_then(Value::as_array).ok_or("no members")?;
     members
         .iter()
         .map(|member| {
@@ -286,57 +195,35 @@ fn read_dependency(key: &str, value: &Value, kind: Kind, catalog: &Table) -> Dep
     }
 }
 
-/// Folders with crates in them, all in one row.
-const LEAVES: &[&str] = &["clients/", "lab/", "tests/"];
-
-/// The row of a crate: its own, or for a leaf of a folder theirs.
 fn row_of(each: &Crate) -> Option<&'static Row> {
-    let folder = each.path.split('/').next().unwrap_or("");
-    [each.path.as_str(), folder]
-        .into_iter()
-        .find_map(|name| ROWS.iter().find(|row| row.name == name))
+    ROWS.iter().find(|row| row.folder == each.path && row.package == each.package)
 }
 
-fn placement(each: &Crate) -> Vec<String> {
+fn placement(each: &Crate) -> Option<String> {
     let Crate { path, package, .. } = each;
-    let mut found = Vec::new();
-    if row_of(each).is_none() {
-        found.push(format!("{path}: no row in the arrow table; decide what it may use"));
-    }
-    let is_leaf =
-        LEAVES.iter().any(|folder| path.starts_with(folder)) && path.matches('/').count() == 1;
-    if !is_leaf && (path.contains('/') || path == "." || path == "..") {
-        found.push(format!("{path}: a crate lies directly below the root"));
-    }
-    if !is_leaf && path != package && (path.as_str(), package.as_str()) != BINARY {
-        found.push(format!("{path}: the package is `{package}`, not what its folder says"));
-    }
-    found
+    row_of(each).is_none().then(|| format!("{path}: `{package}` needs a row in {}", file!()))
 }
 
-fn arrows(each: &Crate, crates: &[Crate]) -> Vec<String> {
+fn forbidden_uses(each: &Crate) -> Vec<String> {
     let Some(row) = row_of(each) else { return Vec::new() };
-    let is_test_helper = |it: &&Dependency| it.kind == Kind::Dev && it.name == "test-support";
+    let is_test_helper = |it: &&Dependency| it.kind == Kind::Dev && it.name == TEST_SUPPORT;
     let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
-    let used = used.map(|dependency| dependency.name.as_str());
-    let wrong = used.filter(|name| is_ours(name, crates) && !row.may_use.contains(name));
-    wrong.map(|name| format!("{}: may not use `{name}`", each.path)).collect()
+    let wrong = used.filter(|it| is_ours(&it.name) && !row.allows(&it.name));
+    wrong.map(|it| format!("{}: may not use `{}`", each.path, it.name)).collect()
 }
 
-/// Also a crate that is still to come.
-fn is_ours(name: &str, crates: &[Crate]) -> bool {
-    ROWS.iter().any(|row| row.name == name) || crates.iter().any(|other| other.package == name)
+fn is_ours(name: &str) -> bool {
+    ROWS.iter().any(|row| row.package == name)
 }
 
-fn packages_of_others(each: &Crate, crates: &[Crate]) -> Vec<String> {
+fn packages_of_others(each: &Crate) -> Vec<String> {
     let mut found = Vec::new();
     for Dependency { name, kind, .. } in &each.dependencies {
-        let homes = ONLY_IN.iter().find(|(package, _)| package == name).map(|(_, homes)| *homes);
-        if homes.is_some_and(|homes| !homes.contains(&each.path.as_str())) {
-            found.push(format!("{}: `{name}` belongs to others", each.path));
+        let users = ONLY_IN.iter().find(|(package, _)| package == name).map(|(_, users)| *users);
+        if users.is_some_and(|users| !users.split(' ').any(|it| it == each.package)) {
+            found.push(format!("{}: may not use `{name}`", each.path));
         }
-        let is_test_crate = TEST_CRATES.contains(&each.path.as_str());
-        let for_tests = *kind == Kind::Dev && !is_test_crate && !is_ours(name, crates);
+        let for_tests = *kind == Kind::Dev && !each.path.starts_with("tests/") && !is_ours(name);
         if for_tests && !DEV_ONLY.contains(&name.as_str()) {
             found.push(format!("{}: `{name}` for tests only; use {DEV_ONLY:?}", each.path));
         }
@@ -374,16 +261,14 @@ fn engine_closure(crates: &[Crate]) -> Vec<String> {
 
 /// The table as the page shows it.
 fn table() -> String {
-    let mut text =
-        String::from("| floor | crate | may use | must never know |\n|---|---|---|---|\n");
-    for Row { name, floor, may_use, must_never_know } in ROWS {
+    let mut text = String::from("| folder | crate | may use |\n|---|---|---|\n");
+    for Row { folder, package, may_use } in ROWS {
         let uses = match *may_use {
-            [] => "nothing of ours".into(),
-            BELOW_APP => "all of the above, clients and lab".into(),
-            ALL => "any of ours".into(),
-            names => names.join(", "),
+            "" => "none of ours".into(),
+            ANY_ABOVE => ANY_ABOVE.into(),
+            names => names.replace(' ', ", "),
         };
-        text += &format!("| {floor} | {name} | {uses} | {must_never_know} |\n");
+        text += &format!("| `{folder}` | {package} | {uses} |\n");
     }
     text
 }
@@ -399,9 +284,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_crate_uses_only_what_its_floor_may() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let found = violations(root);
+    fn every_crate_uses_only_what_its_row_allows() {
+        let found = violations(&crate::root());
         assert!(found.is_empty(), "{}", found.join("\n"));
     }
 
@@ -410,12 +294,13 @@ mod tests {
         let catalog = "engine = { path = \"engine\" }\nhashbrown = \"1\"\nserde_json = \"1\"\n\
                        rkyv = { version = \"1\", default-features = false }\ntempfile = \"1\"";
         let catalog: Table = catalog.parse().unwrap();
-        let manifest = format!("package.name = \"{path}\"\n{manifest}");
+        let package = ROWS.iter().find(|row| row.folder == path).map_or("new", |row| row.package);
+        let manifest = format!("package.name = \"{package}\"\n{manifest}");
         let each = read_crate(path, &manifest.parse().unwrap(), &catalog).unwrap();
         let crates = [each];
-        let mut found = placement(&crates[0]);
-        found.extend(arrows(&crates[0], &crates));
-        found.extend(packages_of_others(&crates[0], &crates));
+        let mut found = Vec::from_iter(placement(&crates[0]));
+        found.extend(forbidden_uses(&crates[0]));
+        found.extend(packages_of_others(&crates[0]));
         if path == "engine" {
             found.extend(engine_closure(&crates));
         }
@@ -424,8 +309,8 @@ mod tests {
     }
 
     #[test]
-    fn an_arrow_against_the_table_is_found_in_every_section() {
-        let refused = ["gateway: may not use `engine`"];
+    fn a_dependency_against_the_table_is_found_in_every_section() {
+        let refused = ["gateway/server: may not use `engine`"];
         for section in [
             "dependencies",
             "build-dependencies",
@@ -433,20 +318,20 @@ mod tests {
             "target.'cfg(unix)'.dependencies",
             "target.'cfg(unix)'.dev-dependencies",
         ] {
-            check("gateway", &format!("[{section}]\nengine.workspace = true"), &refused);
+            check("gateway/server", &format!("[{section}]\nengine.workspace = true"), &refused);
         }
         check(
-            "gateway",
+            "gateway/server",
             "[dependencies]\nother = { package = \"engine\", path = \"a\" }",
             &refused,
         );
-        check("gateway", "[dependencies]\nprotocol = { path = \"a\" }", &[]);
+        check("gateway/server", "[dependencies]\nprotocol = { path = \"a\" }", &[]);
         check("app", "[dependencies]\nengine.workspace = true", &[]);
-        check("app", "[dependencies]\ntests = { path = \"a\" }", &["app: may not use `tests`"]);
+        check("app", "[dependencies]\nfuzz = { path = \"a\" }", &["app: may not use `fuzz`"]);
         check(
-            "xtask",
+            "tools/xtask",
             "[dependencies]\nprotocol = { path = \"a\" }",
-            &["xtask: may not use `protocol`"],
+            &["tools/xtask: may not use `protocol`"],
         );
     }
 
@@ -454,14 +339,14 @@ mod tests {
     fn packages_of_others_stay_where_they_belong() {
         let json = "[dependencies]\nserde_json.workspace = true";
         check("app", json, &[]);
-        check("store", json, &["store: `serde_json` belongs to others"]);
-        check("store", "[dev-dependencies]\ntempfile.workspace = true", &[]);
+        check("common/store", json, &["common/store: may not use `serde_json`"]);
+        check("common/store", "[dev-dependencies]\ntempfile.workspace = true", &[]);
         check(
-            "store",
+            "common/store",
             "[dev-dependencies]\nrand = \"1\"",
-            &["store: `rand` for tests only; use [\"loom\", \"tempfile\", \"async-nats\"]"],
+            &["common/store: `rand` for tests only; use [\"loom\", \"tempfile\", \"async-nats\"]"],
         );
-        check("tests", "[dev-dependencies]\nrand = \"1\"", &[]);
+        check("tests/system", "[dev-dependencies]\nrand = \"1\"", &[]);
     }
 
     #[test]
@@ -485,15 +370,13 @@ mod tests {
     }
 
     #[test]
-    fn a_crate_lies_below_the_root_and_has_a_row() {
-        check("clients/bot", "", &[]);
-        check("engine/book", "", &["engine/book: a crate lies directly below the root"]);
-        check("helpers", "", &["helpers: no row in the arrow table; decide what it may use"]);
+    fn a_new_crate_needs_a_row() {
+        check("clients/bot", "", &[&format!("clients/bot: `new` needs a row in {}", file!())]);
     }
 
     #[test]
     fn a_page_with_another_table_is_found() {
         assert!(page_differs(&format!("# A\n\n{}\nb", table())).is_none());
-        assert!(page_differs(&table().replace("orders, trades", "orders")).is_some());
+        assert!(page_differs(&table().replace("protocol, store", "protocol")).is_some());
     }
 }

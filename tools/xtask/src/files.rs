@@ -50,7 +50,10 @@ impl File {
 
     /// Whether the offset lies in a test: in a file of tests, or in a region of them.
     pub(crate) fn is_test(&self, offset: usize) -> bool {
-        self.path.split('/').any(|part| part == "tests" || part == "tests.rs")
+        // Benchmarks and fuzzers are programs, with tests of their own.
+        let programs = ["tests/bench/", "tests/fuzz/"];
+        let path = programs.iter().find_map(|it| self.path.strip_prefix(it)).unwrap_or(&self.path);
+        path.split('/').any(|part| part == "tests" || part == "tests.rs")
             || test_regions(&self.code).iter().any(|region| region.contains(&offset))
     }
 }

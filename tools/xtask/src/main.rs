@@ -2,9 +2,8 @@
 //! reads their text and manifests and starts `cargo`.
 #![allow(clippy::print_stdout, reason = "a tool talks to its terminal")]
 
-#[path = "../../tests/arrows.rs"]
-mod arrows; // The one copy of the arrow table: `tidy` reads it without building the crates.
 mod ci;
+mod dependencies;
 mod files;
 mod neighbours;
 mod package;
@@ -29,7 +28,7 @@ usage: cargo xtask <what>
                                program that is there, or else of one that is built, also for another
                                processor
   tidy                         fast checks of text and manifests
-  golden                       rewrites the golden stories in tests/golden
+  golden                       rewrites the golden stories in tests/rules/golden
   bench engine [...]           the engine, its book, the whole path, a naive book and the books of
                                others, side by side
   bench pipeline|cluster|gateway|feed|measuring|report|restart|mirror [...]
@@ -76,7 +75,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
             "pipeline" | "cluster" | "gateway" | "feed" | "measuring" | "report" | "restart"
             | "mirror" | "operations",
             ..,
-        ] => call(bench(&root.join("bench/Cargo.toml")).arg("--").args(&arguments[1..])),
+        ] => call(bench(&root.join("tests/bench/Cargo.toml")).arg("--").args(&arguments[1..])),
         ["crash"] => crash(root, "1000").and_then(|()| crash_serve(root, "500")),
         ["crash", "--runs", runs] => crash(root, runs),
         ["crash", "--serve"] => crash_serve(root, "500"),
@@ -99,7 +98,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
 /// beside it, so that what both are built from is built once.
 fn bench_engine(root: &Path, arguments: &[&str]) -> Result<()> {
     let target = env::var_os("CARGO_TARGET_DIR").map_or(root.join("target"), PathBuf::from);
-    let mut command = bench(&root.join("bench-peers/Cargo.toml"));
+    let mut command = bench(&root.join("tests/bench/peers/Cargo.toml"));
     command.arg("--config").arg(root.join("Cargo.toml")).arg("--target-dir").arg(target);
     call(command.arg("--").args(arguments))
 }
@@ -174,7 +173,8 @@ fn tests(
 /// The workspace that this xtask belongs to.
 fn root() -> PathBuf {
     let manifest = env::var_os("CARGO_MANIFEST_DIR").unwrap_or(env!("CARGO_MANIFEST_DIR").into());
-    Path::new(&manifest).parent().unwrap_or(Path::new(".")).to_path_buf()
+    let root = Path::new(&manifest).ancestors().find(|it| it.join("Cargo.lock").is_file());
+    root.unwrap_or(Path::new(".")).to_path_buf()
 }
 
 fn cargo(root: &Path) -> Command {

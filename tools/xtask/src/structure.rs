@@ -54,7 +54,7 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
 }
 
 /// Crates that use the engine and are never released.
-const TESTS_ONLY: &[&str] = &["tests", "fuzz"];
+const TESTS_ONLY: &[&str] = &["rule-tests", "system-tests", "fuzz"];
 
 /// Crates in whose release builds a sum of the engine would wrap. Generic and inlined code is compiled where
 /// it is used, and loses its checks if that crate has none.

@@ -3,24 +3,25 @@
 
 use crate::files::{File, Finding, tree};
 use crate::source::{float_literals, words};
-use crate::{arrows, structure};
+use crate::{dependencies, structure};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The modules that may say `unsafe`: the one that maps memory, the one that asks memory for a line ahead of
 /// its use, and the one that tells the C library how to look up names.
-const UNSAFE_ALLOWED: &[&str] = &["store/src/map.rs", "engine/src/prefetch.rs", "app/src/names.rs"];
+const UNSAFE_ALLOWED: &[&str] =
+    &["common/store/src/map.rs", "engine/src/prefetch.rs", "app/src/names.rs"];
 /// Where floats show progress or statistics and never a price, a quantity or money.
 const FLOATS_ALLOWED: &[&str] = &[
-    "xtask/",
-    "bench/",
-    "clients/src/latency.rs",
-    "gateway/src/latency/windows.rs",
-    "gateway/src/metrics.rs",
+    "tools/xtask/",
+    "tests/bench/",
+    "clients/bots/src/latency.rs",
+    "gateway/server/src/latency/windows.rs",
+    "gateway/server/src/metrics.rs",
 ];
 /// What must be a function of its input alone.
-const PURE: &[&str] = &["protocol/src/", "engine/src/"];
+const PURE: &[&str] = &["common/protocol/src/", "engine/src/"];
 /// Words that a pure crate has no use for, tests included. `std` itself is for its tests only.
 const IMPURE_WORDS: &[&str] = &["Instant", "SystemTime", "RandomState", "rand", "thread_rng"];
 /// What is written by people, and therefore read by them.
@@ -36,8 +37,8 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     let files = tree(root)?;
     let mut findings: Vec<Finding> = files.iter().flat_map(check_file).collect();
     findings.extend(check_tree(&files));
-    findings.extend(arrows::violations(root).into_iter().map(|what| Finding {
-        path: "tests/arrows.rs".into(),
+    findings.extend(dependencies::violations(root).into_iter().map(|what| Finding {
+        path: "Cargo.toml".into(),
         line: 1,
         what,
     }));
@@ -335,7 +336,7 @@ mod tests {
         let text = "thread::sleep(a);\n#[cfg(test)]\nmod tests {\nfn a() { thread::sleep(b) }\n}";
         check(sleeping_tests, "app/src/a.rs", text, &[4]);
         check(sleeping_tests, "tests/a.rs", text, &[1, 4]);
-        check(sleeping_tests, "store/src/tests.rs", text, &[1, 4]);
+        check(sleeping_tests, "common/store/src/tests.rs", text, &[1, 4]);
         check(sleeping_tests, "tests/a.rs", "fn no_sleep_here() {} // sleep", &[]);
     }
 
@@ -350,23 +351,23 @@ mod tests {
         check(layout, "tests/data/a.json", "{} ", &[]);
         check(layout, "app/src/a.rs", &"a\n".repeat(800), &[]);
         check(layout, "app/src/a.rs", &"a\n".repeat(801), &[802]);
-        check(layout, "tests/golden/a.txt", &"a\n".repeat(801), &[]);
+        check(layout, "tests/rules/golden/a.txt", &"a\n".repeat(801), &[]);
     }
 
     #[test]
     fn unsafe_stays_in_its_modules() {
-        check(unsafe_code, "store/src/log.rs", "a\nunsafe { b }", &[2]);
-        check(unsafe_code, "store/src/map.rs", "unsafe { b }", &[]);
-        check(unsafe_code, "store/src/log.rs", "#![deny(unsafe_code)] // unsafe", &[]);
+        check(unsafe_code, "common/store/src/log.rs", "a\nunsafe { b }", &[2]);
+        check(unsafe_code, "common/store/src/map.rs", "unsafe { b }", &[]);
+        check(unsafe_code, "common/store/src/log.rs", "#![deny(unsafe_code)] // unsafe", &[]);
     }
 
     #[test]
     fn floats_are_found_as_types_methods_and_literals() {
         check(floats, "app/src/a.rs", "let a: f64 = b;\nlet c = 1.5;", &[1, 2]);
-        check(floats, "gateway/src/a.rs", "a.as_secs_f64()", &[1]);
+        check(floats, "gateway/server/src/a.rs", "a.as_secs_f64()", &[1]);
         check(floats, "tests/a.rs", "let price = 30000.95999999;", &[1]);
         check(floats, "app/src/a.rs", "// f64\n\"1.5\"; 0..5; a.0.1; 0xf64", &[]);
-        check(floats, "bench/src/main.rs", "1.5", &[]);
+        check(floats, "tests/bench/src/main.rs", "1.5", &[]);
     }
 
     #[test]
@@ -400,8 +401,8 @@ mod tests {
             "#[cfg(test)] mod tests { use std::thread; }",
         ] {
             check(impure, "engine/src/a.rs", text, &[1]);
-            check(impure, "protocol/src/a/b.rs", text, &[1]);
-            check(impure, "store/src/a.rs", text, &[]);
+            check(impure, "common/protocol/src/a/b.rs", text, &[1]);
+            check(impure, "common/store/src/a.rs", text, &[]);
         }
         let tests = "#[cfg(test)] extern crate std;\n#[cfg(test)] mod tests { use std::vec; }";
         check(impure, "engine/src/a.rs", tests, &[]);
@@ -412,7 +413,7 @@ mod tests {
     fn a_rule_for_a_path_that_does_not_exist_is_found() {
         let files = [File::new("engine/src/lib.rs", "")];
         assert_eq!(missing_paths(&files, &["engine/src/", "engine/src/lib.rs"]).len(), 0);
-        assert_eq!(missing_paths(&files, &["engine/src/", "protocol/src/"]).len(), 1);
+        assert_eq!(missing_paths(&files, &["engine/src/", "common/protocol/src/"]).len(), 1);
     }
 
     #[test]

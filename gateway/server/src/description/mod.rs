@@ -1,5 +1,5 @@
 //! What the APIs are, for programs: `/openapi.yaml` and `/asyncapi.yaml`. Their parts lie beside this file,
-//! and each is YAML by itself. `tests/description.rs` holds them against the code.
+//! and each is YAML by itself. `tests/system/src/description.rs` holds them against the code.
 
 use std::sync::LazyLock;
 

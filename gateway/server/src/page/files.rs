@@ -1,5 +1,5 @@
-//! The files of `web/`, inside of the binary. A debug build has none of them inside: it reads them where they
-//! lie, so that a change is seen at once. Comments stay at home; lines keep their numbers.
+//! The web UI's files (`gateway/web/`), embedded in the binary without their comments and with the same line
+//! numbers. A debug build reads them from disk instead, so that a change shows at once.
 
 use std::io::Write;
 use std::sync::OnceLock;

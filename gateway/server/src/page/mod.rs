@@ -1,4 +1,4 @@
-//! The page of the exchange at `/`: its files, which lie in `web/`, and how the exchange stands.
+//! The page of the exchange at `/`: its files, which lie in `gateway/web/`, and how the exchange stands.
 //!
 //! Nothing secret is in a file: whoever wants more than to read brings a token.
 

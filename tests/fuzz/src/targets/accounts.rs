@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use accounts::{Accounts, Kept};
 use protocol::{Event, Stamp};
-use simulation::{RandomLog, Shape};
+use random_market::{RandomLog, Shape};
 
 use crate::Target;
 use crate::draw::Draw;

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use marketdata::{History, Interval, Market, Trades};
 use protocol::{Event, InstrumentId, Side, Stamp};
-use simulation::{RandomLog, Shape};
+use random_market::{RandomLog, Shape};
 
 use crate::Target;
 use crate::draw::Draw;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use protocol::command::ClientOrderId;
 use protocol::event::OrderFilled;
 use protocol::*;
+use random_market::{RandomLog, Shape};
 use serde_json::Value;
-use simulation::{RandomLog, Shape};
 
 use super::{Writer, check, decimal, steps};
 

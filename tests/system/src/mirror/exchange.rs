@@ -33,7 +33,7 @@ impl Exchange {
             engine: Engine::new(),
             now: Stamp(0),
             events: Vec::new(),
-            slots: simulation::slots(),
+            slots: random_market::slots(),
             language: Language::new(RULES_VERSION),
             story: Story::new(),
             source: SourceBook::default(),

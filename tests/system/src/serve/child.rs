@@ -164,7 +164,7 @@ pub(super) struct Setting {
 }
 
 /// The venue of the demo, as a file: its accounts have no keys then, and nobody trades.
-const VENUE: &str = include_str!("../../app/src/serve/demo.toml");
+const VENUE: &str = include_str!("../../../../app/src/serve/demo.toml");
 /// The token of servers that are no demo.
 const TOKEN: &str = "token-of-the-tests";
 

@@ -5,9 +5,7 @@
 //! documented procedure, at each id at which the stream has a message; the snapshots that the
 //! exchange answered are its books at their ids; and ids do not repeat within the life of a folder.
 
-#[path = "feed_live/proxy.rs"]
 pub(super) mod proxy;
-#[path = "feed_live/tls.rs"]
 mod tls;
 
 use std::cell::RefCell;

@@ -76,7 +76,7 @@ fn what_is_counted_is_shown_and_documented() {
 #[test]
 fn alerts_and_the_dashboard_ask_for_figures_that_there_are() {
     let documented = documented();
-    for file in ["deploy/alerts.yml", "deploy/grafana.json"] {
+    for file in ["packages/deploy/alerts.yml", "packages/deploy/grafana.json"] {
         let text = read(file);
         let is_part = |it: char| it.is_ascii_lowercase() || it == '_';
         let words = text.split(|it| !is_part(it)).filter(|word| word.starts_with("outcry_"));

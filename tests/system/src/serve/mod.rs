@@ -15,7 +15,6 @@ mod demo;
 mod depth;
 mod events;
 mod fanout;
-#[path = "../feed_live.rs"]
 mod feed_live;
 mod feeds;
 mod history;

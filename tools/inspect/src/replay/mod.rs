@@ -19,6 +19,7 @@ use store::segment::LogKind;
 use console::progress::Progress;
 use node::EventsHash;
 use node::offline::{Beginning, Folder};
+pub use story::Outcome;
 use story::{Scribe, Slots, Story};
 
 use batches::Batches;
@@ -27,21 +28,6 @@ use marks::{MARKS_AHEAD_MAX, Mark, Marks};
 /// Another core has written the commands: each is asked for so many before its turn, and before [`Ahead`]
 /// looks at it.
 const FETCHED_AHEAD: usize = 48;
-
-/// What a log comes to: equal on every node, live and replayed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Outcome {
-    pub sequence: u64,
-    pub events_hash: u64,
-    pub state_hash: u64,
-}
-
-impl std::fmt::Display for Outcome {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Outcome { sequence, events_hash, state_hash } = self;
-        write!(f, "sequence {sequence} events {events_hash:016x} state {state_hash:016x}")
-    }
-}
 
 /// Who tells the log while it is replayed.
 enum Teller {

@@ -17,7 +17,6 @@ use std::fmt;
 use std::io::Write;
 use std::time::Duration;
 
-use crate::Shape;
 use anyhow::Result;
 use bus::{EventReader, Slot, Waker};
 use chronicle::replay::{Outcome, outcome_of};
@@ -26,6 +25,7 @@ use engine::OpenOrder;
 use node::venue::VenueState;
 use node::{Node, NodeOptions};
 use protocol::Command;
+use random_market::Shape;
 use replication::Clock;
 
 use check::Checker;

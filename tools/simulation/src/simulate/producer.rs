@@ -4,13 +4,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::Market;
 use anyhow::{Result, bail};
 use bus::{Executions, Slot};
 use engine::OpenOrder;
 use protocol::command::OrderRequest;
 use protocol::event::OrderAccepted;
 use protocol::{Command, ExecutionId, Quantity, Stamp};
+use random_market::Market;
 
 use super::Simulation;
 

@@ -4,12 +4,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::Instant;
 
-use crate::Market;
 use anyhow::{Result, anyhow, ensure};
 use bus::Slot;
 use console::Signals;
 use console::progress::Progress;
 use node::{NodeOptions, Running, Threads};
+use random_market::Market;
 use replication::SystemClock;
 use store::CursorKind;
 

@@ -1,11 +1,11 @@
 //! The venue of a simulation: what is missing of it, and how it gets into the log.
 
-use crate::venue_commands;
 use anyhow::Result;
 use engine::Engine;
 use node::venue::VenueState;
 use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Origin, Sequenced};
+use random_market::venue_commands;
 
 use super::Simulation;
 

@@ -5,8 +5,9 @@ use super::{Package, Parts, VERSION};
 use anyhow::Result;
 use std::fmt::Write;
 
-/// What `deploy/` has for a server, and where Debian has it.
-const UNIT: (&str, &str) = ("deploy/outcry.service", "usr/lib/systemd/system/outcry.service");
+/// What `packages/deploy/` has for a server, and where Debian has it.
+const UNIT: (&str, &str) =
+    ("packages/deploy/outcry.service", "usr/lib/systemd/system/outcry.service");
 
 pub(super) fn make(parts: &Parts<'_>) -> Result<Package> {
     let mut files = vec![

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use crate::serve::child::PATIENCE;
 
-const CERTIFICATE: &str = include_str!("../../feed_live/certificate.pem");
-const KEY: &str = include_str!("../../feed_live/key.pem");
+const CERTIFICATE: &str = include_str!("../feed_live/certificate.pem");
+const KEY: &str = include_str!("../feed_live/key.pem");
 
 /// Ends the server as a crash would when its own input ends, and so also when the test is gone.
 const KEEPER: &str = "\"$@\" & server=$!; cat; kill -QUIT $server; wait $server";

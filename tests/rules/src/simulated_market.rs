@@ -2,7 +2,7 @@
 
 use engine::Engine;
 use protocol::*;
-use simulation::{Market, Shape, slots, venue_commands};
+use random_market::{Market, Shape, slots, venue_commands};
 use story::{Slots, Step};
 
 const PRODUCERS: u32 = 4;

@@ -1,0 +1,85 @@
+//! Applies each command to the engine and to the model, and compares their events.
+
+use std::fmt;
+
+use engine::Engine;
+use protocol::*;
+
+use crate::model::Model;
+
+/// The engine and the model, side by side.
+pub(crate) struct Pair {
+    pub(crate) engine: Engine,
+    model: Model,
+    sequence: Sequence,
+}
+
+/// They differ.
+#[derive(Debug)]
+pub(crate) struct Difference {
+    sequence: Sequence,
+    command: Command,
+    engine: Vec<Event>,
+    model: Vec<Event>,
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "engine and model differ at {}: {:?}", self.sequence, self.command)?;
+        // From a little before the first difference on.
+        let same = self.engine.iter().zip(&self.model).take_while(|(a, b)| is_same(a, b)).count();
+        let end = self.engine.len().max(self.model.len());
+        for at in same.saturating_sub(6)..end.min(same + 30) {
+            match (self.engine.get(at), self.model.get(at)) {
+                (Some(engine), Some(model)) if is_same(engine, model) => {
+                    writeln!(f, "  both   {engine:?}")?;
+                }
+                (engine, model) => {
+                    engine.map_or(Ok(()), |event| writeln!(f, "  engine {event:?}"))?;
+                    model.map_or(Ok(()), |event| writeln!(f, "  model  {event:?}"))?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The model knows no hash of the state.
+fn is_same(engine: &Event, model: &Event) -> bool {
+    match (engine, model) {
+        (Event::StateHashed(engine), Event::StateHashed(model)) => {
+            engine.sequence == model.sequence
+        }
+        _ => engine == model,
+    }
+}
+
+impl Pair {
+    pub(crate) fn new() -> Pair {
+        Pair { engine: Engine::new(), model: Model::new(), sequence: Sequence(0) }
+    }
+
+    /// Applies the next command to both; gives the engine's events.
+    pub(crate) fn apply(
+        &mut self,
+        stamp: Stamp,
+        command: &Command,
+    ) -> Result<Vec<Event>, Box<Difference>> {
+        self.sequence = self.sequence.next();
+        let sequence = self.sequence;
+        let mut events = Vec::new();
+        self.engine.apply(&Sequenced { sequence, stamp, command }, &mut events);
+        let expected = self.model.apply(sequence, stamp, command);
+        let same = events.len() == expected.len()
+            && events.iter().zip(&expected).all(|(engine, model)| is_same(engine, model));
+        match same {
+            true => Ok(events),
+            false => Err(Box::new(Difference {
+                sequence,
+                command: command.clone(),
+                engine: events,
+                model: expected,
+            })),
+        }
+    }
+}
