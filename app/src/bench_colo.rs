@@ -10,10 +10,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::Signals;
 use clients::probe::{self, ProbeOptions};
 use clients::{Latencies, Percentiles, PercentilesHeading};
 use colo::{Session, Update};
-use console::Signals;
 use drill::Venue;
 use protocol::command::OrderRequest;
 use protocol::{OrderId, Quantity, SCALE, Side};

@@ -9,8 +9,8 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use chronicle::moment::Moment;
-use chronicle::replay;
+use inspect::moment::Moment;
+use inspect::replay;
 use node::Part;
 use node::offline::Folder;
 use node::seal::random_bytes;

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use chronicle::moment::Moment;
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use inspect::moment::Moment;
 
-use console::open::path_parser;
+use cli_support::open::path_parser;
 
 use drill::{DrillBot, Failover};
 

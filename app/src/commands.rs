@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
-use console::Signals;
+use cli_support::Signals;
 use engine::Engine;
 use gateway::exchange_info;
 use node::offline::Folder;

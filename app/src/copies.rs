@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use chronicle::moment::Moment;
+use inspect::moment::Moment;
 use node::Part;
 use node::offline::Folder;
 use node::seal::random_bytes;

@@ -6,7 +6,7 @@ use std::io;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use console::open;
+use cli_support::open;
 use gateway::exchange_info::shape::FILTERS;
 use gateway::exchange_info::{
     EXCHANGE_INFO_BYTES_MAX, ImportError, Imported, import_bytes, to_toml,

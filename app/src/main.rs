@@ -9,11 +9,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use chronicle::explain::{self, Form};
-use chronicle::state::Wanted;
-use chronicle::{diff, state, verify};
 use clap::Parser;
-use console::Signals;
+use cli_support::Signals;
+use inspect::explain::{self, Form};
+use inspect::state::Wanted;
+use inspect::{diff, state, verify};
 use outcry::cli::{Bench, Capture, Cli, ClusterCommand, Command, Drill, Run};
 use outcry::feed::{self, Feed};
 use outcry::{
@@ -47,8 +47,8 @@ fn main() -> ExitCode {
 }
 
 fn code_of(error: &anyhow::Error) -> u8 {
-    match error.downcast_ref::<operations::Error>() {
-        Some(operations::Error::Invalid { .. }) => BAD_INPUT,
+    match error.downcast_ref::<workload::Error>() {
+        Some(workload::Error::Invalid { .. }) => BAD_INPUT,
         _ if bus::is_of_shared_file(error) => bus::MEMORY_GONE as u8,
         _ => 1,
     }
@@ -141,7 +141,7 @@ fn run(command: Command) -> Result<bool> {
             bench_colo::run(&args, &signals()?, out).map(|()| true)?
         }
         Command::Bench(Bench::Engine(args)) => {
-            operations::bench_engine(&args.ops, args.book_only, out).map(|()| true)?
+            workload::bench_engine(&args.ops, args.book_only, out).map(|()| true)?
         }
         Command::ReplayCapture(Capture::CmeMbo { files }) => captures::cme_mbo(&files, out)?,
     };

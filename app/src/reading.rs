@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
-use console::Signals;
-use console::open::path_parser;
-use console::progress::Progress;
+use cli_support::Signals;
+use cli_support::open::path_parser;
+use cli_support::progress::Progress;
 use protocol::date::days;
 use report::Target;
 use report::read;

@@ -5,10 +5,10 @@ use std::io::{self, IsTerminal, Write, stdout};
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use cli_support::Signals;
+use cli_support::open::Variables;
 use clients::http;
 use clients::top::{self, Place};
-use console::Signals;
-use console::open::Variables;
 use serde_json::Value;
 
 use crate::cli;

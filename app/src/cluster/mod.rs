@@ -14,7 +14,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use console::Signals;
+use cli_support::Signals;
 use drill::{Contacts, Standing};
 use rustix::process::Signal;
 use toml::Table;

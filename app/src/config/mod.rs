@@ -32,8 +32,8 @@ use reader::{Document, Section};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use console::open;
-use console::open::Kind;
+use cli_support::open;
+use cli_support::open::Kind;
 
 /// The largest configuration file.
 pub const CONFIG_BYTES_MAX: u64 = 64 << 20;

@@ -26,7 +26,7 @@ use feed::shell::{FeedOptions, Listener, Market};
 use marketdata::FEED_SOURCES_MAX;
 
 pub use captures::feeds::{Replay, replay};
-use console::Signals;
+use cli_support::Signals;
 pub use record::{Record, record};
 pub use watch::{Watch, watch};
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use console::Signals;
+use cli_support::Signals;
 use feed::escaped::Escaped;
 use feed::shell::record::{Line, RecordOptions};
 use feed::shell::tape::Tape;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow};
-use console::Signals;
+use cli_support::Signals;
 use feed::adapter::Trade;
 use feed::escaped::Escaped;
 use feed::log::{FeedLog, FeedLogOptions};

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use console::Signals;
+use cli_support::Signals;
 use feed::log::{FeedLog, FeedLogOptions};
 use feed::shell::clock::now_ns;
 use feed::shell::{Failure, Listener};

@@ -6,9 +6,9 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use chronicle::moment::parse_time;
 use clap::{ArgGroup, Args, Subcommand};
-use console::open::path_parser;
+use cli_support::open::path_parser;
+use inspect::moment::parse_time;
 use marketdata::mirror::{CLOCK_MAX, Speed};
 use protocol::{MILLISECOND_NS, Stamp};
 
@@ -87,10 +87,10 @@ pub struct Recordings {
 pub fn market(command: Market, report: &mut dyn Write) -> Result<()> {
     match command {
         Market::Info(Recordings { files, symbol }) => {
-            recorded::info(&files, &recorded::Options { symbols: symbol }, report)
+            recordings::info(&files, &recordings::Options { symbols: symbol }, report)
         }
         Market::Convert { recordings: Recordings { files, symbol }, out } => {
-            recorded::convert(&files, &recorded::Options { symbols: symbol }, &out, report)
+            recordings::convert(&files, &recordings::Options { symbols: symbol }, &out, report)
         }
     }
 }

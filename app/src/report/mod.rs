@@ -8,8 +8,8 @@ use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result};
 use bus::Readers;
-use console::Signals;
-use console::progress::Progress;
+use cli_support::Signals;
+use cli_support::progress::Progress;
 use node::offline::Folder;
 use node::{NodeFile, Place, lower_priority, runtime_folder};
 use report::{Beginning, Done, Order, Source, Target, Watch, follow};

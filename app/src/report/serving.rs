@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 use bus::Readers;
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use node::{Place, lower_priority};
 use report::{Beginning, Order, Source, Target, Watch, follow};
 

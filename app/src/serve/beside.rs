@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use bus::{Bus, Guest};
-use console::Signals;
+use cli_support::Signals;
 use gateway::{Alarm, Role, Views};
 use node::StageTimes;
 use node::seal::Sealer;

@@ -5,15 +5,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use chronicle::moment::utc;
 use feed::escaped::Escaped;
 use feed::shell::clock::now_ns;
 use feed::step::{Detail, Listing};
 use gateway::options::Time;
+use inspect::moment::utc;
 use mirror::{Board, Rounds, Steps};
 use node::offline::Folder;
 use protocol::{InstrumentDefinition, Stamp};
-use recorded::Recording;
+use recordings::Recording;
 
 use crate::cli;
 use crate::config::{Config, Instrument, Source};
@@ -118,7 +118,7 @@ fn add_instruments(
 }
 
 fn open_recording(markets: &Markets) -> Result<(Vec<Listing>, Rounds)> {
-    let options = recorded::Options { symbols: markets.symbol.clone() };
+    let options = recordings::Options { symbols: markets.symbol.clone() };
     let recording = Recording::open(&markets.market, &options)?;
     recording.warnings().iter().for_each(|warning| eprintln!("outcry: {}", Escaped(warning)));
     let from = markets.from.unwrap_or_default().max(recording.start());

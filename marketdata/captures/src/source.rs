@@ -7,8 +7,8 @@ use std::fmt::Display;
 use std::io::{BufRead, Read};
 use std::path::Path;
 
-use console::open;
-use console::open::{Archive, Kind, Stream};
+use cli_support::open;
+use cli_support::open::{Archive, Kind, Stream};
 
 /// The longest line that is read, in bytes.
 const LINE_LENGTH_MAX: u64 = 1 << 20;

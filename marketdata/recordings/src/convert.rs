@@ -6,8 +6,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use console::open::home;
-use console::progress::Progress;
+use cli_support::open::home;
+use cli_support::progress::Progress;
 use feed::escaped::Escaped;
 
 use crate::compact::Writer;

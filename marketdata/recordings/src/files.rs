@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use captures::steps::Kind as Capture;
-use console::open::{Archive, Kind, home};
+use cli_support::open::{Archive, Kind, home};
 
 use crate::formats::Format;
 use crate::input::Input;

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use feed::escaped::Escaped;
 use feed::step::{Change, Detail, Listing, Step};
 use protocol::MINUTE_NS;

@@ -5,7 +5,7 @@ use std::io::Read;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use console::open::{self, Archive, Stream};
+use cli_support::open::{self, Archive, Stream};
 use feed::escaped::Escaped;
 
 /// What of a file tells its kind.

@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 
 use anyhow::{Context, Result, anyhow, bail};
 use bus::Readers;
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use engine::Engine;
 use protocol::{EVENT_SCHEMA, Event};
 use replication::Durability;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use operations::{BUY, Kind, Operation, Outcome, Refused, Subject};
+use workload::{BUY, Kind, Operation, Outcome, Refused, Subject};
 
 /// Orders of one price, oldest first: id and what remains.
 type Queue = VecDeque<(u64, u64)>;

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use bus::Readers;
 use clap::Parser;
 use node::{Links, Node, NodeOptions, Running, Seat, View, Waiting, begin_cluster};
-use operations::QUANTILE_NAMES;
 use outcry::cluster::Port;
 use replication::{Clock, Durability, LinkKey, NodeId, SystemClock};
 use store::CursorKind;
+use workload::QUANTILE_NAMES;
 
 use crate::figures::{Figures, median};
 use crate::pipeline_bench::{self, Folders, RING_BYTES, Sender, drive, hash_behind, threads};

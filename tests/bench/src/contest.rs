@@ -4,10 +4,10 @@ use std::io::{IsTerminal, stderr};
 use std::path::Path;
 use std::thread::available_parallelism;
 
-use operations::{
+use replication::Durability;
+use workload::{
     BookAlone, FullEngine, OperationFile, Operations, Outcome, Stopwatch, Subject, Timing, replay,
 };
-use replication::Durability;
 
 use crate::book::Book;
 use crate::figures::{Figures, grouped};

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clients::memory_bytes;
-use operations::{
+use random_market::Shape;
+use workload::{
     BUY, CHUNK, Exchange, Kind, Operation, QUANTILE_NAMES, Stopwatch, Timing, Translator, clock_ns,
 };
-use random_market::Shape;
 
 use crate::contest::{self, Contest, Contestant};
 use crate::figures::{Figures, grouped};
@@ -185,7 +185,7 @@ mod tests {
     use super::*;
     use crate::book::Book;
     use crate::workload::Workload;
-    use operations::{BookAlone, FullEngine, replay};
+    use workload::{BookAlone, FullEngine, replay};
 
     #[test]
     fn naive_book_our_book_and_our_engine_trade_alike() {

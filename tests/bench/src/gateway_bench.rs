@@ -375,7 +375,7 @@ pub fn serve(folder: &Path, durability: &str, settings: Vec<String>) -> Result<(
         ready_file: Some(folder.join("ready")),
         with_parent: false,
     };
-    Ok(outcry::serve::serve(&serve, &Default::default(), &console::Signals::default())?)
+    Ok(outcry::serve::serve(&serve, &Default::default(), &cli_support::Signals::default())?)
 }
 
 /// The hidden command `echo`: axum and nothing else; answers of the size of ours.

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use clap::Args;
 use clients::http;
-use recorded::Recording;
+use recordings::Recording;
 
 use crate::figures::{grouped, median};
 use crate::site::{Process, Site};
@@ -39,7 +39,7 @@ pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
         .recording
         .clone()
         .unwrap_or_else(|| test_support::recordings_folder().join(RECORDING));
-    let recording = Recording::open(std::slice::from_ref(&file), &recorded::Options::default())?;
+    let recording = Recording::open(std::slice::from_ref(&file), &recordings::Options::default())?;
     let played = ["--market", file.to_str().ok_or("the name is no text")?, "--lockstep"];
     tell(&machine::describe());
     let (mut alone, mut whole, mut counts) = (Vec::new(), Vec::new(), [0; 3]);

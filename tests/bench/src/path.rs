@@ -5,9 +5,9 @@ use std::slice;
 use std::time::{Duration, Instant};
 
 use node::{Node, Running, Waiting};
-use operations::{Operation, Outcome, Refused, Subject, Translator};
 use protocol::Command;
 use replication::Durability;
+use workload::{Operation, Outcome, Refused, Subject, Translator};
 
 use crate::Result;
 use crate::figures::{Figures, histogram};
@@ -161,7 +161,7 @@ impl Subject for OneThread {
 mod tests {
     use super::*;
     use crate::workload::Mix;
-    use operations::{Stopwatch, Timing, replay};
+    use workload::{Stopwatch, Timing, replay};
 
     #[test]
     fn what_went_through_the_path_traded_alike() {

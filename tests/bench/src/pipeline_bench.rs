@@ -10,11 +10,11 @@ use std::time::{Duration, Instant};
 use bus::{EventReader, Readers, Slot, Waker};
 use clients::CpuTime;
 use node::{Node, NodeOptions, Running, Threads, Waiting};
-use operations::QUANTILE_NAMES;
 use protocol::{Command, Event, Stamp};
 use random_market::Shape;
 use replication::{Durability, SystemClock};
 use tempfile::TempDir;
+use workload::QUANTILE_NAMES;
 
 use crate::figures::{Figures, histogram};
 use crate::tape::{Length, Tape};

@@ -3,9 +3,9 @@
 use std::time::Instant;
 
 use clap::Parser;
+use cli_support::Signals;
+use cli_support::progress::per_second;
 use clients::CpuTime;
-use console::Signals;
-use console::progress::per_second;
 use outcry::cli::{Cli, Command, Run};
 use report::{Target, tables};
 

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use operations::{BUY, CHUNK, Chunk, Error, Kind, Operation, Operations, Outcome, SELL, See};
+use workload::{BUY, CHUNK, Chunk, Error, Kind, Operation, Operations, Outcome, SELL, See};
 
 use clap::ValueEnum;
 

@@ -65,8 +65,7 @@ fn a_node_its_next_start_and_replays_stop_a_cascade_at_the_same_event() {
     let live = (node.apply.engine().last_sequence().0, node.apply.events_hash());
     drop(node);
 
-    let replayed =
-        chronicle::replay::replay(&options.data, u64::MAX, true, &mut Vec::new()).unwrap();
+    let replayed = inspect::replay::replay(&options.data, u64::MAX, true, &mut Vec::new()).unwrap();
     assert_eq!((replayed.sequence, replayed.events_hash), live);
 
     let then = Folder::open(&options.data).unwrap().at(sequence).unwrap();

@@ -4,12 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use chronicle::diff::diff;
-use chronicle::moment::Moment;
-use chronicle::replay::{Outcome, replay};
-use chronicle::state::{Wanted, state};
-use chronicle::verify::verify;
 use clap::Parser;
+use inspect::diff::diff;
+use inspect::moment::Moment;
+use inspect::replay::{Outcome, replay};
+use inspect::state::{Wanted, state};
+use inspect::verify::verify;
 use node::offline::Folder;
 use outcry::bundle;
 use outcry::cli::{Cli, Command};

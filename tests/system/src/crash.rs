@@ -14,7 +14,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use console::Signals;
+use cli_support::Signals;
 use node::Node;
 use node::offline::Folder;
 use protocol::event::CommandAnswered;
@@ -154,9 +154,9 @@ fn check(folder: &Path, durability: Durability, answers: &BTreeMap<u64, Answer>)
     });
     assert_eq!(wanted.next(), None, "an acknowledged command is gone");
     let mut story = Vec::new();
-    chronicle::replay::replay(&options.data, u64::MAX, true, &mut story).unwrap();
+    inspect::replay::replay(&options.data, u64::MAX, true, &mut story).unwrap();
     let mut report = Vec::new();
-    let is_whole = chronicle::verify::verify(&options.data, &mut report).unwrap();
+    let is_whole = inspect::verify::verify(&options.data, &mut report).unwrap();
     assert!(is_whole, "{}", String::from_utf8_lossy(&report));
 }
 

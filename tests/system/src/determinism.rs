@@ -9,7 +9,7 @@
 
 use std::process;
 
-use console::Signals;
+use cli_support::Signals;
 use engine::Engine;
 use protocol::command::{DefineInstrument, GatewayJoined, NewOrder, OrderRequest};
 use protocol::*;

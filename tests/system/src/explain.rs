@@ -8,8 +8,8 @@ mod the_page;
 use std::path::PathBuf;
 
 use bus::{Seen, Slot};
-use chronicle::explain::{Form, explain, explain_json};
 use engine::RULES_VERSION;
+use inspect::explain::{Form, explain, explain_json};
 use node::Node;
 use protocol::command::{GatewayJoined, Genesis};
 use protocol::*;

@@ -4,7 +4,7 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
-use console::Signals;
+use cli_support::Signals;
 use node::Node;
 use node::offline::Folder;
 use replication::{Durability, SystemClock, VirtualClock};
@@ -53,7 +53,7 @@ impl Finished {
 
     fn report(&self) -> (bool, String) {
         let mut report = Vec::new();
-        let is_whole = chronicle::verify::verify(&self.data, &mut report).unwrap();
+        let is_whole = inspect::verify::verify(&self.data, &mut report).unwrap();
         (is_whole, String::from_utf8(report).unwrap())
     }
 }
@@ -204,7 +204,7 @@ fn a_replay_does_not_pass_over_damage() {
     let file = &finished.log_files()[1];
     change(file, |bytes| bytes[20_000] ^= 1);
     let mut text = Vec::new();
-    let error = chronicle::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap_err();
+    let error = inspect::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap_err();
     assert!(format!("{error:#}").contains("offset"), "{error:#}");
 }
 
@@ -216,7 +216,7 @@ fn a_long_log_is_replayed_in_order_and_checked_to_its_end() {
     options.segment_bytes = 4 << 20;
     let lockstep = Lockstep::open(&small(10, 90_000), &options, None).unwrap();
     let live = lockstep.finish(&Signals::default()).unwrap().outcome;
-    let replay = |to| chronicle::replay::replay(&options.data, to, true, &mut Vec::new());
+    let replay = |to| inspect::replay::replay(&options.data, to, true, &mut Vec::new());
     assert_eq!(replay(u64::MAX).unwrap(), live);
     let (part, then) = (replay(20_000).unwrap(), Folder::open(&options.data).unwrap().at(20_000));
     assert_eq!((part.sequence, part.state_hash), (20_000, then.unwrap().state_hash()));
@@ -227,7 +227,7 @@ fn a_long_log_is_replayed_in_order_and_checked_to_its_end() {
     change(&last, |bytes| bytes[4_200] ^= 1);
     for (to, is_quiet) in [(u64::MAX, true), (100, true), (100, false)] {
         let mut text = Vec::new();
-        let error = chronicle::replay::replay(&options.data, to, is_quiet, &mut text).unwrap_err();
+        let error = inspect::replay::replay(&options.data, to, is_quiet, &mut text).unwrap_err();
         assert!(format!("{error:#}").contains(last.to_str().unwrap()), "{to}: {error:#}");
         assert!(text.is_empty(), "{to}: something is told of a damaged log");
     }
@@ -244,7 +244,7 @@ fn a_log_in_memory_that_is_gone_is_told() {
     assert!(kept.sequence > 0 && kept.warnings.is_empty(), "{kept:?}");
     fs::remove_dir_all(&options.shared_memory).unwrap();
     fs::create_dir_all(&options.shared_memory).unwrap();
-    assert!(chronicle::verify::verify(&options.data, &mut Vec::new()).is_err());
+    assert!(inspect::verify::verify(&options.data, &mut Vec::new()).is_err());
     let lost = open();
     assert_eq!(lost.sequence, 0);
     assert!(lost.warnings.iter().any(|warning| warning.contains("are lost")), "{lost:?}");
@@ -273,7 +273,7 @@ fn a_damaged_snapshot_is_passed_over() {
     node.settle().unwrap();
     drop(node);
     let mut text = Vec::new();
-    chronicle::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap();
+    inspect::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap();
 }
 
 #[test]
@@ -301,7 +301,7 @@ fn a_damaged_event_log_is_made_anew_from_the_commands() {
             assert!(is_whole, "case {case}: {report}");
         }
         let mut text = Vec::new();
-        chronicle::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap();
+        inspect::replay::replay(&finished.data, u64::MAX, true, &mut text).unwrap();
         let text = String::from_utf8(text).unwrap();
         assert!(text.contains(&finished.outcome), "case {case}: {text}");
     }
@@ -312,7 +312,7 @@ fn a_replay_to_a_sequence_is_the_beginning_of_the_whole() {
     let finished = finished(7);
     let story = |to| {
         let mut text = Vec::new();
-        chronicle::replay::replay(&finished.data, to, false, &mut text).unwrap();
+        inspect::replay::replay(&finished.data, to, false, &mut text).unwrap();
         String::from_utf8(text).unwrap()
     };
     let (part, whole) = (story(500), story(u64::MAX));

@@ -8,7 +8,7 @@ use std::io::Read;
 use std::path::PathBuf;
 
 use captures::feeds::{Judge, Pace, Replay, play, replay};
-use console::Signals;
+use cli_support::Signals;
 use feed::adapter::{Note, Order, Sink};
 use feed::decimal::Decimal;
 use feed::player::Player;

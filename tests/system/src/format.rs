@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use console::Signals;
+use cli_support::Signals;
 use engine::{Engine, RULES_VERSION};
 use node::offline::Folder;
 use protocol::command::{SetIdempotencyWindow, SetRules};
@@ -86,13 +86,13 @@ impl Released {
     /// What a replay of the whole log gives.
     fn replayed(&self) -> String {
         let mut text = Vec::new();
-        chronicle::replay::replay(&self.data(), u64::MAX, true, &mut text).unwrap().to_string()
+        inspect::replay::replay(&self.data(), u64::MAX, true, &mut text).unwrap().to_string()
     }
 
     #[track_caller]
     fn check_whole(&self) {
         let mut report = Vec::new();
-        let is_whole = chronicle::verify::verify(&self.data(), &mut report).unwrap();
+        let is_whole = inspect::verify::verify(&self.data(), &mut report).unwrap();
         assert!(is_whole, "{}", String::from_utf8_lossy(&report));
     }
 }

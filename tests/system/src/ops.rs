@@ -41,10 +41,10 @@ fn replay(bytes: &[u8], book_only: bool) -> Result<String, String> {
         panic!("another command");
     };
     let mut out = Vec::new();
-    match operations::bench_engine(&args.ops, args.book_only, &mut out) {
+    match workload::bench_engine(&args.ops, args.book_only, &mut out) {
         Ok(()) => Ok(String::from_utf8(out).unwrap()),
         Err(error) => {
-            let told = error.downcast_ref::<operations::Error>().map(ToString::to_string);
+            let told = error.downcast_ref::<workload::Error>().map(ToString::to_string);
             Err(told.unwrap_or_else(|| panic!("not about the file: {error:#}")))
         }
     }
@@ -67,7 +67,7 @@ fn trades_volume_and_hash_are_those_of_the_operations() {
         (CANCEL, BUY, 1, 101, 3),
         (LIMIT, SELL, 4, 90, 1),
     ];
-    let mut outcome = operations::Outcome::default();
+    let mut outcome = workload::Outcome::default();
     outcome.add(2, 4);
     outcome.add(1, 3);
     for book_only in [false, true] {

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use bus::EventReader;
-use chronicle::replay::replay;
+use inspect::replay::replay;
 use node::offline::Folder;
 use node::{Archive, NodeOptions, unarchive};
 use replication::Durability;
@@ -74,7 +74,7 @@ fn the_archive_brings_the_whole_log_back() {
     assert_eq!(unarchive(&data, &mut |_| ()).unwrap(), 0);
     assert_eq!(Folder::open(&data).unwrap().at(500).unwrap().last_sequence().0, 500);
     assert_eq!(replay(&data, u64::MAX, true, &mut Vec::new()).unwrap().events_hash, live);
-    assert!(chronicle::verify::verify(&data, &mut Vec::new()).unwrap());
+    assert!(inspect::verify::verify(&data, &mut Vec::new()).unwrap());
 }
 
 #[test]

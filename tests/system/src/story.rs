@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use chronicle::replay::{Outcome, outcome_of, replay_as_story};
-use console::Signals;
+use cli_support::Signals;
 use engine::{Engine, RULES_VERSION};
+use inspect::replay::{Outcome, outcome_of, replay_as_story};
 use node::NodeOptions;
 use protocol::command::*;
 use protocol::instrument::InstrumentDefinition;

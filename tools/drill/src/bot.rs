@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
-use console::Signals;
+use cli_support::Signals;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::audit::Audit;

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use console::Signals;
+use cli_support::Signals;
 
 use crate::fault::Fault;
 use crate::links::Rule;

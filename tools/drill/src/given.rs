@@ -18,9 +18,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::open;
 use clients::load::LoadSymbol;
 use clients::{Credentials, http};
-use console::open;
 use toml::{Table, Value};
 
 use crate::contacts::Contacts;

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use chronicle::replay::{Outcome, replay};
-use chronicle::verify::verify;
+use inspect::replay::{Outcome, replay};
+use inspect::verify::verify;
 use node::offline::Folder;
 use protocol::{Event, Records};
 use store::segment::LogKind;

@@ -35,7 +35,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
 use clap::ValueEnum;
-use console::Signals;
+use cli_support::Signals;
 
 pub use bot::bot;
 pub use contacts::{Contacts, Standing};

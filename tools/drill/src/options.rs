@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
-use console::open::path_parser;
+use cli_support::open::path_parser;
 
 use crate::fault::Faults;
 

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
+use cli_support::open::Variables;
 use clients::load::LoadSymbol;
 use clients::{Credentials, http, http::Answer};
-use console::open::Variables;
 use protocol::{Price, Quantity, SCALE};
 use serde_json::{Value, json};
 

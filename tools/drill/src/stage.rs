@@ -5,7 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
-use console::Signals;
+use cli_support::Signals;
 
 use crate::breaking::{Breaking, turn};
 use crate::check::{Finding, check};

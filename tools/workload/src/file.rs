@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Cursor, Read, Seek, SeekFrom};
 use std::path::Path;
 
-use console::open;
+use cli_support::open;
 
 use super::exchange::{PRICE_MAX, QUANTITY_MAX};
 use super::replay::{CHUNK, Chunk, Operations, See};

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use clients::Latencies;
 
-use console::progress::per_second;
+use cli_support::progress::per_second;
 
 /// Of the times that [`Stopwatch::quantiles`] gives.
 pub const QUANTILE_NAMES: [&str; 4] = ["p50", "p99", "p99.9", "p99.99"];

@@ -19,7 +19,7 @@ const ANY_ABOVE: &str = "any above";
 /// A crate uses only crates above it.
 const ROWS: &[Row] = &[
     row("common/protocol", "protocol", ""),
-    row("common/cli-support", "console", ""),
+    row("common/cli-support", "cli-support", ""),
     row("common/store", "store", "protocol"),
     row("common/bus", "bus", "protocol store"),
     row("common/story", "story", "protocol"),
@@ -29,22 +29,22 @@ const ROWS: &[Row] = &[
     row(
         "replication/node",
         "node",
-        "protocol console store bus story engine sequencer replication",
+        "protocol cli-support store bus story engine sequencer replication",
     ),
     row("marketdata/views", "marketdata", "protocol"),
     row("marketdata/feed", "feed", "protocol store marketdata"),
     row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
-    row("marketdata/captures", "captures", "protocol console engine marketdata feed"),
-    row("marketdata/recordings", "recorded", "protocol console feed captures"),
+    row("marketdata/captures", "captures", "protocol cli-support engine marketdata feed"),
+    row("marketdata/recordings", "recordings", "protocol cli-support feed captures"),
     row("gateway/accounts", "accounts", "protocol"),
     row("gateway/server", "gateway", "protocol marketdata accounts"),
     row("gateway/fanout", "fanout", "protocol bus marketdata gateway"),
     row("clients/bots", "clients", "protocol"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("tools/report", "report", "protocol store bus marketdata accounts"),
-    row("tools/inspect", "chronicle", "protocol console store story engine node marketdata"),
+    row("tools/inspect", "inspect", "protocol cli-support store story engine node marketdata"),
     row("tools/random-market", "random-market", "protocol story engine"),
-    row("tools/workload", "operations", "protocol console engine clients"),
+    row("tools/workload", "workload", "protocol cli-support engine clients"),
     row("tools/simulation", "simulation", ANY_ABOVE),
     row("tools/drill", "drill", ANY_ABOVE),
     row("app", "outcry", ANY_ABOVE),
@@ -77,13 +77,10 @@ const ENGINE_CLOSURE: &[&str] = &["engine", "protocol", "hashbrown", "rkyv", "xx
 const ENGINE_FEATURES_REFUSED: &[&str] = &["default", "std", "default-hasher", "rayon"];
 /// Third-party packages, and the only crates that may use them.
 const ONLY_IN: &[(&str, &str)] = &[
-    (
-        "serde_json",
-        "outcry gateway feed report clients system-tests xtask chronicle captures drill",
-    ),
+    ("serde_json", "outcry gateway feed report clients system-tests xtask inspect captures drill"),
     (
         "anyhow",
-        "outcry xtask bus colo console node chronicle captures drill operations recorded mirror simulation",
+        "outcry xtask bus colo cli-support node inspect captures drill workload recordings mirror simulation",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.

@@ -1,6 +1,6 @@
 //! Values as people write them.
 
-use console::open::home;
+use cli_support::open::home;
 use gateway::binance::streams::Relay;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};

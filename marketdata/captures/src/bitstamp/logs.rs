@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use console::open::Kind;
+use cli_support::open::Kind;
 use feed::step::Listing;
 use protocol::{MILLISECOND_NS, Price, Quantity};
 

@@ -18,7 +18,7 @@ use super::report::{Progress, Report};
 use super::source::Lines;
 use anyhow::Result;
 use causes::{Cause, Print};
-use console::open::Kind;
+use cli_support::open::Kind;
 use protocol::{Price, Quantity};
 use replay::{Fill, Replay};
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use super::super::source::Lines;
 use super::columns::{Cells, Columns, number, time};
 use anyhow::{Result, bail};
-use console::open::Kind;
+use cli_support::open::Kind;
 use protocol::{Price, Quantity, SCALE, Side};
 use std::collections::VecDeque;
 use std::fmt;

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow, ensure};
-use console::open::Kind;
+use cli_support::open::Kind;
 use feed::step::Listing;
 use protocol::{Price, SCALE};
 

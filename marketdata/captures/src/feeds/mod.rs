@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, ValueEnum};
-use console::Signals;
+use cli_support::Signals;
 use feed::adapter::{Depth, Note, Order, Quote, Read, Sink};
 use feed::book::Scales;
 use feed::decimal::{Decimal, write_count};

@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use console::open;
+use cli_support::open;
 use feed::adapter::{Order, Sink, Trade};
 use feed::player::Player;
 use feed::recordings::{Recorded, Recordings, What};

@@ -6,7 +6,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
-use console::open;
+use cli_support::open;
 use feed::book::Scales;
 use feed::bundle;
 use feed::decimal::Decimal;

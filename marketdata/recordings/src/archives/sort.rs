@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::vec;
 
 use anyhow::{Context, Error, Result};
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use protocol::Side;
 
 use crate::formats::row::{Event, Name, Reader, Row};

@@ -1,7 +1,7 @@
 //! One file of a public archive: its rows in the order of time, up to the first that is wrong.
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use feed::escaped::Escaped;
 use feed::time::SECOND_NS;
 

@@ -1,7 +1,7 @@
 //! hftbacktest's events, as its local side sees them: records of version 2, and the table of version 1.
 
 use anyhow::{Context, Result, anyhow};
-use console::open::Stream;
+use cli_support::open::Stream;
 use protocol::Side;
 
 use super::npy::{Array, Field};

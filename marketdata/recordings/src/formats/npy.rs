@@ -3,7 +3,7 @@
 use std::io::{ErrorKind, Read};
 
 use anyhow::{Context, Result, bail, ensure};
-use console::open::Stream;
+use cli_support::open::Stream;
 
 use super::number::Binary;
 

@@ -3,7 +3,7 @@
 use std::io::{self, Chain, Cursor, Read, Take};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use console::open::Stream;
+use cli_support::open::Stream;
 use csv::{ByteRecord, ReaderBuilder, Terminator};
 use feed::escaped::Escaped;
 

@@ -1,7 +1,7 @@
 //! lobster has limit, market and cancel. An IOC is a limit whose rest is canceled, a replace a cancel and
 //! a limit with the same id.
 
-use operations::{BUY, Kind, Operation, Outcome, Refused, Subject};
+use workload::{BUY, Kind, Operation, Outcome, Refused, Subject};
 use lobster::{OrderBook, OrderEvent, OrderType, Side};
 
 #[derive(Default)]

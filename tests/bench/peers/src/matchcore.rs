@@ -6,7 +6,7 @@
 
 use std::collections::HashMap;
 
-use operations::{BUY, Kind, Operation, Outcome, Refused, Subject};
+use workload::{BUY, Kind, Operation, Outcome, Refused, Subject};
 use matchcore::*;
 
 pub struct Peer {

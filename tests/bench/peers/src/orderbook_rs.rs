@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use operations::{BUY, Kind, Operation, Outcome, Refused, Subject};
+use workload::{BUY, Kind, Operation, Outcome, Refused, Subject};
 use orderbook_rs::{OrderBook, TradeResult};
 use pricelevel::{Id, OrderUpdate, Price, Quantity, Side, TimeInForce};
 

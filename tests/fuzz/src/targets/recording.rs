@@ -4,7 +4,7 @@
 use std::slice::from_ref;
 
 use feed::step::Step;
-use recorded::{Options, Recording};
+use recordings::{Options, Recording};
 
 use crate::Target;
 use crate::feedback::note;
@@ -81,7 +81,7 @@ fn played(file: &Scratch) -> Option<Vec<Step>> {
 
 fn converted(file: &Scratch) -> Scratch {
     let to = Scratch::new();
-    let done = recorded::convert(from_ref(&file.path), &options(), &to.path, &mut Vec::new());
+    let done = recordings::convert(from_ref(&file.path), &options(), &to.path, &mut Vec::new());
     done.expect("what plays can be converted");
     to
 }

@@ -11,7 +11,7 @@ use feed::session::{SessionOptions, Source};
 use feed::step::{Change, Listing, Step};
 use protocol::mirror::{MirrorPolicy, UpdateScope};
 use protocol::{Event, FeedEvent, Price, Quantity, Side};
-use recorded::Recording;
+use recordings::Recording;
 
 use super::exchange::Exchange;
 use super::policies::{compare, policies};
@@ -48,7 +48,7 @@ fn open(
 ) -> Option<(Vec<PathBuf>, Vec<Listing>, impl Iterator<Item = Step> + use<>)> {
     let paths: Vec<_> = names.iter().map(|name| recording(name)).collect::<Option<_>>()?;
     println!("{names:?}");
-    let opened = Recording::open(&paths, &recorded::Options::default()).unwrap();
+    let opened = Recording::open(&paths, &recordings::Options::default()).unwrap();
     Some((
         paths,
         opened.listings().to_vec(),

@@ -5,8 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::thread;
 
-use chronicle::replay::Outcome;
 use clients::{Credentials, http};
+use inspect::replay::Outcome;
 use serde_json::Value;
 use store::LogKind;
 use store::segment;
@@ -65,9 +65,9 @@ fn start_all(settings: &[Setting]) -> Vec<Server> {
 /// Where the whole log leads, from the oldest snapshot that is left.
 fn outcome(setting: &Setting, end: u64) -> Outcome {
     let mut report = Vec::new();
-    let is_whole = chronicle::verify::verify(&setting.data(), &mut report).unwrap();
+    let is_whole = inspect::verify::verify(&setting.data(), &mut report).unwrap();
     assert!(is_whole, "{}", String::from_utf8_lossy(&report));
-    chronicle::replay::replay(&setting.data(), end, true, &mut Vec::new()).unwrap()
+    inspect::replay::replay(&setting.data(), end, true, &mut Vec::new()).unwrap()
 }
 
 #[test]

@@ -14,7 +14,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use console::Signals;
+use cli_support::Signals;
 use outcry::cli::{self, Cli};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;

@@ -176,7 +176,7 @@ fn check(settings: &[Setting], answered: &BTreeMap<String, u64>) {
     let mut ends = Vec::new();
     for data in settings.iter().map(Setting::data) {
         let mut report = Vec::new();
-        let is_whole = chronicle::verify::verify(&data, &mut report).unwrap();
+        let is_whole = inspect::verify::verify(&data, &mut report).unwrap();
         assert!(is_whole, "{}", String::from_utf8_lossy(&report));
         let opened = Folder::open(&data).unwrap();
         let (end, mut accepted) = (opened.end(LogKind::Events).unwrap(), BTreeMap::new());
@@ -191,12 +191,12 @@ fn check(settings: &[Setting], answered: &BTreeMap<String, u64>) {
         for (id, order) in answered {
             assert_eq!(accepted.get(id), Some(order), "{id} in {}", data.display());
         }
-        let outcome = chronicle::replay::replay(&data, u64::MAX, true, &mut Vec::new()).unwrap();
+        let outcome = inspect::replay::replay(&data, u64::MAX, true, &mut Vec::new()).unwrap();
         ends.push(outcome.sequence);
     }
     let end = ends.into_iter().min().unwrap();
     let outcome = |setting: &Setting| {
-        chronicle::replay::replay(&setting.data(), end, true, &mut Vec::new()).unwrap()
+        inspect::replay::replay(&setting.data(), end, true, &mut Vec::new()).unwrap()
     };
     let outcomes: Vec<_> = settings.iter().map(outcome).collect();
     assert!(outcomes.iter().all(|it| *it == outcomes[0]), "{outcomes:?}");

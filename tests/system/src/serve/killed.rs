@@ -295,7 +295,7 @@ impl Promised {
         self.check(&server, true);
         server.stop();
         let mut report = Vec::new();
-        let is_whole = chronicle::verify::verify(&setting.data(), &mut report).unwrap();
+        let is_whole = inspect::verify::verify(&setting.data(), &mut report).unwrap();
         assert!(is_whole, "{}", String::from_utf8_lossy(&report));
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use clap::Parser;
-use console::Signals;
+use cli_support::Signals;
 use outcry::cli::{self, Cli};
 use serde_json::json;
 

@@ -25,7 +25,7 @@ use engine::{Engine, RULES_VERSION};
 use protocol::OrderId;
 use protocol::command::ClientOrderId;
 
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use life::{At, Life};
 use node::offline::{Beginning, Folder, load};
 use search::Search;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use engine::Engine;
 use node::offline::{Beginning, Commands, Folder};
 use protocol::command::{NewOrder, NewOrderWithTerms, OrderRequest, OrderTerms};

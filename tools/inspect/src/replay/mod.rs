@@ -16,7 +16,7 @@ use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use protocol::{Event, Records, RollingHash, Sequenced};
 use store::segment::LogKind;
 
-use console::progress::Progress;
+use cli_support::progress::Progress;
 use node::EventsHash;
 use node::offline::{Beginning, Folder};
 pub use story::Outcome;

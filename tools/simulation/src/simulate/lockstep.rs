@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use anyhow::Result;
-use console::Signals;
-use console::progress::Progress;
+use cli_support::Signals;
+use cli_support::progress::Progress;
 use node::venue::set_up;
 use node::{Node, NodeOptions};
 use replication::VirtualClock;

@@ -19,9 +19,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use bus::{EventReader, Slot, Waker};
-use chronicle::replay::{Outcome, outcome_of};
-use console::progress::per_second;
+use cli_support::progress::per_second;
 use engine::OpenOrder;
+use inspect::replay::{Outcome, outcome_of};
 use node::venue::VenueState;
 use node::{Node, NodeOptions};
 use protocol::Command;

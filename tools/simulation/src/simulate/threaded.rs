@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use anyhow::{Result, anyhow, ensure};
 use bus::Slot;
-use console::Signals;
-use console::progress::Progress;
+use cli_support::Signals;
+use cli_support::progress::Progress;
 use node::{NodeOptions, Running, Threads};
 use random_market::Market;
 use replication::SystemClock;

@@ -173,7 +173,7 @@ fn bitstamps_steps_have_the_trades_of_its_replay() {
 #[test]
 fn an_order_of_cme_joins_a_queue_only_by_a_row_of_its_own() {
     let Some(paths) = files("cme-mbo", &["esh4_20231225_part1.csv.gz"]) else { return };
-    let mut lines = Lines::open(&paths[0], console::open::Kind::CmeMbo).unwrap();
+    let mut lines = Lines::open(&paths[0], cli_support::open::Kind::CmeMbo).unwrap();
     let (mut rows, mut event) = (HashMap::<(String, String), u32>::new(), Vec::new());
     while let Some(line) = lines.next().unwrap() {
         let cells: Vec<&str> = line.split(',').collect();

@@ -167,5 +167,5 @@ fn an_exchange_mirrors_another_and_never_has_a_wrong_book() {
         let found = truth.range(from..).find(|it| it.1 == book);
         from = *found.unwrap_or_else(|| panic!("the source never had book {id}")).0;
     }
-    assert!(chronicle::verify::verify(&mirror.data(), &mut Vec::new()).unwrap());
+    assert!(inspect::verify::verify(&mirror.data(), &mut Vec::new()).unwrap());
 }

@@ -86,8 +86,8 @@ fn run_bot(seed: &str) -> String {
         (&json!("13.29"), &json!(26_010))
     );
     server.stop();
-    assert!(chronicle::verify::verify(&setting.data(), &mut Vec::new()).unwrap());
-    chronicle::replay::replay(&setting.data(), u64::MAX, true, &mut Vec::new()).unwrap().to_string()
+    assert!(inspect::verify::verify(&setting.data(), &mut Vec::new()).unwrap());
+    inspect::replay::replay(&setting.data(), u64::MAX, true, &mut Vec::new()).unwrap().to_string()
 }
 
 #[test]

@@ -195,7 +195,7 @@ fn orders_in(data: &Path) -> BTreeMap<String, Logged> {
 fn check(data: &Path, answers: &[PathBuf]) -> u64 {
     let mut report = Vec::new();
     assert!(
-        chronicle::verify::verify(data, &mut report).unwrap(),
+        inspect::verify::verify(data, &mut report).unwrap(),
         "{}",
         String::from_utf8_lossy(&report)
     );

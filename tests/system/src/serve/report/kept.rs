@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use clap::Parser;
-use console::Signals;
+use cli_support::Signals;
 use outcry::cli::{Cli, Command, Run};
 use report::read::export::Format;
 use report::read::form::Form;
