@@ -1,5 +1,7 @@
 //! Recorded order flow of real exchanges through the real engine.
 
+use std::path::Path;
+
 use test_support::recording;
 
 #[track_caller]

@@ -4,7 +4,9 @@ use std::fmt::Write;
 
 use report::tables::{Kind, TABLES, Table};
 
-use crate::pages::{read, root};
+use test_support::root;
+
+use crate::pages::read;
 
 const TABLES_BEGIN: &str = "\n## Tables\n\n";
 const TABLES_END: &str = "\n## What happens when\n";

@@ -135,9 +135,10 @@ pub(super) fn check_calendar(calendar: &Calendar) -> Refusable {
     refuse_any(wrong, None)
 }
 
+#[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model_equals_engine::Pair;
+    use crate::pair::Pair;
     use protocol::instrument::Symbol;
 
     /// An engine and a model with one instrument, and the number of the next command.

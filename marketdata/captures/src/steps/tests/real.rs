@@ -1,7 +1,6 @@
 //! Recordings of real exchanges, in the folder that `OUTCRY_CAPTURES` names or beside the repository.
 
 use std::collections::HashSet;
-use std::path::Path;
 
 use feed::adapter::Collected;
 use feed::player::Player;
