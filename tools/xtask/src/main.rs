@@ -3,8 +3,10 @@
 #![allow(clippy::print_stdout, reason = "a tool talks to its terminal")]
 
 mod ci;
+mod cycles;
 mod dependencies;
 mod files;
+mod imports;
 mod neighbours;
 mod package;
 mod release;

@@ -119,6 +119,22 @@ pub(crate) fn words(text: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
+/// Words and punctuation with their offsets. `::` and `..` are one token each.
+pub(crate) fn tokens(code: &str) -> impl Iterator<Item = (usize, &str)> {
+    let mut at = 0;
+    std::iter::from_fn(move || {
+        let rest = code[at..].trim_start();
+        let length = match rest.as_bytes() {
+            [] => return None,
+            [b':', b':', ..] | [b'.', b'.', ..] => 2,
+            bytes => bytes.iter().take_while(|byte| in_word(**byte)).count().max(1),
+        };
+        let start = code.len() - rest.len();
+        at = start + length;
+        Some((start, &rest[..length]))
+    })
+}
+
 /// Offsets of literals such as `1.5` and `1e9`; not ranges, nor `pair.0.1`, nor `0x1e9`.
 pub(crate) fn float_literals(code: &str) -> impl Iterator<Item = usize> {
     let bytes = code.as_bytes();

@@ -1,7 +1,7 @@
-//! The tree's structure: no dependencies that nobody uses, no engine without checked sums, no long files, and
-//! circles of modules that may only get fewer.
+//! Checks of the tree's structure: the top-level folders, unused dependencies, overflow checks for the engine,
+//! and the length of files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use toml::Table;
 
@@ -11,9 +11,19 @@ use crate::source::words;
 /// Longer files are split.
 const FILE_LINES_MAX: usize = 800;
 
-/// Modules of a crate that use one another in a circle, by crate. The numbers only go down.
-const IN_CIRCLES: &[(&str, usize)] =
-    &[("app", 2), ("feed", 4), ("lab/operations", 2), ("protocol", 6)];
+/// The folders at the top of the repository. New code goes into one of them.
+const TOP_LEVEL: &str =
+    "app clients common docs engine gateway marketdata packages replication tests tools";
+
+/// Files in another visible folder than these.
+pub(crate) fn top_level(files: &[File]) -> Vec<Finding> {
+    let is_stray = |file: &&File| {
+        let folder = file.path.split_once('/').map(|(folder, _)| folder);
+        folder.is_some_and(|it| !it.starts_with('.') && !TOP_LEVEL.split(' ').any(|top| top == it))
+    };
+    let what = format!("move it into one of the top-level folders: {TOP_LEVEL}");
+    files.iter().filter(is_stray).map(|file| file.finding(0, &what)).collect()
+}
 
 /// Whatever is written by people: `lines` of it.
 pub(crate) fn long_file(lines: usize) -> Option<String> {
@@ -80,68 +90,6 @@ pub(crate) fn unchecked_engines(files: &[File]) -> Vec<Finding> {
     manifests.iter().filter_map(unchecked).collect()
 }
 
-/// Crates in which more modules use one another in a circle than there were, or fewer.
-pub(crate) fn circles(files: &[File]) -> Vec<Finding> {
-    let mut crates: BTreeMap<&str, BTreeMap<&str, BTreeSet<&str>>> = BTreeMap::new();
-    for file in files.iter().filter(|file| file.extension() == "rs") {
-        let Some((name, path)) = file.path.split_once("/src/") else { continue };
-        let module = path.split('/').next().unwrap_or("").trim_end_matches(".rs");
-        if !matches!(module, "lib" | "main") {
-            crates.entry(name).or_default().entry(module).or_default().extend(uses(file, path));
-        }
-    }
-    let mut findings = Vec::new();
-    for (name, modules) in &crates {
-        let found = in_circles(modules);
-        let known = IN_CIRCLES.iter().find(|(it, _)| it == name).map_or(0, |(_, count)| *count);
-        if found.len() != known {
-            let what = match found.len() > known {
-                true => format!("more modules in circles than {known}: {}", found.join(", ")),
-                false => format!("only {} modules in circles: write that down", found.len()),
-            };
-            findings.push(Finding { path: format!("{name}/src"), line: 1, what });
-        }
-    }
-    findings
-}
-
-/// The modules at the root of its crate that a file names, tests apart.
-fn uses<'f>(file: &'f File, path: &str) -> Vec<&'f str> {
-    let depth = path.split('/').filter(|part| *part != "mod.rs").count();
-    let mut names = Vec::new();
-    for (at, word) in words(&file.code).filter(|(at, _)| !file.is_test(*at)) {
-        let is_root = word == "crate" || word == "super" && depth == 1;
-        let Some(rest) = file.code[at + word.len()..].strip_prefix("::").filter(|_| is_root) else {
-            continue;
-        };
-        let length = match rest.starts_with('{') {
-            true => rest.find(';').unwrap_or(rest.len()),
-            false => rest.find(|it: char| !it.is_alphanumeric() && it != '_').unwrap_or(rest.len()),
-        };
-        names.extend(words(&rest[..length]).map(|(_, word)| word));
-    }
-    names
-}
-
-/// Modules from which a way leads back to themselves.
-fn in_circles<'m>(modules: &BTreeMap<&'m str, BTreeSet<&'m str>>) -> Vec<&'m str> {
-    let comes_back = |start: &&&'m str| {
-        let (mut open, mut seen) = (vec![**start], BTreeSet::new());
-        while let Some(module) = open.pop() {
-            for next in modules.get(module).into_iter().flatten() {
-                if next == *start && module != **start {
-                    return true;
-                }
-                if next != *start && seen.insert(*next) {
-                    open.push(next);
-                }
-            }
-        }
-        false
-    };
-    modules.keys().filter(comes_back).copied().collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -165,15 +113,10 @@ mod tests {
     }
 
     #[test]
-    fn a_circle_of_modules_is_found_and_one_of_tests_is_none() {
-        let files = [
-            File::new("new/src/a.rs", "use crate::{b::B, e::E};\n"),
-            File::new("new/src/b/mod.rs", "mod c;\n"),
-            File::new("new/src/b/c.rs", "use super::d;\nuse crate::a::A;\n"),
-            File::new("new/src/d.rs", "use super::a::A;\n"),
-            File::new("new/src/e.rs", "#[cfg(test)]\nmod tests { use crate::a::A; }\n"),
-        ];
-        assert_eq!(told(circles(&files)), ["new/src:1: more modules in circles than 0: a, b"]);
+    fn a_twelfth_top_level_folder_is_found() {
+        let files = ["README.md", ".ci/run", "engine/a.md", "lab/a.md"].map(|it| File::new(it, ""));
+        let paths: Vec<_> = top_level(&files).into_iter().map(|it| it.path).collect();
+        assert_eq!(paths, ["lab/a.md"]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use crate::files::{File, Finding, tree};
 use crate::source::{float_literals, words};
-use crate::{dependencies, structure};
+use crate::{cycles, dependencies, structure};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -69,7 +69,8 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     findings.extend(decisions_linked(files));
     findings.extend(broken_links(files));
     findings.extend(structure::unused_dependencies(files));
-    findings.extend(structure::circles(files));
+    findings.extend(cycles::cycles(files));
+    findings.extend(structure::top_level(files));
     findings.extend(structure::unchecked_engines(files));
     findings
 }

@@ -1,0 +1,220 @@
+//! Finds files of a crate that depend on each other in a cycle, at any depth of folders.
+//!
+//! A file depends on the file that defines a name it uses; re-exports and glob imports are followed to that
+//! file. Declaring a module and re-exporting from it are no dependencies. Tests do not count, nor do method
+//! calls, which have no path.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::files::{File, Finding};
+use crate::imports::Names;
+
+/// A module by its path from the crate's root.
+type ModulePath<'a> = Vec<&'a str>;
+/// For each file: the files it depends on, each with one name that it uses from there.
+type Graph<'a> = BTreeMap<&'a str, BTreeMap<&'a str, &'a str>>;
+
+pub(crate) fn cycles(files: &[File]) -> Vec<Finding> {
+    let is_root =
+        |file: &&File| ["/src/lib.rs", "/src/main.rs"].iter().any(|it| file.path.ends_with(it));
+    let graphs = files.iter().filter(is_root).map(|root| Crate::read(root, files).graph());
+    graphs.flat_map(|graph| findings(&graph)).collect()
+}
+
+struct Crate<'a> {
+    modules: BTreeMap<ModulePath<'a>, (&'a File, Names<'a>)>,
+}
+
+/// What a path names.
+enum Target<'a> {
+    Module(ModulePath<'a>),
+    /// An item, and the file that defines it.
+    Item(&'a str, &'a File),
+    /// Something of another crate.
+    External,
+}
+
+/// The names that are being looked up, so that imports of each other end.
+type Lookups<'a> = Vec<(ModulePath<'a>, &'a str)>;
+
+impl<'a> Crate<'a> {
+    fn read(root: &'a File, files: &'a [File]) -> Crate<'a> {
+        let source = root.path.rsplit_once('/').map_or("", |(folder, _)| folder);
+        let (mut modules, mut open) = (BTreeMap::new(), vec![(Vec::new(), root)]);
+        while let Some((module, file)) = open.pop() {
+            let names = Names::of(&file.code);
+            for &name in &names.modules {
+                let child = [module.as_slice(), &[name]].concat();
+                let stem = format!("{source}/{}", child.join("/"));
+                let paths = [format!("{stem}.rs"), format!("{stem}/mod.rs")];
+                open.extend(files.iter().find(|it| paths.contains(&it.path)).map(|it| (child, it)));
+            }
+            modules.insert(module, (file, names));
+        }
+        Crate { modules }
+    }
+
+    fn graph(&self) -> Graph<'a> {
+        let mut graph = Graph::new();
+        for (module, (file, names)) in &self.modules {
+            for path in &names.used {
+                if let Some(Target::Item(name, other)) = self.resolve(module, path, &mut Vec::new())
+                    && other.path != file.path
+                {
+                    graph.entry(&file.path).or_default().entry(&other.path).or_insert(name);
+                }
+            }
+        }
+        graph
+    }
+
+    fn resolve(
+        &self,
+        from: &[&'a str],
+        path: &[&'a str],
+        open: &mut Lookups<'a>,
+    ) -> Option<Target<'a>> {
+        let mut module = from.to_vec();
+        for (at, name) in path.iter().enumerate() {
+            match *name {
+                "crate" => module.clear(),
+                "super" => drop(module.pop()),
+                "self" => {}
+                name => match self.look_up(&module, name, at + 1 == path.len(), open) {
+                    Some(Target::Module(inner)) => module = inner,
+                    None if at > 0 => return self.unlisted(&module, name),
+                    found => return found,
+                },
+            }
+        }
+        Some(Target::Module(module))
+    }
+
+    /// A name that a path finds in a module that does not declare it: an exported macro, or else an item that
+    /// a macro defines there.
+    fn unlisted(&self, module: &[&'a str], name: &'a str) -> Option<Target<'a>> {
+        let of_macro = self.modules.values().find(|(_, names)| names.macros.contains(name));
+        Some(Target::Item(name, of_macro.or(self.modules.get(module))?.0))
+    }
+
+    /// A function may have the name of a module: at the end of a path it is the function that is meant.
+    fn look_up(
+        &self,
+        module: &[&'a str],
+        name: &'a str,
+        is_last: bool,
+        open: &mut Lookups<'a>,
+    ) -> Option<Target<'a>> {
+        let (file, names) = self.modules.get(module)?;
+        let is_function =
+            is_last && (names.imports.contains_key(name) || names.items.contains(name));
+        if names.modules.contains(name) && !is_function {
+            return Some(Target::Module([module, &[name]].concat()));
+        }
+        if names.items.contains(name) {
+            return Some(Target::Item(name, file));
+        }
+        let lookup = (module.to_vec(), name);
+        if open.contains(&lookup) {
+            return None;
+        }
+        open.push(lookup);
+        let found = match names.imports.get(name) {
+            Some(path) => self.resolve(module, path, open).or(Some(Target::External)),
+            None => names.globs.iter().find_map(|glob| match self.resolve(module, glob, open)? {
+                Target::Module(other) => self.look_up(&other, name, is_last, open),
+                _ => None,
+            }),
+        };
+        open.pop();
+        found
+    }
+}
+
+/// One finding for each group of files that can all reach each other, with the dependencies inside it.
+fn findings(graph: &Graph<'_>) -> Vec<Finding> {
+    let reach: BTreeMap<_, _> = graph.keys().map(|file| (*file, reachable(graph, file))).collect();
+    let group_of = |file: &&str| -> Vec<&str> {
+        let comes_back = |other: &&str| reach.get(other).is_some_and(|it| it.contains(file));
+        reach[file].iter().copied().filter(comes_back).collect()
+    };
+    let groups: BTreeSet<_> = graph.keys().map(group_of).filter(|it| !it.is_empty()).collect();
+    let short = |path: &str| path.rsplit("/src/").next().unwrap_or(path).to_owned();
+    let finding = |group: &Vec<&str>| {
+        let mut what = format!("{} files depend on each other in a cycle:", group.len());
+        for file in group {
+            let inside = graph[file].iter().filter(|(other, _)| group.contains(other));
+            let uses: Vec<_> =
+                inside.map(|(other, name)| format!("{} ({name})", short(other))).collect();
+            what += &format!("\n    {} uses {}", short(file), uses.join(", "));
+        }
+        Finding { path: group[0].into(), line: 1, what }
+    };
+    groups.iter().map(finding).collect()
+}
+
+fn reachable<'a>(graph: &Graph<'a>, start: &'a str) -> BTreeSet<&'a str> {
+    let (mut open, mut seen) = (vec![start], BTreeSet::new());
+    while let Some(file) = open.pop() {
+        let next = graph.get(file).into_iter().flat_map(BTreeMap::keys);
+        open.extend(next.filter(|other| seen.insert(**other)));
+    }
+    seen
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The lines that describe the cycles of a crate with these files.
+    fn found(files: &[(&str, &str)]) -> Vec<String> {
+        let files: Vec<_> =
+            files.iter().map(|(path, text)| File::new(&format!("new/src/{path}"), text)).collect();
+        let lines = |it: &Finding| it.what.lines().skip(1).map(|it| it.trim().to_owned()).collect();
+        cycles(&files).iter().flat_map::<Vec<_>, _>(lines).collect()
+    }
+
+    #[test]
+    fn a_cycle_inside_a_folder_is_found() {
+        let files = [
+            ("lib.rs", "mod api;"),
+            ("api/mod.rs", "mod a; mod b;"),
+            ("api/a.rs", "use super::{b::{self, B as Other}}; pub struct A;"),
+            ("api/b.rs", "pub struct B(crate::api::a::A);"),
+        ];
+        assert_eq!(found(&files), ["api/a.rs uses api/b.rs (B)", "api/b.rs uses api/a.rs (A)"]);
+    }
+
+    #[test]
+    fn a_cycle_through_the_root_is_found() {
+        let files = [
+            ("lib.rs", "mod a; pub struct Options; fn start() { a::run() }"),
+            ("a.rs", "use crate::Options; pub fn run() {}"),
+        ];
+        assert_eq!(found(&files), ["a.rs uses lib.rs (Options)", "lib.rs uses a.rs (run)"]);
+    }
+
+    #[test]
+    fn re_exports_globs_and_macro_calls_are_followed() {
+        let files = [
+            ("lib.rs", "mod a; mod b; pub use a::A; pub use b::*;"),
+            ("a.rs", "use super::*; pub struct A; fn f() { vec![B] }"),
+            ("b.rs", "pub struct B; mod inline { fn f(_: super::super::A) {} }"),
+        ];
+        assert_eq!(found(&files), ["a.rs uses b.rs (B)", "b.rs uses a.rs (A)"]);
+    }
+
+    #[test]
+    fn re_exports_tests_and_local_names_make_no_cycle() {
+        let files = [
+            ("lib.rs", "mod a; mod b; #[cfg(test)] mod c; pub use a::A; pub struct Root;"),
+            ("a.rs", "use crate::{Root, b::B}; pub struct A;"),
+            (
+                "b.rs",
+                "use crate::*; pub struct B; fn f(a: u8) { a } #[cfg(test)] mod t { use crate::A; }",
+            ),
+            ("c.rs", "use crate::A;"),
+        ];
+        assert_eq!(found(&files), [""; 0]);
+    }
+}
