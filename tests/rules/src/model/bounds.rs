@@ -19,7 +19,7 @@ struct Bound<T> {
     name: &'static str,
     highest: i128,
     read: fn(&T) -> i128,
-    /// Only tests write.
+    #[cfg_attr(not(test), allow(dead_code, reason = "only tests write"))]
     write: fn(&mut T, i128),
 }
 
