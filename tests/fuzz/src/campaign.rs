@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
+use crate::feedback;
 use crate::mutate::Mutator;
-use crate::{Target, feedback};
+use crate::target::Target;
 
 /// Inputs beyond the target's own that are kept.
 const KEPT_MAX: usize = 4_096;

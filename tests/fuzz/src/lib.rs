@@ -12,45 +12,52 @@ pub mod feedback;
 pub mod mutate;
 pub mod samples;
 pub mod scratch;
+mod target;
 pub mod targets;
 
-/// One function of bytes and what is known about its inputs.
-pub struct Target {
-    pub name: &'static str,
-    /// Panics when something is wrong.
-    pub run: fn(&[u8]),
-    /// Valid inputs to begin with.
-    pub corpus: fn() -> Vec<Vec<u8>>,
-    /// Pieces worth putting into an input.
-    pub words: &'static [&'static str],
-    pub length_max: usize,
+pub use target::Target;
+
+/// Lists the targets and gives each a test: a campaign with a fixed seed and this number of executions.
+macro_rules! targets {
+    ($($test:ident: $module:ident::$target:ident, $executions:literal;)*) => {
+        /// All targets, in the order in which they are listed.
+        pub const TARGETS: &[Target] = &[$(targets::$module::$target),*];
+
+        #[cfg(test)]
+        mod seeded {
+            $(#[test]
+            fn $test() {
+                let target = &crate::targets::$module::$target;
+                crate::campaign::check(target, test_support::seed(), $executions);
+            })*
+        }
+    };
 }
 
-/// All targets, in the order in which they are listed.
-pub const TARGETS: &[Target] = &[
-    targets::decimal::TARGET,
-    targets::record::TARGET,
-    targets::frame::TARGET,
-    targets::ring::TARGET,
-    targets::config::TARGET,
-    targets::exchange_info::TARGET,
-    targets::apply::TARGET,
-    targets::capture::TARGET,
-    targets::capture_cme::TARGET,
-    targets::rest_request::TARGET,
-    targets::socket_request::TARGET,
-    targets::stream_control::TARGET,
-    targets::websocket::TARGET,
-    targets::public_key::TARGET,
-    targets::feed_log::TARGET,
-    targets::market::TARGET,
-    targets::accounts::TARGET,
-    targets::peer_message::TARGET,
-    targets::feed::MESSAGE,
-    targets::feed::SESSION,
-    targets::feed::RECORDING,
-    targets::recording::TARGET,
-];
+targets! {
+    decimal: decimal::TARGET, 20_000;
+    record: record::TARGET, 20_000;
+    frame: frame::TARGET, 2_000;
+    ring: ring::TARGET, 2_000;
+    config: config::TARGET, 2_000;
+    exchange_info: exchange_info::TARGET, 2_000;
+    apply: apply::TARGET, 2_000;
+    capture: capture::TARGET, 2_000;
+    capture_cme: capture_cme::TARGET, 2_000;
+    rest_request: rest_request::TARGET, 10_000;
+    socket_request: socket_request::TARGET, 10_000;
+    stream_control: stream_control::TARGET, 10_000;
+    websocket: websocket::TARGET, 20_000;
+    public_key: public_key::TARGET, 5_000;
+    feed_log: feed_log::TARGET, 20_000;
+    market: market::TARGET, 1_000;
+    accounts: accounts::TARGET, 300;
+    peer_message: peer_message::TARGET, 300;
+    feed_message: feed::MESSAGE, 2_000;
+    feed_session: feed::SESSION, 2_000;
+    feed_recording: feed::RECORDING, 2_000;
+    recording: recording::TARGET, 3_000;
+}
 
 /// The target of that name.
 pub fn target(name: &str) -> Option<&'static Target> {

@@ -6,10 +6,10 @@ use accounts::{Accounts, Kept};
 use protocol::{Event, Stamp};
 use random_market::{RandomLog, Shape};
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::edit::damage_in_place;
 use crate::feedback::{note, rule};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "accounts", run: accounts, corpus, words: &[], length_max: 16 };
@@ -76,11 +76,6 @@ fn load(bytes: &[u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_snapshot_is_loaded_whole_or_refused() {
-        crate::campaign::check(&TARGET, 1, 300);
-    }
 
     #[test]
     fn the_snapshot_to_begin_with_is_loaded() {

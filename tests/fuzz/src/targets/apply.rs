@@ -10,9 +10,9 @@ use protocol::event::CommandBegan;
 use protocol::random::Random;
 use protocol::*;
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::feedback::note;
+use crate::target::Target;
 use values::*;
 
 pub const TARGET: Target =
@@ -23,11 +23,6 @@ const CHECK_INTERVAL: u64 = 32;
 /// Slots that gateways join.
 const SLOTS: u8 = 2;
 const BEGINNING: Stamp = Stamp(1_767_225_600 * SECOND_NS);
-
-const SYMBOLS: &[(&str, &str, &str)] =
-    &[("BTCUSDT", "BTC", "USDT"), ("ETHBTC", "ETH", "BTC"), ("ETHUSDT", "ETH", "USDT")];
-const ACCOUNTS: &[&str] = &["alice", "bob", "carol", "dave"];
-const NAMES: &[&str] = &["a", "b", "c", "d", "e", "f", "", "ü"];
 
 /// The first byte chooses the venue, the rest commands.
 pub fn apply(data: &[u8]) {
@@ -627,16 +622,5 @@ impl Exchange {
             direction: draw.pick(TransferDirection::ALL),
             amount: Amount(amount),
         }
-    }
-}
-
-/// Text that is known to fit.
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn no_command_breaks_the_engine() {
-        crate::campaign::check(&TARGET, 1, 2_000);
     }
 }

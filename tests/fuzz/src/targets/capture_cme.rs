@@ -2,9 +2,9 @@
 
 use captures::cme_mbo;
 
-use crate::Target;
 use crate::feedback::{note, rule};
 use crate::scratch::Scratch;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "capture_cme", run: capture, corpus, words: WORDS, length_max: 4_096 };
@@ -97,11 +97,6 @@ pub fn capture(data: &[u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_recording_is_judged_or_refused() {
-        crate::campaign::check(&TARGET, 1, 2_000);
-    }
 
     #[test]
     fn the_recordings_to_begin_with_are_judged() {

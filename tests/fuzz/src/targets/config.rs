@@ -7,8 +7,8 @@ use outcry::config::{self, Plan, plan};
 use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Origin, Sequence, Sequenced, Stamp};
 
-use crate::Target;
 use crate::feedback::{note, rule};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "config", run: config, corpus, words: WORDS, length_max: 8_192 };
@@ -150,12 +150,4 @@ fn start(planned: &Plan) -> VenueState {
     }
     engine.check_invariants();
     state
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn every_file_is_taken_whole_or_refused_with_its_place() {
-        crate::campaign::check(&super::TARGET, 1, 2_000);
-    }
 }

@@ -3,8 +3,8 @@
 use protocol::number::{DECIMALS, parse_decimal};
 use protocol::{Amount, DecimalError, Price, Quantity};
 
-use crate::Target;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target = Target {
     name: "decimal",
@@ -90,12 +90,4 @@ fn is_above(digits: &str, max: &str) -> bool {
 
 fn value(digits: &str) -> u128 {
     digits.bytes().fold(0, |value, digit| value * 10 + u128::from(digit - b'0'))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn every_text_is_read_exactly_or_refused() {
-        crate::campaign::check(&super::TARGET, 1, 20_000);
-    }
 }

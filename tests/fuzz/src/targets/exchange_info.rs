@@ -5,8 +5,8 @@ use outcry::config;
 use outcry::import::import_answer;
 use protocol::InstrumentDefinition;
 
-use crate::Target;
 use crate::feedback::{note, rule};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "exchange_info", run: exchange_info, corpus, words: WORDS, length_max: 8_192 };
@@ -109,12 +109,4 @@ fn filter_types(instruments: &[InstrumentDefinition]) -> Vec<String> {
     let symbols = shown.as_array().into_iter().flatten();
     let filters = symbols.flat_map(|symbol| symbol["filters"].as_array()).flatten();
     filters.map(|filter| filter["filterType"].to_string()).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn every_answer_is_imported_and_comes_back_or_is_refused() {
-        crate::campaign::check(&super::TARGET, 1, 2_000);
-    }
 }

@@ -15,8 +15,8 @@ use feed::session::{Session, SessionOptions, Source};
 use protocol::Side;
 use protocol::feed::{FeedEvent, FeedState};
 
-use crate::Target;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const MESSAGE: Target =
     Target { name: "feed_message", run: message, corpus, words: WORDS, length_max: 4_096 };

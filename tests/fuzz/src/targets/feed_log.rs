@@ -5,8 +5,8 @@ use marketdata::{Consolidated, FEED_LEVELS_MAX, FEED_SOURCES_MAX, Feeds, Ladder,
 use protocol::feed::*;
 use protocol::{FeedEvent, FeedState, Records, Side, Stamp, Text};
 
-use crate::Target;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "feed_log", run: feed_log, corpus, words: &[], length_max: 8_192 };
@@ -122,12 +122,4 @@ fn ask(feeds: &Feeds) {
     }
     assert!(consolidated.bids.is_sorted_by(|a, b| a.price > b.price));
     assert!(consolidated.asks.is_sorted_by(|a, b| a.price < b.price));
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn no_records_break_the_view_of_a_feed() {
-        crate::campaign::check(&super::TARGET, 1, 20_000);
-    }
 }

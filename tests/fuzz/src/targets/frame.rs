@@ -14,10 +14,10 @@ use store::{
     LogOptions, Reader, SegmentHeader, SimDisk, SnapshotFacts, Snapshots, Spares, Storage, Writer,
 };
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::edit::damage;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "frame", run: frame, corpus, words: &[], length_max: 8_192 };
@@ -400,11 +400,6 @@ fn facts(draw: &mut Draw<'_>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn no_disk_shows_what_was_not_written() {
-        crate::campaign::check(&TARGET, 1, 2_000);
-    }
 
     #[test]
     fn the_log_that_is_damaged_has_several_segments() {

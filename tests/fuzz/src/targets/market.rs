@@ -7,10 +7,10 @@ use marketdata::{History, Interval, Market, Trades};
 use protocol::{Event, InstrumentId, Side, Stamp};
 use random_market::{RandomLog, Shape};
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::edit::damage_in_place;
 use crate::feedback::{note, rule};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "market", run: market, corpus, words: &[], length_max: 16 };
@@ -114,11 +114,6 @@ fn check_trades(trades: &Trades) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_snapshot_is_loaded_whole_or_refused() {
-        crate::campaign::check(&TARGET, 1, 1_000);
-    }
 
     #[test]
     fn the_snapshot_to_begin_with_is_loaded() {

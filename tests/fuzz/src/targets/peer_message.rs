@@ -10,10 +10,10 @@ use replication::{Cluster, ClusterOptions, CommandLogOptions, NodeId, Reading, R
 use store::segment::Identity;
 use store::{Error, SimDisk};
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::edit::damage;
 use crate::feedback::{note, rule};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "peer_message", run: peer_message, corpus, words: &[], length_max: 256 };
@@ -202,11 +202,6 @@ fn options(node: usize) -> ClusterOptions {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn no_message_of_a_peer_ends_a_process() {
-        crate::campaign::check(&TARGET, 1, 300);
-    }
 
     #[test]
     fn undisturbed_nodes_commit_together() {

@@ -4,8 +4,8 @@
 use gateway::desk::signature::{InvalidKey, Verifier, parse_public_key};
 use protocol::KeyKind;
 
-use crate::Target;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "public_key", run: public_key, corpus, words: WORDS, length_max: 3_000 };
@@ -103,11 +103,6 @@ fn base64(bytes: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_key_can_be_used_or_is_refused() {
-        crate::campaign::check(&TARGET, 1, 5_000);
-    }
 
     #[test]
     fn base64_is_that_of_the_standard() {

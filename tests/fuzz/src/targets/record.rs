@@ -4,9 +4,9 @@ use protocol::RecordError::UnknownKind;
 use protocol::record::{RECORD_ALIGNMENT, RECORD_HEADER_LENGTH};
 use protocol::{Command, Event, FeedEvent, RecordError, RecordView, Records};
 
-use crate::Target;
 use crate::feedback::note;
 use crate::samples::{Samples, samples};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "record", run: record, corpus, words: &[], length_max: 8_192 };
@@ -95,13 +95,5 @@ fn error_without_place(error: RecordError, place: usize) -> &'static str {
         RecordError::Truncated { .. } => "truncated",
         RecordError::UnknownKind { .. } => "unknown kind",
         RecordError::Invalid { .. } => "invalid",
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn no_bytes_break_a_reader_of_records() {
-        crate::campaign::check(&super::TARGET, 1, 20_000);
     }
 }

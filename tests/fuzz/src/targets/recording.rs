@@ -6,9 +6,9 @@ use std::slice::from_ref;
 use feed::step::Step;
 use recordings::{Options, Recording};
 
-use crate::Target;
 use crate::feedback::note;
 use crate::scratch::Scratch;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "recording", run: recording, corpus, words: WORDS, length_max: 4_096 };
@@ -84,12 +84,4 @@ fn converted(file: &Scratch) -> Scratch {
     let done = recordings::convert(from_ref(&file.path), &options(), &to.path, &mut Vec::new());
     done.expect("what plays can be converted");
     to
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn no_file_breaks_a_recorded_market() {
-        crate::campaign::check(&super::TARGET, 1, 3_000);
-    }
 }

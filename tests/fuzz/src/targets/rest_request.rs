@@ -5,8 +5,8 @@
 use gateway::binance::params::{PARAMS_MAX, Params};
 use gateway::binance::payload::payload_of_rest;
 
-use crate::Target;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "rest_request", run: rest_request, corpus, words: WORDS, length_max: 2_048 };
@@ -154,12 +154,4 @@ fn decoded(text: &str) -> Option<String> {
         });
     }
     String::from_utf8(bytes).ok()
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn parameters_are_what_was_sent_or_refused() {
-        crate::campaign::check(&super::TARGET, 1, 10_000);
-    }
 }

@@ -7,11 +7,11 @@ use std::path::Path;
 use store::Error;
 use store::ring::{Class, Consumer, Producer};
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::edit::{damage, damage_in_place};
 use crate::feedback::note;
 use crate::scratch::Scratch;
+use crate::target::Target;
 
 pub const TARGET: Target = Target { name: "ring", run: ring, corpus, words: &[], length_max: 128 };
 
@@ -131,13 +131,5 @@ fn push_some(mut producer: Producer, draw: &mut Draw<'_>) {
         let pushed = producer.push(&record[..draw.below(SMALLEST_RECORD_MAX + 1)], class);
         note(pushed.is_ok());
         assert!(producer.used() <= CAPACITY as u64);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn no_ring_makes_the_other_end_panic() {
-        crate::campaign::check(&super::TARGET, 1, 2_000);
     }
 }

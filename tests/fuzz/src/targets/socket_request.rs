@@ -4,8 +4,8 @@
 use gateway::binance::socket_api::{parse, parse_any_frame, parse_frame};
 use gateway::error::ApiError;
 
-use crate::Target;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "socket_request", run: socket_request, corpus, words: WORDS, length_max: 4_096 };
@@ -82,11 +82,6 @@ pub fn socket_request(data: &[u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_message_is_taken_or_refused() {
-        crate::campaign::check(&TARGET, 1, 10_000);
-    }
 
     #[test]
     fn the_messages_to_begin_with_are_taken() {

@@ -3,8 +3,8 @@
 
 use gateway::binance::streams::{Control, Name, Request, parse_control};
 
-use crate::Target;
 use crate::feedback::{note, rule};
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "stream_control", run: stream_control, corpus, words: WORDS, length_max: 2_048 };
@@ -103,12 +103,4 @@ fn name(text: &str) {
     let printed = stream.to_string();
     let again = Name::parse(&printed).expect("what was printed");
     assert_eq!(again.stream.as_ref(), Some(stream), "{text:?} is printed as {printed:?}");
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn every_message_is_understood_or_refused() {
-        crate::campaign::check(&super::TARGET, 1, 10_000);
-    }
 }

@@ -7,9 +7,9 @@ use gateway::wire::websocket::codec::{Codec, Message, Unreadable};
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{self, Error, WebSocket, error::ProtocolError};
 
-use crate::Target;
 use crate::draw::Draw;
 use crate::feedback::note;
+use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "websocket", run: websocket, corpus, words: WORDS, length_max: 2_048 };
@@ -196,11 +196,6 @@ impl Write for Peer<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn both_hear_the_same() {
-        crate::campaign::check(&TARGET, 1, 20_000);
-    }
 
     #[test]
     fn the_streams_to_begin_with_are_heard() {

@@ -4,9 +4,14 @@ use protocol::command::*;
 use protocol::instrument::{InstrumentDefinition, Symbol, filter};
 use protocol::*;
 
-use super::{ACCOUNTS, NAMES, SYMBOLS};
 use crate::draw::Draw;
 
+pub(super) const ACCOUNTS: &[&str] = &["alice", "bob", "carol", "dave"];
+pub(super) const NAMES: &[&str] = &["a", "b", "c", "d", "e", "f", "", "ü"];
+pub(super) const SYMBOLS: &[(&str, &str, &str)] =
+    &[("BTCUSDT", "BTC", "USDT"), ("ETHBTC", "ETH", "BTC"), ("ETHUSDT", "ETH", "USDT")];
+
+/// Text that is known to fit.
 pub(super) fn text<const N: usize>(text: &str) -> Text<N> {
     Text::new(text).unwrap_or(Text::EMPTY)
 }
