@@ -1,16 +1,10 @@
-// What `outcry/testcontainers` promises, where Docker answers and has the image.
+// Tests of `outcry/testcontainers`. They need Docker, with the image loaded.
 
-import { getContainerRuntimeClient } from 'testcontainers';
 import { expect, test } from 'vitest';
 
 import { OutcryContainer } from 'outcry/testcontainers';
 
-const hasEngine = await getContainerRuntimeClient().then(
-  () => true,
-  () => false,
-);
-
-test.skipIf(!hasEngine)('a bot trades with a container', { timeout: 120_000 }, async () => {
+test('a bot trades with a container', { timeout: 120_000 }, async () => {
   const container = await new OutcryContainer().start();
   try {
     const exchange = await container.server.exchange();

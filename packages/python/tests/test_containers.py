@@ -1,6 +1,5 @@
-"""What `outcry.containers` promises, where Docker answers and has the image."""
+"""Tests of `outcry.containers`. They need Docker, with the image loaded."""
 
-import docker
 import pytest
 
 from outcry.containers import OutcryContainer
@@ -9,10 +8,6 @@ from outcry.containers import OutcryContainer
 @pytest.fixture(scope="module")
 def exchange_server():
     """The fixture `exchange` is in the container, too."""
-    try:
-        docker.from_env().ping()
-    except docker.errors.DockerException:
-        pytest.skip("no Docker answers")
     with OutcryContainer() as container:
         yield container.server
 
