@@ -294,13 +294,14 @@ mod soak {
         found.map_or(otherwise, |text| text.parse().ok().expect("a number"))
     }
 
-    /// `OUTCRY_SOAK_COMMANDS=N` makes it long, `OUTCRY_SOAK_SEED=N` begins with another seed,
+    /// `OUTCRY_SOAK_COMMANDS=N` makes it long, `OUTCRY_SEED=N` begins with another seed,
     /// `OUTCRY_SOAK_RUN=N` begins with the next seed after so many commands.
     #[test]
     fn random_markets_give_equal_events_for_long() {
         let commands = setting("OUTCRY_SOAK_COMMANDS", 2_000);
         let run_max = setting("OUTCRY_SOAK_RUN", 50_000);
-        let (mut seed, mut left) = (setting("OUTCRY_SOAK_SEED", 1_000), commands);
+        // Other tests use the seeds below 1,000.
+        let (mut seed, mut left) = (test_support::seed().wrapping_add(999), commands);
         while left > 0 {
             let run = run_max.min(left);
             check(seed, shape(seed), run);

@@ -71,6 +71,16 @@ impl Row {
     }
 }
 
+/// The crate that a file belongs to, and the crates in the same top-level folder that name it in their row.
+pub(crate) fn affected_packages(file: &str) -> Vec<&'static str> {
+    let Some(own) = ROWS.iter().find(|row| Path::new(file).starts_with(row.folder)) else {
+        return Vec::new();
+    };
+    let is_beside = |row: &&Row| row.folder.split('/').next() == own.folder.split('/').next();
+    let uses = |row: &&Row| row.may_use.split(' ').any(|it| it == own.package);
+    ROWS.iter().filter(is_beside).filter(uses).chain([own]).map(|row| row.package).collect()
+}
+
 /// All that the engine may be built from, its own dependencies' dependencies included.
 const ENGINE_CLOSURE: &[&str] = &["engine", "protocol", "hashbrown", "rkyv", "xxhash-rust"];
 /// Features by which those would bring in std, or a hasher with a random seed.
@@ -282,7 +292,7 @@ mod tests {
 
     #[test]
     fn every_crate_uses_only_what_its_row_allows() {
-        let found = violations(&crate::root());
+        let found = violations(&crate::cargo::root());
         assert!(found.is_empty(), "{}", found.join("\n"));
     }
 

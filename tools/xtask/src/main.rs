@@ -2,7 +2,8 @@
 //! reads their text and manifests and starts `cargo`.
 #![allow(clippy::print_stdout, reason = "a tool talks to its terminal")]
 
-mod ci;
+mod cargo;
+mod check;
 mod cycles;
 mod dependencies;
 mod files;
@@ -10,27 +11,32 @@ mod imports;
 mod neighbours;
 mod package;
 mod release;
+mod soak;
 mod source;
 mod structure;
+mod testing;
 mod tidy;
 
 use anyhow::{Context, Result, bail, ensure};
+use cargo::{call, cargo, root, target_folder};
 use package::Source;
-use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::env;
+use std::path::Path;
 use std::process::{Command, ExitCode};
-use std::{env, str};
+use testing::Selection;
 
 const USAGE: &str = "\
 usage: cargo xtask <what>
-  ci                           all that must pass before a change is taken
+  check [--since COMMIT]       the quick check: format, tidy, clippy, the tests of the changed crates and of
+                               the engine's rules
+  test [FILTER]                installs what the tests need, and runs them all
   release                      the fastest binary: built, trained, built again by what was counted
   package [--target TRIPLE | --program FILE] [wheel|npm|image|deb]
                                what people install, in dist/, without a word all of it; of a static
                                program that is there, or else of one that is built, also for another
                                processor
   tidy                         fast checks of text and manifests
-  golden                       rewrites the golden stories in tests/rules/golden
+  golden                       rewrites the expected results: stories, hashes, tables in the docs
   bench engine [...]           the engine, its book, the whole path, a naive book and the books of
                                others, side by side
   bench pipeline|cluster|gateway|feed|measuring|report|restart|mirror [...]
@@ -44,7 +50,9 @@ usage: cargo xtask <what>
   feed [--seconds N]           a feed of our own exchange, with all faults for N seconds (60)
   neighbours [BINARY]          a good client beside each kind of bad one: p50 and p99; fails when it is
                                not served; without a binary of `outcry` the release is built
-  soak [--commands N]          a long run of N commands (100000000)";
+  soak [--percent N | --commands N]
+                               all long random runs with a fresh seed, for N % of their usual length, or
+                               with N commands of the engine against its model (100000000)";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
@@ -60,7 +68,9 @@ fn main() -> ExitCode {
 
 fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     match arguments {
-        ["ci"] => ci::run(root),
+        ["check"] => check::run(root, None),
+        ["check", "--since", commit] => check::run(root, Some(commit)),
+        ["test", arguments @ ..] => testing::all(root, arguments),
         ["release"] => release::run(root),
         ["package", "--program", program, kinds @ ..] => {
             package::run(root, Source::Program(program), kinds)
@@ -70,7 +80,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         }
         ["package", kinds @ ..] => package::run(root, Source::Build { target: None }, kinds),
         ["tidy"] => tidy::run(root),
-        ["golden"] => tests(root, "golden", ("UPDATE_GOLDEN", "1"), &[], &[]),
+        ["golden"] => golden(root),
         ["bench", "engine", ..] => bench_engine(root, &arguments[2..]),
         [
             "bench",
@@ -78,20 +88,21 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
             | "mirror" | "operations",
             ..,
         ] => call(bench(&root.join("tests/bench/Cargo.toml")).arg("--").args(&arguments[1..])),
-        ["crash"] => crash(root, "1000").and_then(|()| crash_serve(root, "500")),
-        ["crash", "--runs", runs] => crash(root, runs),
-        ["crash", "--serve"] => crash_serve(root, "500"),
-        ["crash", "--serve", "--runs", runs] => crash_serve(root, runs),
-        ["crash", "--processes"] => crash_processes(root, "500"),
-        ["crash", "--processes", "--runs", runs] => crash_processes(root, runs),
-        ["depth"] => depth(root, "60"),
-        ["depth", "--seconds", seconds] => depth(root, seconds),
-        ["feed"] => feed(root, "60"),
-        ["feed", "--seconds", seconds] => feed(root, seconds),
+        ["crash"] => {
+            soak::SIMULATOR_KILLS.run(root, None)?;
+            soak::SERVER_KILLS.run(root, None)
+        }
+        ["crash", "--serve", rest @ ..] => soak::SERVER_KILLS.run(root, count("--runs", rest)?),
+        ["crash", "--processes", rest @ ..] => {
+            soak::PROCESS_KILLS.run(root, count("--runs", rest)?)
+        }
+        ["crash", rest @ ..] => soak::SIMULATOR_KILLS.run(root, count("--runs", rest)?),
+        ["depth", rest @ ..] => soak::DEPTH.run(root, count("--seconds", rest)?),
+        ["feed", rest @ ..] => soak::FEED.run(root, count("--seconds", rest)?),
         ["neighbours"] => neighbours::run(root, None),
         ["neighbours", binary] => neighbours::run(root, Some(binary)),
-        ["soak"] => soak(root, "100000000"),
-        ["soak", "--commands", commands] => soak(root, commands),
+        ["soak", "--commands", _] => soak::run(root, 100, count("--commands", &arguments[1..])?),
+        ["soak", rest @ ..] => soak::run(root, count("--percent", rest)?.unwrap_or(100), None),
         _ => bail!("{USAGE}"),
     }
 }
@@ -99,7 +110,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
 /// A workspace of its own, built with the profiles of this one (a manifest is a configuration too) and
 /// beside it, so that what both are built from is built once.
 fn bench_engine(root: &Path, arguments: &[&str]) -> Result<()> {
-    let target = env::var_os("CARGO_TARGET_DIR").map_or(root.join("target"), PathBuf::from);
+    let target = target_folder(root);
     let mut command = bench(&root.join("tests/bench/peers/Cargo.toml"));
     command.arg("--config").arg(root.join("Cargo.toml")).arg("--target-dir").arg(target);
     call(command.arg("--").args(arguments))
@@ -107,114 +118,34 @@ fn bench_engine(root: &Path, arguments: &[&str]) -> Result<()> {
 
 /// Runs a bench where its user stands: names of files count from there.
 fn bench(manifest: &Path) -> Command {
-    let mut command = as_from_a_shell(Command::new(cargo_program()));
+    let mut command = cargo(Path::new("."));
     command.args(["run", "--release", "--manifest-path"]).arg(manifest);
     command
 }
 
-fn crash(root: &Path, runs: &str) -> Result<()> {
-    let setting = ("OUTCRY_CRASH_RUNS", count(runs)?);
-    tests(root, "crash", setting, &["--release"], &["--nocapture"])
-}
-
-fn crash_serve(root: &Path, runs: &str) -> Result<()> {
-    let setting = ("OUTCRY_SERVE_CRASH_RUNS", count(runs)?);
-    tests(root, "serve::killed", setting, &["--release"], &["--nocapture"])
-}
-
-fn crash_processes(root: &Path, runs: &str) -> Result<()> {
-    let setting = ("OUTCRY_PROCESSES_CRASH_RUNS", count(runs)?);
-    tests(root, "serve::processes::killed", setting, &["--release"], &["--nocapture"])
-}
-
-fn depth(root: &Path, seconds: &str) -> Result<()> {
-    let setting = ("OUTCRY_DEPTH_SECONDS", count(seconds)?);
-    tests(root, "serve::depth", setting, &["--release"], &["--nocapture"])
-}
-
-fn feed(root: &Path, seconds: &str) -> Result<()> {
-    let setting = ("OUTCRY_FEED_SECONDS", count(seconds)?);
-    tests(root, "serve::feed_live", setting, &["--release"], &["--nocapture"])
-}
-
-fn soak(root: &Path, commands: &str) -> Result<()> {
-    let setting = ("OUTCRY_SOAK_COMMANDS", count(commands)?);
-    tests(root, "soak", setting, &["--release"], &["--nocapture"])
-}
-
-fn count(text: &str) -> Result<&str> {
-    let number: u64 = text.parse().with_context(|| format!("`{text}` is not a count"))?;
-    ensure!(number > 0, "nothing to do for a count of 0");
-    Ok(text)
-}
-
-/// Runs the tests of `tests/` whose name holds `filter`. That there are none is a failure: cargo
-/// alone would call it a success.
-fn tests(
-    root: &Path,
-    filter: &str,
-    (name, value): (&str, &str),
-    build: &[&str],
-    run: &[&str],
-) -> Result<()> {
-    let mut command = cargo(root);
-    command.args(["test", "-p", "tests"]).args(build).arg(filter).arg("--").env(name, value);
-    let listed = cargo(root)
-        .args(["test", "-p", "tests"])
-        .args(build)
-        .args([filter, "--", "--list"])
-        .stderr(std::process::Stdio::inherit())
-        .output()
-        .context("cargo does not start")?;
-    ensure!(listed.status.success(), "the tests do not build");
-    let found = str::from_utf8(&listed.stdout)?.lines().filter(|line| line.ends_with(": test"));
-    ensure!(found.count() > 0, "no test of `tests` has `{filter}` in its name");
-    call(command.args(run))
-}
-
-/// The workspace that this xtask belongs to.
-fn root() -> PathBuf {
-    let manifest = env::var_os("CARGO_MANIFEST_DIR").unwrap_or(env!("CARGO_MANIFEST_DIR").into());
-    let root = Path::new(&manifest).ancestors().find(|it| it.join("Cargo.lock").is_file());
-    root.unwrap_or(Path::new(".")).to_path_buf()
-}
-
-fn cargo(root: &Path) -> Command {
-    let mut command = as_from_a_shell(Command::new(cargo_program()));
-    command.current_dir(root);
-    command
-}
-
-/// `cargo xtask` has set variables about xtask. Some packages ask for them when they are built, and would be
-/// built again, with all above them: whatever runs cargo goes without.
-fn as_from_a_shell(mut command: Command) -> Command {
-    let is_of_xtask = |name: &str| {
-        ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_CRATE_", "CARGO_BIN_"]
-            .iter()
-            .any(|about| name.starts_with(about))
-    };
-    for (name, _) in env::vars_os() {
-        if name.to_str().is_some_and(is_of_xtask) {
-            command.env_remove(name);
-        }
+/// Rewrites every stored expected result.
+fn golden(root: &Path) -> Result<()> {
+    for (package, filter) in [
+        ("rule-tests", "golden"),
+        ("rule-tests", "document"),
+        ("system-tests", "determinism"),
+        ("system-tests", "format"),
+        ("system-tests", "report_page"),
+    ] {
+        Selection { package, filter }.run(root, "dev", &[("UPDATE_GOLDEN", "1")])?;
     }
-    command
-}
-
-fn cargo_program() -> OsString {
-    env::var_os("CARGO").unwrap_or("cargo".into())
-}
-
-/// Runs to the end with our own terminal; an exit code other than 0 is an error.
-fn call(command: &mut Command) -> Result<()> {
-    let status = command.status().with_context(|| format!("cannot start {command:?}"))?;
-    ensure!(status.success(), "{status} of {}", words(command));
     Ok(())
 }
 
-/// A command as one would type it.
-fn words(command: &Command) -> String {
-    let program = Path::new(command.get_program()).file_name().unwrap_or_default();
-    let all = std::iter::once(program).chain(command.get_args());
-    all.map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")
+/// The value of an optional flag that is all that is left of the arguments.
+fn count(flag: &str, arguments: &[&str]) -> Result<Option<u64>> {
+    match arguments {
+        [] => Ok(None),
+        [name, text] if *name == flag => {
+            let count = text.parse().with_context(|| format!("`{text}` is not a count"))?;
+            ensure!(count > 0, "nothing to do for a count of 0");
+            Ok(Some(count))
+        }
+        _ => bail!("{USAGE}"),
+    }
 }

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::cargo::{call, cargo, target_folder};
 use anyhow::{Context, Result, bail, ensure};
 
 /// Connections of a bad client.
@@ -104,10 +105,8 @@ pub(crate) fn run(root: &Path, binary: Option<&str>) -> Result<()> {
     let binary = match binary {
         Some(binary) => PathBuf::from(binary),
         None => {
-            crate::call(crate::cargo(root).args(["build", "--release", "-p", "outcry"]))?;
-            let target =
-                std::env::var_os("CARGO_TARGET_DIR").map_or("target".into(), PathBuf::from);
-            root.join(target).join("release/outcry")
+            call(cargo(root).args(["build", "--release", "-p", "outcry"]))?;
+            target_folder(root).join("release/outcry")
         }
     };
     let demo = Demo::start(&binary)?;

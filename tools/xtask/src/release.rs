@@ -3,7 +3,7 @@
 //! A first build counts what it runs, a short exchange under load is its training, and the second build
 //! is laid out by these counts, as one unit. Sockets stay on loopback, files in one scratch folder.
 
-use crate::{call, cargo};
+use crate::cargo::{call, cargo};
 use anyhow::{Context, Result, bail, ensure};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

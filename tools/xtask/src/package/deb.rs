@@ -1,7 +1,7 @@
 //! The Debian package: the program, and a unit of systemd that nobody starts for you.
 
 use super::archive::{CHANGED, Entry, gzip, read, tar};
-use super::{Package, Parts, VERSION};
+use super::parts::{Package, Parts, VERSION};
 use anyhow::Result;
 use std::fmt::Write;
 

@@ -2,7 +2,7 @@
 //! `podman load` and `skopeo copy oci-archive:…` take it.
 
 use super::archive::{Entry, gzip, hex, read, sha256, tar};
-use super::{Package, Parts, VERSION};
+use super::parts::{Package, Parts, VERSION};
 use anyhow::Result;
 use serde_json::{Value, json};
 

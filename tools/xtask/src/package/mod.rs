@@ -5,34 +5,21 @@ mod archive;
 mod deb;
 mod image;
 mod npm;
+mod parts;
 mod program;
 mod wheel;
 
 use anyhow::{Context, Result, bail};
+use parts::{Architecture, Package, Parts};
 use std::env::consts::ARCH;
 use std::fs;
 use std::path::{Path, PathBuf};
-
-/// All packages have the version of the workspace.
-const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// What a package is called, and what makes it.
 type Kind = (&'static str, fn(&Parts<'_>) -> Result<Package>);
 
 const KINDS: [Kind; 4] =
     [("wheel", wheel::make), ("npm", npm::make), ("image", image::make), ("deb", deb::make)];
-
-/// What packages are made of.
-struct Parts<'a> {
-    root: &'a Path,
-    program: Vec<u8>,
-    architecture: Architecture,
-}
-
-struct Package {
-    name: String,
-    bytes: Vec<u8>,
-}
 
 /// Where the program of the packages comes from.
 #[derive(Clone, Copy)]
@@ -41,16 +28,6 @@ pub(crate) enum Source<'a> {
     Program(&'a str),
     /// A build for a target of Rust; without a name, for this machine.
     Build { target: Option<&'a str> },
-}
-
-/// What the world calls the processors on which the program runs.
-#[derive(Clone, Copy, Debug, PartialEq)]
-struct Architecture {
-    /// As Rust and Python have it.
-    machine: &'static str,
-    node: &'static str,
-    /// As Debian and OCI have it.
-    debian: &'static str,
 }
 
 const X86_64: Architecture = Architecture { machine: "x86_64", node: "x64", debian: "amd64" };

@@ -2,7 +2,7 @@
 //! describes it; version and processor are added here.
 
 use super::archive::{Entry, gzip, read, tar};
-use super::{Package, Parts, VERSION};
+use super::parts::{Package, Parts, VERSION};
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 

@@ -1,8 +1,8 @@
 //! The program that all packages carry. It needs no library of the system, so one file runs on every Linux
 //! of its architecture, and it has no name of a folder of the machine that built it.
 
+use crate::cargo::{call, cargo, target_folder};
 use crate::release::host;
-use crate::{call, cargo};
 use anyhow::{Context, Result, ensure};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -13,22 +13,17 @@ use std::{env, fs};
 pub(super) fn build(root: &Path, target: Option<&str>) -> Result<PathBuf> {
     let host = host()?;
     let target = target.unwrap_or(&host);
-    let folder = env::var_os("CARGO_TARGET_DIR").map_or(root.join("target"), PathBuf::from);
+    let folder = target_folder(root);
     let mut command = cargo(root);
     command.args(["build", "--release", "--locked", "-p", "outcry", "--bin", "outcry"]);
     // With a target named, build scripts are built without the flags.
     command.args(["--target", target, "--target-dir"]).arg(&folder);
-    command.args([
-        "--config",
-        "profile.release.strip=true",
-        "--config",
-        "profile.release.debug=false",
-    ]);
+    command.args(["--config", "profile.release.strip=true"]);
     if target != host {
         let (variable, linker) = linker(target)?;
         command.env(variable, linker);
     }
-    call(command.env("CARGO_ENCODED_RUSTFLAGS", flags(root)?.join("\x1f")))?;
+    call(command.env("CARGO_ENCODED_RUSTFLAGS", flags(&folder)?.join("\x1f")))?;
     Ok(folder.join(target).join("release/outcry"))
 }
 
@@ -63,13 +58,15 @@ fn linker(target: &str) -> Result<(String, OsString)> {
     Ok((variable, gcc.into()))
 }
 
-fn flags(root: &Path) -> Result<Vec<String>> {
+/// The path of the clone is not among them, so that clones can share built dependencies. Cargo names our own
+/// files from the root anyway.
+fn flags(target_folder: &Path) -> Result<Vec<String>> {
     let home = env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
     let home = home.context("no folder of cargo: set CARGO_HOME")?;
     Ok(vec![
         "-Ctarget-feature=+crt-static".to_owned(),
         format!("--remap-path-prefix={}=cargo", home.display()),
-        format!("--remap-path-prefix={}=outcry", root.display()),
+        format!("--remap-path-prefix={}=target", target_folder.display()),
     ])
 }

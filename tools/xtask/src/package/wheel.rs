@@ -2,7 +2,7 @@
 //! `packages/python/pyproject.toml`, as for those who let pip build it.
 
 use super::archive::{Entry, read, sha256, zip};
-use super::{Package, Parts, VERSION};
+use super::parts::{Package, Parts, VERSION};
 use crate::files::tree;
 use anyhow::{Context, Result};
 use base64::Engine;

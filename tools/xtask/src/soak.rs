@@ -1,0 +1,84 @@
+//! The long random runs: `cargo xtask soak`, and its parts `crash`, `depth` and `feed`. They are the tests of
+//! the suite with larger counts and a fresh seed.
+
+use crate::cargo::{call, cargo, output};
+use crate::testing::Selection;
+use anyhow::{Context, Result, ensure};
+use std::env;
+use std::path::Path;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+/// A random test, and the variable that sets its length.
+#[derive(Clone, Copy)]
+pub(crate) struct LongRun {
+    tests: Selection,
+    variable: &'static str,
+    default_count: u64,
+}
+
+const fn system(filter: &'static str, variable: &'static str, default_count: u64) -> LongRun {
+    LongRun { tests: Selection { package: "system-tests", filter }, variable, default_count }
+}
+
+const MODEL: LongRun = LongRun {
+    tests: Selection { package: "rule-tests", filter: "soak" },
+    variable: "OUTCRY_SOAK_COMMANDS",
+    default_count: 100_000_000,
+};
+pub(crate) const SIMULATOR_KILLS: LongRun = system("crash", "OUTCRY_CRASH_RUNS", 1_000);
+pub(crate) const SERVER_KILLS: LongRun = system("serve::killed", "OUTCRY_SERVE_CRASH_RUNS", 500);
+pub(crate) const PROCESS_KILLS: LongRun =
+    system("serve::processes::killed", "OUTCRY_PROCESSES_CRASH_RUNS", 500);
+pub(crate) const DEPTH: LongRun = system("serve::depth", "OUTCRY_DEPTH_SECONDS", 60);
+pub(crate) const FEED: LongRun = system("serve::feed_live", "OUTCRY_FEED_SECONDS", 60);
+const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPORT_RUNS", 200);
+const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
+const RAFT: Selection = Selection { package: "replication", filter: "no_answer_is_lost" };
+const RAFT_SEEDS: u64 = 5_000;
+const FUZZ_SECONDS: u64 = 60;
+
+/// Every long run in turn, each for `percent` of its usual length. `commands` sets that of the model's run.
+pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()> {
+    let seed = seed()?;
+    let scaled = |count: u64| (count.saturating_mul(percent) / 100).max(1);
+    MODEL.run_with(root, commands.unwrap_or(scaled(MODEL.default_count)), seed)?;
+    let seeds = format!("{seed}..{}", seed.saturating_add(scaled(RAFT_SEEDS)));
+    println!("── the Raft simulation: OUTCRY_SOAK_SEEDS={seeds}");
+    RAFT.run(root, "release", &[("OUTCRY_SOAK_SEEDS", &seeds)])?;
+    for run in
+        [SIMULATOR_KILLS, SERVER_KILLS, PROCESS_KILLS, REPORT_KILLS, FANOUT_KILLS, DEPTH, FEED]
+    {
+        run.run_with(root, scaled(run.default_count), seed)?;
+    }
+    fuzz(root, scaled(FUZZ_SECONDS), seed)
+}
+
+impl LongRun {
+    pub(crate) fn run(self, root: &Path, count: Option<u64>) -> Result<()> {
+        self.run_with(root, count.unwrap_or(self.default_count), seed()?)
+    }
+
+    fn run_with(self, root: &Path, count: u64, seed: u64) -> Result<()> {
+        let LongRun { tests, variable, .. } = self;
+        println!("── {}: {variable}={count} OUTCRY_SEED={seed}", tests.filter);
+        let (count, seed) = (count.to_string(), seed.to_string());
+        tests.run(root, "release", &[(variable, &count), ("OUTCRY_SEED", &seed)])
+    }
+}
+
+/// In the dev profile, whose arithmetic is checked.
+fn fuzz(root: &Path, seconds: u64, seed: u64) -> Result<()> {
+    let fuzzer = ["run", "--quiet", "-p", "fuzz", "--"];
+    let targets = output(cargo(root).args(fuzzer).arg("--list"))?;
+    ensure!(!targets.is_empty(), "the fuzzer lists no target");
+    let limits = ["--seconds", &seconds.to_string(), "--seed", &seed.to_string()];
+    targets.lines().try_for_each(|target| call(cargo(root).args(fuzzer).arg(target).args(limits)))
+}
+
+/// `OUTCRY_SEED`, to repeat a run, or else a fresh one.
+fn seed() -> Result<u64> {
+    match env::var("OUTCRY_SEED") {
+        Ok(seed) => seed.parse().context("OUTCRY_SEED must be a whole number"),
+        Err(_) => Ok(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis().try_into()?),
+    }
+}

@@ -1,0 +1,85 @@
+//! `cargo xtask test`, and the runs of single tests that other tasks start.
+
+use crate::cargo::{call, cargo, output, target_folder};
+use anyhow::{Context, Result, ensure};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs, thread};
+
+/// The file to which `.ci/skip` appends what was skipped.
+const SKIP_LOG: &str = "OUTCRY_SKIP_LOG";
+/// Many tests wait for a server or a disk, so more of them run at once than there are cores.
+const TESTS_PER_CORE: usize = 2;
+
+/// Installs the programs that the tests need, and runs all tests.
+pub(crate) fn all(root: &Path, arguments: &[&str]) -> Result<()> {
+    call(&mut Command::new(root.join(".ci/tools")))?;
+    run(root, &[&["--workspace", "--no-fail-fast"], arguments].concat())
+}
+
+/// Runs `cargo test` with these arguments. The last line names what was skipped.
+pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
+    let log = match env::var_os(SKIP_LOG) {
+        Some(log) => PathBuf::from(log),
+        None => {
+            let log = target_folder(root).join("skipped.txt");
+            fs::write(&log, "").with_context(|| format!("cannot write {}", log.display()))?;
+            log
+        }
+    };
+    let outcome = call(cargo_test(root)?.args(arguments).env(SKIP_LOG, &log));
+    println!("skipped: {}", skipped(&fs::read_to_string(&log).unwrap_or_default()));
+    outcome
+}
+
+fn skipped(log: &str) -> String {
+    let names = Vec::from_iter(log.lines().collect::<BTreeSet<_>>());
+    if names.is_empty() { "nothing".into() } else { names.join(", ") }
+}
+
+/// `cargo test`, with the programs that `.ci/tools` installs on its PATH.
+fn cargo_test(root: &Path) -> Result<Command> {
+    let cache = env::var_os("XDG_CACHE_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
+    let cache = cache.or_else(|| Some(env::home_dir()?.join(".cache")));
+    let path = env::var_os("PATH").unwrap_or_default();
+    let path = env::split_paths(&path).chain(cache.map(|it| it.join("outcry/bin")));
+    let mut command = cargo(root);
+    command.arg("test").env("PATH", env::join_paths(path)?);
+    if env::var_os("RUST_TEST_THREADS").is_none() {
+        let threads = thread::available_parallelism()?.get() * TESTS_PER_CORE;
+        command.env("RUST_TEST_THREADS", threads.to_string());
+    }
+    Ok(command)
+}
+
+/// The tests of one crate whose names contain `filter`.
+#[derive(Clone, Copy)]
+pub(crate) struct Selection {
+    pub(crate) package: &'static str,
+    pub(crate) filter: &'static str,
+}
+
+impl Selection {
+    /// Runs them with these variables, and shows their output. It is an error if no test is selected: cargo
+    /// alone would call that a success.
+    pub(crate) fn run(self, root: &Path, profile: &str, variables: &[(&str, &str)]) -> Result<()> {
+        let Selection { package, filter } = self;
+        let arguments = ["-p", package, "--lib", "--profile", profile, filter, "--"];
+        let listed = output(cargo_test(root)?.args(arguments).arg("--list"))?;
+        let is_found = listed.lines().any(|line| line.ends_with(": test"));
+        ensure!(is_found, "no test of `{package}` has `{filter}` in its name");
+        call(cargo_test(root)?.args(arguments).arg("--nocapture").envs(variables.iter().copied()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_skip_is_named_once() {
+        assert_eq!(skipped("promtool\nDocker\npromtool\n"), "Docker, promtool");
+        assert_eq!(skipped(""), "nothing");
+    }
+}
