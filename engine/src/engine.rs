@@ -1,17 +1,17 @@
 //! The frame around every command: its envelope, its route, its answer, its consequences
 //! (docs/rules.md §1 and §8).
 
-use crate::book::Level;
-use crate::closed_names::{ClosedNames, Named};
 use crate::gateways::{GatewaySlot, Gateways};
-use crate::ledger::{Balance, Ledger};
-use crate::lists::{OrderList, OrderLists};
-use crate::orders::{Extra, Orders, Owner};
-use crate::risk::{DAY_NS, day_of};
+use crate::matching::book::Level;
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::closed_names::{ClosedNames, Named};
+use crate::order_manager::ledger::{Balance, Ledger};
+use crate::order_manager::lists::{OrderList, OrderLists};
+use crate::order_manager::orders::{Extra, Orders, Owner};
+use crate::order_manager::risk::{DAY_NS, day_of};
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
-use crate::venue::Venue;
+use crate::venue::reference_data::Venue;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::hint::cold_path;
@@ -591,7 +591,7 @@ impl OpenOrder {
 /// One instrument's book, to look at.
 #[derive(Debug, Clone, Copy)]
 pub struct OrderBook<'a> {
-    market: &'a crate::market::Market,
+    market: &'a crate::matching::market::Market,
     orders: &'a Orders,
 }
 

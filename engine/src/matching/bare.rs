@@ -1,11 +1,11 @@
 //! A book alone: the engine's own book and queues, without accounts, filters or client order ids.
 
-use crate::book::{Book, crosses};
-use crate::ledger::Row;
+use crate::matching::book::{Book, crosses};
+use crate::matching::slab::{Order, Phase, Slab};
+use crate::matching::slot::Slot;
+use crate::order_manager::ledger::Row;
+use crate::order_manager::table::NONE;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase, Slab};
-use crate::slot::Slot;
-use crate::table::NONE;
 use protocol::event::{BookChanged, Trade};
 use protocol::*;
 
@@ -130,7 +130,12 @@ impl BareBook {
     }
 
     #[inline]
-    fn changed(&mut self, side: Side, level: crate::book::Level, out: &mut impl EventSink) {
+    fn changed(
+        &mut self,
+        side: Side,
+        level: crate::matching::book::Level,
+        out: &mut impl EventSink,
+    ) {
         self.update = self.update.next();
         out.emit(BookChanged {
             instrument: INSTRUMENT,
@@ -150,7 +155,7 @@ impl BareBook {
         };
         if rests && !remaining.is_zero() {
             let slot = self.slab.insert(Order {
-                extra: crate::table::NONE,
+                extra: crate::order_manager::table::NONE,
                 id: OrderId(operation.id),
                 price: operation.price,
                 remaining,

@@ -3,11 +3,11 @@
 //! A level is a queue of orders, linked from the oldest to the youngest; orders know their queue,
 //! so that a cancel takes no search. [`Ladder`] finds queues by price and knows the best.
 
-use crate::divisor::Divisor;
-use crate::ladder::Ladder;
+use crate::matching::ladder::Ladder;
+use crate::matching::slab::{Order, Phase, Slab};
+use crate::matching::slot::Slot;
+use crate::order_manager::divisor::Divisor;
 use crate::prefetch::fetch;
-use crate::slab::{Order, Phase, Slab};
-use crate::slot::Slot;
 use alloc::vec::Vec;
 use protocol::{Amount, Price, Quantity, Side};
 

@@ -1,6 +1,6 @@
 //! What an instrument keeps beside its book while an auction collects (docs/rules.md §11).
 
-use crate::slot::Slot;
+use crate::matching::slot::Slot;
 use alloc::collections::BTreeMap;
 use protocol::event::IndicativeChanged;
 use protocol::{Amount, InstrumentId, OrderId, Price, Side, Stamp};

@@ -6,9 +6,9 @@
 //! look-ups that a small direct-mapped memory of pages does not answer. So a book of close prices
 //! takes no search at all, and one of prices far apart takes one in an ordered map, as before.
 
-use crate::divisor::{Divisor, greatest_common};
+use crate::order_manager::divisor::{Divisor, greatest_common};
+use crate::order_manager::table::NONE;
 use crate::prefetch::fetch;
-use crate::table::NONE;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use protocol::{Price, Side};
@@ -323,7 +323,7 @@ impl Ladder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::table::mix;
+    use crate::order_manager::table::mix;
 
     /// A price of one of several characters: close, on a coarse grid, far apart, anything.
     fn price(step: u64) -> Price {

@@ -1,16 +1,16 @@
 //! What the engine keeps of one instrument besides its definition: book, stops, counters, prices.
 
-use crate::average::Average;
-use crate::book::{Book, Level};
-use crate::collection::Collection;
-use crate::ledger::Row;
-use crate::mirrored::Mirrored;
-use crate::orders::{Extra, Orders};
-use crate::reference::{Bounds, Buckets};
-use crate::rules::Rules;
-use crate::slot::Slot;
-use crate::stops::Stops;
-use crate::trailing::Trailing;
+use crate::matching::average::Average;
+use crate::matching::book::{Book, Level};
+use crate::matching::collection::Collection;
+use crate::matching::reference::{Bounds, Buckets};
+use crate::matching::slot::Slot;
+use crate::mirror::mirrored::Mirrored;
+use crate::order_manager::ledger::Row;
+use crate::order_manager::orders::{Extra, Orders};
+use crate::order_manager::rules::Rules;
+use crate::order_manager::stops::Stops;
+use crate::order_manager::trailing::Trailing;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use protocol::command::{Calendar, TradingRules};
@@ -189,7 +189,11 @@ impl Market {
 
     /// The event of a level's change; takes the next update id.
     #[inline]
-    pub(crate) fn book_changed(&mut self, side: Side, level: crate::book::Level) -> BookChanged {
+    pub(crate) fn book_changed(
+        &mut self,
+        side: Side,
+        level: crate::matching::book::Level,
+    ) -> BookChanged {
         debug_assert!((level.orders == 0) == level.quantity.is_zero(), "{level:?} shows nothing");
         self.counters.update = self.counters.update.next();
         BookChanged {

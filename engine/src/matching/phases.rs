@@ -1,16 +1,16 @@
 //! Phases of an instrument: auctions that collect orders and execute them at one price,
 //! interruptions, calendars (docs/rules.md §11).
 
-use crate::auction::{Clearing, Interest};
-use crate::book::Level;
-use crate::calendar::status_due;
-use crate::collection::{Collection, Shown, no_indication};
 use crate::engine::{Engine, Refusal};
-use crate::market::Market;
-use crate::orders::Orders;
+use crate::matching::auction::{Clearing, Interest};
+use crate::matching::book::Level;
+use crate::matching::calendar::status_due;
+use crate::matching::collection::{Collection, Shown, no_indication};
+use crate::matching::market::Market;
+use crate::matching::slab::Phase;
+use crate::matching::slot::Slot;
+use crate::order_manager::orders::Orders;
 use crate::sink::EventSink;
-use crate::slab::Phase;
-use crate::slot::Slot;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

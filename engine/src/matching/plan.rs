@@ -1,13 +1,13 @@
 //! What a run would do, without doing it: affordability, quantities by quote, fill or kill
 //! (docs/rules.md §5 and 15).
 
-use crate::book::crosses;
 use crate::engine::{Engine, RULES_VALUE};
-use crate::filters::has_value;
-use crate::market::Market;
-use crate::orders::Orders;
-use crate::slab::Order;
-use crate::slot::Slot;
+use crate::matching::book::crosses;
+use crate::matching::market::Market;
+use crate::matching::slab::Order;
+use crate::matching::slot::Slot;
+use crate::order_manager::filters::has_value;
+use crate::order_manager::orders::Orders;
 use alloc::collections::VecDeque;
 use protocol::command::*;
 use protocol::*;

@@ -1,13 +1,13 @@
 //! Self-trade prevention: a taker meets an order of the same self (docs/rules.md §6).
 
-use crate::book::Level;
 use crate::engine::Engine;
-use crate::plan::{Appetite, Taker};
-use crate::settle::Party;
+use crate::matching::book::Level;
+use crate::matching::plan::{Appetite, Taker};
+use crate::matching::settle::Party;
+use crate::matching::slab::Order;
+use crate::matching::slot::Slot;
+use crate::matching::walk::Meeting;
 use crate::sink::EventSink;
-use crate::slab::Order;
-use crate::slot::Slot;
-use crate::walk::Meeting;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;

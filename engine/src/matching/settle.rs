@@ -1,11 +1,11 @@
 //! What a trade costs and whom it pays (docs/rules.md §5).
 
 use crate::engine::Engine;
-use crate::ledger::{Leg, Payment};
+use crate::matching::slab::Order;
+use crate::matching::slot::Slot;
+use crate::order_manager::ledger::{Leg, Payment};
+use crate::order_manager::table::NONE;
 use crate::sink::EventSink;
-use crate::slab::Order;
-use crate::slot::Slot;
-use crate::table::NONE;
 use protocol::event::*;
 use protocol::*;
 

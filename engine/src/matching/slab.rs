@@ -1,11 +1,11 @@
 //! Open orders by place and by id: what books, queues and a walk need of them, a line of memory
-//! each. What is needed less often is in [`crate::orders`].
+//! each. What is needed less often is in [`crate::order_manager::orders`].
 
-use crate::chains::{Chains, Links};
-use crate::ledger::Row;
+use crate::matching::slot::Slot;
+use crate::order_manager::chains::{Chains, Links};
+use crate::order_manager::ledger::Row;
+use crate::order_manager::table::{NONE, mix};
 use crate::prefetch::fetch;
-use crate::slot::Slot;
-use crate::table::{NONE, mix};
 use alloc::vec::Vec;
 use core::hint::cold_path;
 use core::ops::Range;
@@ -44,7 +44,7 @@ pub(crate) struct Order {
     pub(crate) remaining: Quantity,
     pub(crate) account: AccountId,
     pub(crate) instrument: InstrumentId,
-    /// Whose it is: place in [`crate::orders::Orders`].
+    /// Whose it is: place in [`crate::order_manager::orders::Orders`].
     pub(crate) owner: u32,
     /// The balance that it pays from.
     pub(crate) paying: Row,
@@ -55,7 +55,7 @@ pub(crate) struct Order {
     /// Neighbours in its queue.
     pub(crate) older: Slot,
     pub(crate) younger: Slot,
-    /// What few orders have: place in [`crate::orders::Orders`].
+    /// What few orders have: place in [`crate::order_manager::orders::Orders`].
     pub(crate) extra: u32,
     pub(crate) side: Side,
     pub(crate) kind: OrderKind,
@@ -102,7 +102,7 @@ pub(crate) fn cost(side: Side, price: Price, quantity: Quantity) -> Amount {
 }
 
 const NOBODY: Order = Order {
-    extra: crate::table::NONE,
+    extra: crate::order_manager::table::NONE,
     id: OrderId::NONE,
     price: Price::ZERO,
     remaining: Quantity::ZERO,

@@ -1,15 +1,15 @@
 //! Matching: an order walks the opposite side of the book (docs/rules.md §5).
 
-use crate::book::crosses;
-use crate::contingency::ListFill;
 use crate::engine::{Engine, RULES_VALUE};
-use crate::plan::{Appetite, Taker, reaches};
-use crate::reference::Obstacle;
-use crate::settle::Party;
+use crate::matching::book::crosses;
+use crate::matching::plan::{Appetite, Taker, reaches};
+use crate::matching::reference::Obstacle;
+use crate::matching::settle::Party;
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::contingency::ListFill;
+use crate::order_manager::table::NONE;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
-use crate::table::NONE;
 use protocol::event::*;
 use protocol::*;
 

@@ -1,27 +1,21 @@
-//! Another market's book as orders of one account (docs/mirror.md). Here are its commands; `levels` makes
-//! the book follow, `trades` repeats the source's trades, and `orders` has what both do with one order.
-
-mod levels;
-mod load;
-mod orders;
-mod trades;
+//! The commands that set, update and withdraw a mirror (docs/mirror.md).
 
 use crate::engine::{Engine, Refusal, require};
-use crate::mirrored::{Mirrored, Place, SourceEntry, is_possible};
-use crate::orders::Owner;
+use crate::matching::slab::Order;
+use crate::matching::slot::Slot;
+use crate::mirror::mirrored::{Mirrored, Place, SourceEntry, is_possible};
+use crate::order_manager::orders::Owner;
 use crate::sink::EventSink;
-use crate::slab::Order;
-use crate::slot::Slot;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use protocol::mirror::*;
 use protocol::*;
 
 /// The engine at work on one instrument that is a mirror.
-struct Mirroring<'a, S> {
-    engine: &'a mut Engine,
-    instrument: InstrumentId,
-    out: &'a mut S,
+pub(super) struct Mirroring<'a, S> {
+    pub(super) engine: &'a mut Engine,
+    pub(super) instrument: InstrumentId,
+    pub(super) out: &'a mut S,
 }
 
 impl Engine {
@@ -131,28 +125,32 @@ impl Engine {
 }
 
 impl<S: EventSink> Mirroring<'_, S> {
-    fn market(&self) -> &crate::market::Market {
+    pub(super) fn market(&self) -> &crate::matching::market::Market {
         self.engine.venue.market(self.instrument).expect("a mirror is an instrument")
     }
 
-    fn mirror(&self) -> &Mirrored {
+    pub(super) fn mirror(&self) -> &Mirrored {
         self.market().mirror.as_ref().expect("it is a mirror")
     }
 
-    fn mirror_mut(&mut self) -> &mut Mirrored {
+    pub(super) fn mirror_mut(&mut self) -> &mut Mirrored {
         self.engine.venue.market_mut(self.instrument).mirror.as_mut().expect("it is a mirror")
     }
 
-    fn owner(&self) -> Owner {
+    pub(super) fn owner(&self) -> Owner {
         Owner { account: self.mirror().account, instrument: self.instrument }
     }
 
-    fn may_trade(&self) -> bool {
+    pub(super) fn may_trade(&self) -> bool {
         self.market().rules.status == InstrumentStatus::Trading && !self.market().is_collecting()
     }
 
     /// Changes what is known of a place, and tells the ledger. Gives what it showed, and what it shows.
-    fn change(&mut self, place: Place, change: impl FnOnce(&mut SourceEntry)) -> [u64; 2] {
+    pub(super) fn change(
+        &mut self,
+        place: Place,
+        change: impl FnOnce(&mut SourceEntry),
+    ) -> [u64; 2] {
         let [before, entry] = self.mirror_mut().change(place, change);
         let taken_before = before.taken;
         let (Place { side, price, order }, taken) = (place, entry.taken);
@@ -164,7 +162,7 @@ impl<S: EventSink> Mirroring<'_, S> {
     }
 
     /// The status says whether the source is trusted, unless somebody else has stopped the trading.
-    fn follow_trust(&mut self) {
+    pub(super) fn follow_trust(&mut self) {
         let Mirrored { is_trusted, has_stopped, policy, .. } = *self.mirror();
         let status = if is_trusted { InstrumentStatus::Trading } else { policy.withdrawn_status };
         if (has_stopped || self.may_trade()) && status != self.market().rules.status {

@@ -1,11 +1,11 @@
 //! The book follows an update of the source: what shrinks goes first, so that nothing crosses on the way.
 
-use super::Mirroring;
-use crate::book::crosses;
-use crate::mirrored::Place;
+use super::commands::Mirroring;
+use crate::matching::book::crosses;
+use crate::matching::slab::Order;
+use crate::matching::slot::Slot;
+use crate::mirror::mirrored::Place;
 use crate::sink::EventSink;
-use crate::slab::Order;
-use crate::slot::Slot;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use protocol::mirror::*;

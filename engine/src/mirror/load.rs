@@ -1,7 +1,7 @@
 //! Reads what [`Mirrored`] has saved.
 
 use crate::engine::Engine;
-use crate::mirrored::*;
+use crate::mirror::mirrored::*;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use protocol::mirror::MirrorSet;

@@ -1,11 +1,11 @@
 //! The mirror's orders come, change and go with the events and the holds of anybody's, and without the checks:
 //! the source has made those.
 
-use super::Mirroring;
-use crate::mirrored::Place;
+use super::commands::Mirroring;
+use crate::matching::slab::{Order, Phase, cost};
+use crate::matching::slot::Slot;
+use crate::mirror::mirrored::Place;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase, cost};
-use crate::slot::Slot;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};

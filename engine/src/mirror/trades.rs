@@ -1,14 +1,14 @@
 //! A trade of the source becomes trades here: with the local orders that would have come first, and with the
 //! mirror's own.
 
-use super::Mirroring;
-use crate::book::crosses;
-use crate::mirrored::Place;
-use crate::plan::{Appetite, Taker};
+use super::commands::Mirroring;
+use crate::matching::book::crosses;
+use crate::matching::plan::{Appetite, Taker};
+use crate::matching::slab::Order;
+use crate::matching::slot::Slot;
+use crate::matching::walk::Meeting;
+use crate::mirror::mirrored::Place;
 use crate::sink::EventSink;
-use crate::slab::Order;
-use crate::slot::Slot;
-use crate::walk::Meeting;
 use protocol::mirror::CrossingPolicy;
 use protocol::*;
 

@@ -1,10 +1,10 @@
 //! Cancels: one order by its names, or all of somebody (docs/rules.md §7).
 
 use crate::engine::{Engine, Refusal};
-use crate::orders::Owner;
+use crate::matching::slab::{Order, cost};
+use crate::matching::slot::Slot;
+use crate::order_manager::orders::Owner;
 use crate::sink::EventSink;
-use crate::slab::{Order, cost};
-use crate::slot::Slot;
 use alloc::vec::Vec;
 use core::hint::cold_path;
 use protocol::command::*;

@@ -2,10 +2,10 @@
 //!
 //! Orders come and go with nearly every command. To join is to stand before the first of a chain, to
 //! leave is to be stepped over, whatever else is in the table; links lie where the order's other
-//! facts are. What only ever grows is in a [`crate::table`].
+//! facts are. What only ever grows is in a [`crate::order_manager::table`].
 
+use crate::matching::slot::Slot;
 use crate::prefetch::fetch;
-use crate::slot::Slot;
 use alloc::vec::Vec;
 use core::ops::Range;
 
@@ -188,7 +188,7 @@ impl Chains {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::table::mix;
+    use crate::order_manager::table::mix;
     use alloc::collections::BTreeSet;
 
     /// Slots by a hash of their numbers, in which many are equal.

@@ -1,18 +1,18 @@
 //! An open order becomes another: amended, replaced, or canceled for a new one (docs/rules.md §7).
 
-use crate::book::Level;
-use crate::cancel::Name;
-use crate::closed_names::Named;
-use crate::draft::Draft;
 use crate::engine::{Engine, Refusal, require};
-use crate::filters::{check_iceberg_parts, check_lots, check_price_grid, has_value};
-use crate::lists::OrderList;
-use crate::orders::Owner;
-use crate::plan::{Appetite, Taker};
+use crate::matching::book::Level;
+use crate::matching::plan::{Appetite, Taker};
+use crate::matching::slab::{Order, Phase, cost};
+use crate::matching::slot::Slot;
+use crate::order_manager::cancel::Name;
+use crate::order_manager::closed_names::Named;
+use crate::order_manager::draft::Draft;
+use crate::order_manager::filters::{check_iceberg_parts, check_lots, check_price_grid, has_value};
+use crate::order_manager::lists::OrderList;
+use crate::order_manager::orders::Owner;
+use crate::order_manager::table::NONE;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase, cost};
-use crate::slot::Slot;
-use crate::table::NONE;
 use core::hint::cold_path;
 use protocol::command::*;
 use protocol::event::*;

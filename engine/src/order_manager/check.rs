@@ -1,15 +1,15 @@
 //! Every refusal of an order, in the order in which the venue reports them (docs/rules.md §3).
 
-use crate::closed_names::Named;
-use crate::draft::Draft;
 use crate::engine::{Engine, RULES_VALUE, Refusal, require};
-use crate::filters::{BEYOND_GRIDS, check_lots, exceeds, has_value};
-use crate::market::Market;
-use crate::orders::Owner;
-use crate::plan::{Appetite, Fitted};
-use crate::reference::{is_outside, times};
-use crate::risk::Applicable;
-use crate::slab::cost;
+use crate::matching::market::Market;
+use crate::matching::plan::{Appetite, Fitted};
+use crate::matching::reference::{is_outside, times};
+use crate::matching::slab::cost;
+use crate::order_manager::closed_names::Named;
+use crate::order_manager::draft::Draft;
+use crate::order_manager::filters::{BEYOND_GRIDS, check_lots, exceeds, has_value};
+use crate::order_manager::orders::Owner;
+use crate::order_manager::risk::Applicable;
 use protocol::command::*;
 use protocol::instrument::{filter, flag};
 use protocol::*;

@@ -1,10 +1,10 @@
 //! An order goes: canceled, expired or filled (docs/rules.md §4).
 
-use crate::closed_names::Named;
 use crate::engine::Engine;
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::closed_names::Named;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;

@@ -4,8 +4,8 @@
 //! Names are kept in the order in which they closed, and a table finds them by their hash. Nothing here
 //! depends on where the table has them.
 
-use crate::orders::Owner;
-use crate::table::mix;
+use crate::order_manager::orders::Owner;
+use crate::order_manager::table::mix;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use hashbrown::HashTable;

@@ -1,13 +1,13 @@
 //! What the orders of a list do to each other (docs/rules.md §12).
 
-use crate::closed_names::Named;
-use crate::draft::{Adding, Draft};
 use crate::engine::{Engine, Refusal, require};
-use crate::lists::{OrderList, Stage};
-use crate::orders::Owner;
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::closed_names::Named;
+use crate::order_manager::draft::{Adding, Draft};
+use crate::order_manager::lists::{OrderList, Stage};
+use crate::order_manager::orders::Owner;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
 use alloc::vec::Vec;
 use protocol::command::*;
 use protocol::event::*;

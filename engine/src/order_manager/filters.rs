@@ -1,9 +1,9 @@
 //! What an instrument's filters refuse of an order (docs/rules.md §3, 6 to 13).
 
-use crate::draft::{Adding, Draft};
 use crate::engine::{Engine, RULES_VALUE, Refusal, require};
-use crate::market::Market;
-use crate::reference::{is_above, is_below};
+use crate::matching::market::Market;
+use crate::matching::reference::{is_above, is_below};
+use crate::order_manager::draft::{Adding, Draft};
 use protocol::command::*;
 use protocol::instrument::filter;
 use protocol::*;

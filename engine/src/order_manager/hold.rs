@@ -1,12 +1,12 @@
 //! What is held for open orders follows what remains of them (docs/rules.md §5 and 12).
 
 use crate::engine::Engine;
-use crate::ledger::Row;
-use crate::lists::Stage;
+use crate::matching::slab::Phase;
+use crate::matching::slot::Slot;
+use crate::order_manager::ledger::Row;
+use crate::order_manager::lists::Stage;
+use crate::order_manager::table::NONE;
 use crate::sink::EventSink;
-use crate::slab::Phase;
-use crate::slot::Slot;
-use crate::table::NONE;
 use protocol::*;
 
 impl Engine {

@@ -1,8 +1,8 @@
 //! Balances. Money only moves from somewhere to somewhere, so every asset sums to zero over all
 //! accounts, the venue's own (which is negative by what users hold) included.
 
+use crate::order_manager::table::{Table, mix};
 use crate::prefetch::fetch;
-use crate::table::{Table, mix};
 use alloc::vec::Vec;
 use core::hint::cold_path;
 use core::ops::Range;

@@ -1,13 +1,13 @@
 //! Open orders: their hot parts in a slab, the rest of them beside it, and the ways to find one: by
 //! client order id and by owner.
 
-use crate::chains::{Chains, Links};
-use crate::ledger::Row;
+use crate::matching::slab::{Order, Phase, Slab, cost};
+use crate::matching::slot::Slot;
+use crate::order_manager::chains::{Chains, Links};
+use crate::order_manager::ledger::Row;
+use crate::order_manager::risk::DayTraded;
+use crate::order_manager::table::{NONE, Table, mix};
 use crate::prefetch::fetch;
-use crate::risk::DayTraded;
-use crate::slab::{Order, Phase, Slab, cost};
-use crate::slot::Slot;
-use crate::table::{NONE, Table, mix};
 use alloc::vec::Vec;
 use core::ops::Range;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};

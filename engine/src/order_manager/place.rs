@@ -1,17 +1,17 @@
 //! An order from its placing to its rest: taken in, begun, run, rested, triggered
 //! (docs/rules.md §4 and 8).
 
-use crate::book::Level;
-use crate::check::{Checked, is_usual};
-use crate::draft::Draft;
 use crate::engine::{Engine, RULES_VALUE, Refusal};
-use crate::market::Market;
-use crate::orders::{Extra, Owner};
-use crate::plan::{Appetite, Taker};
+use crate::matching::book::Level;
+use crate::matching::market::Market;
+use crate::matching::plan::{Appetite, Taker};
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::check::{Checked, is_usual};
+use crate::order_manager::draft::Draft;
+use crate::order_manager::orders::{Extra, Owner};
+use crate::order_manager::table::NONE;
 use crate::sink::EventSink;
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
-use crate::table::NONE;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;

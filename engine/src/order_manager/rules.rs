@@ -1,7 +1,7 @@
 //! What an instrument's definition asks of every order, made ready when it is defined: bounds, and
 //! grids that need no division.
 
-use crate::divisor::Divisor;
+use crate::order_manager::divisor::Divisor;
 use protocol::instrument::{LotSize, PriceFilter, filter};
 use protocol::{InstrumentDefinition, InstrumentStatus, Price, Quantity};
 

@@ -2,7 +2,7 @@
 //! touches one line of memory.
 //!
 //! A cell holds a hash and a place; what is at the place decides whether it is the thing looked
-//! for. What is in a table stays; what comes and goes is in [`crate::chains`]. Nothing here depends
+//! for. What is in a table stays; what comes and goes is in [`crate::order_manager::chains`]. Nothing here depends
 //! on the order in which things came.
 
 use crate::prefetch::fetch;

@@ -1,6 +1,6 @@
 //! Trailing stops that follow the price (docs/rules.md §4, trailing-stop-faq.md).
 
-use crate::slot::Slot;
+use crate::matching::slot::Slot;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use protocol::{OrderId, Price, Side};

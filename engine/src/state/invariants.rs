@@ -2,9 +2,9 @@
 //! command, and by `verify`.
 
 use crate::engine::Engine;
-use crate::ledger::Entry;
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::ledger::Entry;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;

@@ -1,19 +1,19 @@
 //! Reads a state that was saved, and refuses one that contradicts itself.
 
-use crate::average::MinuteSum;
-use crate::closed_names::{ClosedNameState, ClosedNamesState};
 use crate::engine::{Engine, Sweep, implements};
 use crate::gateways::GatewaySlot;
-use crate::ledger::Balance;
-use crate::lists::OrderList;
-use crate::market::{Counters, Rates};
-use crate::orders::{Extra, Owner};
-use crate::reference::Bucket;
-use crate::risk::{DayTraded, day_of};
-use crate::slab::{Order, Phase};
-use crate::slot::Slot;
-use crate::snapshot::*;
-use crate::venue::Account;
+use crate::matching::average::MinuteSum;
+use crate::matching::market::{Counters, Rates};
+use crate::matching::reference::Bucket;
+use crate::matching::slab::{Order, Phase};
+use crate::matching::slot::Slot;
+use crate::order_manager::closed_names::{ClosedNameState, ClosedNamesState};
+use crate::order_manager::ledger::Balance;
+use crate::order_manager::lists::OrderList;
+use crate::order_manager::orders::{Extra, Owner};
+use crate::order_manager::risk::{DayTraded, day_of};
+use crate::state::snapshot::*;
+use crate::venue::reference_data::Account;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -475,8 +475,8 @@ impl Engine {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sweep::tests::{apply, opened, order, pair};
-    use crate::table::mix;
+    use crate::order_manager::table::mix;
+    use crate::state::sweep::tests::{apply, opened, order, pair};
 
     extern crate std;
 

@@ -1,18 +1,18 @@
-//! Writes the state as the records of [`crate::snapshot`], in the order stated there.
+//! Writes the state as the records of [`crate::state::snapshot`], in the order stated there.
 
-use crate::average::MinuteSum;
 use crate::engine::Engine;
 use crate::gateways::GatewaySlot;
-use crate::ledger::{Balance, Entry};
-use crate::lists::OrderList;
-use crate::market::{Counters, Market};
-use crate::orders::{Owned, Owner, Terms};
-use crate::reference::Bucket;
-use crate::risk::DayTraded;
-use crate::slab::Phase;
-use crate::slot::Slot;
-use crate::snapshot::*;
-use crate::venue::Venue;
+use crate::matching::average::MinuteSum;
+use crate::matching::market::{Counters, Market};
+use crate::matching::reference::Bucket;
+use crate::matching::slab::Phase;
+use crate::matching::slot::Slot;
+use crate::order_manager::ledger::{Balance, Entry};
+use crate::order_manager::lists::OrderList;
+use crate::order_manager::orders::{Owned, Owner, Terms};
+use crate::order_manager::risk::DayTraded;
+use crate::state::snapshot::*;
+use crate::venue::reference_data::Venue;
 use alloc::vec::Vec;
 use protocol::command::TradingRules;
 use protocol::event::{

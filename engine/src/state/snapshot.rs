@@ -7,10 +7,10 @@
 //! bids and asks from best to worst and oldest to youngest, then those that wait by id, then the pending
 //! ones of lists), and the trigger queue.
 
-use crate::closed_names::{ClosedNameState, ClosedNamesState};
 use crate::engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
-use crate::lists::Stage;
-use crate::mirrored::{MirrorState, SourceEntryState, StagedChangeState};
+use crate::mirror::mirrored::{MirrorState, SourceEntryState, StagedChangeState};
+use crate::order_manager::closed_names::{ClosedNameState, ClosedNamesState};
+use crate::order_manager::lists::Stage;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;

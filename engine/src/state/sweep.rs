@@ -7,10 +7,10 @@
 //! has of it. Which slice has what is part of the rules: another way is another version of them.
 
 use crate::engine::{Engine, Sweep};
-use crate::save::*;
-use crate::slab::Phase;
-use crate::slot::Slot;
-use crate::table::mix;
+use crate::matching::slab::Phase;
+use crate::matching::slot::Slot;
+use crate::order_manager::table::mix;
+use crate::state::save::*;
 use alloc::vec::Vec;
 use core::ops::Range;
 use protocol::AccountId;
@@ -154,7 +154,7 @@ fn part(length: usize, slice: &Range<u64>) -> Range<usize> {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::lists::Stage;
+    use crate::order_manager::lists::Stage;
     use alloc::format;
     use protocol::command::*;
     use protocol::*;

@@ -1,9 +1,9 @@
 //! Commands that define what the venue consists of (docs/rules.md §2).
 
 use crate::engine::{Engine, RULES_CLOSED_NAMES, Refusal, implements};
-use crate::market::Rates;
+use crate::matching::market::Rates;
 use crate::sink::EventSink;
-use crate::venue::{ACCOUNTS_MAX, ASSETS_MAX, Account, INSTRUMENTS_MAX, KEYS_MAX};
+use crate::venue::reference_data::{ACCOUNTS_MAX, ASSETS_MAX, Account, INSTRUMENTS_MAX, KEYS_MAX};
 use protocol::command::*;
 use protocol::event::*;
 use protocol::instrument::{AVERAGE_MINUTES_MAX, AssetName, filter};

@@ -1,10 +1,10 @@
 //! What the venue consists of: assets, instruments, accounts, keys, fees and limits.
 
-use crate::ledger::Row;
-use crate::market::{Market, Rates};
+use crate::matching::market::{Market, Rates};
+use crate::order_manager::ledger::Row;
+use crate::order_manager::risk::RiskTable;
 use crate::prefetch::fetch;
-use crate::registry::Registry;
-use crate::risk::RiskTable;
+use crate::venue::registry::Registry;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use protocol::command::*;

@@ -1,6 +1,6 @@
 //! Facts that only venue commands change, by their names, with a hash of all of them at hand.
 
-use crate::table::mix;
+use crate::order_manager::table::mix;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use protocol::hash::hash_bytes;

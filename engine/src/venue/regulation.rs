@@ -2,7 +2,7 @@
 
 use crate::engine::{Engine, Refusal};
 use crate::sink::EventSink;
-use crate::venue::ACCOUNTS_MAX;
+use crate::venue::reference_data::ACCOUNTS_MAX;
 use alloc::boxed::Box;
 use protocol::command::*;
 use protocol::event::*;

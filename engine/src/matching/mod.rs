@@ -1,0 +1,29 @@
+//! The matching engine: one order book per instrument, matched by price and time, continuously or in auctions.
+//! Orders arrive here after [`crate::order_manager`] has accepted them.
+//!
+//! Start with `walk` (the matching loop) and `book`.
+//!
+//! | files | purpose |
+//! |---|---|
+//! | `walk`, `plan`, `prevent`, `settle` | matching, its dry run, self-trade prevention, settlement and fees |
+//! | `phases`, `collection`, `auction`, `calendar` | trading phases, call auctions, the trading calendar |
+//! | `market`, `average`, `reference` | the state of one instrument; average price, reference price, price bands |
+//! | `book`, `ladder`, `slab`, `slot` | the order book, its price levels, and the storage of resting orders |
+//! | `bare` | the order book without accounts or checks, for benchmarks |
+
+mod auction;
+pub(crate) mod average;
+pub(crate) mod bare;
+pub(crate) mod book;
+mod calendar;
+mod collection;
+mod ladder;
+pub(crate) mod market;
+mod phases;
+pub(crate) mod plan;
+mod prevent;
+pub(crate) mod reference;
+mod settle;
+pub(crate) mod slab;
+pub(crate) mod slot;
+pub(crate) mod walk;

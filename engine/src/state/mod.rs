@@ -1,0 +1,10 @@
+//! The engine's state as a whole: snapshots, state hashes and invariants.
+//!
+//! `snapshot` defines the format, `save` writes it and `load` reads it. `sweep` computes the incremental
+//! state hash, and `invariants` checks what must hold between commands.
+
+mod invariants;
+mod load;
+mod save;
+pub(crate) mod snapshot;
+pub(crate) mod sweep;
