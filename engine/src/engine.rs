@@ -167,6 +167,15 @@ impl Engine {
         }
     }
 
+    /// [`Engine::apply`] for callers that collect events in a vector.
+    ///
+    /// `apply` is generic, so each crate that calls it compiles the matching engine again. This method is
+    /// compiled once, here.
+    #[inline(never)]
+    pub fn apply_to_vec(&mut self, input: &Sequenced<'_>, events: &mut Vec<Event>) {
+        self.apply(input, events);
+    }
+
     #[inline(never)]
     fn apply_new(&mut self, turn: Turn, new: &NewOrder, out: &mut impl EventSink) {
         let frame = Frame::order::<NewOrder>(&new.envelope);
