@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
+use bus::{NodeFile, Place};
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA, Records};
 use store::reader::From;
 use store::segment::{self, Identity, LogKind, SEGMENT_HEADER_LENGTH};
@@ -20,7 +21,6 @@ use store::{
 
 use crate::offline::Folder;
 use crate::seal::copy_key;
-use crate::{NodeFile, Place};
 
 /// Bytes of frames between two writes.
 const BATCH_BYTES: usize = 1 << 20;

@@ -1,143 +1,34 @@
-//! One node: the stages of the one-way path, wired together.
-//!
-//! ```text
-//! rings → [ ingest: sequencer, replication ] → command log → [ apply: engine ] → event log
-//! ```
-//! [`Ingest`] and [`Apply`] are `poll` functions; `threads` runs both on one thread (fused) or each
-//! on its own. Everybody else reads the event log through a [`bus::EventReader`].
+//! The node: opens a data folder, recovers, connects the stages, and shuts down.
 
-mod apply;
-mod archive;
-mod command_log;
-mod comparison;
-mod copy;
-mod event_log;
-mod executed;
-mod fetch;
-mod fetched;
-mod files;
-mod fused;
-mod guest_rings;
-mod hashing;
-mod health;
-mod idle;
-mod ingest;
-mod keeper;
-mod links;
-mod notices;
-pub mod offline;
-mod recover;
-mod retention;
-pub mod seal;
-mod set_aside;
-mod shadow;
-mod stage;
-mod standing;
-mod threads;
-mod times;
-pub mod venue;
-
-pub use apply::Apply;
-pub use apply::{apply_each, commands_in, each_command};
-pub use archive::{Archive, unarchive};
-pub use bus::{NodeFile, Place, runtime_folder};
-pub use command_log::begin_cluster;
-pub use comparison::Divergence;
-pub use copy::{Part, copy};
-pub use event_log::EventLog;
-pub use fetch::Behind;
-pub use hashing::EventsHash;
-pub use health::Health;
-pub use idle::{Idle, Waiting};
-pub use ingest::Ingest;
-pub use links::{Links, Seat};
-pub use recover::Recovered;
-pub use set_aside::is_of_events;
-pub use shadow::Differs;
-pub use stage::{OnPublished, OnSnapshot, Threads};
-pub use standing::{Standing, View};
-pub use threads::{NodeHandle, Running, lower_priority};
-pub use times::{CommandTimes, StageTimes};
-
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use bus::Readers;
-use replication::{Clock, Durability};
+use bus::{Place, Readers};
+use replication::Clock;
 use store::runtime::{Board, Notice, Watch};
 use store::segment::{Identity, LogKind};
-use store::{Cursors, Lock, Runtime, SnapshotFacts, Snapshots, Storage};
+use store::{Cursors, Lock, SnapshotFacts, Snapshots};
 
-use command_log::CommandLog;
-use executed::ExecutedSlots;
-use guest_rings::GuestRings;
-
-/// Where a node lives and how it writes. Nothing here influences an event.
-#[derive(Clone)]
-pub struct NodeOptions {
-    pub data: PathBuf,
-    pub durability: Durability,
-    pub async_interval: Duration,
-    pub segment_bytes: u64,
-    pub frame_bytes_max: usize,
-    pub uncommitted_bytes_max: u64,
-    pub snapshots_kept: usize,
-    /// Segments below the oldest kept snapshot go when the logs take more than this; 0 keeps all.
-    pub retention_bytes_max: u64,
-    /// Retention does not wait for a reader that is further behind than this.
-    pub reader_behind_bytes_max: u64,
-    pub archive: Archive,
-    /// Given to a log that does not exist yet.
-    pub cluster: u128,
-    /// Among other nodes with the same log; none: the node is alone.
-    pub seat: Option<Seat>,
-    pub storage: Arc<dyn Storage>,
-    /// A tmpfs for the runtime folder and for logs in memory.
-    pub shared_memory: PathBuf,
-    /// The event log is damaged: it is made anew.
-    pub makes_events: bool,
-    /// On a disk of a test: no lock, no runtime folder, no threads.
-    pub is_simulated: bool,
-}
-
-impl NodeOptions {
-    /// What is to be done with a folder that is not whole.
-    fn way_out(&self) -> &'static str {
-        match self.seat {
-            None => "copy the whole folder again or restore it from a backup",
-            // A backup would come back without what it has promised since.
-            Some(_) => {
-                "empty the folder, but for secret.key, and start again: the others have it all"
-            }
-        }
-    }
-
-    fn payload_length_max(&self) -> usize {
-        self.frame_bytes_max.saturating_sub(store::frame::FRAME_HEADER_LENGTH)
-    }
-}
+use crate::cluster::fetched;
+use crate::cluster::links::Links;
+use crate::options::NodeOptions;
+use crate::pipeline::apply::Apply;
+use crate::pipeline::executed::ExecutedSlots;
+use crate::pipeline::guest_rings::GuestRings;
+use crate::pipeline::ingest::Ingest;
+use crate::recovery::command_log::CommandLog;
+use crate::recovery::files;
+use crate::recovery::recover::{self, Recovered};
+use crate::recovery::set_aside::{self, is_of_events};
+use crate::shared::Shared;
 
 /// A node that has recovered and is ready to run.
 pub struct Node {
     pub ingest: Ingest,
     pub apply: Apply,
-    shared: Shared,
-}
-
-/// What both stages and every reader need to know.
-#[derive(Clone)]
-pub(crate) struct Shared {
-    pub(crate) storage: Arc<dyn Storage>,
-    pub(crate) place: Place,
-    pub(crate) identity: Identity,
-    pub(crate) cursors: Cursors,
-    durability: Durability,
-    executed: ExecutedSlots,
-    /// Held for life; the last clone frees it.
-    _lock: Option<Arc<Lock>>,
-    runtime: Option<Arc<Runtime>>,
+    pub(crate) shared: Shared,
 }
 
 impl Node {
@@ -314,20 +205,3 @@ fn number_of(identity: &Identity) -> Result<u8> {
 
 /// What was asked of a leader that is gone may be answered by the next one, or never.
 const SETTLE: Duration = Duration::from_millis(500);
-
-impl Shared {
-    fn readers(&self) -> Readers {
-        Readers {
-            name: "node".to_owned(),
-            storage: Arc::clone(&self.storage),
-            log: self.place.log.clone(),
-            cursors: self.cursors.reader(),
-            node: self.executed.node(),
-            slots: self.runtime.as_ref().and_then(|it| it.readers().ok()).map(Arc::new),
-        }
-    }
-
-    fn runtime_warning(&self) -> Option<String> {
-        self.runtime.as_ref()?.warning().map(ToString::to_string)
-    }
-}

@@ -5,13 +5,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
+use bus::{NodeFile, Place};
 use engine::{Engine, EventSink, RULES_VERSION};
 use protocol::{EventRecord, Sequenced};
 use store::reader::From;
 use store::segment::{self, LogKind, SegmentHeader};
 use store::{Disk, Durable, Frame, Reader, SnapshotFacts, Snapshots, Storage};
 
-use crate::{NodeFile, Place, apply_each, each_command};
+use crate::pipeline::frames::{apply_each, each_command};
 
 /// The parts of a folder.
 pub struct Folder {

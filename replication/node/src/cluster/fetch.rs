@@ -17,12 +17,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
+use bus::Place;
 use replication::NodeId;
 use store::Storage;
 
-use super::{Place, fetched};
+use super::fetched;
 
-/// The first bytes of such messages; [`super::health`] has the one before.
+/// The first bytes of such messages; [`super::health_exchange`] has the one before.
 const ASK: u8 = 129;
 const GIVE: u8 = 130;
 /// A message carries 2 MiB.
@@ -75,7 +76,7 @@ fn give(snapshot: u64, offset: u64, state: &[u8]) -> Vec<u8> {
 }
 
 /// Gives this node's state to those who ask, from a thread of its own: the log waits for no disk.
-pub(super) struct Giver {
+pub(crate) struct Giver {
     storage: Arc<dyn Storage>,
     place: Place,
     /// Begun when somebody asks for the first time.
@@ -91,12 +92,12 @@ struct Thread {
 type Question = (NodeId, u64, u64);
 
 impl Giver {
-    pub(super) fn new(storage: Arc<dyn Storage>, place: Place) -> Giver {
+    pub(crate) fn new(storage: Arc<dyn Storage>, place: Place) -> Giver {
         Giver { storage, place, thread: None }
     }
 
     /// Takes a message in if it is of this kind.
-    pub(super) fn take(&mut self, from: NodeId, message: &[u8]) -> bool {
+    pub(crate) fn take(&mut self, from: NodeId, message: &[u8]) -> bool {
         if message.first() == Some(&ASK)
             && let (Some(snapshot), Some(offset)) = (number(message, 1), number(message, 9))
         {
@@ -110,7 +111,7 @@ impl Giver {
     }
 
     /// What is to be sent now, and to whom.
-    pub(super) fn message(&mut self) -> Option<(NodeId, Vec<u8>)> {
+    pub(crate) fn message(&mut self) -> Option<(NodeId, Vec<u8>)> {
         self.thread.as_ref()?.answers.try_recv().ok()
     }
 }
@@ -160,7 +161,7 @@ fn run(
 }
 
 /// What has come of another node's state.
-pub(super) struct Fetching {
+pub(crate) struct Fetching {
     /// Who is asked …
     from: NodeId,
     is_asked: bool,
@@ -173,7 +174,7 @@ pub(super) struct Fetching {
 }
 
 impl Fetching {
-    pub(super) fn new(from: NodeId) -> Fetching {
+    pub(crate) fn new(from: NodeId) -> Fetching {
         let (is_asked, waits_since) = (false, Instant::now());
         Fetching {
             from,
@@ -187,7 +188,7 @@ impl Fetching {
     }
 
     /// What is to be asked now, and whom of those that are linked.
-    pub(super) fn question(&mut self, linked: &BTreeSet<NodeId>) -> Option<(NodeId, Vec<u8>)> {
+    pub(crate) fn question(&mut self, linked: &BTreeSet<NodeId>) -> Option<(NodeId, Vec<u8>)> {
         if self.waits_since.elapsed() >= ASK_AGAIN {
             // That one may need a state itself: the next, in a circle.
             let next = linked.range((Bound::Excluded(self.from), Bound::Unbounded)).next();
@@ -201,12 +202,12 @@ impl Fetching {
     }
 
     /// What came is of no use: after a while somebody else is asked.
-    pub(super) fn refuse(&mut self) {
+    pub(crate) fn refuse(&mut self) {
         *self = Fetching { is_asked: true, ..Fetching::new(self.from) };
     }
 
     /// Takes a part in; an error when there is nothing to fetch.
-    pub(super) fn take(&mut self, from: NodeId, message: &[u8]) -> Result<()> {
+    pub(crate) fn take(&mut self, from: NodeId, message: &[u8]) -> Result<()> {
         let numbers = (number(message, 1), number(message, 9), number(message, 17));
         let (Some(&GIVE), (Some(snapshot), Some(offset), Some(length))) =
             (message.first(), numbers)
@@ -239,7 +240,7 @@ impl Fetching {
     }
 
     /// All of it, once it is there.
-    pub(super) fn state(&self) -> Option<&[u8]> {
+    pub(crate) fn state(&self) -> Option<&[u8]> {
         (self.length > 0 && self.state.len() as u64 >= self.length).then_some(&self.state)
     }
 }

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
+use bus::Place;
 use engine::Engine;
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use store::segment::{self, LogKind};
@@ -21,14 +22,15 @@ use store::{
     Storage, Writer, snapshot,
 };
 
-use super::{NodeOptions, Place, Shared};
+use crate::options::NodeOptions;
+use crate::shared::Shared;
 
 const NAME: &str = "fetched";
 const NEW_NAME: &str = "fetched.new";
 
 /// What a node gives to another: its newest good snapshot, and who belongs to the cluster. Empty: it
 /// has no snapshot.
-pub(super) fn give(storage: &Arc<dyn Storage>, place: &Place) -> Result<Vec<u8>> {
+pub(crate) fn give(storage: &Arc<dyn Storage>, place: &Place) -> Result<Vec<u8>> {
     let promises = Promises::peek(storage.as_ref(), &place.durable)?;
     let durable = Durable::peek(storage.as_ref(), &place.durable)?;
     let snapshots = Snapshots::open(Arc::clone(storage), &place.snapshots, promises.identity)?;
@@ -70,7 +72,7 @@ impl<'a> Fetched<'a> {
 
 /// Keeps what another node gave for the next start; an error when it is not whole, and false when a log
 /// that begins with this frame does not follow.
-pub(super) fn keep(
+pub(crate) fn keep(
     storage: &dyn Storage,
     data: &Path,
     bytes: &[u8],
@@ -101,7 +103,7 @@ fn path_in(storage: &dyn Storage, data: &Path) -> Result<Option<PathBuf>> {
 
 /// Makes the folder one whose logs begin behind the fetched snapshot, if there is one. All of it may be
 /// done again; [`done`] says that it need not be.
-pub(super) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
+pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
     let (storage, place) = (&shared.storage, &shared.place);
     let Some(path) = path_in(storage.as_ref(), &options.data)? else { return Ok(()) };
     let file = storage.open(&path, false)?;
@@ -187,7 +189,7 @@ fn begin_logs(shared: &Shared, options: &NodeOptions, facts: &SnapshotFacts) -> 
 }
 
 /// The node has started: what was fetched is part of its folder now.
-pub(super) fn done(storage: &dyn Storage, data: &Path) -> Result<()> {
+pub(crate) fn done(storage: &dyn Storage, data: &Path) -> Result<()> {
     if let Some(path) = path_in(storage, data)? {
         storage.unlink(&path)?;
         storage.sync_directory(data)?;

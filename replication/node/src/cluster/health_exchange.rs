@@ -1,5 +1,5 @@
-//! What nodes tell each other beside the log: their clocks, their versions, and what their states come
-//! to. One log gives one state everywhere; where it does not, somebody is broken, and says so.
+//! The exchange of health reports between nodes, beside the log: clocks, versions and state hashes.
+//! One log gives one state everywhere; where it does not, somebody is broken, and says so.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -7,12 +7,11 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use replication::NodeId;
 use store::Error;
 
-use super::Standing;
+use super::health::{HASHES, Health, Span, StateHash};
+use super::standing::Standing;
 
 /// Between two messages to each node.
 const PERIOD: Duration = Duration::from_millis(500);
-/// State hashes that are remembered and told: nodes come to them at different times.
-const HASHES: usize = 8;
 const VERSION_LENGTH: usize = 16;
 /// Clocks that are further apart are told …
 const CLOCK_APART_NS: i64 = 500_000_000;
@@ -23,32 +22,6 @@ const AWAY: Duration = Duration::from_millis(200);
 
 /// The first byte of a message that is not the log's own (`replication::codec`).
 const KIND: u8 = 128;
-
-/// The newest command of a state hash, and the hash.
-pub(super) type StateHash = (u64, u64);
-
-/// What a node has told of itself.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Health {
-    /// How far its clock is ahead of ours, in nanoseconds.
-    pub clock_apart: i64,
-    /// Messages in a row that said it was too far away.
-    apart: u32,
-    pub version: String,
-    /// What its configuration of the venue comes to.
-    pub venue: u64,
-    pub span: Span,
-    pub(super) hashes: Vec<StateHash>,
-    /// Of the newest command for which both states are known: are they equal?
-    pub is_equal: Option<(u64, bool)>,
-}
-
-/// The frames that a node can give to others.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Span {
-    pub first_index: u64,
-    pub last_index: u64,
-}
 
 /// ```text
 ///   0     1                  9                25                     33            41
@@ -193,14 +166,6 @@ impl Exchange {
         }
         Ok(true)
     }
-}
-
-/// Keeps a new state hash with the last few.
-pub(super) fn remember(hashes: &mut VecDeque<StateHash>, hash: StateHash) {
-    if hashes.len() == HASHES {
-        hashes.pop_front();
-    }
-    hashes.push_back(hash);
 }
 
 #[cfg(test)]

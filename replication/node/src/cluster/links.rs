@@ -1,7 +1,6 @@
-//! A node's place among others that share its log, and its links to them.
+//! The connections to the other nodes of a cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{SocketAddr, TcpListener};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -11,43 +10,15 @@ use replication::{
 };
 
 use super::fetch::{Behind, Fetching, Giver};
-use super::health::{Exchange, Span};
-use super::{NodeOptions, Standing, fetched};
+use super::fetched;
+use super::health::Span;
+use super::health_exchange::Exchange;
+use super::seat::Seat;
+use super::standing::Standing;
+use crate::options::NodeOptions;
 
 /// Somebody who waits for a first link looks around this often.
 const LOOK: Duration = Duration::from_millis(10);
-
-/// A place among nodes that share one log.
-#[derive(Debug, Clone)]
-pub struct Seat {
-    /// This node's number, from 1.
-    pub node: u8,
-    /// Where each node listens for the others, by number.
-    pub nodes: Vec<SocketAddr>,
-    /// Of each gateway's ring: the leader keeps twice as much for it.
-    pub ring_bytes: usize,
-}
-
-impl Seat {
-    /// The other nodes, and where they listen.
-    pub fn others(&self) -> Vec<(NodeId, SocketAddr)> {
-        let all = (1..).map(NodeId).zip(self.nodes.iter().copied());
-        all.filter(|(node, _)| *node != self.id()).collect()
-    }
-
-    pub fn id(&self) -> NodeId {
-        NodeId(u32::from(self.node))
-    }
-
-    fn listen(&self) -> Result<TcpListener> {
-        let address = usize::from(self.node).checked_sub(1).and_then(|at| self.nodes.get(at));
-        let address = address.context("cluster.nodes lacks this node")?;
-        TcpListener::bind(address).with_context(|| {
-            let node = self.node;
-            format!("cannot listen on {address} for the other nodes: does node {node} run already?")
-        })
-    }
-}
 
 /// The links to the other nodes.
 pub struct Links {
@@ -96,7 +67,7 @@ impl Links {
     }
 
     /// Fetches the state of another node, for a log that ends before those of the others begin; the next
-    /// [`super::Node::open_linked`] starts from it. `turn` ends the wait.
+    /// [`crate::Node::open_linked`] starts from it. `turn` ends the wait.
     pub fn fetch(
         &mut self,
         behind: Behind,
@@ -144,7 +115,7 @@ impl Links {
     }
 
     /// Hands everything that has come to the log.
-    pub(super) fn receive(&mut self, log: &mut dyn Replication) -> Result<(), store::Error> {
+    pub(crate) fn receive(&mut self, log: &mut dyn Replication) -> Result<(), store::Error> {
         for node in std::mem::take(&mut self.early) {
             log.link(node, true);
         }
@@ -177,30 +148,30 @@ impl Links {
 
     /// Tells the others of this node's health, and keeps there what they tell. Gives its state to those
     /// who ask.
-    pub(super) fn report_to(&mut self, standing: &Standing, giver: Giver) {
+    pub(crate) fn report_to(&mut self, standing: &Standing, giver: Giver) {
         self.exchange = Some(Exchange::new(standing.clone()));
         self.giver = Some(giver);
     }
 
     /// When that node has said something last.
-    pub(super) fn heard(&self, node: NodeId) -> Option<Instant> {
+    pub(crate) fn heard(&self, node: NodeId) -> Option<Instant> {
         self.heard.get(&node).copied()
     }
 
-    pub(super) fn seat(&self) -> &Seat {
+    pub(crate) fn seat(&self) -> &Seat {
         &self.seat
     }
 
-    pub(super) fn send(&mut self, to: NodeId, message: &[u8]) {
+    pub(crate) fn send(&mut self, to: NodeId, message: &[u8]) {
         self.transport.send(to, message);
     }
 
     /// Until something comes, somebody wakes it, or the time is over.
-    pub(super) fn wait(&self, time: Duration) -> Result<()> {
+    pub(crate) fn wait(&self, time: Duration) -> Result<()> {
         self.transport.wait(time).context("cannot wait for other nodes")
     }
 
-    pub(super) fn waker(&self) -> TransportWaker {
+    pub(crate) fn waker(&self) -> TransportWaker {
         self.transport.waker()
     }
 

@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use replication::{MemberStatus, NodeId};
 
-use super::{Seat, View};
+use super::seat::Seat;
+use super::view::View;
 
 /// How far a node has come that joins is told this often.
 const PROGRESS: Duration = Duration::from_secs(1);

@@ -10,27 +10,13 @@ use replication::{MemberStatus, NodeId, Read, Replication, Status};
 use super::fetch::Behind;
 use super::health::{Health, StateHash, remember};
 use super::notices::Notices;
-use super::{Links, Seat};
+use super::seat::Seat;
+use super::view::View;
 
 /// Members are looked at this often; who leads, in each turn.
 const LOOK: Duration = Duration::from_millis(50);
 /// Without a leader for so long nobody knows when there will be one.
 const LEADERLESS: Duration = Duration::from_secs(1);
-
-/// How the cluster looks from here.
-#[derive(Debug, Clone, Default)]
-pub struct View {
-    /// This node.
-    pub own: NodeId,
-    pub status: Status,
-    pub members: Vec<MemberStatus>,
-    /// Leaders that this node has seen since its start.
-    pub elections: u64,
-    /// How long there was no leader, the last time.
-    pub last_pause: Duration,
-    /// Since when there has been none.
-    pub leaderless: Option<Instant>,
-}
 
 /// Shared by the log's thread and whoever asks.
 #[derive(Clone, Default)]
@@ -55,9 +41,9 @@ struct Words {
     others: Mutex<Others>,
 }
 
-pub(super) type Hashes = VecDeque<StateHash>;
+pub(crate) type Hashes = VecDeque<StateHash>;
 /// What nodes have told of themselves.
-pub(super) type Others = BTreeMap<NodeId, Health>;
+pub(crate) type Others = BTreeMap<NodeId, Health>;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -78,12 +64,12 @@ impl Standing {
         self.words.venue.store(venue, Ordering::Relaxed);
     }
 
-    pub(super) fn venue(&self) -> u64 {
+    pub(crate) fn venue(&self) -> u64 {
         self.words.venue.load(Ordering::Relaxed)
     }
 
     /// Have so many other nodes all frames up to this one, as far as was told?
-    pub(super) fn others_have(&self, nodes: usize, index: u64) -> bool {
+    pub(crate) fn others_have(&self, nodes: usize, index: u64) -> bool {
         let others = lock(&self.words.others);
         others.values().filter(|health| health.span.last_index >= index).count() >= nodes
     }
@@ -103,12 +89,12 @@ impl Standing {
     }
 
     /// None while somebody looks at them.
-    pub(super) fn try_lock_hashes(&self) -> Option<MutexGuard<'_, Hashes>> {
+    pub(crate) fn try_lock_hashes(&self) -> Option<MutexGuard<'_, Hashes>> {
         try_lock(&self.words.hashes)
     }
 
     /// The same.
-    pub(super) fn try_lock_others(&self) -> Option<MutexGuard<'_, Others>> {
+    pub(crate) fn try_lock_others(&self) -> Option<MutexGuard<'_, Others>> {
         try_lock(&self.words.others)
     }
 
@@ -144,7 +130,7 @@ fn try_lock<T>(mutex: &Mutex<T>) -> Option<MutexGuard<'_, T>> {
 }
 
 /// The log's thread's side of it.
-pub(super) struct Reporter {
+pub(crate) struct Reporter {
     standing: Standing,
     notices: Notices,
     read: Read,
@@ -154,7 +140,7 @@ pub(super) struct Reporter {
 }
 
 impl Reporter {
-    pub(super) fn new(standing: Standing, seat: &Seat) -> Reporter {
+    pub(crate) fn new(standing: Standing, seat: &Seat) -> Reporter {
         let now = Instant::now();
         *lock(&standing.words.view) =
             View { own: seat.id(), leaderless: Some(now), ..View::default() };
@@ -164,7 +150,7 @@ impl Reporter {
     }
 
     /// Hands on what was asked.
-    pub(super) fn ask(&mut self, log: &mut dyn Replication) {
+    pub(crate) fn ask(&mut self, log: &mut dyn Replication) {
         let words = &self.standing.words;
         let asked = words.asked.load(Ordering::Acquire);
         if asked != self.asked {
@@ -187,12 +173,17 @@ impl Reporter {
     }
 
     /// Why this node cannot follow the others.
-    pub(super) fn behind(&self) -> Option<Behind> {
+    pub(crate) fn behind(&self) -> Option<Behind> {
         self.behind
     }
 
-    /// Tells what has changed; true when somebody may wait for it.
-    pub(super) fn tell(&mut self, log: &dyn Replication, links: &Links) -> bool {
+    /// Tells what has changed; true when somebody may wait for it. `last_heard` gives the time of a
+    /// node's last message.
+    pub(crate) fn tell(
+        &mut self,
+        log: &dyn Replication,
+        last_heard: impl FnOnce(NodeId) -> Option<Instant>,
+    ) -> bool {
         let (status, now) = (log.status(), Instant::now());
         let is_answered = status.read != self.read;
         if is_answered {
@@ -215,7 +206,7 @@ impl Reporter {
         }
         if is_other {
             // Whoever falls silent counts as the leader for a while longer.
-            let silent = before.and_then(|leader| links.heard(leader));
+            let silent = before.and_then(last_heard);
             let since = view.leaderless.take().or(silent);
             match leader {
                 None => view.leaderless = Some(silent.unwrap_or(now)),

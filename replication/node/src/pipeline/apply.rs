@@ -2,60 +2,16 @@
 
 use anyhow::{Context, Result};
 use engine::Engine;
-use engine::ahead::Ahead;
-use protocol::{Command, Records, Sequence, Sequenced, Stamp};
-use store::{CursorKind, Cursors, Frame, FrameKind, Reader, SnapshotFacts};
+use store::{CursorKind, Cursors, Reader, SnapshotFacts};
 
+use super::disk_full::stalls;
 use super::event_log::EventLog;
 use super::executed::ExecutedSlots;
-use super::ingest::stalls;
-use super::keeper::Keeper;
+use super::frames::apply_each;
 use super::times::{Applied, StageTimes, monotonic_ns};
-use super::{Shared, Standing};
-
-/// The records of a frame; those that nodes of a cluster write for themselves have none.
-#[inline]
-pub fn commands_in<'a>(frame: &Frame<'a>) -> &'a [u8] {
-    match frame.header.kind {
-        FrameKind::Commands => frame.payload,
-        _ => &[],
-    }
-}
-
-/// Shows the commands of a frame, one after the other.
-#[inline]
-pub fn each_command(
-    frame: &Frame<'_>,
-    mut see: impl FnMut(&Sequenced<'_>) -> Result<()>,
-) -> Result<()> {
-    for (view, sequence) in Records::new(commands_in(frame)).zip(frame.header.first_sequence..) {
-        // Looked at where it was made: a copy would wait for the stores of the decoder.
-        let decoded = view.and_then(|view| Command::decode(&view));
-        let command = decoded.as_ref().map_err(|error| *error).with_context(|| {
-            format!("command {sequence} in the frame at position {}", frame.position)
-        })?;
-        let (sequence, stamp) = (Sequence(sequence), Stamp(frame.header.stamp));
-        see(&Sequenced { sequence, stamp, command })?;
-    }
-    Ok(())
-}
-
-/// The same for an engine that is to apply them: it looks ahead.
-#[inline]
-pub fn apply_each(
-    engine: &mut Engine,
-    frame: &Frame<'_>,
-    mut apply: impl FnMut(&mut Engine, &Sequenced<'_>) -> Result<()>,
-) -> Result<()> {
-    let count = frame.header.count as usize;
-    let mut ahead = Ahead::over(Records::new(commands_in(frame)), count, engine);
-    each_command(frame, |input| {
-        if let Some(ahead) = &mut ahead {
-            ahead.look(engine);
-        }
-        apply(engine, input)
-    })
-}
+use crate::cluster::standing::Standing;
+use crate::shared::Shared;
+use crate::snapshot::keeper::Keeper;
 
 /// Applies what is committed.
 pub struct Apply {
@@ -74,7 +30,7 @@ pub struct Apply {
 }
 
 impl Apply {
-    pub(super) fn new(
+    pub(crate) fn new(
         engine: Engine,
         events: EventLog,
         commands: Reader,
@@ -96,17 +52,17 @@ impl Apply {
     }
 
     /// Notes there from here on when commands pass.
-    pub(super) fn note_in(&mut self, times: &StageTimes) {
+    pub(crate) fn note_in(&mut self, times: &StageTimes) {
         self.times = Some(Applied::new(times, self.engine.last_sequence().0));
     }
 
     /// Others are asked what they have of the log before anything of it goes.
-    pub(super) fn stand_among(&mut self, standing: &Standing) {
+    pub(crate) fn stand_among(&mut self, standing: &Standing) {
         self.keeper.retention.standing = Some(standing.clone());
     }
 
     /// For snapshots on another thread.
-    pub(super) fn keeper(&self) -> &Keeper {
+    pub(crate) fn keeper(&self) -> &Keeper {
         &self.keeper
     }
 
@@ -116,7 +72,7 @@ impl Apply {
     }
 
     /// How far the command log is applied.
-    pub(super) fn position(&self) -> u64 {
+    pub(crate) fn position(&self) -> u64 {
         self.commands.position()
     }
 
@@ -126,7 +82,7 @@ impl Apply {
     }
 
     /// Is there room for nothing but cancels?
-    pub(super) fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         self.events.is_short()
     }
 
@@ -170,7 +126,7 @@ impl Apply {
     }
 
     /// Applies the next frame below `limit`, if there is one.
-    pub(super) fn apply_frame(&mut self, limit: u64) -> Result<bool> {
+    pub(crate) fn apply_frame(&mut self, limit: u64) -> Result<bool> {
         let Apply { commands, engine, events, .. } = self;
         let Some(frame) = commands.next(limit).context("command log")? else { return Ok(false) };
         apply_each(engine, &frame, |engine, input| {
@@ -181,14 +137,14 @@ impl Apply {
         Ok(true)
     }
 
-    pub(super) fn publish_if_full(&mut self) -> Result<()> {
+    pub(crate) fn publish_if_full(&mut self) -> Result<()> {
         if self.events.is_batch_full() {
             self.events.publish(&self.cursors, |_| ())?;
         }
         Ok(())
     }
 
-    pub(super) fn publish_recovered(&mut self) -> Result<()> {
+    pub(crate) fn publish_recovered(&mut self) -> Result<()> {
         self.events.publish(&self.cursors, |_| ())?;
         self.events.publish_tail(&self.cursors);
         self.commands.follow();
@@ -214,7 +170,7 @@ impl Apply {
     }
 
     /// What there is to tell of the state as it is.
-    pub(super) fn facts(&self) -> SnapshotFacts {
+    pub(crate) fn facts(&self) -> SnapshotFacts {
         let events = (self.events.position(), self.events.hash());
         self.keeper.facts(&self.engine, self.commands.tail(), events)
     }

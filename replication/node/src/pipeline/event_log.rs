@@ -17,7 +17,7 @@ use store::{
     CursorKind, Cursors, Error, FrameFlags, FrameKind, FrameMeta, Reader, Storage, Syncer, Writer,
 };
 
-use super::comparison::{Comparison, Divergence};
+use crate::recovery::comparison::{Comparison, Divergence};
 
 /// A batch is written when it is this long, even when more is to be applied.
 const BATCH_BYTES_MAX: usize = 64 << 10;
@@ -55,7 +55,7 @@ pub struct EventLog {
 }
 
 impl EventLog {
-    pub(super) fn new(writer: Writer, hash: u64, completed: u64) -> EventLog {
+    pub(crate) fn new(writer: Writer, hash: u64, completed: u64) -> EventLog {
         EventLog {
             writer,
             hash: RollingHash(hash),
@@ -73,18 +73,18 @@ impl EventLog {
     }
 
     /// Syncs on a thread of its own from here on.
-    pub(super) fn sync_now_and_then(&mut self) -> std::io::Result<()> {
+    pub(crate) fn sync_now_and_then(&mut self) -> std::io::Result<()> {
         self.syncing = Some(SyncThread::start(self.writer.syncer())?);
         Ok(())
     }
 
     /// The disk is full, and little room is left in the last segment.
-    pub(super) fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         self.writer.is_short()
     }
 
     /// From here on events are compared with those of the log, up to its end.
-    pub(super) fn compare(
+    pub(crate) fn compare(
         &mut self,
         storage: Arc<dyn Storage>,
         directory: &std::path::Path,
@@ -106,17 +106,17 @@ impl EventLog {
         hash.0
     }
 
-    pub(super) fn position(&self) -> u64 {
+    pub(crate) fn position(&self) -> u64 {
         self.writer.tail().position
     }
 
-    pub(super) fn begin_command(&mut self, sequence: u64, stamp: u64) {
+    pub(crate) fn begin_command(&mut self, sequence: u64, stamp: u64) {
         (self.sequence, self.stamp) = (sequence, stamp);
     }
 
     /// The command's events are complete.
     #[inline]
-    pub(super) fn end_command(&mut self) -> Result<(), Divergence> {
+    pub(crate) fn end_command(&mut self) -> Result<(), Divergence> {
         self.completed = self.sequence;
         let Some(comparison) = &mut self.comparison else {
             if self.unhashed().len() >= HASHED_BYTES {
@@ -173,13 +173,13 @@ impl EventLog {
     }
 
     /// Is there so much to write that readers should not wait for more?
-    pub(super) fn is_batch_full(&self) -> bool {
+    pub(crate) fn is_batch_full(&self) -> bool {
         self.writer.unwritten_bytes() >= BATCH_BYTES_MAX
     }
 
     /// Writes what was emitted and lets readers see it. Between commands only. `note` gets the last
     /// command just before they do.
-    pub(super) fn publish(
+    pub(crate) fn publish(
         &mut self,
         cursors: &Cursors,
         note: impl FnOnce(u64),
@@ -196,13 +196,13 @@ impl EventLog {
         Ok(())
     }
 
-    pub(super) fn publish_tail(&self, cursors: &Cursors) {
+    pub(crate) fn publish_tail(&self, cursors: &Cursors) {
         let tail = self.writer.tail();
         cursors.publish(CursorKind::Published, tail.position, tail.sequence);
     }
 
     /// Makes everything published durable, from any thread.
-    pub(super) fn syncer(&self) -> Syncer {
+    pub(crate) fn syncer(&self) -> Syncer {
         self.writer.syncer()
     }
 

@@ -9,7 +9,7 @@ use sequencer::Executed;
 
 /// Words for every slot that a node may have.
 #[derive(Clone)]
-pub(super) struct ExecutedSlots {
+pub(crate) struct ExecutedSlots {
     node: u8,
     words: Arc<Words>,
 }
@@ -27,17 +27,17 @@ struct Slot {
 }
 
 impl ExecutedSlots {
-    pub(super) fn of(node: u8) -> ExecutedSlots {
+    pub(crate) fn of(node: u8) -> ExecutedSlots {
         let slots = std::array::from_fn(|_| Slot::default());
         ExecutedSlots { node, words: Arc::new(Words { gaps: AtomicU64::new(0), slots }) }
     }
 
-    pub(super) fn node(&self) -> u8 {
+    pub(crate) fn node(&self) -> u8 {
         self.node
     }
 
     /// What the engine has come to.
-    pub(super) fn tell(&self, gateways: &[GatewaySlot]) {
+    pub(crate) fn tell(&self, gateways: &[GatewaySlot]) {
         let mut gaps = 0;
         for held in gateways.iter().filter(|held| held.node == self.node) {
             gaps += held.gaps;
@@ -49,13 +49,13 @@ impl ExecutedSlots {
         self.words.gaps.store(gaps, Ordering::Relaxed);
     }
 
-    pub(super) fn slot(&self, slot: u8) -> Executed {
+    pub(crate) fn slot(&self, slot: u8) -> Executed {
         let slot = &self.words.slots[usize::from(slot)];
         let incarnation = slot.incarnation.load(Ordering::Acquire);
         Executed { incarnation, number: slot.number.load(Ordering::Acquire) }
     }
 
-    pub(super) fn gaps(&self) -> u64 {
+    pub(crate) fn gaps(&self) -> u64 {
         self.words.gaps.load(Ordering::Relaxed)
     }
 }

@@ -6,9 +6,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use anyhow::{Result, anyhow};
 use bus::StandIn;
 
+use super::apply::Apply;
 use super::idle::Idle;
+use super::ingest::Ingest;
 use super::stage::{APPLY, INGEST, Stage};
-use super::{Apply, Ingest};
 
 /// **Invariants:** the stage's thread holds the lock unless it sleeps; whoever else wants it never waits.
 pub(super) struct Fused {

@@ -4,16 +4,16 @@ use anyhow::{Result, bail};
 use bus::Waker;
 use replication::{Clock, FrameEnd, ProposeError, Reign, Replication, Status};
 use sequencer::Sequencer;
-use store::Error;
 use store::ring::Consumer;
 use store::{CursorKind, Cursors};
 
+use super::disk_full::stalls;
 use super::executed::ExecutedSlots;
-use super::fetch::Giver;
 use super::guest_rings::GuestRings;
-use super::standing::Reporter;
 use super::times::{Ingested, StageTimes};
-use super::{Links, Standing};
+use crate::cluster::fetch::Giver;
+use crate::cluster::links::Links;
+use crate::cluster::standing::{Reporter, Standing};
 
 /// Batches proposed before what was proposed is written.
 const BATCHES_PER_TURN_MAX: usize = 16;
@@ -60,7 +60,7 @@ struct Losses {
 }
 
 impl Ingest {
-    pub(super) fn new(
+    pub(crate) fn new(
         replication: Box<dyn Replication>,
         links: Option<Links>,
         clock: Box<dyn Clock>,
@@ -89,7 +89,7 @@ impl Ingest {
     }
 
     /// Notes there from here on when commands pass.
-    pub(super) fn note_in(&mut self, times: &StageTimes) {
+    pub(crate) fn note_in(&mut self, times: &StageTimes) {
         self.times =
             Some(Ingested::new(times, &self.replication.status(), self.clock.read().monotonic));
     }
@@ -100,18 +100,18 @@ impl Ingest {
         self.sequencer.attach(consumer);
     }
 
-    pub(super) fn take_guests(&mut self, guests: GuestRings) {
+    pub(crate) fn take_guests(&mut self, guests: GuestRings) {
         assert!(self.links.is_none(), "a guest cannot wake a node that waits for others");
         self.guests = Some(guests);
     }
 
     /// Guests do not stop with the node: what they send from here on waits for its next start.
-    pub(super) fn leave_guests(&mut self) {
+    pub(crate) fn leave_guests(&mut self) {
         self.sequencer.detach(self.guests.take().map_or(0, |guests| guests.count()));
     }
 
     /// What wakes this stage.
-    pub(super) fn waker(&self) -> Waker {
+    pub(crate) fn waker(&self) -> Waker {
         self.guests.as_ref().map_or_else(Waker::default, |it| Waker::of_node(it.board.clone()))
     }
 
@@ -121,7 +121,7 @@ impl Ingest {
     }
 
     /// Is there room for nothing but cancels?
-    pub(super) fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         self.replication.is_short()
     }
 
@@ -161,7 +161,7 @@ impl Ingest {
         }
         self.publish();
         if let (Some(reporter), Some(links)) = (&mut self.reporter, &self.links) {
-            self.has_told = reporter.tell(self.replication.as_ref(), links);
+            self.has_told = reporter.tell(self.replication.as_ref(), |node| links.heard(node));
             if let Some(behind) = reporter.behind() {
                 bail!(behind);
             }
@@ -172,17 +172,17 @@ impl Ingest {
     }
 
     /// The links to other nodes, if there are any.
-    pub(super) fn links(&self) -> Option<&Links> {
+    pub(crate) fn links(&self) -> Option<&Links> {
         self.links.as_ref()
     }
 
     /// Somebody may wait for what the last turn has told of the cluster.
-    pub(super) fn has_told(&self) -> bool {
+    pub(crate) fn has_told(&self) -> bool {
         self.has_told
     }
 
     /// Tells there how the node stands among others, if there are any.
-    pub(super) fn report_to(&mut self, standing: &Standing, giver: Giver) {
+    pub(crate) fn report_to(&mut self, standing: &Standing, giver: Giver) {
         if let Some(links) = &mut self.links {
             links.report_to(standing, giver);
             self.reporter = Some(Reporter::new(standing.clone(), links.seat()));
@@ -190,23 +190,23 @@ impl Ingest {
     }
 
     /// Ends well: nothing that was promised can be missing at the next start.
-    pub(super) fn close(&mut self) -> Result<()> {
+    pub(crate) fn close(&mut self) -> Result<()> {
         Ok(self.replication.close()?)
     }
 
     /// Is something waiting in a ring? What waits for a leader waits for what other nodes say.
-    pub(super) fn has_work(&self) -> bool {
+    pub(crate) fn has_work(&self) -> bool {
         let waits_for_others = self.is_kept && self.links.is_some();
         self.sequencer.has_work() && !waits_for_others
             || self.guests.as_ref().is_some_and(GuestRings::has_new)
     }
 
     /// Was anything asked for here that was not executed?
-    pub(super) fn awaits(&self) -> bool {
+    pub(crate) fn awaits(&self) -> bool {
         self.sequencer.awaits() || self.sequencer.has_work()
     }
 
-    pub(super) fn committed(&self) -> FrameEnd {
+    pub(crate) fn committed(&self) -> FrameEnd {
         self.replication.status().committed
     }
 
@@ -261,7 +261,7 @@ impl Ingest {
         }
     }
 
-    pub(super) fn publish(&self) {
+    pub(crate) fn publish(&self) {
         let Status { tail, committed, .. } = self.replication.status();
         let cursors = &self.cursors;
         cursors.publish(CursorKind::Appended, tail.position, tail.sequence);
@@ -286,21 +286,6 @@ impl Ingest {
                  approaches it by 5 ms a second"
             );
         }
-    }
-}
-
-/// A full disk is waited for: nothing is lost, the batch is written once there is room. True while
-/// it is full; told once.
-pub(super) fn stalls(written: Result<(), Error>, was_stalled: bool) -> Result<bool> {
-    match written {
-        Ok(()) => Ok(false),
-        Err(error) if error.is_retryable() => {
-            if !was_stalled {
-                eprintln!("outcry: {error}");
-            }
-            Ok(true)
-        }
-        Err(error) => bail!(error),
     }
 }
 

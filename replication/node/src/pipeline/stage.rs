@@ -14,11 +14,11 @@ use super::idle::Waiting;
 use super::times::StageTimes;
 
 /// A parked stage looks again after this long: ticks are due, and a wake-up may be missed.
-pub(super) const PARK: Duration = Duration::from_millis(5);
+pub(crate) const PARK: Duration = Duration::from_millis(5);
 
 /// Bits of the stages that may wait for room on the disk …
-pub(super) const INGEST: u8 = 1;
-pub(super) const APPLY: u8 = 2;
+pub(crate) const INGEST: u8 = 1;
+pub(crate) const APPLY: u8 = 2;
 /// … and, shifted by so much, of those that have room for nothing but cancels.
 const SHORT_SHIFT: u8 = 2;
 
@@ -49,29 +49,29 @@ pub struct Threads {
 
 /// Asks the stages for something, from other threads.
 #[derive(Debug, Default)]
-pub(super) struct Requests {
-    pub(super) stop: AtomicBool,
-    pub(super) snapshot: AtomicBool,
+pub(crate) struct Requests {
+    pub(crate) stop: AtomicBool,
+    pub(crate) snapshot: AtomicBool,
     /// Said by a stage that has ended.
-    pub(super) ended: AtomicBool,
+    pub(crate) ended: AtomicBool,
     /// How the stages fare with a full disk: two bits each.
-    pub(super) disk: AtomicU8,
+    pub(crate) disk: AtomicU8,
 }
 
 /// What a stage's thread is told.
 #[derive(Clone)]
-pub(super) struct Stage {
+pub(crate) struct Stage {
     name: &'static str,
     core: Option<usize>,
     strict_pinning: bool,
-    pub(super) waiting: Waiting,
-    pub(super) waker: Waker,
-    pub(super) requests: Arc<Requests>,
+    pub(crate) waiting: Waiting,
+    pub(crate) waker: Waker,
+    pub(crate) requests: Arc<Requests>,
     on_published: Option<OnPublished>,
 }
 
 impl Stage {
-    pub(super) fn new(
+    pub(crate) fn new(
         name: &'static str,
         number: usize,
         threads: &Threads,
@@ -90,7 +90,7 @@ impl Stage {
     }
 
     /// One that is none of the stages of the way, and runs anywhere.
-    pub(super) fn beside(name: &'static str, waker: &Waker, requests: &Arc<Requests>) -> Stage {
+    pub(crate) fn beside(name: &'static str, waker: &Waker, requests: &Arc<Requests>) -> Stage {
         Stage {
             name,
             core: None,
@@ -103,7 +103,7 @@ impl Stage {
     }
 
     /// Says how the stage of this bit fares with a full disk.
-    pub(super) fn tell_disk(&self, bit: u8, is_stalled: bool, is_short: bool) {
+    pub(crate) fn tell_disk(&self, bit: u8, is_stalled: bool, is_short: bool) {
         let (disk, of_stage) = (&self.requests.disk, bit | bit << SHORT_SHIFT);
         let told = (u8::from(is_stalled) * bit) | (u8::from(is_short) * (bit << SHORT_SHIFT));
         let before = disk.load(Ordering::Relaxed) & of_stage;
@@ -118,18 +118,18 @@ impl Stage {
     }
 
     /// Sleeps for a while, unless something came in the meantime.
-    pub(super) fn park(&self, has_work: impl FnOnce() -> bool) {
+    pub(crate) fn park(&self, has_work: impl FnOnce() -> bool) {
         self.waker.park(has_work, PARK);
     }
 
     /// Tells readers that sleep; after a turn that published something.
-    pub(super) fn tell(&self) {
+    pub(crate) fn tell(&self) {
         if let Some(tell) = &self.on_published {
             tell();
         }
     }
 
-    pub(super) fn spawn<T: Send + 'static>(
+    pub(crate) fn spawn<T: Send + 'static>(
         self,
         run: impl FnOnce(&Stage) -> Result<T> + Send + 'static,
     ) -> Result<JoinHandle<Result<T>>> {
@@ -156,11 +156,11 @@ impl Stage {
         Ok(())
     }
 
-    pub(super) fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         self.requests.stop.load(Ordering::Acquire)
     }
 
-    pub(super) fn takes_snapshot(&self) -> bool {
+    pub(crate) fn takes_snapshot(&self) -> bool {
         self.requests.snapshot.load(Ordering::Relaxed)
             && self.requests.snapshot.swap(false, Ordering::AcqRel)
     }

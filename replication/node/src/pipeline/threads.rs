@@ -10,12 +10,18 @@ use bus::Waker;
 use replication::{Durability, NodeId};
 use store::{CursorKind, CursorsReader, Error};
 
-use super::fetch::Giver;
+use super::apply::Apply;
 use super::fused::Fused;
 use super::idle::Idle;
-use super::shadow::{Differs, Shadow};
+use super::ingest::Ingest;
 use super::stage::{APPLY, INGEST, OnSnapshot, PARK, Requests, Stage, Threads};
-use super::{Apply, Health, Ingest, Node, Standing, View};
+use crate::cluster::fetch::Giver;
+use crate::cluster::health::Health;
+use crate::cluster::standing::Standing;
+use crate::cluster::view::View;
+use crate::node::Node;
+use crate::shared::Shared;
+use crate::snapshot::shadow::{Differs, Shadow};
 
 /// A node whose stages run on threads of their own.
 pub struct Running {
@@ -27,7 +33,7 @@ pub struct Running {
     stages: Option<Stages>,
     /// Makes snapshots beside them.
     snapshots: Option<JoinHandle<Result<()>>>,
-    shared: super::Shared,
+    shared: Shared,
     standing: Option<Standing>,
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use bus::Place;
 use replication::{
     Alone, Cluster, ClusterOptions, CommandLogOptions, Durability, LinkKey, Reading, Replication,
     Settler,
@@ -13,21 +14,24 @@ use store::recovery::Recovery;
 use store::segment::{self, Identity, LogKind};
 
 use super::files::{self, Opened};
-use super::{Links, NodeOptions, Place, Seat, Shared};
+use crate::cluster::links::Links;
+use crate::cluster::seat::Seat;
+use crate::options::NodeOptions;
 use crate::seal::random_bytes;
+use crate::shared::Shared;
 
 /// So long a new cluster looks for nodes that know another one: they dial each half a second.
 const LOOK_FOR_OTHERS: Duration = Duration::from_millis(1_200);
 
 /// A log that was opened and does not run yet.
-pub(super) enum CommandLog {
+pub(crate) enum CommandLog {
     Alone(Box<Alone>),
     Cluster(Box<Cluster>),
 }
 
 impl CommandLog {
     /// `start`: where the log begins if there is none, and what has to be there of one.
-    pub(super) fn open(
+    pub(crate) fn open(
         shared: &Shared,
         options: &NodeOptions,
         start: Tail,
@@ -44,7 +48,7 @@ impl CommandLog {
         Ok((CommandLog::Cluster(Box::new(cluster)), found))
     }
 
-    pub(super) fn settler(&self) -> Result<Settler> {
+    pub(crate) fn settler(&self) -> Result<Settler> {
         Ok(match self {
             CommandLog::Alone(alone) => alone.settler(),
             CommandLog::Cluster(cluster) => cluster.settler()?,
@@ -52,7 +56,7 @@ impl CommandLog {
     }
 
     /// Up to where the log counts. There are events up to this command, so that much is committed.
-    pub(super) fn committed(&mut self, events_sequence: u64) -> Result<u64> {
+    pub(crate) fn committed(&mut self, events_sequence: u64) -> Result<u64> {
         Ok(match self {
             CommandLog::Alone(alone) => alone.status().committed.position,
             CommandLog::Cluster(cluster) => {
@@ -63,7 +67,7 @@ impl CommandLog {
     }
 
     /// `recorded_from`: as the clock says.
-    pub(super) fn into_replication(self, recorded_from: Option<u64>) -> Box<dyn Replication> {
+    pub(crate) fn into_replication(self, recorded_from: Option<u64>) -> Box<dyn Replication> {
         match self {
             CommandLog::Alone(mut alone) => {
                 recorded_from.into_iter().for_each(|from| alone.follow_recording(from));

@@ -29,7 +29,7 @@ impl fmt::Display for Divergence {
 impl std::error::Error for Divergence {}
 
 /// The events that are there, beside those that replay gives.
-pub(super) struct Comparison {
+pub(crate) struct Comparison {
     reader: Reader,
     limit: u64,
     /// The last command whose events are there.
@@ -46,7 +46,7 @@ pub(super) struct Comparison {
 
 impl Comparison {
     /// Of what `reader` has before it, up to the log's tail.
-    pub(super) fn new(reader: Reader, tail: &Tail) -> Comparison {
+    pub(crate) fn new(reader: Reader, tail: &Tail) -> Comparison {
         Comparison {
             reader,
             limit: tail.position,
@@ -61,7 +61,7 @@ impl Comparison {
 
     /// Where the next event of the current command is encoded.
     #[inline]
-    pub(super) fn place_for(&mut self, length: usize) -> &mut [u8] {
+    pub(crate) fn place_for(&mut self, length: usize) -> &mut [u8] {
         let start = self.replayed_end;
         self.replayed_end += length;
         if self.replayed_end > self.replayed.len() {
@@ -71,7 +71,7 @@ impl Comparison {
     }
 
     /// Compares the command's events. True when everything that is there was compared.
-    pub(super) fn end_command(
+    pub(crate) fn end_command(
         &mut self,
         sequence: u64,
         hash: &mut RollingHash,

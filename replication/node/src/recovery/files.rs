@@ -9,17 +9,17 @@ use store::runtime::RuntimeOptions;
 use store::segment::Identity;
 use store::{Runtime, Storage};
 
-use super::NodeOptions;
+use crate::options::NodeOptions;
 
 /// What a start finds or makes of a folder.
-pub(super) struct Opened {
-    pub(super) file: NodeFile,
-    pub(super) runtime: Option<Arc<Runtime>>,
-    pub(super) is_new: bool,
+pub(crate) struct Opened {
+    pub(crate) file: NodeFile,
+    pub(crate) runtime: Option<Arc<Runtime>>,
+    pub(crate) is_new: bool,
 }
 
 /// Reads the node's file, or makes it in an empty folder; finds or makes the runtime folder.
-pub(super) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<Opened> {
+pub(crate) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<Opened> {
     let data = &options.data;
     storage.create_directory(data).with_context(|| format!("cannot make {}", data.display()))?;
     if storage.list(data)?.iter().any(|name| name == NODE_NAME) {

@@ -19,12 +19,13 @@ use store::snapshot::{Newest, Payload};
 use store::writer::{Backing, LogOptions, Spares};
 use store::{CursorKind, Cursors, Durable, Error, Reader, SnapshotFacts, Snapshots, Writer};
 
-use super::apply::Apply;
 use super::command_log::CommandLog;
-use super::event_log::EventLog;
-use super::keeper::Keeper;
-use super::{NodeOptions, Shared};
 use crate::offline::load;
+use crate::options::NodeOptions;
+use crate::pipeline::apply::Apply;
+use crate::pipeline::event_log::EventLog;
+use crate::shared::Shared;
+use crate::snapshot::keeper::Keeper;
 
 /// What was found when a node was opened.
 #[derive(Debug, Clone)]
@@ -80,11 +81,11 @@ impl Loading {
 }
 
 /// The state to start from.
-pub(super) struct Start {
+pub(crate) struct Start {
     engine: Loading,
-    pub(super) facts: SnapshotFacts,
+    pub(crate) facts: SnapshotFacts,
     /// Where the command log begins, should it not be there.
-    pub(super) commands: Tail,
+    pub(crate) commands: Tail,
     durable_events_position: u64,
     /// There is no event log, but commands.
     makes_events: bool,
@@ -92,7 +93,7 @@ pub(super) struct Start {
 }
 
 /// Begins to load the newest snapshot that is good, whole and durable with its logs.
-pub(super) fn find_start(
+pub(crate) fn find_start(
     snapshots: &Snapshots,
     shared: &Shared,
     options: &NodeOptions,
@@ -239,7 +240,7 @@ fn check_segments(shared: &Shared, kind: LogKind, durable_position: u64) -> Resu
 }
 
 /// Replays what follows the start, compares it with the event log, and completes the event log.
-pub(super) fn recover(
+pub(crate) fn recover(
     start: Start,
     commands: Recovery,
     log: &mut CommandLog,

@@ -8,7 +8,7 @@ use anyhow::Result;
 use store::segment::{self, LogKind};
 use store::{Durable, DurableFacts, Error};
 
-use super::Shared;
+use crate::shared::Shared;
 
 /// The file that is damaged, or not all there.
 fn damaged(error: &anyhow::Error) -> Option<&Path> {
@@ -26,14 +26,14 @@ pub fn is_of_events(error: &anyhow::Error) -> bool {
 }
 
 /// Was a segment of the command log cut short?
-pub(super) fn is_cut_short(error: &anyhow::Error) -> bool {
+pub(crate) fn is_cut_short(error: &anyhow::Error) -> bool {
     let is_short =
         error.chain().any(|it| matches!(it.downcast_ref(), Some(Error::Truncated { .. })));
     is_short && damaged(error).is_some_and(|file| LogKind::Commands.is_of(file))
 }
 
 /// Moves these logs away; gives where they are now.
-pub(super) fn move_away(shared: &Shared, kinds: &[LogKind]) -> Result<PathBuf> {
+pub(crate) fn move_away(shared: &Shared, kinds: &[LogKind]) -> Result<PathBuf> {
     let (storage, place) = (shared.storage.as_ref(), &shared.place);
     let names = storage.list(&place.log)?;
     let is_free = |name: &String| !names.contains(name);

@@ -9,7 +9,8 @@ use store::segment::Tail;
 use store::{CursorKind, SnapshotFacts, Snapshots, Syncer};
 
 use super::retention::Retention;
-use super::{NodeOptions, Shared};
+use crate::options::NodeOptions;
+use crate::shared::Shared;
 
 /// Where two states go that differ and should not, beside the snapshots.
 pub(crate) const DIFFERS_FOLDER: &str = "differs";

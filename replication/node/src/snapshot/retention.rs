@@ -8,7 +8,9 @@ use store::segment::{LogKind, first_tail};
 use store::{CursorKind, SnapshotFacts, Snapshots};
 
 use super::archive::Archive;
-use super::{NodeOptions, Shared, Standing};
+use crate::cluster::standing::Standing;
+use crate::options::NodeOptions;
+use crate::shared::Shared;
 
 /// While a node of the cluster is away, the logs may take so many times what they may else.
 const ABSENT_FACTOR: u64 = 2;

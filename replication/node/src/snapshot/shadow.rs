@@ -12,19 +12,19 @@ use store::reader::From;
 use store::segment::{LogKind, first_tail};
 use store::{CursorKind, CursorsReader, Reader, SnapshotFacts};
 
-use super::apply::apply_each;
-use super::hashing::EventsHash;
 use super::keeper::{DIFFERS_FOLDER, Keeper};
 use crate::offline::load;
+use crate::pipeline::frames::apply_each;
+use crate::pipeline::hashing::EventsHash;
 
 /// Makes snapshots of what others have executed.
-pub(super) struct Shadow {
+pub(crate) struct Shadow {
     keeper: Keeper,
     cursors: CursorsReader,
 }
 
 impl Shadow {
-    pub(super) fn new(keeper: Keeper) -> Shadow {
+    pub(crate) fn new(keeper: Keeper) -> Shadow {
         let cursors = keeper.shared.cursors.reader();
         Shadow { keeper, cursors }
     }
@@ -32,7 +32,7 @@ impl Shadow {
     /// A snapshot of all that is published now. None: there is one, or `stop` was set.
     ///
     /// Errors: [`Differs`], and what else makes a snapshot fail.
-    pub(super) fn snapshot(&self, stop: &AtomicBool) -> Result<Option<(SnapshotFacts, Engine)>> {
+    pub(crate) fn snapshot(&self, stop: &AtomicBool) -> Result<Option<(SnapshotFacts, Engine)>> {
         // The cursor's own sequence may belong to a later position: the log says which is of this one.
         let position = self.cursors.position(CursorKind::Published);
         let published = *self.open(LogKind::Events, position, position)?.tail();

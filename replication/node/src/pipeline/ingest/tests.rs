@@ -8,9 +8,9 @@ use protocol::*;
 use replication::{
     Alone, CommandLogOptions, Durability, LeadError, MemberStatus, NodeId, Reading, VirtualClock,
 };
-use store::SimDisk;
 use store::segment::Identity;
 use store::sim::Random;
+use store::{Error, SimDisk};
 
 use super::*;
 use crate::{Node, NodeOptions, venue};

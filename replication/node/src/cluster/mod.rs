@@ -1,0 +1,18 @@
+//! The node as a member of a cluster. Consensus itself is in the [`replication`] crate.
+//!
+//! | files | purpose |
+//! |---|---|
+//! | `seat`, `links` | cluster configuration; connections to the other nodes |
+//! | `standing`, `view`, `notices` | cluster status, shared with other threads and logged |
+//! | `health`, `health_exchange` | comparison of clocks, versions and state hashes between nodes |
+//! | `fetch`, `fetched` | snapshot transfer to a node that is too far behind |
+
+pub(crate) mod fetch;
+pub(crate) mod fetched;
+pub(crate) mod health;
+mod health_exchange;
+pub(crate) mod links;
+mod notices;
+pub(crate) mod seat;
+pub(crate) mod standing;
+pub(crate) mod view;

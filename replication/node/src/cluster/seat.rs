@@ -1,0 +1,38 @@
+//! Cluster configuration: this node's number and the addresses of all nodes.
+
+use std::net::{SocketAddr, TcpListener};
+
+use anyhow::{Context, Result};
+use replication::NodeId;
+
+/// A place among nodes that share one log.
+#[derive(Debug, Clone)]
+pub struct Seat {
+    /// This node's number, from 1.
+    pub node: u8,
+    /// Where each node listens for the others, by number.
+    pub nodes: Vec<SocketAddr>,
+    /// Of each gateway's ring: the leader keeps twice as much for it.
+    pub ring_bytes: usize,
+}
+
+impl Seat {
+    /// The other nodes, and where they listen.
+    pub fn others(&self) -> Vec<(NodeId, SocketAddr)> {
+        let all = (1..).map(NodeId).zip(self.nodes.iter().copied());
+        all.filter(|(node, _)| *node != self.id()).collect()
+    }
+
+    pub fn id(&self) -> NodeId {
+        NodeId(u32::from(self.node))
+    }
+
+    pub(super) fn listen(&self) -> Result<TcpListener> {
+        let address = usize::from(self.node).checked_sub(1).and_then(|at| self.nodes.get(at));
+        let address = address.context("cluster.nodes lacks this node")?;
+        TcpListener::bind(address).with_context(|| {
+            let node = self.node;
+            format!("cannot listen on {address} for the other nodes: does node {node} run already?")
+        })
+    }
+}

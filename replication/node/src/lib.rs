@@ -1,0 +1,48 @@
+//! One node: the stages of the one-way path, wired together.
+//!
+//! ```text
+//! rings → [ ingest: sequencer, replication ] → command log → [ apply: engine ] → event log
+//! ```
+//! [`Ingest`] and [`Apply`] are `poll` functions; `threads` runs both on one thread (fused) or each
+//! on its own. Everybody else reads the event log through a [`bus::EventReader`].
+//!
+//! Start with `node`. `pipeline` has the stages, `recovery` the start, `snapshot` snapshots and retention,
+//! and `cluster` everything that concerns other nodes.
+
+mod cluster;
+mod copy;
+mod node;
+pub mod offline;
+mod options;
+mod pipeline;
+mod recovery;
+pub mod seal;
+mod shared;
+mod snapshot;
+pub mod venue;
+
+pub use bus::{NodeFile, Place, runtime_folder};
+pub use cluster::fetch::Behind;
+pub use cluster::health::Health;
+pub use cluster::links::Links;
+pub use cluster::seat::Seat;
+pub use cluster::standing::Standing;
+pub use cluster::view::View;
+pub use copy::{Part, copy};
+pub use node::Node;
+pub use options::NodeOptions;
+pub use pipeline::apply::Apply;
+pub use pipeline::event_log::EventLog;
+pub use pipeline::frames::{apply_each, commands_in, each_command};
+pub use pipeline::hashing::EventsHash;
+pub use pipeline::idle::{Idle, Waiting};
+pub use pipeline::ingest::Ingest;
+pub use pipeline::stage::{OnPublished, OnSnapshot, Threads};
+pub use pipeline::threads::{NodeHandle, Running, lower_priority};
+pub use pipeline::times::{CommandTimes, StageTimes};
+pub use recovery::command_log::begin_cluster;
+pub use recovery::comparison::Divergence;
+pub use recovery::recover::Recovered;
+pub use recovery::set_aside::is_of_events;
+pub use snapshot::archive::{Archive, unarchive};
+pub use snapshot::shadow::Differs;

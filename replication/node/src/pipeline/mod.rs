@@ -1,0 +1,22 @@
+//! The pipeline: the two stages that every command passes, and the threads that run them.
+//!
+//! | files | purpose |
+//! |---|---|
+//! | `ingest`, `guest_rings`, `executed` | the first stage: from the producers' rings to the command log |
+//! | `apply`, `frames`, `event_log`, `hashing` | the second stage: from the command log through the engine to the event log |
+//! | `threads`, `stage`, `fused`, `idle` | thread layout and wait strategies |
+//! | `disk_full`, `times` | used by both stages: stalling on a full disk, latency timestamps |
+
+pub(crate) mod apply;
+mod disk_full;
+pub(crate) mod event_log;
+pub(crate) mod executed;
+pub(crate) mod frames;
+mod fused;
+pub(crate) mod guest_rings;
+pub(crate) mod hashing;
+pub(crate) mod idle;
+pub(crate) mod ingest;
+pub(crate) mod stage;
+pub(crate) mod threads;
+pub(crate) mod times;

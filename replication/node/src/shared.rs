@@ -1,0 +1,41 @@
+//! The open data folder and its cursors, shared by the stages, recovery and snapshots.
+
+use std::sync::Arc;
+
+use bus::{Place, Readers};
+use replication::Durability;
+use store::segment::Identity;
+use store::{Cursors, Lock, Runtime, Storage};
+
+use crate::pipeline::executed::ExecutedSlots;
+
+/// What both stages and every reader need to know.
+#[derive(Clone)]
+pub(crate) struct Shared {
+    pub(crate) storage: Arc<dyn Storage>,
+    pub(crate) place: Place,
+    pub(crate) identity: Identity,
+    pub(crate) cursors: Cursors,
+    pub(crate) durability: Durability,
+    pub(crate) executed: ExecutedSlots,
+    /// Held for life; the last clone frees it.
+    pub(crate) _lock: Option<Arc<Lock>>,
+    pub(crate) runtime: Option<Arc<Runtime>>,
+}
+
+impl Shared {
+    pub(crate) fn readers(&self) -> Readers {
+        Readers {
+            name: "node".to_owned(),
+            storage: Arc::clone(&self.storage),
+            log: self.place.log.clone(),
+            cursors: self.cursors.reader(),
+            node: self.executed.node(),
+            slots: self.runtime.as_ref().and_then(|it| it.readers().ok()).map(Arc::new),
+        }
+    }
+
+    pub(crate) fn runtime_warning(&self) -> Option<String> {
+        self.runtime.as_ref()?.warning().map(ToString::to_string)
+    }
+}
