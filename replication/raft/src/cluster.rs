@@ -32,13 +32,10 @@
 //! - The engine meets frames of kind `Empty` and `Configuration`, which have no records for it.
 
 use std::collections::BTreeMap;
-use std::path::Path;
-use std::sync::Arc;
 
-use raft::{RawNode, StateRole};
-use store::recovery::Recovery;
+use raft::{RawNode, Ready, StateRole};
 use store::sim::Random;
-use store::{ClusterFacts, Error, Promises, PromisesFacts, Storage, Tail};
+use store::{ClusterFacts, Error, Promises, PromisesFacts, Tail};
 
 use crate::clock::Reading;
 use crate::codec::{self, Incoming};
@@ -54,12 +51,12 @@ use crate::{LeadError, MemberStatus, NodeId, ProposeError, Reign, Replication, S
 mod duties;
 mod joining;
 mod links;
+mod peer;
 mod questions;
 
 pub use crate::codec::MESSAGE_LENGTH_MAX;
 
-use duties::Work;
-use links::Peer;
+use peer::Peer;
 use questions::Questions;
 
 const UNNOTED_FAILURE: &str = "the disk has failed, and this folder may lack what the node has \
@@ -90,6 +87,12 @@ struct Head {
     stamp: u64,
 }
 
+/// A `Ready` that is being worked off. Once it is begun, only writing is left to do.
+struct Work {
+    ready: Ready,
+    is_begun: bool,
+}
+
 /// **Invariants:** `committed ≤ written`; while there is `work`, raft is neither stepped, ticked nor
 /// asked to propose; nothing leaves that promises what is not written yet.
 pub struct Cluster {
@@ -115,24 +118,6 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Opens this node's part of the cluster; the folder may be empty.
-    pub fn open(
-        storage: &Arc<dyn Storage>,
-        log_directory: &Path,
-        durable_directory: &Path,
-        options: &ClusterOptions,
-        now: Reading,
-    ) -> Result<(Cluster, Recovery), Error> {
-        Cluster::open_with(
-            storage,
-            log_directory,
-            durable_directory,
-            options,
-            now,
-            Planted::default(),
-        )
-    }
-
     fn of(
         (raw, promises, facts): (RawNode<Held>, Promises, ClusterFacts),
         random: Random,
@@ -235,6 +220,22 @@ impl Cluster {
         Ok(self.head)
     }
 
+    fn ask_again(&mut self) {
+        if self.questions.is_overdue(self.now.monotonic) {
+            self.ask();
+        }
+    }
+
+    fn ask(&mut self) {
+        self.questions.asked_at = self.now.monotonic;
+        if self.planted.has(Fault::ReadsAlone) && self.leads() {
+            let index = self.raw.raft.raft_log.committed;
+            self.questions.waiting = Some((self.questions.newest, index));
+            return;
+        }
+        self.raw.read_index(self.questions.context(self.promises.facts().own.draw));
+    }
+
     /// Whether raft takes proposals, and there is room for them.
     fn may_propose(&self) -> Result<(), ProposeError> {
         let raft = &self.raw.raft;
@@ -327,7 +328,7 @@ impl Cluster {
             self.log_tick()?;
         }
         self.work(send)?;
-        self.answer_questions();
+        self.questions.answer(&self.committed);
         self.entries_mut()?.log.flush_inline()
     }
 

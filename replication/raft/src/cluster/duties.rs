@@ -15,15 +15,9 @@ use raft::Ready;
 use raft::eraftpb::Entry;
 use store::Error;
 
-use super::Cluster;
+use super::{Cluster, Work};
 use crate::NodeId;
 use crate::planted::Fault;
-
-/// A `Ready` that is being worked off. Once it is begun, only writing is left to do.
-pub(super) struct Work {
-    ready: Ready,
-    is_begun: bool,
-}
 
 impl Cluster {
     /// Works off what raft has ready, in the order that keeps every promise.
@@ -56,7 +50,7 @@ impl Cluster {
         // A leader's messages leave at once, so that followers write while it writes.
         let messages = ready.take_messages();
         self.send(messages, send);
-        self.take_answers(ready);
+        self.questions.take_answers(self.promises.facts().own.draw, ready);
         self.planted.may_end()?;
         let committed = ready.take_committed_entries();
         self.commit(&committed)?;
@@ -147,7 +141,7 @@ impl Cluster {
             assert!(end.index >= self.committed.index, "what is committed stays committed");
             self.committed = end;
         }
-        self.answer_questions();
+        self.questions.answer(&self.committed);
         Ok(())
     }
 }

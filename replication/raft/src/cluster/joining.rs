@@ -34,6 +34,24 @@ const COPY: &str = "this folder is a copy or a backup of a node that has gone on
                     start again";
 
 impl Cluster {
+    /// Opens this node's part of the cluster; the folder may be empty.
+    pub fn open(
+        storage: &Arc<dyn Storage>,
+        log_directory: &Path,
+        durable_directory: &Path,
+        options: &ClusterOptions,
+        now: Reading,
+    ) -> Result<(Cluster, Recovery), Error> {
+        Cluster::open_with(
+            storage,
+            log_directory,
+            durable_directory,
+            options,
+            now,
+            Planted::default(),
+        )
+    }
+
     /// Makes this folder, new or old, the only voter of a new history: all of its log counts.
     pub fn begin(
         storage: &Arc<dyn Storage>,
