@@ -139,8 +139,6 @@ words! {
     }
 }
 
-crate::plain_words!(ImpactPolicy QueuePolicy CrossingPolicy UpdateScope ClockAction);
-
 part! {
     /// What the clock of a recorded market does.
     pub struct ClockMove {

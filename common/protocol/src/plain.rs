@@ -5,10 +5,6 @@
 //! copies on the stack and several calls a record. rkyv gives archives their layout, and tests hold
 //! what is read and written here against it.
 
-use crate::feed::FeedState;
-use crate::reject::RejectReason;
-use crate::words::*;
-
 /// A value that writes and reads its own archive.
 pub trait Plain: Sized {
     /// Fills `out`, which is as long as the archive.
@@ -47,12 +43,6 @@ macro_rules! plain_words {
             $name::ALL.get(usize::from(*archive.first()?)).copied()
         }
     })* };
-}
-
-plain_words! {
-    Side OrderKind TimeInForce StpMode QuantityUnit OrderStatus CloseReason InstrumentStatus
-    CancelRestrictions CancelReplaceMode KeyKind TransferDirection FeeScope RateLimitKind
-    RateLimitInterval CommandPart RejectReason PegPrice OrderListKind MassCancelCause FeedState
 }
 
 impl Plain for bool {

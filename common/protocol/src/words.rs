@@ -50,6 +50,8 @@ macro_rules! words {
             }
         }
 
+        crate::plain_words!($name);
+
         impl crate::record::Schema for $name {
             const SCHEMA: u64 = {
                 let mut hash = crate::record::name_hash(stringify!($name));
