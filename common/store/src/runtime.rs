@@ -7,42 +7,28 @@ use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use rustix::fs::Access;
 
-use crate::bytes::{Fields, FieldsMut};
+use crate::bytes::FieldsMut;
 use crate::error::Error;
 use crate::leftovers;
-use crate::map::{Map, MapMut};
-use crate::storage::{Disk, Storage, StorageFile};
+use crate::storage::{Disk, Storage};
 use crate::times::{TIMES_BYTES, Times};
 
 mod board;
 mod cursors;
+mod layout;
 mod readers;
 mod watch;
 
 pub use board::{Board, Notice, SLOTS, slots_in};
 pub use cursors::{CursorKind, Cursors, CursorsReader, Place};
+pub use layout::{LINE, READER_SLOTS, RUNTIME_FORMAT};
 pub use readers::{Process, ReaderFacts, ReaderSlot, ReaderSlots};
 pub use watch::Watch;
 
-/// Cursors and slots stand this far apart: two cache lines, since lines are fetched in pairs.
-pub const LINE: usize = 128;
-/// Reader slots.
-pub const READER_SLOTS: usize = 64;
-/// The format of its files.
-pub const RUNTIME_FORMAT: u32 = 1;
-
-const CURSORS_FILE: SharedFile = SharedFile { name: "cursors", magic: *b"OUTCRYRC", bytes: 4096 };
-const READERS_FILE: SharedFile = SharedFile { name: "readers", magic: *b"OUTCRYRR", bytes: 12_288 };
-const BOARD_FILE: SharedFile = SharedFile { name: "board", magic: *b"OUTCRYRB", bytes: 4096 };
-const TIMES_FILE: SharedFile =
-    SharedFile { name: "times", magic: *b"OUTCRYRT", bytes: LINE + STAGES * TIMES_BYTES };
-/// Stages whose times are noted.
-const STAGES: usize = 3;
-const _: () = assert!(READERS_FILE.bytes >= LINE * (READER_SLOTS + 1));
+use layout::{BOARD_FILE, CURSORS_FILE, READERS_FILE, STAGES, SharedFile, TIMES_FILE};
 
 /// Where a runtime folder is looked for and made.
 #[derive(Clone, Debug)]
@@ -301,44 +287,6 @@ fn shared_memory_warning(options: &RuntimeOptions) -> Option<Warning> {
     let needed_bytes = options.bytes_needed;
     let enough = free_bytes >= needed_bytes;
     (!enough).then_some(Warning::SmallSharedMemory { path, free_bytes, needed_bytes })
-}
-
-/// A file of the folder.
-#[derive(Clone, Copy)]
-struct SharedFile {
-    name: &'static str,
-    magic: [u8; 8],
-    bytes: usize,
-}
-
-impl SharedFile {
-    fn map(self, directory: &Path) -> Result<Map, Error> {
-        let path = directory.join(self.name);
-        self.open(&path, false)?.map().map_err(Error::io("map", &path))
-    }
-
-    fn map_mut(self, directory: &Path) -> Result<MapMut, Error> {
-        let path = directory.join(self.name);
-        self.open(&path, true)?.map_mut().map_err(Error::io("map", &path))
-    }
-
-    fn open(self, path: &Path, write: bool) -> Result<Arc<dyn StorageFile>, Error> {
-        let refused = |what| Err(Error::SharedFile { file: path.to_owned(), what });
-        let file = Disk.open(path, write).map_err(Error::io("open", path))?;
-        if file.length().map_err(Error::io("look at", path))? < self.bytes as u64 {
-            return refused("was cut short");
-        }
-        let mut bytes = [0; LINE];
-        file.read_at(&mut bytes, 0).map_err(Error::io("read", path))?;
-        let mut fields = Fields::new(&bytes);
-        if fields.take() != Some(self.magic) {
-            return refused("is no file of ours");
-        }
-        if fields.u32() != Some(RUNTIME_FORMAT) {
-            return refused("was made by another version of outcry");
-        }
-        Ok(file)
-    }
 }
 
 #[cfg(test)]

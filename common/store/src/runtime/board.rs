@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use rustix::thread::futex;
 
-use super::{BOARD_FILE, LINE};
+use super::layout::{BOARD_FILE, LINE};
 use crate::error::Error;
 use crate::map::MapMut;
 

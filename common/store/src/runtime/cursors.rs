@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use super::{CURSORS_FILE, LINE};
+use super::layout::{CURSORS_FILE, LINE};
 use crate::error::Error;
 use crate::map::{Map, MapMut};
 use crate::memory::{Memory, Words};

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use super::{LINE, READER_SLOTS, READERS_FILE};
+use super::layout::{LINE, READER_SLOTS, READERS_FILE};
 use crate::error::Error;
 use crate::map::MapMut;
 

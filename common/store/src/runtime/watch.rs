@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::{BOARD_FILE, CURSORS_FILE, READERS_FILE, TIMES_FILE};
+use super::layout::{BOARD_FILE, CURSORS_FILE, READERS_FILE, TIMES_FILE};
 use crate::error::Error;
 
 /// Files as they were when they were opened. Clones are the same.

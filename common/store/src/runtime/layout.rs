@@ -1,0 +1,67 @@
+//! The files of the runtime folder: their names and sizes, and the check of their header when they are mapped.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::bytes::Fields;
+use crate::error::Error;
+use crate::map::{Map, MapMut};
+use crate::storage::{Disk, Storage, StorageFile};
+use crate::times::TIMES_BYTES;
+
+/// Cursors and slots stand this far apart: two cache lines, since lines are fetched in pairs.
+pub const LINE: usize = 128;
+/// Reader slots.
+pub const READER_SLOTS: usize = 64;
+/// The format of its files.
+pub const RUNTIME_FORMAT: u32 = 1;
+
+pub(super) const CURSORS_FILE: SharedFile =
+    SharedFile { name: "cursors", magic: *b"OUTCRYRC", bytes: 4096 };
+pub(super) const READERS_FILE: SharedFile =
+    SharedFile { name: "readers", magic: *b"OUTCRYRR", bytes: 12_288 };
+pub(super) const BOARD_FILE: SharedFile =
+    SharedFile { name: "board", magic: *b"OUTCRYRB", bytes: 4096 };
+pub(super) const TIMES_FILE: SharedFile =
+    SharedFile { name: "times", magic: *b"OUTCRYRT", bytes: LINE + STAGES * TIMES_BYTES };
+/// Stages whose times are noted.
+pub(super) const STAGES: usize = 3;
+const _: () = assert!(READERS_FILE.bytes >= LINE * (READER_SLOTS + 1));
+
+/// A file of the folder.
+#[derive(Clone, Copy)]
+pub(super) struct SharedFile {
+    pub(super) name: &'static str,
+    pub(super) magic: [u8; 8],
+    pub(super) bytes: usize,
+}
+
+impl SharedFile {
+    pub(super) fn map(self, directory: &Path) -> Result<Map, Error> {
+        let path = directory.join(self.name);
+        self.open(&path, false)?.map().map_err(Error::io("map", &path))
+    }
+
+    pub(super) fn map_mut(self, directory: &Path) -> Result<MapMut, Error> {
+        let path = directory.join(self.name);
+        self.open(&path, true)?.map_mut().map_err(Error::io("map", &path))
+    }
+
+    fn open(self, path: &Path, write: bool) -> Result<Arc<dyn StorageFile>, Error> {
+        let refused = |what| Err(Error::SharedFile { file: path.to_owned(), what });
+        let file = Disk.open(path, write).map_err(Error::io("open", path))?;
+        if file.length().map_err(Error::io("look at", path))? < self.bytes as u64 {
+            return refused("was cut short");
+        }
+        let mut bytes = [0; LINE];
+        file.read_at(&mut bytes, 0).map_err(Error::io("read", path))?;
+        let mut fields = Fields::new(&bytes);
+        if fields.take() != Some(self.magic) {
+            return refused("is no file of ours");
+        }
+        if fields.u32() != Some(RUNTIME_FORMAT) {
+            return refused("was made by another version of outcry");
+        }
+        Ok(file)
+    }
+}
