@@ -12,7 +12,6 @@ use protocol::mirror::*;
 use protocol::*;
 
 use super::words::*;
-use super::{Language, Parsed};
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
 
@@ -23,34 +22,31 @@ pub(super) fn is_of_mirror(words: &Words<'_>) -> bool {
     words.0.get(1).is_some_and(is_verb)
 }
 
-impl Language {
-    pub(super) fn parse_mirror(&self, words: &mut Words<'_>) -> Parsed<Command> {
-        let verb = words.0.remove(1).unwrap_or_default();
-        if let Some(scope) = UpdateScope::parse(verb) {
-            let instrument = self.next_instrument(words, InstrumentId::NONE)?;
-            return parse_update(instrument, scope, words);
-        }
-        let symbol = next_name(words)?;
-        if verb != "by" {
-            let (reason, keeps_orders) = (next_name(words)?, verb == "ended");
-            return Ok(WithdrawMirror { envelope: ENVELOPE, symbol, reason, keeps_orders }.into());
-        }
-        let (account, usual) = (next_name(words)?, MirrorPolicy::CONSERVATIVE);
-        let policy = MirrorPolicy {
-            impact: option(words, "impact", ImpactPolicy::parse, usual.impact)?,
-            impact_ms: option(words, "ms", |it| it.parse().ok(), usual.impact_ms)?,
-            queue: option(words, "queue", QueuePolicy::parse, usual.queue)?,
-            crossing: option(words, "crossing", CrossingPolicy::parse, usual.crossing)?,
-            depth: option(words, "depth", |it| it.parse().ok(), usual.depth)?,
-            withdrawn_status: option(
-                words,
-                "status",
-                InstrumentStatus::parse,
-                usual.withdrawn_status,
-            )?,
-        };
-        Ok(SetMirror { envelope: ENVELOPE, symbol, account, policy }.into())
+/// `next_instrument` reads a symbol and returns its id.
+pub(super) fn parse_mirror(
+    words: &mut Words<'_>,
+    next_instrument: impl FnOnce(&mut Words<'_>) -> Parsed<InstrumentId>,
+) -> Parsed<Command> {
+    let verb = words.0.remove(1).unwrap_or_default();
+    if let Some(scope) = UpdateScope::parse(verb) {
+        let instrument = next_instrument(words)?;
+        return parse_update(instrument, scope, words);
     }
+    let symbol = next_name(words)?;
+    if verb != "by" {
+        let (reason, keeps_orders) = (next_name(words)?, verb == "ended");
+        return Ok(WithdrawMirror { envelope: ENVELOPE, symbol, reason, keeps_orders }.into());
+    }
+    let (account, usual) = (next_name(words)?, MirrorPolicy::CONSERVATIVE);
+    let policy = MirrorPolicy {
+        impact: option(words, "impact", ImpactPolicy::parse, usual.impact)?,
+        impact_ms: option(words, "ms", |it| it.parse().ok(), usual.impact_ms)?,
+        queue: option(words, "queue", QueuePolicy::parse, usual.queue)?,
+        crossing: option(words, "crossing", CrossingPolicy::parse, usual.crossing)?,
+        depth: option(words, "depth", |it| it.parse().ok(), usual.depth)?,
+        withdrawn_status: option(words, "status", InstrumentStatus::parse, usual.withdrawn_status)?,
+    };
+    Ok(SetMirror { envelope: ENVELOPE, symbol, account, policy }.into())
 }
 
 fn parse_update(

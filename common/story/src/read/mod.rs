@@ -62,8 +62,6 @@ pub struct Language {
     has_begun: bool,
 }
 
-type Parsed<T> = Result<T, String>;
-
 impl Language {
     /// `rules`: the version of a `genesis` that names none.
     pub fn new(rules: u32) -> Language {
@@ -183,7 +181,9 @@ impl Language {
                 };
                 SetKillSwitch { envelope, account, engaged }.into()
             }
-            "mirror" if mirror::is_of_mirror(words) => self.parse_mirror(words)?,
+            "mirror" if mirror::is_of_mirror(words) => mirror::parse_mirror(words, |words| {
+                self.next_instrument(words, InstrumentId::NONE)
+            })?,
             "clock" if let Some(action) = ClockAction::parse(words.peek()) => {
                 mirror::parse_clock(action, words)?
             }

@@ -4,7 +4,6 @@ use protocol::command::*;
 use protocol::instrument::{InstrumentDefinition, LotSize, PriceFilter, Symbol, filter};
 use protocol::*;
 
-use super::Parsed;
 use super::words::*;
 use crate::words::*;
 

@@ -3,9 +3,11 @@
 use protocol::*;
 use std::collections::VecDeque;
 
-use super::Parsed;
 use crate::words::*;
 use protocol::date::days;
+
+/// A parsed value, or a message that says what is wrong with the line.
+pub(super) type Parsed<T> = Result<T, String>;
 
 pub(super) struct Words<'a>(pub(super) VecDeque<&'a str>);
 

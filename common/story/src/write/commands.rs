@@ -5,25 +5,13 @@ use protocol::*;
 use std::fmt::{self, Write};
 
 use super::settings::*;
+use super::values::{rate, short, word};
 use super::wording::{Form, Wording};
-use super::{Story, rate, short, word};
 use crate::plain::OneLine;
 use crate::words::*;
 
-impl Story {
-    /// Writes what is asked as a line without its end.
-    pub fn write_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
-        self.wording(Form::Short).write_command(command, out)
-    }
-
-    /// The line of a command.
-    pub fn command_line(&self, command: &Command) -> String {
-        self.wording(Form::Short).command_line(command)
-    }
-}
-
 impl Wording<'_> {
-    fn write_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
+    pub(super) fn write_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
         let out = &mut OneLine(out);
         match command {
             Command::Genesis(it) => write!(out, "genesis rules {} seed {}", it.rules, it.seed),

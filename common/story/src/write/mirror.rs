@@ -4,7 +4,7 @@ use protocol::mirror::*;
 use protocol::*;
 use std::fmt::{self, Write};
 
-use super::short;
+use super::values::short;
 use super::wording::Wording;
 use crate::words::quoted;
 

@@ -7,30 +7,31 @@
 
 mod commands;
 mod mirror;
+mod names;
 mod scribe;
 mod settings;
+mod values;
 mod wording;
 
 use protocol::command::OrderTerms;
 use protocol::event::*;
 use protocol::*;
-use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
 use crate::plain::OneLine;
 use crate::words::*;
 use commands::*;
+use names::Names;
 use settings::*;
+use values::{rate, short, word};
 use wording::{Form, Wording};
 
 pub use scribe::Scribe;
 
-/// Names learnt from events.
+/// Writes events and commands as lines, with the names that it learns from events.
 #[derive(Debug, Clone, Default)]
 pub struct Story {
-    assets: BTreeMap<AssetId, String>,
-    symbols: BTreeMap<InstrumentId, String>,
-    accounts: BTreeMap<AccountId, String>,
+    names: Names,
     /// The answer is complete; what comes now are its consequences.
     answered: bool,
 }
@@ -88,7 +89,7 @@ impl Story {
                 write!(
                     out,
                     "book{} {} {}",
-                    self.at(it.instrument),
+                    self.names.at(it.instrument),
                     word(it.side),
                     short(it.price)
                 )?;
@@ -99,7 +100,7 @@ impl Story {
                 }
             }
             Event::BalanceChanged(it) => {
-                let (account, asset) = (self.account(it.account), self.asset(it.asset));
+                let (account, asset) = (self.names.account(it.account), self.names.asset(it.asset));
                 write!(out, "balance {account} {} {asset}", short(it.free))?;
                 match it.locked.is_zero() {
                     true => Ok(()),
@@ -118,41 +119,53 @@ impl Story {
         line
     }
 
+    /// Writes what is asked as a line without its end.
+    pub fn write_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
+        self.wording(Form::Short).write_command(command, out)
+    }
+
+    /// The line of a command.
+    pub fn command_line(&self, command: &Command) -> String {
+        self.wording(Form::Short).command_line(command)
+    }
+
     fn write_venue_event(&mut self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::RulesSet(it) => write!(out, "rules {} stand", it.rules),
             Event::AssetDefined(it) => {
-                self.assets.insert(it.asset, it.name.as_str().to_owned());
+                self.names.assets.insert(it.asset, it.name.as_str().to_owned());
                 write!(out, "asset {}", it.name)
             }
             Event::InstrumentDefined(it) => {
                 let symbol = it.definition.symbol.as_str().to_owned();
-                self.symbols.insert(it.instrument, symbol);
+                self.names.symbols.insert(it.instrument, symbol);
                 self.wording(Form::Short).write_definition(&it.definition, out)
             }
             Event::InstrumentStatusSet(it) => {
-                write!(out, "status {} {}", self.symbol(it.instrument), it.status)
+                write!(out, "status {} {}", self.names.symbol(it.instrument), it.status)
             }
             Event::AccountDefined(it) => {
-                self.accounts.insert(it.account, it.name.as_str().to_owned());
+                self.names.accounts.insert(it.account, it.name.as_str().to_owned());
                 write!(out, "account {}", it.name)?;
                 write_account_settings(it.trade_group, it.permissions, out)
             }
             Event::KeyAdded(it) => {
                 let KeyAdded { account, key, kind, permissions, .. } = **it;
-                write!(out, "key {} {key} {kind}", self.account(account))?;
+                write!(out, "key {} {key} {kind}", self.names.account(account))?;
                 write_set(out, " may", permissions.into(), KEY_PERMISSIONS)
             }
             Event::KeyRemoved(it) => {
-                write!(out, "key {} {} removed", self.account(it.account), it.key)
+                write!(out, "key {} {} removed", self.names.account(it.account), it.key)
             }
             Event::FeesSet(it) => {
                 match it.scope {
                     FeeScope::Venue => write!(out, "fees venue"),
                     FeeScope::Instrument => {
-                        write!(out, "fees instrument {}", self.symbol(it.instrument))
+                        write!(out, "fees instrument {}", self.names.symbol(it.instrument))
                     }
-                    FeeScope::Account => write!(out, "fees account {}", self.account(it.account)),
+                    FeeScope::Account => {
+                        write!(out, "fees account {}", self.names.account(it.account))
+                    }
                 }?;
                 write!(out, " maker {} taker {}", rate(it.maker), rate(it.taker))
             }
@@ -165,28 +178,28 @@ impl Story {
             Event::RiskLimitsSet(it) => {
                 let symbol = match it.instrument {
                     InstrumentId::NONE => "all".into(),
-                    id => self.symbol(id),
+                    id => self.names.symbol(id),
                 };
-                write!(out, "risk {} {symbol}", self.account_or_all(it.account))?;
+                write!(out, "risk {} {symbol}", self.names.account_or_all(it.account))?;
                 write_risk_limits(&it.limits, out)
             }
             Event::KillSwitchSet(it) => {
                 let of = match it.account {
                     AccountId::NONE => "venue".into(),
-                    id => self.account(id),
+                    id => self.names.account(id),
                 };
                 write!(out, "kill {of} {}", on_or_off(it.engaged))
             }
             Event::TradingRulesSet(it) => {
-                write!(out, "rules {}", self.symbol(it.instrument))?;
+                write!(out, "rules {}", self.names.symbol(it.instrument))?;
                 write_trading_rules(&it.rules, out)
             }
             Event::CalendarSet(it) => {
-                write!(out, "calendar {}", self.symbol(it.instrument))?;
+                write!(out, "calendar {}", self.names.symbol(it.instrument))?;
                 write_calendar(&it.entries, out)
             }
             Event::TransferExecuted(it) => {
-                let (account, asset) = (self.account(it.account), self.asset(it.asset));
+                let (account, asset) = (self.names.account(it.account), self.names.asset(it.asset));
                 let what = it.direction.as_str().to_ascii_lowercase();
                 write!(out, "{what} {account} {} {asset}", short(it.amount))
             }
@@ -197,11 +210,13 @@ impl Story {
     fn write_order_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::OrderAccepted(it) => {
-                write!(out, "accepted #{} {} ", it.order, self.account(it.request.account))?;
+                write!(out, "accepted #{} {} ", it.order, self.names.account(it.request.account))?;
                 self.wording(Form::Short).write_request(&it.request, &OrderTerms::NONE, out)
             }
             Event::OrderTriggered(it) => write!(out, "triggered #{}", it.order),
-            Event::OrderTested(it) => write!(out, "would be accepted{}", self.at(it.instrument)),
+            Event::OrderTested(it) => {
+                write!(out, "would be accepted{}", self.names.at(it.instrument))
+            }
             Event::OrderAmended(it) => {
                 write!(out, "amended #{} from {}", it.order, short(it.quantity_before))?;
                 write!(out, " to {}", short(it.quantity))?;
@@ -229,7 +244,7 @@ impl Story {
                 match it.commission.is_zero() {
                     true => Ok(()),
                     false => {
-                        let asset = self.asset(it.commission_asset);
+                        let asset = self.names.asset(it.commission_asset);
                         write!(out, ", commission {} {asset}", short(it.commission))
                     }
                 }
@@ -261,14 +276,14 @@ impl Story {
     fn write_terms_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::OrderAcceptedWithTerms(it) => {
-                write!(out, "accepted #{} {} ", it.order, self.account(it.request.account))?;
+                write!(out, "accepted #{} {} ", it.order, self.names.account(it.request.account))?;
                 self.wording(Form::Short).write_request(&it.request, &it.terms, out)?;
                 write_pegged(it.pegged_price, out)?;
                 out.write_str(if it.is_pending { ", pending" } else { "" })
             }
             Event::OrderListAccepted(it) => {
                 let kind = it.kind.as_str().to_ascii_lowercase();
-                let (account, at) = (self.account(it.account), self.at(it.instrument));
+                let (account, at) = (self.names.account(it.account), self.names.at(it.instrument));
                 write!(out, "list L{} {account} {kind}{at} of", it.list)?;
                 for order in it.orders.iter().filter(|order| **order != OrderId::NONE) {
                     write!(out, " #{order}")?;
@@ -298,7 +313,7 @@ impl Story {
     fn write_auction_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
         match event {
             Event::IndicativeChanged(it) => {
-                write!(out, "auction{} would trade ", self.at(it.instrument))?;
+                write!(out, "auction{} would trade ", self.names.at(it.instrument))?;
                 if it.price.is_zero() {
                     return out.write_str("nothing");
                 }
@@ -312,14 +327,14 @@ impl Story {
                 }
             }
             Event::AuctionUncrossed(it) => {
-                write!(out, "uncrossed{} ", self.at(it.instrument))?;
+                write!(out, "uncrossed{} ", self.names.at(it.instrument))?;
                 match it.price.is_zero() {
                     true => out.write_str("nothing"),
                     false => write!(out, "{} @ {}", short(it.quantity), short(it.price)),
                 }
             }
             Event::TradingInterrupted(it) => {
-                write!(out, "interrupted{} at {}", self.at(it.instrument), short(it.price))?;
+                write!(out, "interrupted{} at {}", self.names.at(it.instrument), short(it.price))?;
                 write!(out, ", average {}, until ", short(it.reference))?;
                 write_second(it.until.0 / SECOND_NS % DAY_S, out)
             }
@@ -329,7 +344,13 @@ impl Story {
 
     fn write_trade(&self, trade: &Trade, out: &mut impl Write) -> fmt::Result {
         let Trade { instrument, trade: id, quantity, price, quote, .. } = *trade;
-        write!(out, "trade{} ${id} {} @ {}", self.at(instrument), short(quantity), short(price))?;
+        write!(
+            out,
+            "trade{} ${id} {} @ {}",
+            self.names.at(instrument),
+            short(quantity),
+            short(price)
+        )?;
         write!(out, " for {} maker #{}", short(quote), trade.maker_order)?;
         write!(out, " taker #{} {}", trade.taker_order, word(trade.taker_side))?;
         match trade.aggregate.0 == id.0 {
@@ -339,7 +360,7 @@ impl Story {
     }
 
     fn write_prevented(&self, it: &MatchPrevented, out: &mut impl Write) -> fmt::Result {
-        let at = self.at(it.instrument);
+        let at = self.names.at(it.instrument);
         write!(out, "prevented{at} match {} {}", it.prevented_match.0, it.mode)?;
         write!(out, " @ {}", short(it.price))?;
         for (role, order, last, total) in [
@@ -358,53 +379,6 @@ impl Story {
     }
 
     fn wording(&self, form: Form) -> Wording<'_> {
-        Wording { names: self, form }
+        Wording { names: &self.names, form }
     }
-
-    // Names.
-
-    fn account(&self, id: AccountId) -> String {
-        self.accounts.get(&id).cloned().unwrap_or_else(|| format!("account:{id}"))
-    }
-
-    fn account_or_all(&self, id: AccountId) -> String {
-        if id == AccountId::NONE { "all".into() } else { self.account(id) }
-    }
-
-    fn asset(&self, id: AssetId) -> String {
-        self.assets.get(&id).cloned().unwrap_or_else(|| format!("asset:{id}"))
-    }
-
-    fn symbol(&self, id: InstrumentId) -> String {
-        self.symbols.get(&id).cloned().unwrap_or_else(|| format!("instrument:{id}"))
-    }
-
-    /// ` SYMBOL`, or nothing while there is only one.
-    fn at(&self, id: InstrumentId) -> String {
-        match self.symbols.len() == 1 && self.symbols.contains_key(&id) {
-            true => String::new(),
-            false => format!(" {}", self.symbol(id)),
-        }
-    }
-}
-
-fn word(side: Side) -> &'static str {
-    match side {
-        Side::Buy => "buy",
-        Side::Sell => "sell",
-    }
-}
-
-/// A number without the zeros at its end.
-fn short(number: impl fmt::Display) -> String {
-    let text = number.to_string();
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
-}
-
-fn units(units: u64) -> String {
-    short(Price(units))
-}
-
-fn rate(rate: u32) -> String {
-    units(rate.into())
 }

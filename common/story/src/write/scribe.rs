@@ -3,8 +3,9 @@
 
 use protocol::*;
 
+use super::Story;
+use super::settings::write_second;
 use super::wording::Form;
-use super::{Story, write_second};
 use crate::words::*;
 use crate::{Language, Numbering, Step};
 use protocol::date::date;

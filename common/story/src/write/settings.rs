@@ -5,8 +5,8 @@ use protocol::instrument::{InstrumentDefinition, LotSize, PriceFilter, filter};
 use protocol::*;
 use std::fmt::{self, Write};
 
+use super::values::{short, units};
 use super::wording::{Form, Wording};
-use super::{short, units};
 use crate::words::*;
 
 pub(super) fn write_venue_limits(limits: &VenueLimits, out: &mut impl Write) -> fmt::Result {

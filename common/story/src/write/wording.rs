@@ -4,7 +4,7 @@ use protocol::command::ClientOrderId;
 use protocol::*;
 use std::borrow::Cow;
 
-use super::Story;
+use super::names::Names;
 use crate::words::*;
 
 /// How much a command's line says. Each form says all that the one before it does.
@@ -20,7 +20,7 @@ pub(super) enum Form {
 
 /// The words of commands in one form.
 pub(super) struct Wording<'a> {
-    pub(super) names: &'a Story,
+    pub(super) names: &'a Names,
     pub(super) form: Form,
 }
 
