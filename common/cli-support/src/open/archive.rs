@@ -9,7 +9,9 @@ use flate2::CrcReader;
 use flate2::read::DeflateDecoder;
 use zip::{CompressionMethod, ZipArchive};
 
-use super::{BUFFER_LENGTH, LAYERS_MAX, Stream, decoded, home};
+use super::buffer::{BUFFER_LENGTH, Stream};
+use super::decode::{LAYERS_MAX, decoded};
+use super::path::home;
 
 /// A zip archive.
 pub struct Archive {

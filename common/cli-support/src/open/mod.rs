@@ -5,6 +5,8 @@
 //! in another way, and a folder, are refused by name, with the next step.
 
 mod archive;
+mod buffer;
+mod decode;
 mod kind;
 mod packed;
 mod path;
@@ -12,28 +14,19 @@ mod unicode;
 mod variables;
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, Cursor, Read};
+use std::io::Read;
 use std::path::Path;
 
 use anyhow::{Context, Result, anyhow, bail};
 
 pub use archive::Archive;
+pub use buffer::Stream;
+pub use decode::STREAMED_BYTES_MAX;
 pub use kind::Kind;
 pub use path::{home, path_parser};
 pub use variables::Variables;
 
-use packed::Form;
-
-/// Packed in one another, as a `.csv.gz` in a zip archive is.
-const LAYERS_MAX: usize = 3;
-/// What of a file tells its form.
-const HEAD_LENGTH: usize = 512;
-const BUFFER_LENGTH: usize = 1 << 16;
-/// The most that one file may have unpacked while it is read bit by bit.
-pub const STREAMED_BYTES_MAX: u64 = 1 << 40;
-
-/// A file on its way in, unpacked.
-pub type Stream = Box<dyn BufRead + Send>;
+use decode::{LAYERS_MAX, decoded};
 
 /// The text of a file, to be read bit by bit. The error lacks the file's name.
 ///
@@ -45,7 +38,7 @@ pub fn stream(path: &Path) -> Result<Stream> {
     }
     let is_input = path.as_os_str() == "-";
     let file = if is_input { File::open("/dev/stdin") } else { File::open(&path) };
-    decoded(Box::new(file.context("cannot read")?), Some(&path), LAYERS_MAX)
+    decode_file(Box::new(file.context("cannot read")?), &path)
 }
 
 /// As [`stream`], the whole of a file of at most `max` bytes, unpacked.
@@ -68,29 +61,15 @@ pub fn text(path: &Path, max: u64) -> Result<String> {
     })
 }
 
-/// Takes off one layer after another. Only what lies on disk by itself can be a zip archive.
-fn decoded(mut reader: Box<dyn Read + Send>, path: Option<&Path>, layers: usize) -> Result<Stream> {
-    let mut head = Vec::with_capacity(HEAD_LENGTH);
-    let read = reader.by_ref().take(HEAD_LENGTH as u64).read_to_end(&mut head);
-    read.context("cannot read")?;
-    let form = Form::of(&head);
-    let whole = Cursor::new(head).chain(reader).take(STREAMED_BYTES_MAX);
-    let unpacked = match form {
-        Form::Plain => return Ok(Box::new(BufReader::with_capacity(BUFFER_LENGTH, whole))),
-        Form::Text(mark) => return Ok(unicode::decode(whole, mark)),
-        Form::Unread(what) => bail!("{what}"),
-        _ if layers == 0 => bail!("packed more than {LAYERS_MAX} times: unpack it first"),
-        Form::Gzip => packed::gzip(whole),
-        Form::Zstd => packed::zstd(whole)?,
-        Form::Zip => {
-            let Some(path) = path else { bail!("a zip archive inside another: unpack it first") };
-            if path.as_os_str() == "-" {
-                bail!("a zip archive on standard input: save it as a file first");
-            }
-            Archive::open(path)?.only_file()?
+/// Decodes the content of the file at `path`, which may be a zip archive.
+fn decode_file(content: Box<dyn Read + Send>, path: &Path) -> Result<Stream> {
+    let unzip = || {
+        if path.as_os_str() == "-" {
+            bail!("a zip archive on standard input: save it as a file first");
         }
+        Archive::open(path)?.only_file()
     };
-    decoded(unpacked, None, layers - 1)
+    decoded(content, Some(&unzip), LAYERS_MAX)
 }
 
 /// Says that a path is a folder, and what could be named in it.

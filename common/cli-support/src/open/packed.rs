@@ -4,7 +4,7 @@ use std::io::{self, BufReader, ErrorKind, Read};
 
 use flate2::read::MultiGzDecoder;
 
-use super::BUFFER_LENGTH;
+use super::buffer::BUFFER_LENGTH;
 use super::unicode::Mark;
 
 /// How the bytes of a file are to be taken.

@@ -1,5 +1,5 @@
 use super::*;
-use std::io::Write;
+use std::io::{Cursor, Write};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -84,9 +84,8 @@ fn what_is_not_read_is_named_with_the_next_step() {
 
 #[test]
 fn a_zip_archive_on_standard_input_is_refused() {
-    let given = |bytes: Vec<u8>| {
-        decoded(Box::new(Cursor::new(bytes)), Some(Path::new("-")), LAYERS_MAX).map(drop)
-    };
+    let given =
+        |bytes: Vec<u8>| decode_file(Box::new(Cursor::new(bytes)), Path::new("-")).map(drop);
     let error = given(zip(&[("a.csv", TEXT.as_bytes())])).unwrap_err().to_string();
     assert_eq!(error, "a zip archive on standard input: save it as a file first");
     given(gzip(TEXT.as_bytes())).unwrap();

@@ -4,7 +4,7 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 
 use encoding_rs::{Decoder, DecoderResult, UTF_16BE, UTF_16LE};
 
-use super::{BUFFER_LENGTH, Stream};
+use super::buffer::{BUFFER_LENGTH, Stream};
 
 /// What the beginning of a text says of its encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

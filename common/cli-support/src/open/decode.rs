@@ -1,0 +1,45 @@
+//! Decompression and text decoding, layer by layer.
+
+use std::io::{BufReader, Cursor, Read};
+
+use anyhow::{Context, Result, bail};
+
+use super::buffer::{BUFFER_LENGTH, Stream};
+use super::packed::{self, Form};
+use super::unicode;
+
+/// Packed in one another, as a `.csv.gz` in a zip archive is.
+pub(super) const LAYERS_MAX: usize = 3;
+/// What of a file tells its form.
+const HEAD_LENGTH: usize = 512;
+/// The most that one file may have unpacked while it is read bit by bit.
+pub const STREAMED_BYTES_MAX: u64 = 1 << 40;
+
+/// Opens the file again as a zip archive, and returns its only entry.
+pub(super) type Unzip<'a> = &'a dyn Fn() -> Result<Box<dyn Read + Send>>;
+
+/// Takes off one layer after another. Only what lies on disk by itself can be a zip archive, and has `unzip`.
+pub(super) fn decoded(
+    mut reader: Box<dyn Read + Send>,
+    unzip: Option<Unzip<'_>>,
+    layers: usize,
+) -> Result<Stream> {
+    let mut head = Vec::with_capacity(HEAD_LENGTH);
+    let read = reader.by_ref().take(HEAD_LENGTH as u64).read_to_end(&mut head);
+    read.context("cannot read")?;
+    let form = Form::of(&head);
+    let whole = Cursor::new(head).chain(reader).take(STREAMED_BYTES_MAX);
+    let unpacked = match form {
+        Form::Plain => return Ok(Box::new(BufReader::with_capacity(BUFFER_LENGTH, whole))),
+        Form::Text(mark) => return Ok(unicode::decode(whole, mark)),
+        Form::Unread(what) => bail!("{what}"),
+        _ if layers == 0 => bail!("packed more than {LAYERS_MAX} times: unpack it first"),
+        Form::Gzip => packed::gzip(whole),
+        Form::Zstd => packed::zstd(whole)?,
+        Form::Zip => {
+            let Some(unzip) = unzip else { bail!("a zip archive inside another: unpack it first") };
+            unzip()?
+        }
+    };
+    decoded(unpacked, None, layers - 1)
+}
