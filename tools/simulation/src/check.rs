@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use protocol::event::*;
 use protocol::{Event, InstrumentId, Side};
 
-use super::{Answer, Answers};
+use super::answer::{Answer, Answers};
 use bus::{EventReader, Seen};
 
 /// What was last seen of an instrument.

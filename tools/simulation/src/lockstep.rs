@@ -10,9 +10,12 @@ use node::venue::set_up;
 use node::{Node, NodeOptions};
 use replication::VirtualClock;
 
+use super::answer::Answers;
 use super::check::Checker;
+use super::lifecycle::{Opened, finish};
+use super::options::Simulation;
 use super::producer::{Producer, market_of};
-use super::{Answers, Opened, Simulation, Summary, finish};
+use super::summary::Summary;
 
 /// Virtual time between two turns, and commands of a producer per turn.
 const TURN_NS: u64 = 20_000;

@@ -12,7 +12,7 @@ use protocol::event::OrderAccepted;
 use protocol::{Command, ExecutionId, Quantity, Stamp};
 use random_market::Market;
 
-use super::Simulation;
+use super::options::Simulation;
 
 /// Commands that a producer sends ahead of its answers.
 const IN_FLIGHT_MAX: u64 = 512;

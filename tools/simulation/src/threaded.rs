@@ -13,9 +13,12 @@ use random_market::Market;
 use replication::SystemClock;
 use store::CursorKind;
 
+use super::answer::Answers;
 use super::check::Checker;
+use super::lifecycle::{Opened, finish};
+use super::options::Simulation;
 use super::producer::{LOOK, Pace, market_of, produce};
-use super::{Answers, Opened, Simulation, Summary, finish};
+use super::summary::Summary;
 
 /// Runs on threads, in real time.
 pub fn run(

@@ -7,7 +7,7 @@ use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Origin, Sequenced};
 use random_market::venue_commands;
 
-use super::Simulation;
+use super::options::Simulation;
 
 /// What is missing of the venue: the simulated one, if its last command was never executed, and then
 /// what the configuration changes of that.

@@ -1,0 +1,42 @@
+//! The line that a simulation writes for each answered command.
+
+use std::fmt;
+use std::io::Write;
+
+/// Takes a line for each answered command of a producer; see [`Answer`].
+pub type Answers = Box<dyn Write + Send>;
+
+/// One answered command: its place, the hash over all events up to its `CommandAnswered`, who sent
+/// it, and the order that it placed (0: none). The hash says every id, fill and balance so far.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Answer {
+    pub sequence: u64,
+    pub events_hash: u64,
+    pub slot: u8,
+    pub incarnation: u32,
+    pub number: u64,
+    pub order: u64,
+}
+
+impl fmt::Display for Answer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Answer { sequence, events_hash, slot, incarnation, number, order } = self;
+        write!(f, "{sequence} {events_hash:016x} {slot} {incarnation} {number} {order}")
+    }
+}
+
+impl Answer {
+    /// Reads a whole line; none for a line that was cut short.
+    pub fn parse(line: &str) -> Option<Answer> {
+        let mut words = line.strip_suffix('\n')?.split(' ');
+        let answer = Answer {
+            sequence: words.next()?.parse().ok()?,
+            events_hash: u64::from_str_radix(words.next()?, 16).ok()?,
+            slot: words.next()?.parse().ok()?,
+            incarnation: words.next()?.parse().ok()?,
+            number: words.next()?.parse().ok()?,
+            order: words.next()?.parse().ok()?,
+        };
+        words.next().is_none().then_some(answer)
+    }
+}

@@ -1,0 +1,81 @@
+//! Start-up and shutdown of a simulation's node, shared by the lockstep and the threaded run.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use bus::{EventReader, Slot, Waker};
+use engine::OpenOrder;
+use inspect::replay::outcome_of;
+use node::{Node, NodeOptions};
+use protocol::Command;
+use replication::Clock;
+
+use super::answer::Answers;
+use super::check::Checker;
+use super::options::Simulation;
+use super::summary::Summary;
+use super::venue;
+
+/// A node that has recovered, and everybody who is going to speak to it.
+pub(super) struct Opened {
+    pub(super) node: Node,
+    /// Where the log stood.
+    pub(super) from: u64,
+    /// Sets the venue up.
+    pub(super) admin: Slot,
+    pub(super) gateways: Vec<Slot>,
+    pub(super) checker: Checker,
+    /// What is missing of the venue.
+    pub(super) venue: Vec<Command>,
+    pub(super) open_orders: Vec<OpenOrder>,
+}
+
+impl Opened {
+    pub(super) fn new(
+        simulation: &Simulation,
+        options: &NodeOptions,
+        clock: Box<dyn Clock>,
+        answers: Option<Answers>,
+    ) -> Result<Opened> {
+        let (mut node, recovered) = Node::open(options, clock)?;
+        if !options.is_simulated {
+            for warning in &recovered.warnings {
+                eprintln!("outcry: {warning}");
+            }
+            eprintln!("outcry: {recovered}");
+        }
+        let venue = venue::missing(simulation, node.apply.engine())?;
+        let open_orders = node.apply.engine().open_orders();
+        let readers = node.readers();
+        let checker = Checker::new(EventReader::from_now(&readers)?, answers);
+        let mut attach = |slot| {
+            let ring_bytes = simulation.ring_bytes;
+            let (gateway, consumer) = Slot::new(slot, ring_bytes, &readers, Waker::default())?;
+            node.ingest.attach(consumer);
+            anyhow::Ok(gateway)
+        };
+        let admin = attach(node::venue::SLOT)?;
+        let gateways = (1..=simulation.producers).map(attach).collect::<Result<_>>()?;
+        let from = recovered.sequence;
+        Ok(Opened { node, from, admin, gateways, checker, venue, open_orders })
+    }
+}
+
+/// Ends a simulation: everything is applied, seen and in a snapshot; the node is closed.
+pub(super) fn finish(
+    mut node: Node,
+    mut checker: Checker,
+    from: u64,
+    elapsed: Duration,
+    was_stopped: bool,
+) -> Result<Summary> {
+    node.settle()?;
+    checker.poll()?;
+    let outcome = outcome_of(node.apply.engine(), node.apply.events_hash());
+    let (events, trades) = (checker.events, checker.trades);
+    // Nobody reads any more: the runtime folder can go.
+    drop(checker);
+    node.close()?;
+    let commands = outcome.sequence - from;
+    Ok(Summary { outcome, commands, events, trades, elapsed, was_stopped })
+}
