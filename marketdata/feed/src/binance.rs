@@ -13,14 +13,12 @@
 //! The documents' "L within [`U`; `u`]" for spot refuses good ones. An update of USD-M covers all
 //! that came after `pu`, so one with `pu` ≤ L ≤ `u` misses nothing even where `U` > L.
 
-use crate::adapter::{
-    Depth, DescribedAt, Item, KeepAlive, Last, Limits, Place, Read, ReadError, ReadQuote,
-    ReadTrade, SnapshotBy, Symbol, Venue,
-};
 use crate::decimal::Decimal;
+use crate::message::{Depth, Item, Read, ReadError, ReadQuote, ReadTrade, Symbol};
 use crate::scan::Scan;
 use crate::time::event_ns;
 use crate::url::encoded;
+use crate::venue::{DescribedAt, KeepAlive, Last, Limits, Place, SnapshotBy, Venue};
 use protocol::Side;
 use std::borrow::Cow;
 use std::ops::Range;

@@ -5,14 +5,12 @@
 //! anew. Where there is no `pseq`, `seq` must rise. The checksum was removed in May 2026: it is
 //! verified where it is there and not 0, and then it is all that v1 has.
 
-use crate::adapter::{
-    Depth, DescribedAt, Item, KeepAlive, Last, Limits, Place, Read, ReadError, ReadTrade,
-    SnapshotBy, Symbol, Venue,
-};
 use crate::decimal::Decimal;
+use crate::message::{Depth, Item, Read, ReadError, ReadTrade, Symbol};
 use crate::scan::Scan;
 use crate::time::event_ns;
 use crate::url::encoded;
+use crate::venue::{DescribedAt, KeepAlive, Last, Limits, Place, SnapshotBy, Venue};
 use protocol::Side;
 use std::borrow::Cow;
 use std::ops::Range;
@@ -452,7 +450,7 @@ impl Entry {
     fn scan(
         mut self,
         scan: &mut Scan<'_>,
-        levels: &mut Vec<crate::adapter::ReadLevel>,
+        levels: &mut Vec<crate::message::ReadLevel>,
     ) -> Result<Option<Item>> {
         scan.object(|name, scan| {
             match name {

@@ -3,11 +3,13 @@
 //! Prices and quantities are counts at the book's own scales, which widen when a longer decimal
 //! appears.
 
-use crate::adapter::ReadLevel;
 use crate::decimal::{Misfit, power, write_count};
 use crate::ladder::{Entry, Ladder};
+use crate::message::ReadLevel;
 use marketdata::{Imbalance, OBI_LEVELS};
 use protocol::Side;
+
+pub use crate::ladder::Written;
 
 /// Decimal places that a book begins with: Binance's.
 pub const SCALE_FIRST: u8 = 8;
@@ -23,13 +25,6 @@ impl Default for Scales {
     fn default() -> Scales {
         Scales { price: SCALE_FIRST, quantity: SCALE_FIRST }
     }
-}
-
-/// How many places a level was written with: a checksum is over the text.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Written {
-    pub price: u8,
-    pub quantity: u8,
 }
 
 /// What one level became, and what it was.

@@ -1,11 +1,16 @@
 //! One side of a book: levels in blocks of bounded length, sorted, so that a change moves little.
 
-use crate::book::Written;
-
 /// Levels of a block; a longer one is split.
 const BLOCK_MAX: usize = 32;
 /// A block below this is joined with a neighbour, if both together are no longer than half a block.
 const BLOCK_SMALL: usize = BLOCK_MAX / 8;
+
+/// How many places a level was written with: a checksum is over the text.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Written {
+    pub price: u8,
+    pub quantity: u8,
+}
 
 /// A level beside its key.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! Books of other venues, kept exactly: Binance and Bitget.
+//! The feed adapter: keeps exact copies of the order books of other venues, Binance and Bitget.
 //!
 //! The core is pure: bytes and time in, book changes and requests out ([`adapter`]). No float comes
 //! near a price or a quantity.
@@ -15,16 +15,20 @@ pub mod description;
 pub mod escaped;
 mod ladder;
 pub mod log;
+mod message;
 pub mod naive;
 pub mod player;
 pub mod recordings;
 pub mod scan;
 pub mod session;
 pub mod shell;
+mod silence;
+mod source;
 pub mod step;
 pub mod stepper;
 pub mod time;
 pub mod url;
+mod venue;
 
 #[cfg(test)]
 mod tests;

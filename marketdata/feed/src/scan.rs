@@ -3,8 +3,8 @@
 //! It reads what a depth message is made of and passes over the rest, which it checks to be JSON
 //! all the same. It allocates nothing but levels. `serde_json` is its oracle in tests.
 
-use crate::adapter::{ReadError, ReadLevel};
 use crate::decimal::{Decimal, Taken};
+use crate::message::{ReadError, ReadLevel};
 use std::borrow::Cow;
 use std::ops::Range;
 

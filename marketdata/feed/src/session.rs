@@ -7,271 +7,37 @@
 
 mod follow;
 mod line;
+mod options;
 mod quiet;
 mod sighted;
+mod status;
 
-use crate::adapter::{Input, Item, Last, Note, Order, Read, Sink, SnapshotBy, Symbol, Venue};
-use crate::book::{Book, Change, Scales};
-use crate::budget::{BLOCKED_S, Budget, is_of_the_address};
-use protocol::feed::{FeedBookCommitted, FeedEvent, FeedReason, FeedState, FeedStatusChanged};
+use crate::adapter::{Input, Note, Order, Sink};
+use crate::book::Change;
+use crate::budget::{BLOCKED_S, is_of_the_address};
+use crate::message::{Item, Read, Symbol};
+use crate::silence::Quiet;
+use crate::venue::Venue;
+use protocol::SECOND_NS;
+use protocol::feed::{FeedEvent, FeedState};
 use rustc_hash::FxHashMap;
-use std::collections::VecDeque;
-use std::fmt::Display;
 use std::sync::Arc;
 
 use follow::At;
-use quiet::{Pace, Quiet, looked_at};
+use line::{Line, names};
+use quiet::looked_at;
 use sighted::{quoted, traded};
+use status::turn;
 
-const SECOND_NS: u64 = 1_000_000_000;
-/// Best levels that a checksum covers.
-pub const CHECKSUM_LEVELS: usize = 25;
-/// Updates after which a book counts as good: the next time, a snapshot is asked for at once.
-const APPLIED_FOR_GOOD: u32 = 10;
+pub use crate::source::{Counts, Source};
+pub use follow::CHECKSUM_LEVELS;
+pub use options::SessionOptions;
+
 /// How long a subscription that was refused is left alone.
 const REFUSED_FOR_NS: u64 = 600 * SECOND_NS;
-/// Between two connections that take the place of one that is not yet at its end.
-const RENEWALS_APART_NS: u64 = 300 * SECOND_NS;
 const UNREADABLE: &str = "a message could not be read";
 /// Sources of one session.
 pub const SOURCES_MAX: usize = 10_000;
-
-/// What a session is told.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct SessionOptions {
-    /// Levels a side that are kept; 0: all.
-    pub depth_max: usize,
-    /// A new snapshot is asked for when fewer levels than this are left between which nothing is
-    /// missing; 0: never. See [`Book::known_to`].
-    pub known_levels_min: usize,
-    /// An update that crosses the book is refused, and a new snapshot asked for.
-    pub refuses_crossed: bool,
-    /// Orders trade against the books, so trades are wanted. And a message that cannot be read may have
-    /// been an update: each book is stale until its next update follows, or is begun anew after
-    /// `retry_first_ns` without one.
-    pub is_traded: bool,
-    /// Symbols that were not named get a source too, with the next id.
-    pub adopts: bool,
-    /// Silence of the connection after which it is asked whether it lives, its books are called
-    /// stale, and it is taken for dead. Each at least twice the one before.
-    pub probe_ns: u64,
-    pub stale_ns: u64,
-    pub dead_ns: u64,
-    /// Silence of one book after which it is compared with the venue's; 0: never.
-    pub quiet_ns: u64,
-    /// How often a whole snapshot is asked for that no book needs, so that a recording can be read from
-    /// there on; 0: never. Where snapshots come in the stream there are none.
-    pub refresh_ns: u64,
-    /// First and longest wait before a snapshot is asked for again.
-    pub retry_first_ns: u64,
-    pub retry_max_ns: u64,
-}
-
-impl Default for SessionOptions {
-    fn default() -> SessionOptions {
-        SessionOptions {
-            depth_max: 1_000,
-            known_levels_min: 20,
-            refuses_crossed: true,
-            is_traded: false,
-            adopts: false,
-            probe_ns: 10 * SECOND_NS,
-            stale_ns: 25 * SECOND_NS,
-            dead_ns: 60 * SECOND_NS,
-            quiet_ns: 25 * SECOND_NS,
-            refresh_ns: 0,
-            retry_first_ns: SECOND_NS,
-            retry_max_ns: 60 * SECOND_NS,
-        }
-    }
-}
-
-impl SessionOptions {
-    /// For recordings: everything is kept, nothing is asked for that a recording cannot have.
-    pub fn replay() -> SessionOptions {
-        SessionOptions {
-            depth_max: 0,
-            known_levels_min: 0,
-            refuses_crossed: false,
-            adopts: true,
-            quiet_ns: 0,
-            ..SessionOptions::default()
-        }
-    }
-}
-
-/// What a source has counted since its session began.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Counts {
-    pub messages: u64,
-    /// Updates and snapshots that the venue sent in its stream.
-    pub depths: u64,
-    pub trades: u64,
-    pub quotes: u64,
-    /// Snapshots that were asked for and came, whatever became of them.
-    pub answers: u64,
-    /// Updates that came before the first of those.
-    pub before_snapshot: u64,
-    /// Updates that are in the book.
-    pub applied: u64,
-    /// Snapshots that became the book.
-    pub snapshots: u64,
-    /// Updates that a snapshot had already.
-    pub stale: u64,
-    /// Updates that came twice or too late.
-    pub repeated: u64,
-    /// Messages that were refused.
-    pub refused: u64,
-    pub gaps: u64,
-    pub resyncs: u64,
-    /// Committed states with the bid at or above the ask.
-    pub crossed: u64,
-    /// Removals of levels that were not there.
-    pub absent: u64,
-    /// Trades that the ids of trades show to be missing.
-    pub trades_missed: u64,
-    pub checksums: u64,
-}
-
-/// One symbol and its book.
-#[derive(Debug)]
-pub struct Source {
-    id: u32,
-    symbol: Symbol,
-    book: Book,
-    state: FeedState,
-    reason: FeedReason,
-    counts: Counts,
-    /// None: there is no book that an update could follow.
-    last: Option<Last>,
-    /// The last update of the stream, followed also while there is no book.
-    seen: Option<u64>,
-    kept: VecDeque<Kept>,
-    kept_bytes: usize,
-    first_applied: Option<(u64, u64)>,
-    request: Option<u64>,
-    retry_at: Option<u64>,
-    /// It may have missed an update, and waits so long for one that shows whether it has.
-    doubted_until: Option<u64>,
-    /// Snapshots that were asked for since the book was last good for a while.
-    attempts: u32,
-    applied_since_snapshot: u32,
-    quiet: Quiet,
-    pace: Pace,
-    /// The connection is new, and may repeat what the one before it has brought.
-    overlaps: bool,
-    /// A snapshot that was offered while there was no need of one.
-    offered: Option<Box<[u8]>>,
-    trade: Option<u64>,
-    lag_ns: i64,
-    committed: Option<FeedBookCommitted>,
-}
-
-/// An update that waits for a snapshot.
-#[derive(Debug)]
-struct Kept {
-    receive_ns: u64,
-    bytes: Box<[u8]>,
-}
-
-impl Source {
-    fn new(id: u32, symbol: Symbol, depth_max: usize) -> Source {
-        Source {
-            id,
-            symbol,
-            book: Book::new(Scales::default(), depth_max),
-            state: FeedState::Connecting,
-            reason: FeedReason::EMPTY,
-            counts: Counts::default(),
-            last: None,
-            seen: None,
-            kept: VecDeque::new(),
-            kept_bytes: 0,
-            first_applied: None,
-            request: None,
-            retry_at: None,
-            doubted_until: None,
-            attempts: 0,
-            applied_since_snapshot: 0,
-            quiet: Quiet::default(),
-            pace: Pace::default(),
-            overlaps: false,
-            offered: None,
-            trade: None,
-            lag_ns: 0,
-            committed: None,
-        }
-    }
-
-    pub fn id(&self) -> u32 {
-        self.id
-    }
-
-    /// As the venue writes it.
-    pub fn symbol(&self) -> &str {
-        self.symbol.as_str()
-    }
-
-    /// The book as of [`Source::committed`]; while the state is another than `synced` the last one
-    /// that was right.
-    pub fn book(&self) -> &Book {
-        &self.book
-    }
-
-    pub fn state(&self) -> FeedState {
-        self.state
-    }
-
-    pub fn reason(&self) -> &str {
-        self.reason.as_str()
-    }
-
-    pub fn counts(&self) -> &Counts {
-        &self.counts
-    }
-
-    /// The message that the book stands at.
-    pub fn committed(&self) -> Option<&FeedBookCommitted> {
-        self.committed.as_ref()
-    }
-
-    /// First and last id of the first update after the last snapshot.
-    pub fn first_applied(&self) -> Option<(u64, u64)> {
-        self.first_applied
-    }
-
-    /// Receive time less event time of the last message; may be below 0.
-    pub fn lag_ns(&self) -> i64 {
-        self.lag_ns
-    }
-
-    /// The request for a snapshot that has no answer yet.
-    pub fn request(&self) -> Option<u64> {
-        self.request
-    }
-
-    pub fn status(&self) -> FeedStatusChanged {
-        FeedStatusChanged {
-            source: self.id,
-            state: self.state,
-            reason: self.reason,
-            messages: self.counts.messages,
-            gaps: self.counts.gaps,
-            resyncs: self.counts.resyncs,
-            dropped: self.counts.refused + self.counts.repeated,
-            lag_ns: self.lag_ns,
-        }
-    }
-
-    fn is_synced(&self) -> bool {
-        matches!(self.state, FeedState::Synced | FeedState::Stale)
-    }
-
-    fn forget_kept(&mut self) {
-        self.kept.clear();
-        self.kept_bytes = 0;
-    }
-}
 
 /// The state machine of one connection.
 #[derive(Debug)]
@@ -284,32 +50,6 @@ pub struct Session {
     changes: Vec<Change>,
 }
 
-/// What concerns all sources of the connection.
-#[derive(Debug)]
-struct Line {
-    venue: Arc<dyn Venue>,
-    options: SessionOptions,
-    is_open: bool,
-    opened_ns: u64,
-    heard_ns: u64,
-    probed_ns: u64,
-    closing: bool,
-    is_stale: bool,
-    next_request: u64,
-    /// The venue wants no request before this time.
-    blocked_until: u64,
-    refused: u64,
-    /// Snapshots come in the stream.
-    is_by_stream: bool,
-    /// Of this connection.
-    subscriptions: Budget,
-    /// Why another connection is wanted, and whether it is under way.
-    wish: Option<&'static str>,
-    is_renewing: bool,
-    /// No wish is followed before this time.
-    spared_until: u64,
-}
-
 impl Session {
     /// `symbols` as the venue writes them; their sources are numbered from `first_source`. What is
     /// longer than a [`Symbol`] is one at no venue, and gets no source.
@@ -319,26 +59,8 @@ impl Session {
         first_source: u32,
         options: SessionOptions,
     ) -> Session {
-        let line = Line {
-            is_by_stream: matches!(venue.snapshot(""), SnapshotBy::Stream { .. }),
-            subscriptions: subscriptions(&*venue),
-            wish: None,
-            is_renewing: false,
-            spared_until: 0,
-            venue,
-            options,
-            is_open: false,
-            opened_ns: 0,
-            heard_ns: 0,
-            probed_ns: 0,
-            closing: false,
-            is_stale: false,
-            next_request: 1,
-            blocked_until: 0,
-            refused: 0,
-        };
         let mut session = Session {
-            line,
+            line: Line::new(venue, options),
             sources: Vec::new(),
             by_symbol: FxHashMap::default(),
             next_source: first_source,
@@ -726,40 +448,10 @@ impl Session {
     }
 }
 
-fn subscriptions(venue: &dyn Venue) -> Budget {
-    let limits = venue.limits();
-    Budget::new(limits.subscriptions, limits.subscriptions_window_ns)
-}
-
-fn names(sources: &[Source]) -> Vec<String> {
-    sources.iter().map(|source| source.symbol().to_owned()).collect()
-}
-
 /// Nanoseconds from the venue's clock to ours.
 fn lag(now: u64, event_ns: u64) -> Option<i64> {
     if event_ns == 0 {
         return None;
     }
     i64::try_from(i128::from(now) - i128::from(event_ns)).ok()
-}
-
-/// Changes the state, and says so when something is other than before.
-fn turn<S: Sink>(source: &mut Source, state: FeedState, reason: impl Display, sink: &mut S) {
-    let reason = short(&reason.to_string());
-    if (source.state, source.reason) == (state, reason) {
-        return;
-    }
-    source.doubted_until.take_if(|_| state != FeedState::Stale);
-    source.state = state;
-    source.reason = reason;
-    sink.change(FeedEvent::FeedStatusChanged(source.status()));
-}
-
-/// The beginning of a text, as much as a record has room for.
-fn short(text: &str) -> FeedReason {
-    let mut end = text.len().min(64);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
-    FeedReason::new(text.get(..end).unwrap_or("")).unwrap_or_default()
 }

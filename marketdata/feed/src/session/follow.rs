@@ -1,12 +1,20 @@
 //! How a book follows its stream: what is kept, applied, taken back and told.
 
-use super::{APPLIED_FOR_GOOD, CHECKSUM_LEVELS, Kept, Line, Source, turn};
-use crate::adapter::{Depth, Item, Last, Note, Place, Read, Sink, SnapshotBy};
+use super::line::Line;
+use super::status::turn;
+use crate::adapter::{Note, Sink};
 use crate::book::{Book, Change};
 use crate::decimal::Misfit;
+use crate::message::{Depth, Item, Read};
+use crate::source::{Kept, Source};
+use crate::venue::{Last, Place, SnapshotBy};
 use protocol::Side;
 use protocol::feed::{FeedBookCommitted, FeedBookReset, FeedEvent, FeedLevelChanged, FeedState};
 
+/// Best levels that a checksum covers.
+pub const CHECKSUM_LEVELS: usize = 25;
+/// Updates after which a book counts as good: the next time, a snapshot is asked for at once.
+const APPLIED_FOR_GOOD: u32 = 10;
 /// Updates that are kept for one symbol until its snapshot has come, and their bytes.
 const KEPT_MAX: usize = 10_000;
 const KEPT_BYTES_MAX: usize = 32 << 20;
@@ -241,7 +249,7 @@ impl At<'_> {
         source.counts.snapshots += 1;
         source.applied_since_snapshot = 0;
         source.retry_at = self.line.refresh_at(self.now);
-        source.heard_whole(self.now, self.line);
+        source.heard_whole(self.now, self.line.options.quiet_ns, self.line.is_by_stream);
         source.last = Some(Last { update: depth.last, is_snapshot: true });
         let widened = book.scales() != source.book.scales();
         source.book = book;
@@ -348,7 +356,7 @@ impl At<'_> {
             false => self.tell_changes(source, depth, read, sink),
         }
         let was_dead = source.quiet.is_dead;
-        source.heard(self.now, self.line);
+        source.heard(self.now, self.line.options.quiet_ns, self.line.is_by_stream);
         if was_dead || source.doubted_until.is_some() {
             turn(source, FeedState::Synced, "", sink);
         }

@@ -1,13 +1,67 @@
 //! The connection of a session: when it is asked whether it lives, when it ends, and how snapshots
 //! are asked for over it.
 
-use super::{
-    Line, RENEWALS_APART_NS, SECOND_NS, SessionOptions, Source, names, subscriptions, turn,
-};
-use crate::adapter::{KeepAlive, Note, Order, Sink, SnapshotBy};
+use super::options::SessionOptions;
+use super::status::turn;
+use crate::adapter::{Note, Order, Sink};
+use crate::budget::Budget;
+use crate::source::Source;
+use crate::venue::{KeepAlive, SnapshotBy, Venue};
+use protocol::SECOND_NS;
 use protocol::feed::{FeedEvent, FeedMarket, FeedSourceDefined, FeedState, FeedVenue};
+use std::sync::Arc;
+
+/// Between two connections that take the place of one that is not yet at its end.
+const RENEWALS_APART_NS: u64 = 300 * SECOND_NS;
+
+/// What concerns all sources of the connection.
+#[derive(Debug)]
+pub(super) struct Line {
+    pub(super) venue: Arc<dyn Venue>,
+    pub(super) options: SessionOptions,
+    pub(super) is_open: bool,
+    opened_ns: u64,
+    pub(super) heard_ns: u64,
+    probed_ns: u64,
+    pub(super) closing: bool,
+    pub(super) is_stale: bool,
+    pub(super) next_request: u64,
+    /// The venue wants no request before this time.
+    pub(super) blocked_until: u64,
+    pub(super) refused: u64,
+    /// Snapshots come in the stream.
+    pub(super) is_by_stream: bool,
+    /// Of this connection.
+    pub(super) subscriptions: Budget,
+    /// Why another connection is wanted, and whether it is under way.
+    pub(super) wish: Option<&'static str>,
+    pub(super) is_renewing: bool,
+    /// No wish is followed before this time.
+    spared_until: u64,
+}
 
 impl Line {
+    pub(super) fn new(venue: Arc<dyn Venue>, options: SessionOptions) -> Line {
+        Line {
+            is_by_stream: matches!(venue.snapshot(""), SnapshotBy::Stream { .. }),
+            subscriptions: subscriptions(&*venue),
+            wish: None,
+            is_renewing: false,
+            spared_until: 0,
+            venue,
+            options,
+            is_open: false,
+            opened_ns: 0,
+            heard_ns: 0,
+            probed_ns: 0,
+            closing: false,
+            is_stale: false,
+            next_request: 1,
+            blocked_until: 0,
+            refused: 0,
+        }
+    }
+
     pub(super) fn connect(&self, sources: &[Source]) -> Order {
         Order::Connect { url: self.venue.connect_url(&names(sources)) }
     }
@@ -211,4 +265,13 @@ impl Line {
             self.leave("the old one is as old as it may become");
         }
     }
+}
+
+fn subscriptions(venue: &dyn Venue) -> Budget {
+    let limits = venue.limits();
+    Budget::new(limits.subscriptions, limits.subscriptions_window_ns)
+}
+
+pub(super) fn names(sources: &[Source]) -> Vec<String> {
+    sources.iter().map(|source| source.symbol().to_owned()).collect()
 }

@@ -1,10 +1,11 @@
 //! What a venue says beside its books: trades and quotes, passed on in whole numbers.
 
-use super::Source;
 use super::follow::needed;
-use crate::adapter::{Quote, ReadQuote, ReadTrade, Sink, Trade};
+use crate::adapter::{Quote, Sink, Trade};
 use crate::book::Scales;
 use crate::decimal::{Decimal, Misfit};
+use crate::message::{ReadQuote, ReadTrade};
+use crate::source::Source;
 
 pub(super) fn traded<S: Sink>(source: &mut Source, now: u64, trade: &ReadTrade, sink: &mut S) {
     source.counts.trades += 1;

@@ -13,7 +13,8 @@ use super::backoff::Backoff;
 use super::desk::Desk;
 use super::renewal::{Next, Renewal, ready};
 use super::socket::{Got, Socket};
-use crate::adapter::{Item, Read, Venue};
+use crate::message::{Item, Read};
+use crate::venue::Venue;
 
 /// Messages on their way to the session. Who finds it full waits, and the venue with him.
 pub(super) const BESIDE_MAX: usize = 1_024;

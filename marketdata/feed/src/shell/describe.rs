@@ -5,13 +5,14 @@ use protocol::Price;
 
 use super::clock::now_ns;
 use super::desk::{Blocked, Desk};
+use super::listener::{Failure, SharedListener};
 use super::net::Net;
+use super::options::{FeedOptions, Market};
 use super::record::Line;
-use super::{Failure, FeedOptions, Market, SharedListener};
-use crate::adapter::{DescribedAt, Venue};
 use crate::description::{Catalog, Description, last_price};
 use crate::escaped::Escaped;
 use crate::step::Listing;
+use crate::venue::{DescribedAt, Venue};
 
 /// At this price, 0.0001, the largest quantity is worth nine million. What is cheaper is bundled.
 const PRICE_MIN: Price = Price(10_000);

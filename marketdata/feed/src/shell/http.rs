@@ -10,9 +10,8 @@ use hyper::header::{HOST, HeaderMap, RETRY_AFTER, USER_AGENT};
 use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
 
-use super::AGENT;
 use super::error::Error;
-use super::net::{Net, Target};
+use super::net::{AGENT, Net, Target};
 
 /// Of the body of an answer. 5,000 levels a side are some 300 KiB.
 const BODY_BYTES_MAX: usize = 16 << 20;

@@ -29,7 +29,9 @@ mod describe;
 mod desk;
 pub mod error;
 pub mod http;
+mod listener;
 pub mod net;
+mod options;
 pub mod record;
 mod renewal;
 mod socket;
@@ -46,86 +48,24 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use protocol::FeedEvent;
 use tokio::sync::{mpsc, watch};
 use tokio::task::LocalSet;
 
-use crate::adapter::{Symbol, Trade, Venue};
-use crate::session::{Session, SessionOptions};
-use backoff::{Backoff, BackoffOptions};
+use crate::message::Symbol;
+use crate::session::Session;
+use backoff::Backoff;
 use beside::{BESIDE_MAX, Beside};
 use connection::Parts;
 pub use describe::listings;
 use desk::{Blocked, Desk};
 pub use error::Error;
-use http::HttpOptions;
-use net::{Net, NetOptions};
-use record::Line;
+use listener::SharedListener;
+pub use listener::{Failure, Listener};
+use net::Net;
+pub use options::{FeedOptions, Market};
 
-/// How we introduce ourselves.
-const AGENT: &str = concat!("outcry/", env!("CARGO_PKG_VERSION"));
 /// How often [`Listener::tick`] is called.
 const TICK: Duration = Duration::from_millis(250);
-
-/// Why a listener cannot go on.
-pub type Failure = Box<dyn std::error::Error + Send + Sync>;
-
-/// Who is told what happens. Errors end the feed.
-pub trait Listener {
-    /// What follows from one thing that came, in order; `receive_ns` is when it came.
-    fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<(), Failure>;
-
-    /// A trade of the venue, in order with the changes. A new connection may repeat it.
-    fn trade(&mut self, _trade: &Trade) -> Result<(), Failure> {
-        Ok(())
-    }
-
-    /// Something that a person should read.
-    fn note(&mut self, _source: Option<u32>, _note: &str) {}
-
-    /// Whether it wants the trades that a venue has at another address than its books. They need a
-    /// connection of their own, which [`SessionOptions::is_traded`] asks for too.
-    fn wants_trades(&self) -> bool {
-        false
-    }
-
-    /// Whether [`Listener::line`] wants the venues' descriptions of the symbols, once, as answers.
-    fn wants_descriptions(&self) -> bool {
-        false
-    }
-
-    /// What came, as it came.
-    fn line(&mut self, _receive_ns: u64, _line: &Line<'_>) -> Result<(), Failure> {
-        Ok(())
-    }
-
-    /// Time passes: about four times a second, whether something came or not.
-    fn tick(&mut self, _now_ns: u64) -> Result<(), Failure> {
-        Ok(())
-    }
-}
-
-type SharedListener = Rc<RefCell<dyn Listener>>;
-
-/// The symbols of one market of a venue.
-#[derive(Debug, Clone)]
-pub struct Market {
-    pub venue: Arc<dyn Venue>,
-    /// As the venue writes them.
-    pub symbols: Vec<String>,
-}
-
-/// What is fed, and how.
-#[derive(Debug, Clone)]
-pub struct FeedOptions {
-    pub markets: Vec<Market>,
-    pub session: SessionOptions,
-    pub net: NetOptions,
-    pub http: HttpOptions,
-    pub backoff: BackoffOptions,
-    /// Of the jitter.
-    pub seed: u64,
-}
 
 /// Feeds the listener until `stop` is true. Sources are numbered from 0 in the order of the options.
 /// Losses of connections are no errors; whatever happens to a venue, it is tried again.

@@ -17,6 +17,9 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::error::Error;
 
+/// How we introduce ourselves.
+pub(super) const AGENT: &str = concat!("outcry/", env!("CARGO_PKG_VERSION"));
+
 /// A proxy's answer to CONNECT may be so long.
 const PROXY_HEAD_LENGTH_MAX: usize = 16 << 10;
 

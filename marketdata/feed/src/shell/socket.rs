@@ -10,9 +10,8 @@ use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{self, Bytes, Message, Utf8Bytes};
 use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 
-use super::AGENT;
 use super::error::Error;
-use super::net::{Duplex, Net, Target};
+use super::net::{AGENT, Duplex, Net, Target};
 
 /// Longest message that is read: a venue's snapshots are below 1 MiB.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;

@@ -17,11 +17,10 @@ use tokio::sync::{broadcast, watch};
 use tokio_tungstenite::accept_async;
 use tokio_tungstenite::tungstenite::Message;
 
+use super::http::HttpOptions;
+use super::net::{Net, NetOptions};
 use super::record::Line;
-use super::{
-    Failure, FeedOptions, HttpOptions, Listener, Market, Net, NetOptions, SharedListener,
-    connections,
-};
+use super::{Failure, FeedOptions, Listener, Market, SharedListener, connections};
 use crate::adapter::{Trade, Venue};
 use crate::binance::Binance;
 use crate::session::SessionOptions;

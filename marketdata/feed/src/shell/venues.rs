@@ -3,9 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::adapter::Venue;
 use crate::binance::Binance;
 use crate::bitget::{Bitget, Channel, Product, Version};
+use crate::venue::Venue;
 
 /// The names: a venue alone is its spot market.
 pub const VENUE_NAMES: [&str; 6] = [

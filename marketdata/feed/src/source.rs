@@ -1,0 +1,219 @@
+//! The state of one symbol of a session: its book, status, counters and buffered updates.
+
+use crate::book::{Book, Scales};
+use crate::message::Symbol;
+use crate::silence::{Pace, Quiet};
+use crate::venue::Last;
+use protocol::feed::{FeedBookCommitted, FeedReason, FeedState, FeedStatusChanged};
+use std::collections::VecDeque;
+
+/// Updates after which a book that needs a subscription for each look counts as busy again.
+const BUSY: u32 = 100;
+
+/// What a source has counted since its session began.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Counts {
+    pub messages: u64,
+    /// Updates and snapshots that the venue sent in its stream.
+    pub depths: u64,
+    pub trades: u64,
+    pub quotes: u64,
+    /// Snapshots that were asked for and came, whatever became of them.
+    pub answers: u64,
+    /// Updates that came before the first of those.
+    pub before_snapshot: u64,
+    /// Updates that are in the book.
+    pub applied: u64,
+    /// Snapshots that became the book.
+    pub snapshots: u64,
+    /// Updates that a snapshot had already.
+    pub stale: u64,
+    /// Updates that came twice or too late.
+    pub repeated: u64,
+    /// Messages that were refused.
+    pub refused: u64,
+    pub gaps: u64,
+    pub resyncs: u64,
+    /// Committed states with the bid at or above the ask.
+    pub crossed: u64,
+    /// Removals of levels that were not there.
+    pub absent: u64,
+    /// Trades that the ids of trades show to be missing.
+    pub trades_missed: u64,
+    pub checksums: u64,
+}
+
+/// One symbol and its book.
+#[derive(Debug)]
+pub struct Source {
+    pub(crate) id: u32,
+    pub(crate) symbol: Symbol,
+    pub(crate) book: Book,
+    pub(crate) state: FeedState,
+    pub(crate) reason: FeedReason,
+    pub(crate) counts: Counts,
+    /// None: there is no book that an update could follow.
+    pub(crate) last: Option<Last>,
+    /// The last update of the stream, followed also while there is no book.
+    pub(crate) seen: Option<u64>,
+    pub(crate) kept: VecDeque<Kept>,
+    pub(crate) kept_bytes: usize,
+    pub(crate) first_applied: Option<(u64, u64)>,
+    pub(crate) request: Option<u64>,
+    pub(crate) retry_at: Option<u64>,
+    /// It may have missed an update, and waits so long for one that shows whether it has.
+    pub(crate) doubted_until: Option<u64>,
+    /// Snapshots that were asked for since the book was last good for a while.
+    pub(crate) attempts: u32,
+    pub(crate) applied_since_snapshot: u32,
+    pub(crate) quiet: Quiet,
+    pub(crate) pace: Pace,
+    /// The connection is new, and may repeat what the one before it has brought.
+    pub(crate) overlaps: bool,
+    /// A snapshot that was offered while there was no need of one.
+    pub(crate) offered: Option<Box<[u8]>>,
+    pub(crate) trade: Option<u64>,
+    pub(crate) lag_ns: i64,
+    pub(crate) committed: Option<FeedBookCommitted>,
+}
+
+/// An update that waits for a snapshot.
+#[derive(Debug)]
+pub(crate) struct Kept {
+    pub(crate) receive_ns: u64,
+    pub(crate) bytes: Box<[u8]>,
+}
+
+impl Source {
+    pub(crate) fn new(id: u32, symbol: Symbol, depth_max: usize) -> Source {
+        Source {
+            id,
+            symbol,
+            book: Book::new(Scales::default(), depth_max),
+            state: FeedState::Connecting,
+            reason: FeedReason::EMPTY,
+            counts: Counts::default(),
+            last: None,
+            seen: None,
+            kept: VecDeque::new(),
+            kept_bytes: 0,
+            first_applied: None,
+            request: None,
+            retry_at: None,
+            doubted_until: None,
+            attempts: 0,
+            applied_since_snapshot: 0,
+            quiet: Quiet::default(),
+            pace: Pace::default(),
+            overlaps: false,
+            offered: None,
+            trade: None,
+            lag_ns: 0,
+            committed: None,
+        }
+    }
+
+    pub fn id(&self) -> u32 {
+        self.id
+    }
+
+    /// As the venue writes it.
+    pub fn symbol(&self) -> &str {
+        self.symbol.as_str()
+    }
+
+    /// The book as of [`Source::committed`]; while the state is another than `synced` the last one
+    /// that was right.
+    pub fn book(&self) -> &Book {
+        &self.book
+    }
+
+    pub fn state(&self) -> FeedState {
+        self.state
+    }
+
+    pub fn reason(&self) -> &str {
+        self.reason.as_str()
+    }
+
+    pub fn counts(&self) -> &Counts {
+        &self.counts
+    }
+
+    /// The message that the book stands at.
+    pub fn committed(&self) -> Option<&FeedBookCommitted> {
+        self.committed.as_ref()
+    }
+
+    /// First and last id of the first update after the last snapshot.
+    pub fn first_applied(&self) -> Option<(u64, u64)> {
+        self.first_applied
+    }
+
+    /// Receive time less event time of the last message; may be below 0.
+    pub fn lag_ns(&self) -> i64 {
+        self.lag_ns
+    }
+
+    /// The request for a snapshot that has no answer yet.
+    pub fn request(&self) -> Option<u64> {
+        self.request
+    }
+
+    pub fn status(&self) -> FeedStatusChanged {
+        FeedStatusChanged {
+            source: self.id,
+            state: self.state,
+            reason: self.reason,
+            messages: self.counts.messages,
+            gaps: self.counts.gaps,
+            resyncs: self.counts.resyncs,
+            dropped: self.counts.refused + self.counts.repeated,
+            lag_ns: self.lag_ns,
+        }
+    }
+
+    pub(crate) fn is_synced(&self) -> bool {
+        matches!(self.state, FeedState::Synced | FeedState::Stale)
+    }
+
+    pub(crate) fn forget_kept(&mut self) {
+        self.kept.clear();
+        self.kept_bytes = 0;
+    }
+
+    /// An update is in the book.
+    #[inline]
+    pub(crate) fn heard(&mut self, now: u64, quiet_ns: u64, is_by_stream: bool) {
+        // A quiet market is no busy one for a single update, where a look costs a subscription.
+        let is_quiet = is_by_stream && self.applied_since_snapshot < BUSY;
+        let agreed = if is_quiet { self.quiet.agreed } else { 0 };
+        let quiet_ns = match is_by_stream {
+            true => quiet_ns,
+            false => self.pace.heard(now, quiet_ns),
+        };
+        self.quiet.heard(now, quiet_ns, agreed);
+    }
+
+    /// A snapshot is the book. One that a look has asked for in the stream found nothing wrong.
+    pub(crate) fn heard_whole(&mut self, now: u64, quiet_ns: u64, is_by_stream: bool) {
+        let Quiet { agreed, is_suspected, is_doubted, .. } = self.quiet;
+        let agreed = match is_by_stream {
+            // The next look is twice as far as it would be for a snapshot.
+            true if is_suspected => agreed.saturating_add(1).max(2),
+            true => agreed,
+            false => 0,
+        };
+        self.quiet.heard(now, quiet_ns, agreed);
+        if is_doubted && !is_by_stream {
+            self.quiet.hurry(now, quiet_ns);
+        }
+    }
+
+    /// When it is to be looked at.
+    pub(crate) fn look_ns(&self) -> Option<u64> {
+        let Quiet { due_ns, request, .. } = self.quiet;
+        let is_looked_at = self.state == FeedState::Synced && due_ns > 0 && request.is_none();
+        is_looked_at.then_some(due_ns)
+    }
+}
