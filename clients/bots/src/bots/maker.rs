@@ -2,9 +2,9 @@
 
 use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
 
-use super::Trader;
 use super::desk::{DRIFT_MAX, Desk, Intent, NewOrder, OwnOrder, Phase};
 use super::market::BotSymbol;
+use super::trader::Trader;
 use super::walk::Walk;
 use protocol::random::Random;
 

@@ -10,13 +10,13 @@ mod market;
 mod message;
 mod noise;
 mod taker;
+mod trader;
 mod trading;
 mod walk;
 
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
@@ -24,14 +24,15 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 pub use market::BotSymbol;
+pub use trading::Tally;
 
 use crate::connection::stopped;
 use crate::credentials::Credentials;
 use crate::handshake::Endpoint;
-use desk::{Desk, Intent};
 use maker::Maker;
 use noise::Noise;
 use taker::Taker;
+use trader::Trader;
 use trading::Bot;
 
 /// Levels of the market maker per side, when nothing else is said.
@@ -78,32 +79,12 @@ pub struct BotOptions {
     pub levels: u64,
 }
 
-/// What one bot asked and was answered.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Tally {
-    /// Connections that got as far as trading.
-    pub connections: u64,
-    pub requests: u64,
-    pub accepted: u64,
-    /// By error code.
-    pub refused: BTreeMap<i64, u64>,
-}
-
 /// What the bots did in one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct BotsReport {
     pub maker: Tally,
     pub noise: Tally,
     pub taker: Tally,
-}
-
-/// A bot's mind.
-trait Trader {
-    /// Time goes on by one turn.
-    fn turn(&mut self);
-
-    /// The next thing to do, if any; it will be noted in the desk before the next call.
-    fn decide(&mut self, desk: &Desk) -> Option<Intent>;
 }
 
 /// Runs the three bots until `stop` is true or its sender is gone, then returns at once; open

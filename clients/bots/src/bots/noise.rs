@@ -2,9 +2,9 @@
 
 use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
 
-use super::Trader;
 use super::desk::{Desk, Intent, NewOrder, Phase, Touch};
 use super::market::BotSymbol;
+use super::trader::Trader;
 use protocol::random::Random;
 
 /// Open orders per instrument above which one is canceled first.

@@ -2,8 +2,8 @@
 
 use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
 
-use super::Trader;
 use super::desk::{Desk, Intent, NewOrder};
+use super::trader::Trader;
 use protocol::random::Random;
 
 /// Of orders: MARKET, per cent. The others are LIMIT, immediate or cancel.

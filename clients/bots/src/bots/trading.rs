@@ -10,7 +10,7 @@ use tokio::time::MissedTickBehavior;
 use super::desk::{Desk, Intent};
 use super::market::BotSymbol;
 use super::message::{self, ErrorBody, Incoming};
-use super::{Tally, Trader};
+use super::trader::Trader;
 use crate::connection::{Connection, Lost};
 use crate::credentials::Credentials;
 use crate::handshake::Endpoint;
@@ -42,6 +42,17 @@ const CODES_MAX: usize = 64;
 
 /// The parts of one request in the allowance, which grows by `rate × TURN_MS` each turn.
 const REQUEST_COST: u64 = 1_000;
+
+/// What one bot asked and was answered.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Tally {
+    /// Connections that got as far as trading.
+    pub connections: u64,
+    pub requests: u64,
+    pub accepted: u64,
+    /// By error code.
+    pub refused: BTreeMap<i64, u64>,
+}
 
 /// Answers that say the order is not open: cancel rejected, order unknown.
 const CODES_GONE: [i64; 2] = [-2011, -2013];

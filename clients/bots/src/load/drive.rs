@@ -8,10 +8,11 @@ use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 
+use super::error::LoadError;
 use super::flow::{Flow, Kind, push_number};
+use super::options::LoadOptions;
 use super::report::{Counts, LoadReport, Progress};
 use super::schedule::Schedule;
-use super::{LoadError, LoadOptions};
 use crate::handshake::{API_PATH, Endpoint};
 use crate::scan::{self, answer_head};
 use crate::session::{Session, SessionError, shown, symbol_json, unix_ms};

@@ -5,9 +5,8 @@
 use std::collections::VecDeque;
 use std::io::Write;
 
-use protocol::{Price, Side};
+use protocol::{Price, Quantity, Side};
 
-use super::{LoadSymbol, Mix};
 use crate::session::symbol_json;
 use protocol::random::Random;
 
@@ -21,6 +20,45 @@ const NEAR_LEVELS: u64 = 9;
 /// Filled orders remembered per account, a power of two; an older one is forgotten and costs one
 /// refused cancel.
 const GONE_SLOTS: usize = 4 << 10;
+
+/// A symbol to trade on.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LoadSymbol {
+    pub symbol: String,
+    /// The middle around which orders rest, a multiple of `tick`.
+    pub price: Price,
+    pub tick: Price,
+    /// Of every order: a multiple of the step, above the smallest notional.
+    pub quantity: Quantity,
+}
+
+/// Parts of the flow; only their ratio matters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Mix {
+    pub resting: u64,
+    pub cancels: u64,
+    pub trading: u64,
+}
+
+impl Default for Mix {
+    fn default() -> Mix {
+        Mix { resting: 50, cancels: 30, trading: 20 }
+    }
+}
+
+impl Mix {
+    pub(super) const fn total(self) -> u64 {
+        self.resting.saturating_add(self.cancels).saturating_add(self.trading)
+    }
+
+    const fn pick(self, drawn: u64) -> Kind {
+        match drawn {
+            _ if drawn < self.resting => Kind::Rest,
+            _ if drawn < self.resting.saturating_add(self.cancels) => Kind::Cancel,
+            _ => Kind::Trade,
+        }
+    }
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
