@@ -13,9 +13,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::audit::Audit;
 use crate::breaking::{Breaking, turn};
-use crate::chosen;
 use crate::door::Door;
-use crate::fault::Fault;
+use crate::fault::{Fault, chosen};
 use crate::options::{Connect, DrillBot};
 use crate::report::milliseconds;
 use crate::roles::Watch;

@@ -1,5 +1,6 @@
 //! What can go wrong on purpose, and what is aimed at when it does.
 
+use anyhow::{Result, ensure};
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
@@ -88,4 +89,15 @@ impl Fault {
     pub(super) const fn leaves_it_alive(self) -> bool {
         matches!(self, Fault::Partition | Fault::OneWay | Fault::Delay | Fault::Transfer)
     }
+}
+
+/// What is to be done to so many nodes: each once, in a fixed order.
+pub(crate) fn chosen(asked: &[Faults], nodes: usize) -> Result<Vec<Fault>> {
+    let is_wanted = |fault: &Fault| asked.iter().any(|it| it.contain(*fault));
+    let is_all = asked.iter().any(|it| it.are_all());
+    let wanted = Fault::value_variants().iter().copied().filter(is_wanted);
+    let (impossible, possible): (Vec<_>, Vec<_>) =
+        wanted.partition(|fault| nodes == 1 && fault.needs_others());
+    ensure!(is_all || impossible.is_empty(), "a node alone can be killed or paused");
+    Ok(possible)
 }

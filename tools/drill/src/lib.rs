@@ -33,8 +33,7 @@ use std::io::Write;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use anyhow::{Result, ensure};
-use clap::ValueEnum;
+use anyhow::Result;
 use cli_support::Signals;
 
 pub use bot::bot;
@@ -46,6 +45,7 @@ pub use setup::Venue;
 pub use site::{Deed, OwnSite, Site, StartNodes, Turn};
 pub use traders::count as traders_on;
 
+use fault::chosen;
 use report::{Report, milliseconds};
 use stage::Stage;
 
@@ -80,25 +80,14 @@ pub fn failover(
     let (outcome, mut scratch) = stage.end()?;
     let report = Report::of(&outcome, args.busy > 0);
     scratch.is_kept = !report.is_kept();
-    write!(out, "{}", report.table(args.aims))?;
+    write!(out, "{}", report::table(&report, args.aims))?;
     if scratch.is_kept {
         writeln!(out, "logs and traders' files: {}", scratch.path.display())?;
     }
     for file in &args.report {
-        report.write(file, args.aims)?;
+        report::write(&report, file, args.aims)?;
     }
     Ok(report.is_kept() && (!args.aims || report.missed().is_empty()))
-}
-
-/// What is to be done to so many nodes: each once, in a fixed order.
-fn chosen(asked: &[Faults], nodes: usize) -> Result<Vec<Fault>> {
-    let is_wanted = |fault: &Fault| asked.iter().any(|it| it.contain(*fault));
-    let is_all = asked.iter().any(|it| it.are_all());
-    let wanted = Fault::value_variants().iter().copied().filter(is_wanted);
-    let (impossible, possible): (Vec<_>, Vec<_>) =
-        wanted.partition(|fault| nodes == 1 && fault.needs_others());
-    ensure!(is_all || impossible.is_empty(), "a node alone can be killed or paused");
-    Ok(possible)
 }
 
 /// Busy loops beside the nodes.

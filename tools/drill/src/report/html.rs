@@ -1,6 +1,7 @@
 //! The report as a page that needs nothing else: verdict, table, and a picture for each fault.
 
-use super::{BAR_US, Picture, Report, Row, milliseconds};
+use super::summary::{BAR_US, Picture, Report, Row, milliseconds};
+use crate::fault::Aim;
 
 const STYLE: &str = include_str!("page.css");
 /// Of one bar, and of the strip of a node.
@@ -59,7 +60,7 @@ pub(super) fn page(report: &Report) -> String {
 
 fn line(row: &Row) -> String {
     let [p50, p99, max] = row.first_us.map(milliseconds);
-    let aim = |it: super::Aim| format!("{} / {} ms", it.p50_us / 1_000, it.p99_us / 1_000);
+    let aim = |it: Aim| format!("{} / {} ms", it.p50_us / 1_000, it.p99_us / 1_000);
     let aim = row.aim.map_or_else(|| "–".to_owned(), aim);
     let class = if row.missed().is_empty() { "" } else { " class=\"late\"" };
     let share = row.day_share();

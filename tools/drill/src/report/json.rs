@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Report, Row};
+use super::summary::{Report, Row};
 
 pub(super) fn document(report: &Report, counts_aims: bool) -> String {
     let missed = report.missed();

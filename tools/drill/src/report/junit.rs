@@ -1,7 +1,7 @@
 //! The report as JUnit knows it: a case for each kind of fault, and one for the logs.
 
 use super::html::escaped;
-use super::{Report, milliseconds};
+use super::summary::{Report, milliseconds};
 
 pub(super) fn suite(report: &Report, counts_aims: bool) -> String {
     let mut cases = vec![("logs".to_owned(), report.seconds * 1_000, report.broken.clone())];

@@ -1,6 +1,7 @@
 //! The table that ends a drill, for people.
 
-use super::{Report, Row, milliseconds};
+use super::summary::{Report, Row, milliseconds};
+use crate::fault::Aim;
 
 /// Columns: heading, width, and what stands there.
 type Column = (&'static str, usize, fn(&Row) -> String);
@@ -11,7 +12,7 @@ const COLUMNS: [Column; 11] = [
     ("p99 ms", 9, |row| milliseconds(row.first_us[1])),
     ("max ms", 9, |row| milliseconds(row.first_us[2])),
     ("aim ms", 10, |row| {
-        let aim = |it: super::Aim| format!("{}/{}", it.p50_us / 1_000, it.p99_us / 1_000);
+        let aim = |it: Aim| format!("{}/{}", it.p50_us / 1_000, it.p99_us / 1_000);
         row.aim.map_or_else(|| "-".to_owned(), aim)
     }),
     ("lost", 6, |row| row.lost.to_string()),
@@ -22,7 +23,7 @@ const COLUMNS: [Column; 11] = [
     ("of a day", 10, |row| format!("{}.{} %", row.day_share() / 10, row.day_share() % 10)),
 ];
 
-pub(super) fn table(report: &Report, counts_aims: bool) -> String {
+pub(crate) fn table(report: &Report, counts_aims: bool) -> String {
     let Report { nodes, seconds, orders, commands, rows, broken } = report;
     let mut text = format!("{:<20}", "what happened");
     COLUMNS.iter().for_each(|(name, width, _)| text += &format!("{name:>width$}"));

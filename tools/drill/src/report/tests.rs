@@ -7,7 +7,7 @@ use super::super::fault::Fault;
 use super::super::requests::{Name, Requests};
 use super::super::roles::Role;
 use super::super::stage::{Outcome, Run};
-use super::{Report, html, json, junit};
+use super::{Report, html, json, junit, table};
 
 fn run(number: u64, first_us: u64) -> Run {
     let signal_us = number * 10_000_000;
@@ -62,7 +62,7 @@ fn a_row_tells_what_became_of_the_orders_of_its_runs() {
     assert_eq!(missed.len(), 2, "{missed:?}");
     assert!(missed[0].contains("70.0 ms; the aim is 60.0 ms"), "{missed:?}");
     assert!(missed[1].contains("1100.0 ms; the aim is 1000.0 ms"), "{missed:?}");
-    assert!(report.table(false).contains("passed") && report.table(true).contains("too long"));
+    assert!(table(&report, false).contains("passed") && table(&report, true).contains("too long"));
     let slowest = &row.slowest;
     assert_eq!((slowest.signal_bar, slowest.healed_bar, slowest.victim), (20, 50, 1));
     assert_eq!(slowest.answers[2][130], 1);
@@ -77,7 +77,7 @@ fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
     outcome.damages.push("<b>\"a\" & 'b'</b>\u{1}".to_owned());
     let report = Report::of(&outcome, false);
     assert_eq!(report.rows[0].lost, 1);
-    assert!(!report.is_kept() && report.table(false).contains("failed: a promise was broken"));
+    assert!(!report.is_kept() && table(&report, false).contains("failed: a promise was broken"));
     let document: serde_json::Value =
         serde_json::from_str(&json::document(&report, false)).unwrap();
     assert_eq!((&document["isPassed"], &document["faults"][0]["lost"]), (&false.into(), &1.into()));

@@ -1,0 +1,235 @@
+//! The results of a drill, summarized for each kind of fault and compared with the aims.
+
+use clap::ValueEnum;
+
+use crate::check::{Finding, Wrong};
+use crate::fault::{Aim, Fault};
+use crate::requests::{Known, Request, Requests};
+use crate::roles::{Changes, Role};
+use crate::stage::{Outcome, Run};
+
+/// 99.99 % of a day leave so much of it.
+const DAY_SHARE_US: u64 = 8_640_000;
+/// New answers are there so soon after a fault has ended.
+const RETURN_US_MAX: u64 = 2_000_000;
+/// Nobody whose node lives waits longer for an answer.
+const WAIT_US_MAX: u64 = 1_000_000;
+/// A node that is cut off says after a second that it does not know; it takes a moment to notice.
+const CUT_OFF_US_MAX: u64 = 1_250_000;
+/// What the picture of a run shows before the signal, after it at most, and after the run.
+const BEFORE_US: u64 = 200_000;
+const AFTER_US: u64 = 1_800_000;
+const CALM_US: u64 = 300_000;
+/// What one bar of it covers.
+pub(super) const BAR_US: u64 = 10_000;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Report {
+    pub(crate) nodes: usize,
+    pub(crate) seconds: u64,
+    pub(crate) orders: u64,
+    pub(crate) commands: u64,
+    pub(crate) rows: Vec<Row>,
+    /// Each broken promise in a sentence.
+    pub(crate) broken: Vec<String>,
+}
+
+/// All runs of one kind of fault. Times are microseconds.
+#[derive(Debug, Clone)]
+pub(crate) struct Row {
+    pub(crate) fault: Fault,
+    pub(crate) runs: u64,
+    /// The first new answer: p50, p99 and the slowest.
+    pub(crate) first_us: [u64; 3],
+    pub(crate) aim: Option<Aim>,
+    pub(crate) orders: u64,
+    pub(crate) lost: u64,
+    pub(crate) twice: u64,
+    pub(crate) denied: u64,
+    /// Orders whose outcome was not known at first, and what became of them.
+    pub(crate) unknown: u64,
+    pub(crate) executed: u64,
+    pub(crate) not_executed: u64,
+    pub(crate) elections: u64,
+    /// The longest wait on a node that lived, and on one that lived and was cut off.
+    pub(crate) wait_us: u64,
+    pub(crate) cut_off_us: u64,
+    /// The longest time from the end of a fault to a new answer.
+    pub(crate) return_us: u64,
+    pub(crate) slowest: Picture,
+}
+
+/// The run with the latest first answer.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Picture {
+    pub(crate) victim: usize,
+    /// By node: orders accepted in each bar.
+    pub(crate) answers: Vec<Vec<u32>>,
+    /// By node: the bar in which each role begins.
+    pub(crate) roles: Vec<Vec<(usize, Role)>>,
+    pub(crate) signal_bar: usize,
+    pub(crate) healed_bar: usize,
+}
+
+impl Report {
+    pub(crate) fn of(outcome: &Outcome, is_busy: bool) -> Report {
+        let mut rows: Vec<Row> = Vec::new();
+        for &fault in Fault::value_variants() {
+            let runs: Vec<&Run> = outcome.runs.iter().filter(|run| run.fault == fault).collect();
+            if !runs.is_empty() {
+                rows.push(Row::of(fault, &runs, outcome, is_busy));
+            }
+        }
+        let finding = |it: &Finding| {
+            let Finding { what, name, node, .. } = it;
+            format!("order {name} {} in the log of node {node}", what.as_str())
+        };
+        let findings = outcome.findings.iter().map(finding);
+        Report {
+            nodes: outcome.roles.len(),
+            seconds: outcome.runs.last().map_or(0, |run| run.ended_us / 1_000_000),
+            orders: outcome.requests.iter().count() as u64,
+            commands: outcome.commands,
+            rows,
+            broken: findings.chain(outcome.damages.iter().cloned()).collect(),
+        }
+    }
+
+    /// No promise was broken.
+    pub(crate) const fn is_kept(&self) -> bool {
+        self.broken.is_empty()
+    }
+
+    pub(crate) fn missed(&self) -> Vec<String> {
+        self.rows.iter().flat_map(Row::missed).collect()
+    }
+}
+
+impl Row {
+    fn of(fault: Fault, runs: &[&Run], outcome: &Outcome, is_busy: bool) -> Row {
+        let mut firsts: Vec<u64> = runs.iter().map(|run| run.first_us).collect();
+        firsts.sort_unstable();
+        let requests = &outcome.requests;
+        let own = |sent_us: u64| {
+            let last = runs.partition_point(|run| run.signal_us <= sent_us).checked_sub(1)?;
+            runs.get(last).filter(|run| sent_us < run.ended_us)
+        };
+        let found = |what: Wrong| {
+            let findings = outcome.findings.iter().filter(|it| it.what == what);
+            findings.filter(|it| own(it.sent_us).is_some()).count() as u64
+        };
+        let mut row = Row {
+            fault,
+            runs: runs.len() as u64,
+            first_us: [50, 99, 100].map(|percent| percentile(&firsts, percent)),
+            aim: if outcome.roles.len() > 1 { fault.aim(is_busy) } else { None },
+            orders: 0,
+            lost: found(Wrong::Lost),
+            twice: found(Wrong::Twice),
+            denied: found(Wrong::Denied),
+            unknown: 0,
+            executed: 0,
+            not_executed: 0,
+            elections: runs.iter().map(|run| run.elections).sum(),
+            wait_us: 0,
+            cut_off_us: 0,
+            return_us: runs.iter().map(|run| run.return_us).max().unwrap_or(0),
+            slowest: Picture::default(),
+        };
+        for (_, request) in requests.iter() {
+            if let Some(run) = own(request.sent_us) {
+                row.count(request, run);
+            }
+        }
+        if let Some(run) = runs.iter().max_by_key(|run| run.first_us) {
+            row.slowest = Picture::of(run, requests, &outcome.roles);
+        }
+        row
+    }
+
+    fn count(&mut self, request: &Request, run: &Run) {
+        self.orders += 1;
+        if request.was_unknown {
+            self.unknown += 1;
+            self.executed += u64::from(matches!(request.known, Known::Accepted { .. }));
+            self.not_executed += u64::from(request.known == Known::Refused);
+        }
+        let waited_us = request.ended_us.saturating_sub(request.sent_us);
+        let is_hit = usize::from(request.node) == run.victim;
+        if is_hit && run.fault.leaves_it_alive() {
+            self.cut_off_us = self.cut_off_us.max(waited_us);
+        } else if !is_hit && run.fault != Fault::RollingRestart {
+            self.wait_us = self.wait_us.max(waited_us);
+        }
+    }
+
+    /// What took longer than it should, in a sentence each.
+    pub(crate) fn missed(&self) -> Vec<String> {
+        let mut missed = Vec::new();
+        let title = self.fault.title();
+        let mut check = |what: &str, is_us: u64, max_us: u64| {
+            if is_us > max_us {
+                let (is, max) = (milliseconds(is_us), milliseconds(max_us));
+                missed.push(format!("{title}: {what} after {is} ms; the aim is {max} ms"));
+            }
+        };
+        if let Some(aim) = self.aim {
+            check("half of the first new answers came", self.first_us[0], aim.p50_us);
+            check("the first new answer came, at p99,", self.first_us[1], aim.p99_us);
+        }
+        check("when all was well again, new answers came", self.return_us, RETURN_US_MAX);
+        check("on a node that lived an answer came", self.wait_us, WAIT_US_MAX);
+        check("on the node that was cut off an answer came", self.cut_off_us, CUT_OFF_US_MAX);
+        missed
+    }
+
+    pub(crate) const fn is_kept(&self) -> bool {
+        self.lost == 0 && self.twice == 0 && self.denied == 0
+    }
+
+    /// What the slowest of these interruptions takes of a day's 8.64 s, in tenths of a percent.
+    pub(crate) const fn day_share(&self) -> u64 {
+        (self.first_us[2] * 1_000).div_ceil(DAY_SHARE_US)
+    }
+}
+
+/// `sorted` holds something; the smallest of them that this share does not pass.
+fn percentile(sorted: &[u64], percent: usize) -> u64 {
+    let rank = (sorted.len() * percent).div_ceil(100).max(1);
+    sorted.get(rank - 1).copied().unwrap_or(0)
+}
+
+/// `4.1` from 4,123 µs.
+pub(crate) fn milliseconds(us: u64) -> String {
+    format!("{}.{}", us / 1_000, us % 1_000 / 100)
+}
+
+impl Picture {
+    fn of(run: &Run, requests: &Requests, roles: &[Changes]) -> Picture {
+        let begin = run.signal_us.saturating_sub(BEFORE_US);
+        let end = (run.signal_us + AFTER_US).min(run.ended_us + CALM_US);
+        let bar = |at_us: u64| (at_us.clamp(begin, end - 1) - begin) / BAR_US;
+        let mut answers = vec![vec![0; bar(end) as usize + 1]; roles.len()];
+        for (_, request) in requests.iter().filter(|(_, it)| (begin..end).contains(&it.ended_us)) {
+            let node = usize::from(request.node).checked_sub(1).and_then(|it| answers.get_mut(it));
+            let bars = node.and_then(|node| node.get_mut(bar(request.ended_us) as usize));
+            if let (Known::Accepted { .. }, false, Some(bar)) =
+                (request.known, request.was_unknown, bars)
+            {
+                *bar += 1;
+            }
+        }
+        let shown = |changes: &Changes| {
+            let before = changes.iter().rfind(|(at, _)| *at <= begin);
+            let during = changes.iter().filter(|(at, _)| (begin + 1..end).contains(at));
+            before.into_iter().chain(during).map(|(at, role)| (bar(*at) as usize, *role)).collect()
+        };
+        Picture {
+            victim: run.victim,
+            answers,
+            roles: roles.iter().map(shown).collect(),
+            signal_bar: bar(run.signal_us) as usize,
+            healed_bar: bar(run.healed_us) as usize,
+        }
+    }
+}
