@@ -237,6 +237,26 @@ pub(super) fn short(number: impl Display) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
+/// The order that an event is about.
+pub(super) fn subject(event: &Event) -> Option<OrderId> {
+    Some(match event {
+        Event::OrderAccepted(it) => it.order,
+        Event::OrderAcceptedWithTerms(it) => it.order,
+        Event::OrderTriggered(it) => it.order,
+        Event::OrderFilled(it) => it.order,
+        Event::OrderClosed(it) => it.order,
+        Event::OrderAmended(it) => it.order,
+        Event::OrderReplaced(it) => it.order,
+        Event::OrderActivated(it) => it.order,
+        Event::OrderPegged(it) => it.order,
+        Event::OrderRefused(it) => it.order,
+        Event::TrailingStarted(it) => it.order,
+        Event::IcebergRefilled(it) => it.order,
+        Event::OrderRequeued(it) => it.order,
+        _ => return None,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,10 +4,10 @@
 use protocol::{Amount, Price, Stamp};
 use serde_json::{Value, json};
 
-use super::Told;
 use super::checks::Checks;
-use super::life::{At, Doing, Entry, Life, Step};
-use super::steps::text;
+use super::life::{Doing, Entry, Life};
+use super::query::Told;
+use super::timeline::{At, Step, text};
 use crate::moment::utc;
 
 pub(super) fn document(told: &Told) -> Value {

@@ -8,26 +8,28 @@ mod checks;
 mod facts;
 mod json;
 mod life;
+mod query;
 mod queue;
 mod search;
 mod steps;
 mod text;
+mod timeline;
+mod tracking;
 mod values;
 mod why;
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::io::Write;
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use engine::{Engine, RULES_VERSION};
 use protocol::OrderId;
-use protocol::command::ClientOrderId;
 
 use cli_support::progress::Progress;
-use life::{At, Life};
 use node::offline::{Beginning, Folder, load};
+pub use query::NoSuchOrder;
+use query::{Told, Wanted};
 use search::Search;
 
 /// How it is told.
@@ -36,59 +38,6 @@ pub struct Form {
     /// Every change of the queue has its line.
     pub all: bool,
     pub json: bool,
-}
-
-/// The log has no such order, or not its beginning any more.
-#[derive(Debug)]
-pub struct NoSuchOrder(String);
-
-impl fmt::Display for NoSuchOrder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for NoSuchOrder {}
-
-/// What is asked for.
-#[derive(Debug, Clone, Copy)]
-enum Wanted {
-    Order(OrderId),
-    /// By client order id: every order that ever had it, and refused commands.
-    Named(ClientOrderId),
-}
-
-impl Wanted {
-    /// An order id, also as it is printed (`#7`), or any other text as a client order id; `id:` makes
-    /// a number one.
-    fn parse(text: &str) -> Result<Wanted> {
-        let number = text.strip_prefix('#').filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
-        let text = number.unwrap_or(text);
-        let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        if is_number {
-            let id = text.parse().ok().filter(|id| *id > 0);
-            let Some(id) = id else { bail!("{text} is no order id: they count from 1") };
-            return Ok(Wanted::Order(OrderId(id)));
-        }
-        let name = text.strip_prefix("id:").unwrap_or(text);
-        match ClientOrderId::new(name) {
-            Ok(name) if !name.is_empty() => Ok(Wanted::Named(name)),
-            Ok(_) => bail!("an order id or a client order id is expected"),
-            Err(error) => bail!("{name} is no client order id: {error}"),
-        }
-    }
-}
-
-/// What was found.
-struct Told {
-    wanted: String,
-    /// In the order of the log.
-    lives: Vec<Life>,
-    /// Found, and too old to be told.
-    older: u64,
-    /// The last command before those that were looked at, and the last one looked at.
-    after: u64,
-    up_to: At,
 }
 
 /// Prints the life of an order. Errors: the log cannot be read, or has no such order.

@@ -4,9 +4,8 @@ use engine::OrderBook;
 use protocol::{Amount, Event, OrderId, Price, Quantity, Side};
 use serde_json::{Map, Value, json};
 
-use super::facts::{Facts, short};
-use super::life::{At, Step, subject};
-use super::steps::{fields, text};
+use super::facts::{Facts, short, subject};
+use super::timeline::{At, Step, fields, text};
 
 /// Causes of one change that are named.
 const CAUSES_TOLD: usize = 3;

@@ -12,10 +12,11 @@ use protocol::*;
 
 use super::checks::{Asked, asked, checks};
 use super::facts::Facts;
-use super::life::{At, Doing, Entry, Life, List, Scene};
+use super::life::{Doing, Entry, Life, List, Scene};
+use super::query::{NoSuchOrder, Told, Wanted};
+use super::timeline::At;
 use super::values::Refused;
 use super::why::why;
-use super::{NoSuchOrder, Told, Wanted};
 
 /// Orders and refused commands of one client order id that are told; the newest are.
 const LIVES_MAX: usize = 100;

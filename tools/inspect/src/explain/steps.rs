@@ -2,23 +2,14 @@
 
 use protocol::event::*;
 use protocol::*;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::facts::{Facts, short};
-use super::life::{At, Doing, Life, Scene, Seen, Step};
+use super::life::{Doing, Life, Scene, Seen};
+use super::timeline::{At, Step, fields, text};
 
 /// Steps of one order that are kept; what comes after is counted.
 const STEPS_MAX: usize = 10_000;
-
-/// Fields of a step.
-pub(super) fn fields<const N: usize>(fields: [(&str, Value); N]) -> Map<String, Value> {
-    fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
-}
-
-/// A number of the exchange in JSON: text, as everywhere.
-pub(super) fn text(number: impl ToString) -> Value {
-    Value::String(number.to_string())
-}
 
 impl Life {
     pub(super) fn push(&mut self, step: Step) {

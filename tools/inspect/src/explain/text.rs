@@ -5,10 +5,11 @@ use std::io::Write;
 use anyhow::Result;
 use protocol::{CommandPart, Origin};
 
-use super::Told;
 use super::facts::short;
-use super::life::{Doing, Life, Step};
+use super::life::{Doing, Life};
+use super::query::Told;
 use super::queue::count;
+use super::timeline::Step;
 use crate::moment::utc;
 
 /// Changes of the queue that have a line of their own, unless all are wanted.

@@ -1,0 +1,63 @@
+//! The query for an order, and its result.
+
+use std::fmt;
+
+use anyhow::{Result, bail};
+use protocol::OrderId;
+use protocol::command::ClientOrderId;
+
+use super::life::Life;
+use super::timeline::At;
+
+/// What is asked for.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Wanted {
+    Order(OrderId),
+    /// By client order id: every order that ever had it, and refused commands.
+    Named(ClientOrderId),
+}
+
+impl Wanted {
+    /// An order id, also as it is printed (`#7`), or any other text as a client order id; `id:` makes
+    /// a number one.
+    pub(super) fn parse(text: &str) -> Result<Wanted> {
+        let number = text.strip_prefix('#').filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
+        let text = number.unwrap_or(text);
+        let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        if is_number {
+            let id = text.parse().ok().filter(|id| *id > 0);
+            let Some(id) = id else { bail!("{text} is no order id: they count from 1") };
+            return Ok(Wanted::Order(OrderId(id)));
+        }
+        let name = text.strip_prefix("id:").unwrap_or(text);
+        match ClientOrderId::new(name) {
+            Ok(name) if !name.is_empty() => Ok(Wanted::Named(name)),
+            Ok(_) => bail!("an order id or a client order id is expected"),
+            Err(error) => bail!("{name} is no client order id: {error}"),
+        }
+    }
+}
+
+/// What was found.
+pub(super) struct Told {
+    pub(super) wanted: String,
+    /// In the order of the log.
+    pub(super) lives: Vec<Life>,
+    /// Found, and too old to be told.
+    pub(super) older: u64,
+    /// The last command before those that were looked at, and the last one looked at.
+    pub(super) after: u64,
+    pub(super) up_to: At,
+}
+
+/// The log has no such order, or not its beginning any more.
+#[derive(Debug)]
+pub struct NoSuchOrder(pub(super) String);
+
+impl fmt::Display for NoSuchOrder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for NoSuchOrder {}

@@ -1,0 +1,183 @@
+//! Order tracking: a fold that updates an order's life from the events of each command and the
+//! engine after it.
+
+use engine::{Engine, Level};
+use protocol::event::*;
+use protocol::*;
+
+use super::facts::{Facts, subject};
+use super::life::{Around, Doing, Life, Scene, Seen};
+use super::queue::Place;
+
+impl Life {
+    /// Takes the events of one command, from the order's own acceptance on.
+    pub(super) fn see(&mut self, scene: &Scene<'_>) {
+        if !self.is_open() {
+            return;
+        }
+        let is_entry = self.entry.at.sequence == scene.at.sequence;
+        let mut seen = Seen { began: !is_entry, ..Seen::default() };
+        for event in scene.events {
+            seen.began |= self.is_own_entry(event);
+            if seen.began && self.is_open() {
+                self.see_event(event, scene, &mut seen);
+            }
+        }
+        self.see_refusal(scene);
+        if self.is_open() && (seen.is_touched || is_entry) {
+            self.look(scene, &seen);
+        }
+        self.see_uncross(scene, &seen);
+        if !self.is_open() {
+            self.last_place = self.place.take().or(self.last_place.take());
+            self.look_around(scene.engine, scene.facts);
+        }
+    }
+
+    fn is_own_entry(&self, event: &Event) -> bool {
+        match event {
+            Event::OrderAccepted(it) => it.order == self.order,
+            Event::OrderAcceptedWithTerms(it) => it.order == self.order,
+            _ => false,
+        }
+    }
+
+    fn see_event(&mut self, event: &Event, scene: &Scene<'_>, seen: &mut Seen) {
+        match event {
+            Event::Trade(it) if it.instrument == self.request.instrument => {
+                self.see_trade(it);
+                seen.trade = Some(*it);
+            }
+            Event::OrderFilled(it) if it.order == self.order => self.see_fill(it, scene, seen),
+            Event::MatchPrevented(it)
+                if it.maker_order == self.order || it.taker_order == self.order =>
+            {
+                self.see_prevented(it, scene);
+                seen.is_touched = true;
+            }
+            Event::BookChanged(it) => {
+                let place = (it.instrument, it.side, it.price);
+                let own = (self.request.instrument, self.request.side, self.price);
+                seen.is_touched |= place == own;
+            }
+            Event::InstrumentStatusSet(_)
+            | Event::TradingInterrupted(_)
+            | Event::IndicativeChanged(_)
+            | Event::AuctionUncrossed(_) => self.see_phase(event, scene, seen),
+            _ if subject(event) == Some(self.order) => {
+                seen.is_touched = true;
+                self.see_own(event, scene);
+            }
+            _ => self.see_list(event, scene),
+        }
+        if let Some(place) = &self.place {
+            seen.causes.see(event, place);
+        }
+        // While orders are collected no book event tells of the queue.
+        let is_collecting = scene.facts.is_collecting(self.request.instrument);
+        seen.is_touched |= is_collecting && subject(event).is_some();
+    }
+
+    fn see_trade(&mut self, trade: &Trade) {
+        let Trade { price, quantity, .. } = *trade;
+        let is_own = trade.maker_order == self.order || trade.taker_order == self.order;
+        if !is_own {
+            self.traded.see(price, quantity, self.price, self.request.side);
+        }
+        if self.doing == Doing::Waiting && self.due_by.is_none() && self.is_due(price) {
+            self.due_by = Some((trade.trade, price));
+        }
+        self.follow(price);
+    }
+
+    /// Does a trade at this price fire it (docs/rules.md §4 and §8)?
+    fn is_due(&self, price: Price) -> bool {
+        let rises = self.request.kind.fires_on_rise(self.request.side);
+        if self.terms.trailing_delta == 0 {
+            let stop = self.request.stop_price;
+            return if rises { price >= stop } else { price <= stop };
+        }
+        self.extreme.is_some_and(|extreme| match self.request.side {
+            Side::Sell => price.0 <= self.fires_at(extreme).0,
+            Side::Buy => price.0 >= self.fires_at(extreme).0,
+        })
+    }
+
+    fn follow(&mut self, price: Price) {
+        if let Some(extreme) = self.extreme {
+            self.extreme = Some(match self.request.side {
+                Side::Sell => extreme.max(price),
+                Side::Buy => extreme.min(price),
+            });
+        }
+    }
+
+    /// Where it stands now.
+    fn look(&mut self, scene: &Scene<'_>, seen: &Seen) {
+        let Some(book) = scene.engine.order_book(self.request.instrument) else { return };
+        let side = self.request.side;
+        let found = Place::find(&book, self.order, side, self.price, scene.facts);
+        match (found, self.place.take()) {
+            (Some(now), Some(before)) => {
+                let mut place = before;
+                if place.ahead != now.ahead {
+                    let mut causes = seen.causes.clone();
+                    let step = place.moved(now.ahead, &mut causes, scene.at);
+                    self.push(step);
+                }
+                self.place = Some(Place { of: now.of, better: now.better, ..place });
+            }
+            (Some(now), None) => {
+                self.doing = Doing::Resting;
+                let step = now.rests(scene.at);
+                self.push(step);
+                self.place = Some(now);
+            }
+            (None, before) => {
+                self.last_place = before.or(self.last_place.take());
+                if self.doing == Doing::Resting {
+                    self.doing = Doing::Working;
+                }
+            }
+        }
+    }
+
+    /// Looks at its place once more: better levels have come and gone since it was touched.
+    pub(super) fn finish(&mut self, engine: &Engine, facts: &Facts) {
+        let (side, price) = (self.request.side, self.price);
+        if let (Some(_), Some(book)) = (&self.place, engine.order_book(self.request.instrument)) {
+            self.place = Place::find(&book, self.order, side, price, facts);
+        }
+        self.look_around(engine, facts);
+    }
+
+    /// What of the other side it could have had, and what else decides.
+    fn look_around(&mut self, engine: &Engine, facts: &Facts) {
+        let (side, instrument) = (self.request.side, self.request.instrument);
+        let Some(book) = engine.order_book(instrument) else { return };
+        let crosses = |price: Price| match (self.price, side) {
+            (Price::ZERO, _) => true,
+            (limit, Side::Buy) => price <= limit,
+            (limit, Side::Sell) => price >= limit,
+        };
+        let mut around = Around::default();
+        for level in book.levels(side.opposite()) {
+            around.opposite = around.opposite.or(Some(level));
+            if !crosses(level.price) {
+                break;
+            }
+            around.within += level.quantity;
+        }
+        let own = book.levels(side).take_while(|level| level.price != self.price);
+        let is_better = |level: &Level| match side {
+            Side::Buy => level.price > self.price,
+            Side::Sell => level.price < self.price,
+        };
+        for level in own.take_while(is_better) {
+            around.better = (around.better.0 + 1, around.better.1 + level.quantity);
+        }
+        around.status = facts.definition(instrument).map(|definition| definition.status);
+        around.free = engine.balance(self.request.account, facts.paying(instrument, side)).0;
+        self.around = around;
+    }
+}
