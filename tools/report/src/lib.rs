@@ -1,5 +1,5 @@
-//! What an exchange did, as tables of a database: orders, trades, balances and the rest, read from the
-//! event log.
+//! The reporter: reads the event log and writes orders, trades, balances and the rest to the tables of
+//! a database.
 
 mod asked;
 mod beginning;

@@ -8,8 +8,8 @@ use serde_json::{Value as Json, json};
 
 use super::cell::OneLine;
 use super::error::Error;
-use super::export::day_text;
 use super::history::quoted;
+use super::iso8601::day_text;
 use crate::database::Database;
 use crate::save;
 use crate::tables::*;

@@ -8,6 +8,7 @@ pub mod export;
 mod file;
 pub mod form;
 pub mod history;
+mod iso8601;
 mod question;
 mod server;
 #[cfg(test)]

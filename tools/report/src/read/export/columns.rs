@@ -11,7 +11,8 @@ use parquet::file::properties::WriterProperties;
 use parquet::file::writer::{SerializedColumnWriter, SerializedFileWriter};
 use parquet::schema::types::Type;
 
-use super::{Error, Out, Sink};
+use super::sink::{Out, Sink};
+use crate::read::error::Error;
 use crate::tables::{Column, Kind, Table};
 use crate::value::Value;
 

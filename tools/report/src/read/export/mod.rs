@@ -4,6 +4,7 @@
 
 mod columns;
 mod sheet;
+mod sink;
 
 use std::fs::{self, File};
 use std::io::BufWriter;
@@ -11,13 +12,11 @@ use std::path::{Path, PathBuf};
 use std::process;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use protocol::Stamp;
-use protocol::date::date;
-
 use super::error::Error;
+use super::iso8601::day_text;
 use crate::database::Database;
 use crate::tables::{Kind, Table};
-use crate::value::Value;
+use sink::Sink;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
@@ -39,14 +38,6 @@ impl Format {
     }
 }
 
-/// Writes rows of one table.
-trait Sink {
-    fn row(&mut self, row: &[Value<'_>]) -> Result<(), Error>;
-
-    /// All rows were written; whatever is buffered goes out.
-    fn end(self: Box<Self>) -> Result<(), Error>;
-}
-
 const BUFFER_BYTES: usize = 256 << 10;
 /// Rows between two looks at whether to go on.
 const ROWS_PER_LOOK: u64 = 1_024;
@@ -64,12 +55,6 @@ pub fn of_day(table: &Table, day: u64) -> Option<String> {
     let (from, until) = (day * DAY_NS, (day + 1) * DAY_NS);
     let name = time.name;
     (!is_state).then(|| format!("{name}_ns >= {from} AND {name}_ns < {until}"))
-}
-
-/// The date of a day counted from 1970.
-pub(super) fn day_text(day: u64) -> String {
-    let (year, month, day) = date(day);
-    format!("{year:04}-{month:02}-{day:02}")
 }
 
 /// Writes the rows of a table for which `only` holds into a file, and returns how many there are. `see` is
@@ -143,13 +128,3 @@ impl Drop for Scratch {
         let _ = fs::remove_file(&self.path);
     }
 }
-
-/// A time as ISO 8601 has it, to the nanosecond.
-fn time_text(stamp: Stamp) -> String {
-    let (seconds, nanoseconds) = (stamp.0 / 1_000_000_000, stamp.0 % 1_000_000_000);
-    let (day, second) = (seconds / 86_400, seconds % 86_400);
-    let (hour, minute, second) = (second / 3_600, second / 60 % 60, second % 60);
-    format!("{}T{hour:02}:{minute:02}:{second:02}.{nanoseconds:09}Z", day_text(day))
-}
-
-type Out = BufWriter<File>;

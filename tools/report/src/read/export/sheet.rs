@@ -4,7 +4,9 @@ use std::borrow::Cow;
 
 use protocol::{Amount, Stamp};
 
-use super::{Error, Out, Sink, time_text};
+use super::sink::{Out, Sink};
+use crate::read::error::Error;
+use crate::read::iso8601::time_text;
 use crate::tables::Table;
 use crate::value::Value;
 
