@@ -12,7 +12,8 @@ use protocol::{
     Side, Stamp, StpMode, Text, TimeInForce, TransferDirection,
 };
 
-use super::{BUY, Kind, MemoryLog, Operation, Outcome};
+use super::log::MemoryLog;
+use super::operation::{BUY, Kind, Operation, Outcome};
 
 const ACCOUNTS: u64 = 1_000;
 /// A tick and a lot in counts of 10^-8: 0.01 and 0.001.

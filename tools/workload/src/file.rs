@@ -1,65 +1,20 @@
 //! Reads operation files chunk by chunk and refuses what is none, with the offset.
 
-use std::fmt;
 use std::fs::File;
 use std::io::{self, BufReader, Cursor, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use cli_support::open;
 
+use super::chunk::{CHUNK, Chunk, Operations, See};
+use super::error::Error;
 use super::exchange::{PRICE_MAX, QUANTITY_MAX};
-use super::replay::{CHUNK, Chunk, Operations, See};
-use super::{BUY, Kind, Operation, SELL};
+use super::operation::{BUY, Kind, Operation, RECORD_LENGTH, SELL};
 
 const MAGIC: [u8; 8] = *b"OPSF0001";
-/// Of the header and of each operation.
-const RECORD_LENGTH: usize = 32;
 
 /// What a packed file may have unpacked: it is held in memory.
 const UNPACKED_BYTES_MAX: u64 = 4 << 30;
-
-/// Why a file cannot be replayed.
-#[derive(Debug)]
-pub enum Error {
-    Unreadable(io::Error),
-    /// It is not what the format promises.
-    Invalid {
-        offset: u64,
-        what: String,
-    },
-}
-
-impl Error {
-    fn invalid(offset: u64, what: impl Into<String>) -> Error {
-        Error::Invalid { offset, what: what.into() }
-    }
-
-    /// About an operation, counted from 0, prefill included.
-    pub(super) fn of_operation(number: u64, what: impl fmt::Display) -> Error {
-        Error::invalid(offset_of(number), format!("operation {number}: {what}"))
-    }
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Unreadable(error) => error.fmt(f),
-            Error::Invalid { offset, what } => write!(f, "byte {offset}: {what}"),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
-
-impl From<io::Error> for Error {
-    fn from(error: io::Error) -> Error {
-        Error::Unreadable(error)
-    }
-}
-
-fn offset_of(number: u64) -> u64 {
-    RECORD_LENGTH as u64 * (1 + number)
-}
 
 /// What operations are read from: a file, or the memory that one was unpacked to.
 trait Source: Read + Seek {}

@@ -10,9 +10,12 @@
 //! had; a cancel or replace names an order that is open. `next id` is the id that a further order
 //! would have; it is read by nobody.
 
+mod chunk;
+mod error;
 mod exchange;
 mod file;
 mod log;
+mod operation;
 mod replay;
 mod stopwatch;
 
@@ -21,70 +24,14 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 
+pub use chunk::{CHUNK, Chunk, Operations, See};
+pub use error::Error;
 pub use exchange::{Exchange, Translator};
-pub use file::{Error, OperationFile};
+pub use file::OperationFile;
 pub use log::MemoryLog;
-pub use replay::{BookAlone, CHUNK, Chunk, FullEngine, Operations, Refused, See, Subject, replay};
+pub use operation::{BUY, Kind, Operation, Outcome, SELL};
+pub use replay::{BookAlone, FullEngine, Refused, Subject, replay};
 pub use stopwatch::{QUANTILE_NAMES, Stopwatch, Timing, clock_ns};
-
-/// What is asked of a book.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[repr(u8)]
-pub enum Kind {
-    Limit,
-    ImmediateOrCancel,
-    Cancel,
-    Replace,
-}
-
-pub const BUY: u8 = 0;
-pub const SELL: u8 = 1;
-
-/// One operation, as it stands in the file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Operation {
-    pub kind: Kind,
-    pub side: u8,
-    pub id: u64,
-    /// Ticks.
-    pub price: i64,
-    /// Lots.
-    pub quantity: u64,
-}
-
-impl Operation {
-    /// The first that an order's life has.
-    pub fn is_new(&self) -> bool {
-        matches!(self.kind, Kind::Limit | Kind::ImmediateOrCancel)
-    }
-}
-
-/// What came of some operations: what engines are compared by.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Outcome {
-    pub trades: u64,
-    /// Lots.
-    pub volume: u64,
-    /// Over makers and quantities of the trades, in order.
-    pub hash: u64,
-}
-
-impl Outcome {
-    /// Adds one trade.
-    pub fn add(&mut self, maker: u64, quantity: u64) {
-        self.trades += 1;
-        self.volume += quantity;
-        let mixed = self.hash.rotate_left(5) ^ maker;
-        self.hash = mixed.wrapping_add(quantity.wrapping_mul(0x9E37_79B9_7F4A_7C15));
-    }
-}
-
-impl std::fmt::Display for Outcome {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Outcome { trades, volume, hash } = self;
-        write!(f, "trades {trades} volume {volume} hash {hash:016x}")
-    }
-}
 
 /// `bench engine`: replays a file twice: in batches, as the node has them, for the speed, and one
 /// operation at a time for the percentiles. `book_only`: without accounts, holds and fees.

@@ -3,34 +3,12 @@
 use engine::{BareBook, OperationKind};
 use protocol::{Command, Price, RejectReason};
 
+use super::chunk::{CHUNK, Operations};
+use super::error::Error;
 use super::exchange::{Exchange, LOT, TICK, Translator};
-use super::file::Error;
 use super::log::MemoryLog;
+use super::operation::{Operation, Outcome};
 use super::stopwatch::{Stopwatch, Timing};
-use super::{Operation, Outcome};
-
-/// Operations that are prepared before the clock runs.
-pub const CHUNK: usize = 1_024;
-
-/// Operations in a row.
-#[derive(Debug, Clone, Copy)]
-pub struct Chunk<'a> {
-    /// At most [`CHUNK`].
-    pub operations: &'a [Operation],
-    /// The number of the first, from 0, prefill included.
-    pub first: u64,
-    /// Not prefill.
-    pub is_timed: bool,
-}
-
-/// Takes chunks until it fails.
-pub type See<'a> = &'a mut dyn FnMut(Chunk<'_>) -> Result<(), Error>;
-
-/// Where operations come from.
-pub trait Operations {
-    /// Gives all of them in order, the prefill's first.
-    fn each_chunk(&mut self, see: See<'_>) -> Result<(), Error>;
-}
 
 /// An operation of a chunk that was refused: its place in the chunk, and why.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,0 +1,49 @@
+//! The errors of reading and replaying an operation file, with their offsets.
+
+use std::fmt;
+use std::io;
+
+use super::operation::RECORD_LENGTH;
+
+/// Why a file cannot be replayed.
+#[derive(Debug)]
+pub enum Error {
+    Unreadable(io::Error),
+    /// It is not what the format promises.
+    Invalid {
+        offset: u64,
+        what: String,
+    },
+}
+
+impl Error {
+    pub(super) fn invalid(offset: u64, what: impl Into<String>) -> Error {
+        Error::Invalid { offset, what: what.into() }
+    }
+
+    /// About an operation, counted from 0, prefill included.
+    pub(super) fn of_operation(number: u64, what: impl fmt::Display) -> Error {
+        Error::invalid(offset_of(number), format!("operation {number}: {what}"))
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Unreadable(error) => error.fmt(f),
+            Error::Invalid { offset, what } => write!(f, "byte {offset}: {what}"),
+        }
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Error {
+        Error::Unreadable(error)
+    }
+}
+
+fn offset_of(number: u64) -> u64 {
+    RECORD_LENGTH as u64 * (1 + number)
+}
