@@ -8,7 +8,7 @@ use std::thread::available_parallelism;
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
 use engine::Engine;
-use gateway::exchange_info;
+use gateway_core::exchange_info;
 use node::offline::Folder;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;

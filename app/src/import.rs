@@ -7,8 +7,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use cli_support::open;
-use gateway::exchange_info::shape::FILTERS;
-use gateway::exchange_info::{
+use gateway_core::exchange_info::shape::FILTERS;
+use gateway_core::exchange_info::{
     EXCHANGE_INFO_BYTES_MAX, ImportError, Imported, import_bytes, to_toml,
 };
 use protocol::InstrumentDefinition;

@@ -1,6 +1,6 @@
 //! The filters of an instrument, as the file states them.
 
-use gateway::exchange_info::shape::{FILTERS, FilterShape, snake_case};
+use gateway_core::exchange_info::shape::{FILTERS, FilterShape, snake_case};
 use protocol::instrument::OTHER_FILTERS_LENGTH_MAX;
 use protocol::{Bytes, Filters, InstrumentDefinition};
 

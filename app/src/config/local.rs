@@ -62,12 +62,12 @@ impl Setting {
                 | "feed.ws_urls" | "feed.rest_urls" | "fanout.topics",
                 _,
             ) => {
-                let items: Vec<_> = items(text).map(gateway::exchange_info::quoted).collect();
+                let items: Vec<_> = items(text).map(gateway_core::exchange_info::quoted).collect();
                 format!("[{}]", items.join(", "))
             }
-            _ if self.is_secret(text) => gateway::exchange_info::quoted("***"),
+            _ if self.is_secret(text) => gateway_core::exchange_info::quoted("***"),
             (_, true) => text.to_string(),
-            (_, false) => gateway::exchange_info::quoted(text),
+            (_, false) => gateway_core::exchange_info::quoted(text),
         }
     }
 }

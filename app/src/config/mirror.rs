@@ -1,6 +1,6 @@
 //! `[[mirror]]`: the policies of mirrored and recorded markets.
 
-use gateway::exchange_info::shape::Word;
+use gateway_core::exchange_info::shape::Word;
 use protocol::instrument::Symbol;
 use protocol::mirror::{IMPACT_MS_MAX, MirrorPolicy};
 

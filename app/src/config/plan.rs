@@ -10,8 +10,8 @@ use super::source::{ConfigError, Source};
 use super::venue::{Deposit, Fees, Instrument, Key, KeyTerms, Limits, RateLimit, Risk};
 use super::{Account, Config};
 use engine::{Engine, RULES_VERSION};
-use gateway::desk::limits::RULES_PER_KIND_MAX;
-use gateway::exchange_info::shape::{
+use gateway_core::desk::limits::RULES_PER_KIND_MAX;
+use gateway_core::exchange_info::shape::{
     CAPABILITIES, FILTERS, PRECISIONS, Word, decimal_text, permission_names, snake_case,
 };
 use node::seal::Sealer;

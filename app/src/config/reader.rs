@@ -2,7 +2,7 @@
 //! what was read is noted for `config show`.
 
 use super::source::{ConfigError, Effective, Place, Source, nearest};
-use gateway::exchange_info::shape::{Kind, Word};
+use gateway_core::exchange_info::shape::{Kind, Word};
 use protocol::Text;
 use protocol::text::is_name;
 use std::cell::{Cell, RefCell};
@@ -236,7 +236,7 @@ impl<'r, 'd> Item<'r, 'd> {
         let value = read(self)?;
         let text = self.document.text.get(self.value.span()).unwrap_or_default();
         let shown = match (self.value.get_ref(), text.contains('\n')) {
-            (DeValue::String(text), true) => gateway::exchange_info::quoted(text),
+            (DeValue::String(text), true) => gateway_core::exchange_info::quoted(text),
             (_, true) => text.split_whitespace().collect::<Vec<_>>().join(" "),
             (_, false) => text.to_string(),
         };

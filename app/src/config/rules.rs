@@ -2,11 +2,11 @@
 //! calendars, risk limits; and what a plan says of them.
 
 use super::reader::{Item, Result, Section};
-use gateway::calendar::{
+use gateway_core::calendar::{
     DAYS_ALLOWED, TIME_ALLOWED, calendar_of, days_text, entries, parse_days, parse_status,
     parse_time, settable_words, time_text,
 };
-use gateway::exchange_info::shape::{Kind, decimal_text};
+use gateway_core::exchange_info::shape::{Kind, decimal_text};
 use protocol::command::*;
 use protocol::{Amount, InstrumentStatus, Price};
 

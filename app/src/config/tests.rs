@@ -1,6 +1,6 @@
 use super::*;
 use engine::Engine;
-use gateway::exchange_info::{import_bytes, to_toml};
+use gateway_core::exchange_info::{import_bytes, to_toml};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::command::{GatewayJoined, Genesis};
@@ -721,7 +721,7 @@ fn the_documentation_has_a_row_for_every_setting() {
 
 #[test]
 fn imported_instruments_are_read_back_from_their_tables() {
-    let info = include_str!("../../../gateway/server/src/exchange_info/current.json");
+    let info = include_str!("../../../gateway/core/src/exchange_info/current.json");
     let imported = import_bytes("current.json", info.as_bytes()).unwrap();
     assert_eq!(imported.refused, []);
     let config = parse(&to_toml(&imported.instruments), "t.toml").unwrap();

@@ -7,8 +7,8 @@ use super::reader::{Item, Result, Section};
 use super::rules;
 use super::source::{ConfigError, Source, nearest};
 use crate::import::import_answer;
-use gateway::exchange_info::quoted;
-use gateway::exchange_info::shape::{
+use gateway_core::exchange_info::quoted;
+use gateway_core::exchange_info::shape::{
     CAPABILITIES, Kind, PERMISSIONS, PRECISION_MAX, PRECISIONS, Word, permission_bit, snake_case,
 };
 use node::seal::Secret;

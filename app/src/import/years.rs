@@ -146,7 +146,7 @@ fn insert<'a>(text: &'a str, additions: &[(usize, String)]) -> Completed<'a> {
 mod tests {
     use super::super::import_answer;
     use super::*;
-    use gateway::exchange_info::to_json;
+    use gateway_core::exchange_info::to_json;
 
     /// As answers of February 2018 are, with two symbols.
     const EARLY: &str = r#"{"timezone":"UTC","symbols":[{"symbol":"ETHBTC","status":"TRADING",

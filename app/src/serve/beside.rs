@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use bus::{Bus, Guest};
 use cli_support::Signals;
-use gateway::{Alarm, Role, Views};
+use gateway_core::{Alarm, Role, Views};
 use node::StageTimes;
 use node::seal::Sealer;
 use node::venue::VenueState;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use bus::{EventReader, Slot};
-use gateway::Views;
+use gateway_core::Views;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{Links, NodeFile, NodeHandle, NodeOptions, View, venue};

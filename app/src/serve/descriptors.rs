@@ -1,8 +1,8 @@
 //! Sockets and the exchange's own files share what the system lets a process open. Clients must not
 //! take what the log needs for its next segment.
 
-use gateway::Options;
-use gateway::wire::listener::SPARE_PLACES;
+use gateway_core::Options;
+use gateway_core::wire::listener::SPARE_PLACES;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// What the exchange opens besides: segments, snapshots, rings, feeds, other nodes, the demo's bots.

@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 
 use anyhow::Result;
 use bus::{EventReader, Readers};
-use gateway::{Host, NodeState, Untold, Views};
+use gateway_core::{Host, NodeState, Untold, Views};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::ApiKey;

@@ -7,8 +7,8 @@ use std::thread::JoinHandle;
 
 use anyhow::{Result, anyhow, ensure};
 use feed::log::FeedReader;
-use gateway::binance::{Binance, Desk};
-use gateway::{Alarm, Gateway, Options, Role, Views, Visits};
+use gateway_binance::{Binance, Desk, Gateway};
+use gateway_core::{Alarm, Options, Role, Views, Visits};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use store::Lock;

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 use feed::escaped::Escaped;
 use feed::shell::clock::now_ns;
 use feed::step::{Detail, Listing};
-use gateway::options::Time;
+use gateway_core::options::Time;
 use inspect::moment::utc;
 use mirror::{Board, Rounds, Steps};
 use node::offline::Folder;

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result, ensure};
 use bus::{EventReader, KeptViews, Parts, Readers, Seen};
 use engine::Engine;
-use gateway::{Host, Options, Views};
+use gateway_core::{Host, Options, Views};
 use marketdata::{Bucket, Market};
 use protocol::event::{BookChanged, CommandBegan};
 use protocol::{Event, LevelQuantity, Origin, Sequence, Side, Stamp};

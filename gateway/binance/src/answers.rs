@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod tests;
 
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
 use protocol::event::{OrderClosed, OrderFilled};
 use protocol::instrument::Symbol;
 use protocol::{
@@ -13,12 +15,10 @@ use super::executions::{self, ResponseKind};
 use super::ids::cancel_id;
 use super::refusal::{Refused, refusal};
 use super::waiting::Expect;
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
 use accounts::{Accounts, Order, OrderList};
 
 /// What an answer is made of: the events of its command, and the views as they stand after it.
-pub struct Facts<'a> {
+pub(crate) struct Facts<'a> {
     pub events: &'a [Event],
     pub accounts: &'a Accounts,
     pub market: &'a marketdata::Market,
@@ -29,7 +29,7 @@ pub struct Facts<'a> {
 
 impl Facts<'_> {
     /// The answer that the request expects.
-    pub fn answer(&self, expect: &Expect) -> Result<String, ApiError> {
+    pub(crate) fn answer(&self, expect: &Expect) -> Result<String, ApiError> {
         match *expect {
             Expect::Place { kind, response } => {
                 self.check(CommandPart::Whole, Refused::Place(kind))?;
@@ -332,7 +332,7 @@ impl Facts<'_> {
 }
 
 /// Commissions are never paid in another asset here.
-pub fn no_discount(json: &mut Json) {
+pub(crate) fn no_discount(json: &mut Json) {
     json.object_field("discount", |json| {
         json.flag_field("enabledForAccount", false);
         json.flag_field("enabledForSymbol", false);

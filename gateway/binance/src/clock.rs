@@ -1,15 +1,15 @@
 //! The clock of a recorded market at the WebSocket API. *Ours* (docs/mirror.md).
 
+use gateway_core::desk::access::{Rank, rank};
+use gateway_core::desk::limits::Used;
+use gateway_core::error::ApiError;
+use gateway_core::mirror;
 use marketdata::mirror::ClockWish;
 
 use super::Desk;
 use super::params::Params;
 use super::reply::{Answer, Reply};
 use super::request::check_session_names;
-use crate::desk::access::{Rank, rank};
-use crate::desk::limits::Used;
-use crate::error::ApiError;
-use crate::mirror;
 
 /// `clock.move`: answered when the clock has done it, behind all events that this caused. It has no weight,
 /// since weights come back only when the clock moves.

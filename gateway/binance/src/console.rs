@@ -5,6 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use accounts::{Accounts, Key};
+use gateway_core::desk::Views;
+use gateway_core::desk::access::rank;
+use gateway_core::desk::refusals::Refusal;
+use gateway_core::error::{self, ApiError};
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::wire::outbox::Outbox;
 use protocol::command::key_permission;
 use protocol::{AccountId, ApiKey, Bytes, KeyKind};
 
@@ -13,12 +19,6 @@ use super::endpoint::{Caller, Security};
 use super::params::Params;
 use super::request::Request;
 use super::socket_api::Opened;
-use crate::desk::Views;
-use crate::desk::access::rank;
-use crate::desk::refusals::Refusal;
-use crate::error::{self, ApiError};
-use crate::json::{Json, TimeUnit};
-use crate::wire::outbox::Outbox;
 
 /// Parameters that tell which order was meant.
 const TOLD: [&str; 9] = [
@@ -86,7 +86,7 @@ impl Console {
 /// `console.logon`: a session of the account, for whoever has the admin token or that of the page.
 ///
 /// Errors: another place or token, or no such account.
-pub fn log_on(
+pub(crate) fn log_on(
     desk: &mut Desk,
     Opened { connection, may_run, .. }: Opened,
     outbox: &Arc<Outbox>,
@@ -115,7 +115,7 @@ pub fn log_on(
 }
 
 /// Keeps that a signed request was refused before it became a command, and tells the operators.
-pub fn refused(desk: &mut Desk, request: &Request<'_>, error: &ApiError) {
+pub(crate) fn refused(desk: &mut Desk, request: &Request<'_>, error: &ApiError) {
     if request.endpoint.security == Security::None {
         return;
     }
@@ -124,7 +124,7 @@ pub fn refused(desk: &mut Desk, request: &Request<'_>, error: &ApiError) {
 }
 
 /// The same of a request about the session itself.
-pub fn note(
+pub(crate) fn note(
     desk: &mut Desk,
     method: &'static str,
     params: &Params<'_>,
@@ -152,6 +152,6 @@ pub fn note(
 }
 
 /// The name of a session's account.
-pub fn name_of(accounts: &Accounts, account: AccountId) -> &str {
+pub(crate) fn name_of(accounts: &Accounts, account: AccountId) -> &str {
     accounts.account(account).map_or("", |it| it.name.as_str())
 }

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::binance::request;
-use crate::binance::streams::name::Name;
+use crate::request;
+use crate::streams::name::Name;
 
 const PAGE: &str = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/binance.md"));
 

@@ -2,6 +2,10 @@
 //! it may carry, what it costs, and the function that answers it.
 
 use axum::http::Method;
+use gateway_core::desk::Reader;
+use gateway_core::desk::limits::Used;
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
 use protocol::{AccountId, ApiKey, Command, Stamp};
 
 use super::params::Params;
@@ -10,10 +14,6 @@ use super::reply::{Answer, Reply};
 use super::rows::Rows;
 use super::waiting::Expect;
 use super::{Binance, Desk};
-use crate::desk::Reader;
-use crate::desk::limits::Used;
-use crate::error::ApiError;
-use crate::json::TimeUnit;
 
 /// Who asks: the account behind a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,8 +3,9 @@
 
 mod lists;
 
-pub use lists::{ListStatus, amended_list, list_status, order_list};
+pub(crate) use lists::{ListStatus, amended_list, list_status, order_list};
 
+use gateway_core::json::Json;
 use marketdata::{Instrument, Market};
 use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderFilled};
@@ -13,7 +14,6 @@ use protocol::{
     Amount, CloseReason, ExecutionId, OrderListId, RejectReason, Stamp, StpMode, notional,
 };
 
-use crate::json::Json;
 use accounts::{Account, Fill, Order};
 
 /// The list that an order is of; -1 for none.
@@ -26,7 +26,7 @@ fn list_field(json: &mut Json, name: &str, list: OrderListId) {
 }
 
 /// The only `pegOffsetType`.
-pub const PRICE_LEVEL: &str = "PRICE_LEVEL";
+pub(crate) const PRICE_LEVEL: &str = "PRICE_LEVEL";
 
 /// `newOrderRespType`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub enum ResponseKind {
 }
 
 /// Why an order expired (user-data-stream.md, "Order Expiry Reason").
-pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
+pub(crate) const fn expiry_reason(order: &Order) -> Option<&'static str> {
     let Some(reason) = order.close_reason else { return None };
     match reason {
         CloseReason::ImmediateOrCancel => Some("UNFILLED_IOC_QUANTITY_EXPIRED"),
@@ -67,7 +67,7 @@ const fn reject_reason(order: &Order) -> &'static str {
 }
 
 /// Answer to a new order. `fills`: this command's fills of the order.
-pub fn new_order(
+pub(crate) fn new_order(
     json: &mut Json,
     symbol: &Symbol,
     order: &Order,
@@ -181,7 +181,12 @@ fn peg(json: &mut Json, order: &Order, [kind, offset, level, price]: [&str; 4]) 
 }
 
 /// Answer to a cancel. `client_order_id`: of the cancel.
-pub fn canceled(json: &mut Json, symbol: &Symbol, order: &Order, client_order_id: &ClientOrderId) {
+pub(crate) fn canceled(
+    json: &mut Json,
+    symbol: &Symbol,
+    order: &Order,
+    client_order_id: &ClientOrderId,
+) {
     json.inline_field("symbol", symbol);
     json.inline_field("origClientOrderId", &order.client_order_id);
     json.number_field("orderId", order.id.0);
@@ -194,7 +199,7 @@ pub fn canceled(json: &mut Json, symbol: &Symbol, order: &Order, client_order_id
 }
 
 /// An order as queries show it.
-pub fn order(json: &mut Json, symbol: &str, order: &Order) {
+pub(crate) fn order(json: &mut Json, symbol: &str, order: &Order) {
     json.text_field("symbol", symbol);
     json.number_field("orderId", order.id.0);
     list_field(json, "orderListId", order.list);
@@ -212,7 +217,7 @@ pub fn order(json: &mut Json, symbol: &str, order: &Order) {
 }
 
 /// Answer to an amend.
-pub fn amended(
+pub(crate) fn amended(
     json: &mut Json,
     symbol: &str,
     order: &Order,
@@ -246,7 +251,7 @@ pub fn amended(
 }
 
 /// One of `myTrades`; the commission is of this asset.
-pub fn fill(json: &mut Json, symbol: &str, fill: &Fill, asset: &str) {
+pub(crate) fn fill(json: &mut Json, symbol: &str, fill: &Fill, asset: &str) {
     json.text_field("symbol", symbol);
     json.number_field("id", fill.trade.0);
     json.number_field("orderId", fill.order.0);
@@ -264,7 +269,7 @@ pub fn fill(json: &mut Json, symbol: &str, fill: &Fill, asset: &str) {
 
 /// What happened to an order, for its owner.
 #[derive(Debug, Clone, Copy)]
-pub struct Execution<'a> {
+pub(crate) struct Execution<'a> {
     pub order: &'a Order,
     pub execution: ExecutionId,
     /// `x`: NEW, CANCELED, REPLACED, REJECTED, TRADE, EXPIRED, TRADE_PREVENTION.
@@ -289,7 +294,7 @@ impl Execution<'_> {
 }
 
 /// `executionReport`.
-pub fn execution(
+pub(crate) fn execution(
     json: &mut Json,
     report: &Execution<'_>,
     instrument: &Instrument,
@@ -395,12 +400,12 @@ fn prevented_fields(
 }
 
 /// The mode that a prevented match had, where the order itself says another one.
-pub fn effective_mode(prevention: &MatchPrevented, order: &Order) -> Option<StpMode> {
+pub(crate) fn effective_mode(prevention: &MatchPrevented, order: &Order) -> Option<StpMode> {
     (prevention.mode != order.stp_mode).then_some(prevention.mode)
 }
 
 /// The trade group of a prevented match; -1: the account is in none (stp_faq.md).
-pub const fn group_of(prevention: &MatchPrevented) -> i64 {
+pub(crate) const fn group_of(prevention: &MatchPrevented) -> i64 {
     match prevention.trade_group {
         0 => -1,
         group => group as i64,
@@ -408,7 +413,7 @@ pub const fn group_of(prevention: &MatchPrevented) -> i64 {
 }
 
 /// `outboundAccountPosition` over some of an account's assets.
-pub fn account_position(
+pub(crate) fn account_position(
     json: &mut Json,
     account: &Account,
     assets: &[protocol::AssetId],
@@ -431,7 +436,7 @@ pub fn account_position(
 }
 
 /// `balanceUpdate` of a deposit or withdrawal; `delta` is signed.
-pub fn balance_update(json: &mut Json, asset: &str, delta: Amount, stamp: Stamp) {
+pub(crate) fn balance_update(json: &mut Json, asset: &str, delta: Amount, stamp: Stamp) {
     json.text_field("e", "balanceUpdate");
     json.time_field("E", stamp);
     json.text_field("a", asset);
@@ -440,13 +445,13 @@ pub fn balance_update(json: &mut Json, asset: &str, delta: Amount, stamp: Stamp)
 }
 
 /// `eventStreamTerminated`.
-pub fn stream_terminated(json: &mut Json, stamp: Stamp) {
+pub(crate) fn stream_terminated(json: &mut Json, stamp: Stamp) {
     json.text_field("e", "eventStreamTerminated");
     json.time_field("E", stamp);
 }
 
 /// `serverShutdown`. `T` is when the connection ends: it is told at that moment.
-pub fn server_shutdown(json: &mut Json, stamp: Stamp) {
+pub(crate) fn server_shutdown(json: &mut Json, stamp: Stamp) {
     json.text_field("e", "serverShutdown");
     json.time_field("E", stamp);
     json.time_field("T", stamp);

@@ -7,7 +7,7 @@ use protocol::event::OrderClosed;
 
 /// The id of a cancel: the one that was sent, else one made of the command's number, so that every
 /// gateway says the same before and after a restart. All that one command canceled shares it.
-pub fn cancel_id(closed: &OrderClosed, sequence: Sequence) -> ClientOrderId {
+pub(crate) fn cancel_id(closed: &OrderClosed, sequence: Sequence) -> ClientOrderId {
     match closed.cancel_client_order_id.is_empty() {
         false => closed.cancel_client_order_id,
         true => id_from(sequence.0 ^ CANCEL_MARK, sequence.0),

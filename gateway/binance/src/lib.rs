@@ -7,45 +7,49 @@
 //!                                                             └────→ streams, users → outbox
 //! ```
 
-pub mod answers;
+mod answers;
 mod clock;
-pub mod console;
+mod console;
+#[cfg(test)]
+mod document;
 pub mod endpoint;
-pub mod executions;
-pub mod feeds;
-pub mod ids;
-pub mod life;
-pub mod listen_keys;
-pub mod market;
+mod executions;
+mod feeds;
+mod ids;
+mod life;
+mod listen_keys;
+mod market;
 pub mod params;
 pub mod past;
 mod payer;
 pub mod payload;
 mod refusal;
-pub mod reply;
+mod reply;
 pub mod request;
 pub mod rest;
 pub mod routes;
-pub mod rows;
+mod rows;
 pub mod socket_api;
 pub mod streams;
-pub mod trading;
-pub mod users;
-pub mod waiting;
+#[cfg(test)]
+mod testing;
+mod trading;
+mod users;
+mod waiting;
 
 use std::cell::Cell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use gateway_core::desk::{Dialect, Host, Views};
+use gateway_core::latency::{Told, Wanted};
+use gateway_core::options::Options;
+use gateway_core::wire::outbox::Outbox;
 use marketdata::FeedSource;
 use protocol::command::ClientOrderId;
 use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 
-use crate::desk::{Dialect, Host, Views};
-use crate::latency::{Told, Wanted};
-use crate::options::Options;
-use crate::wire::outbox::Outbox;
 use console::Console;
 use streams::Streams;
 use users::Users;
@@ -61,8 +65,8 @@ pub struct Binance {
     ids: Cell<(u64, u64)>,
 }
 
-pub type Desk = crate::desk::Desk<Binance>;
-pub type Gateway = crate::gateway::Gateway<Binance>;
+pub type Desk = gateway_core::desk::Desk<Binance>;
+pub type Gateway = gateway_core::gateway::Gateway<Binance>;
 
 impl Binance {
     /// Errors: no randomness for the ids it draws.

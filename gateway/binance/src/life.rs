@@ -3,21 +3,21 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::Untold;
+use gateway_core::error::ApiError;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
 use super::Desk;
 use super::console::name_of;
 use super::endpoint::{Apart, Call};
-use crate::desk::Untold;
-use crate::error::ApiError;
 
 /// What it costs: it reads more than any other request.
-pub const LIFE_WEIGHT: u32 = 20;
+pub(crate) const LIFE_WEIGHT: u32 = 20;
 
 /// Whoever holds the permit may have the log read.
 #[derive(Debug)]
-pub struct Turn(Arc<Semaphore>);
+pub(crate) struct Turn(Arc<Semaphore>);
 
 impl Default for Turn {
     fn default() -> Turn {
@@ -28,7 +28,7 @@ impl Default for Turn {
 /// Reads the log for an order's owner.
 ///
 /// Errors: no order is named, or the log is being read for somebody else.
-pub fn tell(desk: &Desk, call: &Call<'_>) -> Result<Apart, ApiError> {
+pub(crate) fn tell(desk: &Desk, call: &Call<'_>) -> Result<Apart, ApiError> {
     let id = call.params.integer("orderId")?.map(|id| id.to_string());
     let name = super::trading::client_order_id(call.params, "origClientOrderId")?;
     let order = id.or(name.map(|name| format!("id:{name}")));

@@ -4,6 +4,10 @@
 use std::sync::Arc;
 
 use axum::http::Method;
+use gateway_core::desk::Host;
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::wire::outbox::Outbox;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 use protocol::ids::MINUTE_NS;
@@ -11,10 +15,6 @@ use protocol::ids::MINUTE_NS;
 use super::Desk;
 use super::streams::{Name, Request};
 use super::users::{Filter, Listener, Users, Wrap};
-use crate::desk::Host;
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
-use crate::wire::outbox::Outbox;
 
 /// A key lives this long after it was made or asked to live on.
 const LIFE_NS: u64 = 60 * MINUTE_NS;
@@ -25,49 +25,47 @@ fn unknown() -> ApiError {
     ApiError::new(-1125, "This listenKey does not exist.")
 }
 
-impl Desk {
-    /// `POST`, `PUT` and `DELETE userDataStream`: an API key is enough, nothing is signed.
-    pub fn listen_key(
-        &mut self,
-        verb: &Method,
-        key: Option<&str>,
-        listen_key: Option<&str>,
-    ) -> Result<String, ApiError> {
-        let key = key.and_then(|key| ApiKey::new(key).ok());
-        let key = key.ok_or_else(|| ApiError::new(-2014, "API-key format invalid."))?;
-        let known = self.views.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
-        if !known.may(key_permission::USER_DATA) {
-            return Err(ApiError::key());
-        }
-        let (account, now) = (known.account, self.link.now());
-        let ends = Stamp(now.0.saturating_add(LIFE_NS));
-        self.dialect.users.end_listen_keys(now);
-        let keys = &mut self.dialect.users.listen_keys;
-        if *verb == Method::POST {
-            // Asking again gives the same key and a new hour.
-            let own = keys.iter_mut().find(|(_, it)| it.0 == account && it.1 == key);
-            if let Some((listen_key, entry)) = own {
-                entry.2 = ends;
-                return Ok(shown(listen_key));
-            }
-            if keys.len() >= KEYS_MAX {
-                return Err(ApiError::busy());
-            }
-            let listen_key = draw_listen_key(self.views.host.as_ref())?;
-            let text = shown(&listen_key);
-            self.dialect.users.listen_keys.insert(listen_key, (account, key, ends));
-            return Ok(text);
-        }
-        let listen_key = listen_key.ok_or_else(|| ApiError::mandatory("listenKey"))?;
-        let entry = keys.get_mut(listen_key).filter(|it| it.0 == account).ok_or_else(unknown)?;
-        if *verb == Method::PUT {
-            entry.2 = ends;
-        } else {
-            keys.remove(listen_key);
-            self.dialect.users.listen_key_ended(listen_key, now);
-        }
-        Ok("{}".to_owned())
+/// `POST`, `PUT` and `DELETE userDataStream`: an API key is enough, nothing is signed.
+pub(crate) fn listen_key(
+    desk: &mut Desk,
+    verb: &Method,
+    key: Option<&str>,
+    listen_key: Option<&str>,
+) -> Result<String, ApiError> {
+    let key = key.and_then(|key| ApiKey::new(key).ok());
+    let key = key.ok_or_else(|| ApiError::new(-2014, "API-key format invalid."))?;
+    let known = desk.views.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
+    if !known.may(key_permission::USER_DATA) {
+        return Err(ApiError::key());
     }
+    let (account, now) = (known.account, desk.link.now());
+    let ends = Stamp(now.0.saturating_add(LIFE_NS));
+    desk.dialect.users.end_listen_keys(now);
+    let keys = &mut desk.dialect.users.listen_keys;
+    if *verb == Method::POST {
+        // Asking again gives the same key and a new hour.
+        let own = keys.iter_mut().find(|(_, it)| it.0 == account && it.1 == key);
+        if let Some((listen_key, entry)) = own {
+            entry.2 = ends;
+            return Ok(shown(listen_key));
+        }
+        if keys.len() >= KEYS_MAX {
+            return Err(ApiError::busy());
+        }
+        let listen_key = draw_listen_key(desk.views.host.as_ref())?;
+        let text = shown(&listen_key);
+        desk.dialect.users.listen_keys.insert(listen_key, (account, key, ends));
+        return Ok(text);
+    }
+    let listen_key = listen_key.ok_or_else(|| ApiError::mandatory("listenKey"))?;
+    let entry = keys.get_mut(listen_key).filter(|it| it.0 == account).ok_or_else(unknown)?;
+    if *verb == Method::PUT {
+        entry.2 = ends;
+    } else {
+        keys.remove(listen_key);
+        desk.dialect.users.listen_key_ended(listen_key, now);
+    }
+    Ok("{}".to_owned())
 }
 
 impl Users {
@@ -87,7 +85,7 @@ fn shown(listen_key: &str) -> String {
 }
 
 /// A connection of streams: names among them that are listen keys bring an account's events.
-pub struct Subscriber {
+pub(crate) struct Subscriber {
     pub outbox: Arc<Outbox>,
     /// Number of the connection.
     pub connection: u64,
@@ -96,7 +94,7 @@ pub struct Subscriber {
 
 impl Subscriber {
     /// Listens to the accounts whose listen keys are among the names.
-    pub fn join(&self, desk: &mut Desk, names: &[Name], is_combined: bool) {
+    pub(crate) fn join(&self, desk: &mut Desk, names: &[Name], is_combined: bool) {
         let now = desk.link.now();
         for name in names {
             let Some((account, key, ends)) =
@@ -121,7 +119,7 @@ impl Subscriber {
     }
 
     /// Follows a message of the client that the streams have carried out.
-    pub fn follow(&self, desk: &mut Desk, request: &Request, is_combined: bool) {
+    pub(crate) fn follow(&self, desk: &mut Desk, request: &Request, is_combined: bool) {
         match request {
             Request::Subscribe(names) => self.join(desk, names, is_combined),
             Request::Unsubscribe(names) => {
@@ -136,7 +134,7 @@ impl Subscriber {
         }
     }
 
-    pub fn disconnect(&self, desk: &mut Desk) {
+    pub(crate) fn disconnect(&self, desk: &mut Desk) {
         desk.dialect.users.disconnected(self.connection);
     }
 }

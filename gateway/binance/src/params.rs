@@ -4,14 +4,13 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use gateway_core::error::ApiError;
+use gateway_core::scan::Scanner;
+use gateway_core::wire::STAND_IN;
+use gateway_core::wire::http::decode;
 use protocol::{DecimalError, Price, Quantity, number::parse_decimal};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
-
-use crate::error::ApiError;
-use crate::scan::Scanner;
-use crate::wire::STAND_IN;
-use crate::wire::http::decode;
 
 /// More parameters than any request of the venue has.
 pub const PARAMS_MAX: usize = 64;

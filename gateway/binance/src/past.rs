@@ -3,15 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use gateway_core::desk::Past;
+use gateway_core::desk::limits::Used;
+use gateway_core::desk::link::{Moment, Page};
+use gateway_core::error::ApiError;
 use protocol::Stamp;
 
 use super::Desk;
 use super::endpoint::Call;
 use super::reply::{Answer, Reply};
-use crate::desk::limits::Used;
-use crate::desk::link::{Moment, Page};
-use crate::desk::{Past, Unread};
-use crate::error::ApiError;
 
 /// What a question about history comes to.
 pub enum Told {
@@ -26,21 +26,6 @@ pub type Older = Box<dyn FnOnce(&mut dyn Past) -> Result<String, ApiError> + Sen
 
 /// Answers a question about history.
 pub type Recall = fn(&Desk, &Call<'_>) -> Result<Told, ApiError>;
-
-impl From<Unread> for ApiError {
-    fn from(why: Unread) -> ApiError {
-        match why {
-            Unread::Busy => ApiError::busy(),
-            Unread::Behind => ApiError::new(
-                -1008,
-                "The history up to this moment is still being written. Please try again in a moment.",
-            ),
-            Unread::Unreadable(why) => {
-                ApiError::new(-1000, format!("The history cannot be read: {why}")).with_status(500)
-            }
-        }
-    }
-}
 
 /// Answers now or later, by the reply.
 pub(super) fn answer(desk: &Desk, told: Result<Told, ApiError>, reply: Reply, used: Used) {

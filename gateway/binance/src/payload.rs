@@ -1,6 +1,9 @@
 //! Which bytes a request signs (rest-api.md and web-socket-api.md, "SIGNED").
 
-use crate::desk::signature::hex_byte;
+use gateway_core::desk::signature::hex_byte;
+
+#[cfg(test)]
+mod tests;
 
 /// Name of the parameter that carries the signature.
 pub const SIGNATURE: &str = "signature";

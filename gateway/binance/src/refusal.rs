@@ -1,9 +1,7 @@
-//! What the engine and the rate limits refuse, in Binance's words.
+//! What the engine refuses, in Binance's words.
 
-use protocol::{MILLISECOND_NS, OrderKind, RateLimitKind, RejectReason};
-
-use crate::desk::limits::{RateLimitStatus, TooMany, TooManyOrders};
-use crate::error::ApiError;
+use gateway_core::error::ApiError;
+use protocol::{OrderKind, RejectReason};
 
 /// Which request was refused: the same reason has another code on a cancel than on a new order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -179,51 +177,8 @@ const fn kind_not_allowed(kind: OrderKind) -> &'static str {
     }
 }
 
-impl From<TooMany> for ApiError {
-    fn from(error: TooMany) -> ApiError {
-        let RateLimitStatus { kind, interval, interval_count, limit, .. } = error.hit;
-        let text = match (error.ban_until, kind) {
-            (Some(until), _) => format!(
-                "Way too much request weight used; IP banned until {}. \
-                 Please use WebSocket Streams for live updates to avoid bans.",
-                until.0 / MILLISECOND_NS
-            ),
-            (None, RateLimitKind::RequestWeight) => format!(
-                "Too much request weight used; current limit is {limit} request weight per \
-                 {interval_count} {interval}. Please use WebSocket Streams for live updates to \
-                 avoid polling the API."
-            ),
-            (None, RateLimitKind::RawRequests | RateLimitKind::Orders) => format!(
-                "Too many requests; current limit is {limit} requests per {interval_count} \
-                 {interval}. Please use WebSocket Streams for live updates to avoid polling the \
-                 API."
-            ),
-        };
-        let status = if error.ban_until.is_some() { 418 } else { 429 };
-        let (now, retry) = (error.now.0 / MILLISECOND_NS, error.retry_at.0 / MILLISECOND_NS);
-        let data = format!("{{\"serverTime\":{now},\"retryAfter\":{retry}}}");
-        let mut refused = ApiError::new(-1003, text).with_status(status).with_data(data);
-        refused.retry_after = Some(error.retry_after_seconds);
-        refused
-    }
-}
-
-impl From<TooManyOrders> for ApiError {
-    fn from(error: TooManyOrders) -> ApiError {
-        let TooManyOrders { limit, interval, interval_count, .. } = error;
-        let text = format!(
-            "Too many orders placed without trading; current limit is {limit} non-trading orders per \
-             {interval_count} {interval}. Unable to place new orders until trades occur or window resets."
-        );
-        let mut refused = ApiError::new(-1015, text).with_status(429);
-        refused.retry_after = Some(error.retry_after_seconds);
-        refused
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use protocol::{RateLimitInterval, SECOND_NS, Stamp};
 
     use super::*;
 
@@ -235,48 +190,5 @@ mod tests {
                 assert_eq!((error.code, &*error.message), (code, "Unknown order sent."));
             }
         }
-    }
-
-    #[test]
-    fn limits_are_refused_in_the_words_of_binance() {
-        let hit = |kind, interval_count, limit| RateLimitStatus {
-            kind,
-            interval: RateLimitInterval::Minute,
-            interval_count,
-            limit,
-            count: limit + 1,
-        };
-        let too_many = |hit, ban_until| TooMany {
-            hit,
-            now: Stamp(0),
-            retry_at: Stamp(60 * SECOND_NS),
-            retry_after_seconds: 60,
-            ban_until,
-        };
-        let weight = hit(RateLimitKind::RequestWeight, 1, 6_000);
-        let error = ApiError::from(too_many(weight, None));
-        let text = "Too much request weight used; current limit is 6000 request weight per 1 MINUTE. \
-                    Please use WebSocket Streams for live updates to avoid polling the API.";
-        assert_eq!((error.status, error.code, &*error.message), (429, -1003, text));
-        assert_eq!(error.data.unwrap(), "{\"serverTime\":0,\"retryAfter\":60000}");
-        let error = ApiError::from(too_many(weight, Some(Stamp(120 * SECOND_NS))));
-        let text = "Way too much request weight used; IP banned until 120000. \
-                    Please use WebSocket Streams for live updates to avoid bans.";
-        assert_eq!((error.status, &*error.message), (418, text));
-        let requests = hit(RateLimitKind::RawRequests, 5, 1);
-        let text = "Too many requests; current limit is 1 requests per 5 MINUTE. \
-                    Please use WebSocket Streams for live updates to avoid polling the API.";
-        assert_eq!(ApiError::from(too_many(requests, None)).message, text);
-        let orders = TooManyOrders {
-            limit: 3,
-            interval: RateLimitInterval::Second,
-            interval_count: 10,
-            retry_at: Stamp(20 * SECOND_NS),
-            retry_after_seconds: 7,
-        };
-        let error = ApiError::from(orders);
-        let text = "Too many orders placed without trading; current limit is 3 non-trading orders per \
-                    10 SECOND. Unable to place new orders until trades occur or window resets.";
-        assert_eq!((error.code, &*error.message, error.retry_after), (-1015, text, Some(7)));
     }
 }

@@ -1,12 +1,11 @@
 //! Answers, and the two ways on which they go.
 
+use gateway_core::desk::limits::{RateLimitStatus, Used};
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::latency::Measured;
+use gateway_core::wire::outbox::Unanswered;
 use tokio::sync::oneshot;
-
-use crate::desk::limits::{RateLimitStatus, Used};
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
-use crate::latency::Measured;
-use crate::wire::outbox::Unanswered;
 
 /// The answer to a request, whichever way it came.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,7 +16,7 @@ pub struct Answer {
 }
 
 /// The id of a request as it is echoed: JSON, a short text or a number.
-pub type RequestId = protocol::Text<160>;
+pub(crate) type RequestId = protocol::Text<160>;
 
 /// Where an answer goes.
 #[derive(Debug)]
@@ -53,7 +52,7 @@ const ANSWER_ROOM: usize = 96;
 const LIMIT_ROOM: usize = 104;
 
 /// An answer in the form of the WebSocket API.
-pub fn socket_answer(id: &str, answer: &Answer, with_limits: bool) -> Json {
+pub(crate) fn socket_answer(id: &str, answer: &Answer, with_limits: bool) -> Json {
     let result_length = answer.result.as_ref().map_or(0, String::len);
     let limits_length = if with_limits { LIMIT_ROOM * answer.used.iter().count() } else { 0 };
     let room = ANSWER_ROOM + id.len() + result_length + limits_length;
@@ -78,7 +77,7 @@ pub fn socket_answer(id: &str, answer: &Answer, with_limits: bool) -> Json {
 }
 
 /// The items of `rateLimits`.
-pub fn limits<'a>(json: &mut Json, limits: impl Iterator<Item = &'a RateLimitStatus>) {
+pub(crate) fn limits<'a>(json: &mut Json, limits: impl Iterator<Item = &'a RateLimitStatus>) {
     for limit in limits {
         json.object(|json| {
             json.text_field("rateLimitType", limit.kind.as_str());

@@ -10,6 +10,14 @@ use std::sync::OnceLock;
 use std::time::Instant;
 
 use axum::http::Method;
+use gateway_core::desk::Sender;
+use gateway_core::desk::limits::{ClientId, Statuses, Used, Visitor};
+use gateway_core::desk::refusals::Asked;
+use gateway_core::desk::signature::Verifiers;
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::options::Time;
+use gateway_core::wire::conduct::TURN;
 use protocol::command::{ApiKey, key_permission};
 use protocol::ids::{MILLISECOND_NS, SECOND_NS};
 use protocol::{AccountId, Stamp, number::parse_decimal};
@@ -25,14 +33,6 @@ use super::reply::{Answer, Reply};
 use super::rows::Rows;
 use super::waiting::Waiting;
 use super::{feeds, market, trading};
-use crate::desk::Sender;
-use crate::desk::limits::{ClientId, Statuses, Used, Visitor};
-use crate::desk::refusals::Asked;
-use crate::desk::signature::Verifiers;
-use crate::error::ApiError;
-use crate::json::TimeUnit;
-use crate::options::Time;
-use crate::wire::conduct::TURN;
 use accounts::Key;
 
 /// `recvWindow` in counts of 10^-8 ms, as it is parsed: default and maximum.
@@ -473,7 +473,7 @@ const fn of_session(
         security,
         mandatory,
         optional,
-        weight: crate::binance::endpoint::weight::<2>,
+        weight: crate::endpoint::weight::<2>,
         run: Run::Query(|_, _| Ok(String::new())),
     }
 }

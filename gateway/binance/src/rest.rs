@@ -8,26 +8,26 @@ use axum::extract::Request as HttpRequest;
 use axum::http::header::ACCEPT;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
+use gateway_core::desk::limits::{ClientId, RateLimitStatus, Used, Visitor};
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::wire::conduct::{Conduct, Fault, TURN};
+use gateway_core::wire::http::{empty, json, refused, whole_body, with_cors};
+use gateway_core::wire::listener::Peer;
 use protocol::{ApiKey, RateLimitKind};
 use tokio::sync::oneshot;
 use tokio::time::{Duration, Instant};
 
-use crate::wire::http::{empty, json, refused, whole_body, with_cors};
-
 use super::Desk;
 use super::Gateway;
 use super::endpoint::Security;
+use super::listen_keys;
 use super::market::neighbours;
 use super::params::Params;
 use super::payload::payload_of_rest;
 use super::reply::{Answer, Reply};
 use super::request::{Credentials, Ran, Request, of_rest};
 use super::rows::Rows;
-use crate::desk::limits::{ClientId, RateLimitStatus, Used, Visitor};
-use crate::error::ApiError;
-use crate::json::TimeUnit;
-use crate::wire::conduct::{Conduct, Fault, TURN};
-use crate::wire::listener::Peer;
 
 const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
@@ -114,7 +114,7 @@ impl Come<'_> {
     async fn run(
         &self,
         gateway: &Arc<Gateway>,
-        endpoint: &'static crate::binance::endpoint::Endpoint,
+        endpoint: &'static crate::endpoint::Endpoint,
         params: &Params<'_>,
         body: &str,
     ) -> Response {
@@ -240,7 +240,7 @@ impl Come<'_> {
         let result = Params::of_rest(self.query, body).and_then(|params| {
             let mut desk = gateway.desk();
             self.charge(&mut desk)?;
-            desk.listen_key(self.method, self.key(), params.get("listenKey"))
+            listen_keys::listen_key(&mut desk, self.method, self.key(), params.get("listenKey"))
         });
         match result {
             Ok(body) => json(StatusCode::OK, body),

@@ -8,18 +8,18 @@ use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
+use gateway_core::desk::limits::ClientId;
+use gateway_core::error::ApiError;
+use gateway_core::gateway::Admitted;
+use gateway_core::json::TimeUnit;
+use gateway_core::wire::http::{decode, refused, with_cors};
+use gateway_core::wire::listener::Peer;
+use gateway_core::wire::origin::{check_operator, check_visitor};
+use gateway_core::wire::websocket::Asked;
+use gateway_core::wire::websocket::codec::Codec;
 
 use super::socket_api::{self, CONNECT_WEIGHT, Opened};
 use super::{Gateway, rest, streams};
-use crate::desk::limits::ClientId;
-use crate::error::ApiError;
-use crate::gateway::Admitted;
-use crate::json::TimeUnit;
-use crate::wire::http::{decode, refused, with_cors};
-use crate::wire::listener::Peer;
-use crate::wire::origin::{check_operator, check_visitor};
-use crate::wire::websocket::Asked;
-use crate::wire::websocket::codec::Codec;
 
 /// What is read from a socket at once: requests come in crowds, controls of streams do not. After so
 /// much others have their turn.

@@ -3,10 +3,9 @@
 use std::time::{Duration, Instant};
 use std::vec::IntoIter;
 
+use gateway_core::json::{Json, TimeUnit};
 use marketdata::{Instrument, Market};
 use protocol::InstrumentId;
-
-use crate::json::{Json, TimeUnit};
 
 /// Writes the fields of one row.
 type Row = Box<dyn Fn(&mut Json, &Instrument) + Send>;

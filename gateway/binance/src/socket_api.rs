@@ -6,6 +6,17 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use gateway_core::desk::disconnect::Protection;
+use gateway_core::desk::limits::{ClientId, Used, Visitor};
+use gateway_core::error::ApiError;
+use gateway_core::gateway::Admitted;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::scan::Scanner;
+use gateway_core::wire::conduct::{Conduct, Fault, TURN};
+use gateway_core::wire::outbox::{Close, Outbox, Unanswered};
+use gateway_core::wire::socket::{Ended, Heard, Life, converse, farewell};
+use gateway_core::wire::websocket::ClientSocket;
+use gateway_core::wire::websocket::codec::{Codec, Message, Unreadable};
 use protocol::{ApiKey, Stamp};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -25,18 +36,7 @@ use super::request::{
 };
 use super::rows::Rows;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrap};
-use super::{clock, console};
-use crate::desk::disconnect::Protection;
-use crate::desk::limits::{ClientId, Used, Visitor};
-use crate::error::ApiError;
-use crate::gateway::Admitted;
-use crate::json::{Json, TimeUnit};
-use crate::scan::Scanner;
-use crate::wire::conduct::{Conduct, Fault, TURN};
-use crate::wire::outbox::{Close, Outbox, Unanswered};
-use crate::wire::socket::{Ended, Heard, Life, converse, farewell};
-use crate::wire::websocket::ClientSocket;
-use crate::wire::websocket::codec::{Codec, Message, Unreadable};
+use super::{clock, console, listen_keys};
 
 /// With this much to write a turn ends.
 const BATCH_BYTES: usize = 1 << 20;
@@ -469,7 +469,7 @@ impl Session<'_> {
                 self.logged_on = Some((caller, now));
                 Ok(self.status(desk))
             }
-            "clock.status" => crate::mirror::clock(desk.views.host.as_ref()),
+            "clock.status" => gateway_core::mirror::clock(desk.views.host.as_ref()),
             "session.status" => Ok(self.status(desk)),
             "session.logout" => {
                 self.logged_on = None;
@@ -513,7 +513,7 @@ impl Session<'_> {
                     "userDataStream.ping" => axum::http::Method::PUT,
                     _ => axum::http::Method::DELETE,
                 };
-                desk.listen_key(&verb, credentials.key, params.get("listenKey"))
+                listen_keys::listen_key(desk, &verb, credentials.key, params.get("listenKey"))
             }
             _ => Err(ApiError::new(-1020, "This operation is not supported.")),
         }

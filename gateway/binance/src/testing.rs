@@ -2,82 +2,24 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::{Dialect, Views, tell};
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::options::{Options, OutboxLimits};
+use gateway_core::testing::wire::drain;
+pub(crate) use gateway_core::testing::{ALICE, INSTRUMENT, NOW};
+use gateway_core::testing::{FakeLink, Nobody};
+use gateway_core::wire::outbox::Outbox;
 use protocol::command::{AccountName, OrderRequest, OrderTerms, account_permission};
 use protocol::event::*;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::*;
 use serde_json::Value;
 
-use crate::binance::answers::Facts;
-use crate::binance::users::{Filter, Listener, Wrap};
-use crate::binance::waiting::Expect;
-use crate::binance::{Binance, Desk};
-use crate::desk::link::Seer;
-use crate::desk::{Broken, Dialect, Full, Host, Link, NodeState, Polled, Untold, Views, tell};
-use crate::error::ApiError;
-use crate::json::TimeUnit;
-use crate::options::{Options, OutboxLimits};
-use crate::wire::outbox::Outbox;
-
-pub(crate) const ALICE: AccountId = AccountId(1);
-/// LTCBTC, the symbol of most examples.
-pub(crate) const INSTRUMENT: InstrumentId = InstrumentId(1);
-/// The time of the example of an OCO in rest-api.md.
-pub(crate) const NOW: Stamp = Stamp(1_710_485_608_839_000_000);
-
-/// A node that does nothing.
-struct Nobody;
-
-impl Host for Nobody {
-    fn seal(&self, _: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
-        Ok(secret.to_vec())
-    }
-
-    fn unseal(&self, _: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String> {
-        Ok(sealed.to_vec())
-    }
-
-    fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
-        buffer.fill(7);
-        Ok(())
-    }
-
-    fn explain(&self, _: &str) -> Result<String, Untold> {
-        Err(Untold::Unreadable("no log".to_owned()))
-    }
-
-    fn request_snapshot(&self) {}
-
-    fn is_stalled(&self) -> bool {
-        false
-    }
-
-    fn node(&self) -> NodeState {
-        NodeState::default()
-    }
-}
-
-impl Link for Nobody {
-    fn send(&mut self, _: Command) -> Result<(), Full> {
-        Ok(())
-    }
-
-    fn poll(&mut self, _: usize, _: &mut Seer<'_>) -> Result<Polled, Broken> {
-        Ok(Polled::Nothing)
-    }
-
-    fn has_news(&self) -> bool {
-        false
-    }
-
-    fn origin(&self) -> Origin {
-        Origin::default()
-    }
-
-    fn now(&self) -> Stamp {
-        NOW
-    }
-}
+use crate::answers::Facts;
+use crate::users::{Filter, Listener, Wrap};
+use crate::waiting::Expect;
+use crate::{Binance, Desk};
 
 pub(crate) fn text<const N: usize>(text: &str) -> Text<N> {
     Text::new(text).unwrap()
@@ -199,12 +141,12 @@ impl Venue {
         self.binance.settle(&self.views);
         self.views.settle();
         let mut messages = Vec::new();
-        self.outbox.drain(&mut messages);
+        drain(&self.outbox, &mut messages);
         messages.iter().map(|it| serde_json::from_str(it).unwrap()).collect()
     }
 
     pub(crate) fn desk(self) -> Desk {
-        Desk::new(Box::new(Nobody), self.views, self.binance, Options::default())
+        Desk::new(Box::new(FakeLink::default()), self.views, self.binance, Options::default())
     }
 }
 

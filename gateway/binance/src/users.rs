@@ -4,12 +4,16 @@ mod filter;
 #[cfg(test)]
 mod tests;
 
-pub use filter::Filter;
+pub(crate) use filter::Filter;
 
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::latency::{Figures, report};
+use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::Market;
 use protocol::command::{ClientOrderId, key_permission};
 use protocol::event::{OrderClosed, OrderFilled};
@@ -22,16 +26,12 @@ use rustc_hash::FxHashMap;
 use super::executions::{self, Execution, ListStatus};
 use super::ids::cancel_id;
 use super::streams::combined_parts;
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
-use crate::latency::{Figures, report};
-use crate::wire::outbox::{Close, Outbox};
 use accounts::{Accounts, Key, Order, OrderList};
 use filter::About;
 
 /// Open subscriptions of one connection, and those it may open in its life.
-pub const SUBSCRIPTIONS_MAX: usize = 1_000;
-pub const SUBSCRIPTION_ID_MAX: u32 = 65_535;
+pub(crate) const SUBSCRIPTIONS_MAX: usize = 1_000;
+pub(crate) const SUBSCRIPTION_ID_MAX: u32 = 65_535;
 
 /// How events are wrapped.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,16 +1,16 @@
 //! Requests whose command is on its way: what they expect of it, and how they are answered when it was
 //! executed.
 
+use gateway_core::desk::limits::{ClientId, Used};
+use gateway_core::desk::refusals::{Asked, Refusal};
+use gateway_core::desk::{Executed, Failure, Question, Views};
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
 use protocol::{AccountId, CommandPart, Event, InstrumentId, OrderKind, Stamp};
 
 use super::answers::Facts;
 use super::executions::ResponseKind;
 use super::reply::{Answer, Reply};
-use crate::desk::limits::{ClientId, Used};
-use crate::desk::refusals::{Asked, Refusal};
-use crate::desk::{Executed, Failure, Question, Views};
-use crate::error::ApiError;
-use crate::json::TimeUnit;
 
 /// What a request expects of its command.
 #[derive(Debug, Clone)]
@@ -92,11 +92,11 @@ impl Expect {
 }
 
 /// What an amend costs.
-pub const AMEND_WEIGHT: u32 = 4;
+pub(crate) const AMEND_WEIGHT: u32 = 4;
 
 /// A request whose command is on its way.
 #[derive(Debug)]
-pub struct Waiting {
+pub(crate) struct Waiting {
     pub reply: Reply,
     pub expect: Expect,
     /// For whoever looks for refusals.

@@ -9,7 +9,7 @@ use crate::error::ApiError;
 use crate::exchange_info::shape::decimal_text;
 use crate::json::{Json, TimeUnit};
 
-pub(crate) fn write_fidelity(json: &mut Json, it: &Fidelity) {
+pub fn write_fidelity(json: &mut Json, it: &Fidelity) {
     json.text_field("symbol", it.symbol.as_str());
     json.text_field("source", &it.source);
     json.word_field("book", it.book);
@@ -46,7 +46,7 @@ fn write_difference(json: &mut Json, it: Difference) {
     json.number_field("ms", it.lasted_ns / MILLISECOND_NS);
 }
 
-pub(crate) fn write_policy(json: &mut Json, it: &MirrorPolicy) {
+pub fn write_policy(json: &mut Json, it: &MirrorPolicy) {
     json.word_field("impact", it.impact.as_str());
     json.number_field("impactMs", it.impact_ms);
     json.word_field("queue", it.queue.as_str());
@@ -56,13 +56,13 @@ pub(crate) fn write_policy(json: &mut Json, it: &MirrorPolicy) {
 }
 
 /// Where the clock stands. Errors: it is the machine's.
-pub(crate) fn clock(host: &dyn Host) -> Result<String, ApiError> {
+pub fn clock(host: &dyn Host) -> Result<String, ApiError> {
     let text = "the clock is the machine's: only that of `outcry serve --market` can be moved";
     moved(Ok(host.clock().ok_or_else(|| ApiError::new(-1000, text).with_status(404))?))
 }
 
 /// What the clock has answered.
-pub(crate) fn moved(answer: Result<ClockState, String>) -> Result<String, ApiError> {
+pub fn moved(answer: Result<ClockState, String>) -> Result<String, ApiError> {
     let it = answer.map_err(|why| ApiError::new(-1000, why).with_status(409))?;
     Ok(Json::of(TimeUnit::Millisecond, |json| {
         json.time_field("time", it.time);

@@ -3,13 +3,13 @@
 //! to it.
 
 /// A place in a JSON text.
-pub(crate) struct Scanner<'a> {
+pub struct Scanner<'a> {
     text: &'a str,
     at: usize,
 }
 
 impl<'a> Scanner<'a> {
-    pub(crate) fn new(text: &'a str) -> Scanner<'a> {
+    pub fn new(text: &'a str) -> Scanner<'a> {
         Scanner { text, at: 0 }
     }
 
@@ -34,7 +34,7 @@ impl<'a> Scanner<'a> {
 
     /// Takes this byte if it is the next one besides blanks.
     #[inline]
-    pub(crate) fn takes(&mut self, byte: u8) -> bool {
+    pub fn takes(&mut self, byte: u8) -> bool {
         let is_next = self.peek() == Some(byte) || self.is_blank() && self.is_at(byte);
         self.at += usize::from(is_next);
         is_next
@@ -46,14 +46,14 @@ impl<'a> Scanner<'a> {
     }
 
     /// Is there nothing more?
-    pub(crate) fn is_over(&mut self) -> bool {
+    pub fn is_over(&mut self) -> bool {
         self.skip_blanks();
         self.at == self.text.len()
     }
 
     /// A text without escapes.
     #[inline]
-    pub(crate) fn text(&mut self) -> Option<&'a str> {
+    pub fn text(&mut self) -> Option<&'a str> {
         if self.peek() != Some(b'"') && !self.is_at(b'"') {
             return None;
         }
@@ -69,14 +69,14 @@ impl<'a> Scanner<'a> {
 
     /// A name and its colon.
     #[inline]
-    pub(crate) fn name(&mut self) -> Option<&'a str> {
+    pub fn name(&mut self) -> Option<&'a str> {
         let name = self.text()?;
         self.takes(b':').then_some(name)
     }
 
     /// A value as it is written, and the same without quotation marks.
     #[inline]
-    pub(crate) fn value(&mut self) -> Option<(&'a str, &'a str)> {
+    pub fn value(&mut self) -> Option<(&'a str, &'a str)> {
         self.skip_blanks();
         let start = self.at;
         match self.peek()? {

@@ -7,7 +7,7 @@ use std::mem;
 
 use async_nats::Subject;
 use bus::{EventReader, Seen};
-use gateway::binance::streams::{Relay, Said};
+use gateway_binance::streams::{Relay, Said};
 use protocol::{Event, Records, RollingHash, Sequence};
 
 use crate::Beginning;

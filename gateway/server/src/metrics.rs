@@ -8,19 +8,18 @@ use std::fmt;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
+use gateway_core::desk::cluster::ClusterState;
+use gateway_core::desk::link::{FanoutState, NodeState, ReportState};
+use gateway_core::desk::venues::LogState;
+use gateway_core::desk::{Dialect, Views};
+use gateway_core::gateway::Gateway;
+use gateway_core::latency::{STAGES, Totals};
+use gateway_core::wire::http;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 use protocol::{Command, FeedState};
-
-use crate::desk::cluster::ClusterState;
-use crate::desk::link::{FanoutState, NodeState, ReportState};
-use crate::desk::venues::LogState;
-use crate::desk::{Dialect, Views};
-use crate::gateway::Gateway;
-use crate::latency::{STAGES, Totals};
-use crate::wire::http;
 
 const PREFIX: &str = "outcry";
 /// How Prometheus' own text and that of OpenMetrics are called.

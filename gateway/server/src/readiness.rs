@@ -2,14 +2,13 @@
 
 use axum::http::StatusCode;
 use axum::response::Response;
+use gateway_core::desk::link::ReportState;
+use gateway_core::desk::venues::Venues;
+use gateway_core::desk::{Desk, Dialect, NodeState};
+use gateway_core::gateway::Gateway;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::wire::http::json;
 use protocol::FeedState;
-
-use crate::desk::link::ReportState;
-use crate::desk::venues::Venues;
-use crate::desk::{Desk, Dialect, NodeState};
-use crate::gateway::Gateway;
-use crate::json::{Json, TimeUnit};
-use crate::wire::http::json;
 
 /// With more to do than this the engine, or the gateway that reads its events, has fallen behind: a
 /// busy moment leaves less.

@@ -12,6 +12,15 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{any, get};
+use gateway_binance::Gateway;
+use gateway_core::desk::venues::LogState;
+use gateway_core::desk::{Broken, Dialect};
+use gateway_core::error::ApiError;
+use gateway_core::latency::{Measured, Wanted};
+use gateway_core::options::{Options, Role};
+use gateway_core::wire::conduct::Fault;
+use gateway_core::wire::http::{json, refused};
+use gateway_core::wire::listener::{Connection, Peer, Port};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
@@ -20,15 +29,6 @@ use hyper_util::service::TowerToHyperService;
 use tokio::net::TcpListener;
 use tokio::time::Instant;
 
-use crate::binance::{self, Gateway};
-use crate::desk::venues::LogState;
-use crate::desk::{Broken, Dialect};
-use crate::error::ApiError;
-use crate::latency::{Measured, Wanted};
-use crate::options::{Options, Role};
-use crate::wire::conduct::Fault;
-use crate::wire::http::{json, refused};
-use crate::wire::listener::{Connection, Peer, Port};
 use crate::{admin, description, metrics, page, readiness};
 
 /// How often a feed is looked at: its writer may be another process, which cannot wake us.
@@ -280,7 +280,7 @@ fn routes(gateway: Arc<Gateway>) -> Router {
         .route("/page/{*name}", any(page_route))
         .route("/openapi.yaml", get(openapi_route))
         .route("/asyncapi.yaml", get(asyncapi_route))
-        .merge(binance::routes::routes())
+        .merge(gateway_binance::routes::routes())
         .with_state(gateway);
     match role {
         Role::All => routes,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use gateway::binance::endpoint::Security;
-use gateway::binance::request;
-use gateway::binance::streams::Name;
 use gateway::description::{ASYNCAPI_TEXT, OPENAPI_TEXT};
+use gateway_binance::endpoint::Security;
+use gateway_binance::request;
+use gateway_binance::streams::Name;
 use serde_json::{Map, Value};
 
 use crate::pages::{admin_routes, read};
@@ -61,12 +61,12 @@ fn every_route_is_described_and_no_other() {
     for (verb, path) in admin_routes() {
         there.insert(format!("{verb} /admin/v1/{}", path.join("/")));
     }
-    for path in texts(&read("gateway/server/src/binance/market/neighbours.rs"), " \"/") {
+    for path in texts(&read("gateway/binance/src/market/neighbours.rs"), " \"/") {
         there.insert(format!("GET /{path}"));
     }
     // What the page and sockets have is none of its business; the rest stands in the tables above.
     let routers =
-        ["gateway/server/src/server.rs", "gateway/server/src/binance/routes.rs"].map(read).concat();
+        ["gateway/server/src/server.rs", "gateway/binance/src/routes.rs"].map(read).concat();
     for path in texts(&routers, ".route(\"") {
         let is_other = path == "/" || path.contains('{') || path.starts_with("/ws");
         if !is_other && path != "/stream" {

@@ -246,7 +246,9 @@ fn codes_that_the_page_about_binance_names_are_given_somewhere() {
         }
     }
     let mut code = String::new();
-    add(&root().join("gateway/server/src"), &mut code);
+    for folder in ["gateway/core/src", "gateway/binance/src", "gateway/server/src"] {
+        add(&root().join(folder), &mut code);
+    }
     let page = read("docs/binance.md");
     let numbers = page.split('-').skip(1).filter_map(|it| it.get(..4));
     let is_code =

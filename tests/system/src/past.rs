@@ -5,77 +5,28 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use accounts::{Fill, Order, OrderList};
-use gateway::binance::endpoint::{Call, Caller, Run};
-use gateway::binance::params::Params;
-use gateway::binance::past::Told;
-use gateway::binance::request::of_method;
-use gateway::binance::{Binance, Desk};
-use gateway::desk::link::{Moment, Owner, Page, PastReader, Seer};
-use gateway::desk::{Past, PastLink, Unread, tell};
-use gateway::json::TimeUnit;
-use gateway::{Broken, Full, Host, Link, NodeState, Options, Polled, Untold, Views};
+use gateway_binance::endpoint::{Call, Caller, Run};
+use gateway_binance::params::Params;
+use gateway_binance::past::Told;
+use gateway_binance::request::of_method;
+use gateway_binance::{Binance, Desk};
+use gateway_core::desk::link::{Moment, Owner, Page, PastReader};
+use gateway_core::desk::{Past, PastLink, Unread, tell};
+use gateway_core::json::TimeUnit;
+use gateway_core::testing::{FakeLink, Nobody};
+use gateway_core::{Options, Views};
 use marketdata::{AggregateTrade, Bar, Candle, History, Instrument, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::event::CommandBegan;
 use protocol::instrument::Symbol;
 use protocol::random::Random;
-use protocol::{AccountId, ApiKey, Command, Event, Origin, Price, Stamp};
+use protocol::{AccountId, ApiKey, Event, Price, Stamp};
 use random_market::{RandomLog, Shape};
 
-struct Nobody;
+/// The test reads the past itself.
+struct BusyPast;
 
-impl Host for Nobody {
-    fn seal(&self, _: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
-        Ok(secret.to_vec())
-    }
-
-    fn unseal(&self, _: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String> {
-        Ok(sealed.to_vec())
-    }
-
-    fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
-        buffer.fill(7);
-        Ok(())
-    }
-
-    fn explain(&self, _: &str) -> Result<String, Untold> {
-        Err(Untold::Unreadable("no log".to_owned()))
-    }
-
-    fn request_snapshot(&self) {}
-
-    fn is_stalled(&self) -> bool {
-        false
-    }
-
-    fn node(&self) -> NodeState {
-        NodeState::default()
-    }
-}
-
-impl Link for Nobody {
-    fn send(&mut self, _: Command) -> Result<(), Full> {
-        Ok(())
-    }
-
-    fn poll(&mut self, _: usize, _: &mut Seer<'_>) -> Result<Polled, Broken> {
-        Ok(Polled::Nothing)
-    }
-
-    fn has_news(&self) -> bool {
-        false
-    }
-
-    fn origin(&self) -> Origin {
-        Origin::default()
-    }
-
-    fn now(&self) -> Stamp {
-        Stamp(0)
-    }
-}
-
-impl PastLink for Nobody {
+impl PastLink for BusyPast {
     fn read(&self, reader: PastReader) {
         reader(Err(Unread::Busy));
     }
@@ -92,7 +43,12 @@ fn desk(kept: usize) -> Desk {
         ..Options::default()
     };
     let binance = Binance::new(&options, &Nobody).unwrap();
-    Desk::new(Box::new(Nobody), Views::new(&options, Arc::new(Nobody)), binance, options)
+    Desk::new(
+        Box::new(FakeLink::default()),
+        Views::new(&options, Arc::new(Nobody)),
+        binance,
+        options,
+    )
 }
 
 type Narrated = (CommandBegan, Vec<Event>);
@@ -300,7 +256,7 @@ fn answer(
 fn check(seed: u64, kept: usize, lag: usize) -> BTreeMap<&'static str, u64> {
     const COMMANDS: u64 = 5_000;
     let (mut few, mut all) = (desk(kept), desk(EVERYTHING));
-    few.past = Some(Box::new(Nobody));
+    few.past = Some(Box::new(BusyPast));
     let mut tables = Tables { written: desk(EVERYTHING), waiting: VecDeque::new() };
     let (mut random, mut asked) = (Random::new(seed), BTreeMap::new());
     let shape = Shape { instruments: 2, accounts: 3, open_orders: 40, ..Shape::default() };

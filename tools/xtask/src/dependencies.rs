@@ -37,8 +37,10 @@ const ROWS: &[Row] = &[
     row("marketdata/captures", "captures", "protocol cli-support engine marketdata feed"),
     row("marketdata/recordings", "recordings", "protocol cli-support feed captures"),
     row("gateway/accounts", "accounts", "protocol"),
-    row("gateway/server", "gateway", "protocol marketdata accounts"),
-    row("gateway/fanout", "fanout", "protocol bus marketdata gateway"),
+    row("gateway/core", "gateway-core", "protocol marketdata accounts"),
+    row("gateway/binance", "gateway-binance", "protocol marketdata accounts gateway-core"),
+    row("gateway/server", "gateway", "protocol marketdata accounts gateway-core gateway-binance"),
+    row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
     row("clients/bots", "clients", "protocol"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("tools/report", "report", "protocol store bus marketdata accounts"),
@@ -87,7 +89,10 @@ const ENGINE_CLOSURE: &[&str] = &["engine", "protocol", "hashbrown", "rkyv", "xx
 const ENGINE_FEATURES_REFUSED: &[&str] = &["default", "std", "default-hasher", "rayon"];
 /// Third-party packages, and the only crates that may use them.
 const ONLY_IN: &[(&str, &str)] = &[
-    ("serde_json", "outcry gateway feed report clients system-tests xtask inspect captures drill"),
+    (
+        "serde_json",
+        "outcry gateway-core gateway-binance gateway feed report clients system-tests xtask inspect captures drill",
+    ),
     (
         "anyhow",
         "outcry xtask bus colo cli-support node inspect captures drill workload recordings mirror simulation",

@@ -17,7 +17,7 @@ const FLOATS_ALLOWED: &[&str] = &[
     "tools/xtask/",
     "tests/bench/",
     "clients/bots/src/latency.rs",
-    "gateway/server/src/latency/windows.rs",
+    "gateway/core/src/latency/windows.rs",
     "gateway/server/src/metrics.rs",
 ];
 /// What must be a function of its input alone.

@@ -65,7 +65,7 @@ pub struct Local {
     /// Of the admin API; none switches it off.
     pub admin_token: Option<String>,
     /// Bounds and switches of the gateway.
-    pub gateway: gateway::Options,
+    pub gateway: gateway_core::Options,
     /// The one setting here that enters the log.
     pub idempotency_window_s: u32,
     /// A start of `serve` reads at most about this much of the event log.

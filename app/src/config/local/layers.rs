@@ -39,7 +39,7 @@ impl Layers {
             retention_bytes_max: 0,
             cluster: ClusterSettings::default(),
             admin_token: None,
-            gateway: gateway::Options::default(),
+            gateway: gateway_core::Options::default(),
             idempotency_window_s: 0,
             replay_bytes_max: 0,
             measures_latency: false,

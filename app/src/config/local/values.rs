@@ -1,7 +1,7 @@
 //! Values as people write them.
 
 use cli_support::open::home;
-use gateway::binance::streams::Relay;
+use gateway_binance::streams::Relay;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 

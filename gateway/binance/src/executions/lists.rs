@@ -1,13 +1,13 @@
 //! Order lists in the venue's JSON (rest-api.md "Order lists", user-data-stream.md `listStatus`).
 
+use gateway_core::json::Json;
 use protocol::{OrderListKind, Stamp};
 
-use crate::json::Json;
 use accounts::OrderList;
 
 /// Why a list is told about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ListStatus {
+pub(crate) enum ListStatus {
     Started,
     /// One of its orders has another client order id.
     Updated,
@@ -35,7 +35,7 @@ const fn contingency(kind: OrderListKind) -> &'static str {
 }
 
 /// A list as answers and queries show it.
-pub fn order_list(json: &mut Json, symbol: &str, list: &OrderList) {
+pub(crate) fn order_list(json: &mut Json, symbol: &str, list: &OrderList) {
     let (status_type, order_status) = ListStatus::of(list).words();
     json.number_field("orderListId", list.id.0);
     json.text_field("contingencyType", contingency(list.kind));
@@ -47,7 +47,7 @@ pub fn order_list(json: &mut Json, symbol: &str, list: &OrderList) {
 }
 
 /// The list of an order that was amended.
-pub fn amended_list(json: &mut Json, symbol: &str, list: &OrderList) {
+pub(crate) fn amended_list(json: &mut Json, symbol: &str, list: &OrderList) {
     json.number_field("orderListId", list.id.0);
     json.text_field("contingencyType", contingency(list.kind));
     json.text_field("listOrderStatus", ListStatus::of(list).words().1);
@@ -69,7 +69,7 @@ fn orders(json: &mut Json, symbol: &str, list: &OrderList) {
 }
 
 /// `listStatus`.
-pub fn list_status(
+pub(crate) fn list_status(
     json: &mut Json,
     symbol: &str,
     list: &OrderList,

@@ -7,11 +7,11 @@ mod queries;
 pub(crate) mod tests;
 
 pub(crate) use payload::{consolidated, own_obi, source_obi};
-pub use queries::ENDPOINTS;
+pub(crate) use queries::ENDPOINTS;
 
 /// The name of the venue that we are ourselves, and of its market.
-pub const OWN_VENUE: &str = "outcry";
-pub const OWN_MARKET: &str = "spot";
+pub(crate) const OWN_VENUE: &str = "outcry";
+pub(crate) const OWN_MARKET: &str = "spot";
 
 /// Levels a side of the consolidated book's stream.
-pub const CONSOLIDATED_LEVELS: usize = 20;
+pub(crate) const CONSOLIDATED_LEVELS: usize = 20;

@@ -1,6 +1,8 @@
 //! The JSON of feeds. Prices and quantities have as many digits after the point as their source
 //! counts, at least those that it showed; a ratio always has twelve.
 
+use gateway_core::desk::venues::Venues;
+use gateway_core::json::Json;
 use marketdata::{
     CONSOLIDATED_SCALE, Consolidated, ConsolidatedLevel, Depth, FeedBook, FeedSource, Imbalance,
     Instrument, Ladder, OBI_LEVELS, RATIO_DECIMALS,
@@ -8,8 +10,6 @@ use marketdata::{
 use protocol::{Side, Stamp};
 
 use super::{OWN_MARKET, OWN_VENUE};
-use crate::desk::venues::Venues;
-use crate::json::Json;
 
 const OWN_SCALE: u8 = protocol::number::DECIMALS as u8;
 

@@ -1,25 +1,25 @@
 //! `GET /feed/v1/status`, `obi`, `book` and `mirror`.
 
+use gateway_core::desk::venues::{Venues, own};
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
+use gateway_core::mirror::write_fidelity;
 use marketdata::{FeedSource, Instrument};
 use protocol::{FeedState, Side, Stamp};
 
 use super::payload::{Together, imbalances, level, levels, own_imbalance, scales};
 use super::{OWN_MARKET, OWN_VENUE};
-use crate::binance::Desk;
-use crate::binance::endpoint::{Call, Endpoint, weight};
-use crate::binance::market::query;
-use crate::binance::params::Params;
-use crate::desk::venues::{Venues, own};
-use crate::error::ApiError;
-use crate::json::Json;
-use crate::mirror::write_fidelity;
+use crate::Desk;
+use crate::endpoint::{Call, Endpoint, weight};
+use crate::market::query;
+use crate::params::Params;
 
 const LIMIT_DEFAULT: usize = 100;
 const LIMIT_MAX: usize = 5_000;
 const NAMES: [&str; 4] = ["levels", "bids", "asks", "obi"];
 
 /// Over REST alone.
-pub const ENDPOINTS: &[Endpoint] = &[
+pub(crate) const ENDPOINTS: &[Endpoint] = &[
     query("", "/feed/v1/status", &[], &["symbol", "venue", "market"], weight::<2>, status),
     query("", "/feed/v1/obi", &["symbol"], &["venue", "market"], weight::<2>, obi),
     query("", "/feed/v1/book", &["symbol"], &["venue", "market", "limit"], weight::<5>, book),

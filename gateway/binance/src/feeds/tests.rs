@@ -3,17 +3,17 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
+use gateway_core::desk::link::{FeedLink, FeedPolled, FeedSeer};
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
 use protocol::event::BookChanged;
 use protocol::feed::*;
 use protocol::{Amount, FeedEvent, FeedState, LevelQuantity, Price, SCALE, Side, Stamp, UpdateId};
 use serde_json::{Value, json};
 
-use crate::binance::Desk;
-use crate::binance::endpoint::{Call, Run};
-use crate::binance::params::Params;
-use crate::desk::link::{FeedLink, FeedPolled, FeedSeer};
-use crate::error::ApiError;
-use crate::json::TimeUnit;
+use crate::Desk;
+use crate::endpoint::{Call, Run};
+use crate::params::Params;
 use crate::testing::{INSTRUMENT, NOW, Venue, text};
 
 /// A log that is written by hand: what waits to be read, and what is known of its writer.

@@ -1,13 +1,13 @@
 //! The order book.
 
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use marketdata::{Depth, Market};
 use protocol::Side;
 
 use super::read;
-use crate::binance::endpoint::Call;
-use crate::binance::params::Params;
-use crate::error::ApiError;
-use crate::json::Json;
+use crate::endpoint::Call;
+use crate::params::Params;
 
 const LIMIT_DEFAULT: usize = 100;
 const LIMIT_MAX: usize = 5_000;

@@ -1,20 +1,20 @@
 //! The venue as a whole: is it there, what time is it, what is traded by which rules.
 
+use gateway_core::desk::limits::Rules;
+use gateway_core::error::ApiError;
+use gateway_core::exchange_info::shape::permission_bit;
+use gateway_core::exchange_info::{Shown, exchange_filters, symbol};
+use gateway_core::json::Json;
 use marketdata::{Instrument, Market};
 use protocol::RateLimitKind;
 use protocol::command::VenueLimits;
 use protocol::instrument::flag;
 
 use super::read;
-use crate::binance::Desk;
-use crate::binance::endpoint::Call;
-use crate::binance::params::Params;
-use crate::binance::rows::Rows;
-use crate::desk::limits::Rules;
-use crate::error::ApiError;
-use crate::exchange_info::shape::permission_bit;
-use crate::exchange_info::{Shown, exchange_filters, symbol};
-use crate::json::Json;
+use crate::Desk;
+use crate::endpoint::Call;
+use crate::params::Params;
+use crate::rows::Rows;
 
 /// What nobody can do here. Whatever a definition says, it is not shown as allowed.
 const MISSING: u32 = flag::MARGIN;

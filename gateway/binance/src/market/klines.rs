@@ -1,14 +1,14 @@
 //! Candles, and the average price.
 
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
 use marketdata::{Candle, Interval, Market};
 use protocol::Stamp;
 
 use super::read;
-use crate::binance::Desk;
-use crate::binance::endpoint::Call;
-use crate::binance::past::{Told, moment};
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
+use crate::Desk;
+use crate::endpoint::Call;
+use crate::past::{Told, moment};
 
 const LIMIT_DEFAULT: usize = 500;
 const LIMIT_MAX: usize = 1_000;

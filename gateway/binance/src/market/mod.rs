@@ -4,7 +4,7 @@
 mod depth;
 mod general;
 mod klines;
-pub mod neighbours;
+pub(crate) mod neighbours;
 mod read;
 mod rules;
 mod tickers;
@@ -14,13 +14,13 @@ mod trades;
 mod tests;
 
 use axum::http::Method;
+use gateway_core::error::ApiError;
 
-use crate::binance::Desk;
-use crate::binance::endpoint::{Call, Endpoint, Run, Security, weight};
-use crate::binance::params::Params;
-use crate::binance::past::Recall;
-use crate::binance::rows::Rows;
-use crate::error::ApiError;
+use crate::Desk;
+use crate::endpoint::{Call, Endpoint, Run, Security, weight};
+use crate::params::Params;
+use crate::past::Recall;
+use crate::rows::Rows;
 
 const KLINES: &[&str] = &["startTime", "endTime", "timeZone", "limit"];
 const SYMBOLS: &[&str] = &["symbol", "symbols", "symbolStatus"];
@@ -67,7 +67,7 @@ const fn long(
 }
 
 /// Every endpoint of market data, as the documents have them.
-pub const ENDPOINTS: &[Endpoint] = &[
+pub(crate) const ENDPOINTS: &[Endpoint] = &[
     query("ping", "/api/v3/ping", &[], &[], weight::<1>, |_, _| Ok(general::ping())),
     query("time", "/api/v3/time", &[], &[], weight::<1>, |_, call| Ok(general::time(call))),
     long(

@@ -2,16 +2,16 @@
 //! here, and the answers say so. Signatures are not looked at.
 
 use axum::http::Method;
+use gateway_core::exchange_info::shape::decimal_text;
+use gateway_core::json::{Json, TimeUnit};
 use marketdata::Market;
 use protocol::{AccountId, InstrumentId, Stamp};
 
-use crate::binance::Desk;
-use crate::exchange_info::shape::decimal_text;
-use crate::json::{Json, TimeUnit};
+use crate::Desk;
 use accounts::Rates;
 
 /// The answer to a request of a neighbour; none when there is no such neighbour.
-pub fn answer(method: &Method, path: &str, desk: &Desk) -> Option<String> {
+pub(crate) fn answer(method: &Method, path: &str, desk: &Desk) -> Option<String> {
     if method != Method::GET {
         return None;
     }
@@ -71,7 +71,7 @@ fn trade_fees(market: &Market, rates: impl Fn(InstrumentId) -> Rates) -> String 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::binance::market::tests::market;
+    use crate::market::tests::market;
 
     #[test]
     fn neighbours_list_nothing() {

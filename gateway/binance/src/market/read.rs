@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use gateway_core::error::ApiError;
+use gateway_core::exchange_info::{STATUS_WORDS, status_word};
+use gateway_core::json::Json;
 use marketdata::{Instrument, Market};
 use protocol::{InstrumentId, Stamp};
 
-use crate::binance::endpoint::Call;
-use crate::binance::params::{Params, SYMBOL_RANGE};
-use crate::binance::rows::Rows;
-use crate::error::ApiError;
-use crate::exchange_info::{STATUS_WORDS, status_word};
-use crate::json::Json;
+use crate::endpoint::Call;
+use crate::params::{Params, SYMBOL_RANGE};
+use crate::rows::Rows;
 
 /// What the venue prints as the legal range of a list of symbols; it answers an empty list with it.
 const SYMBOLS_RANGE: &str =

@@ -1,14 +1,14 @@
 //! How symbols trade besides their filters: execution rules, reference prices, auctions.
 
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use marketdata::{Instrument, Market};
 use protocol::command::TradingRules;
 
 use super::read::{self, Asked};
-use crate::binance::endpoint::Call;
-use crate::binance::params::Params;
-use crate::binance::rows::Rows;
-use crate::error::ApiError;
-use crate::json::Json;
+use crate::endpoint::Call;
+use crate::params::Params;
+use crate::rows::Rows;
 
 /// Weight of a request for the execution rules of many symbols.
 const WEIGHT_MAX: u32 = 40;

@@ -1,6 +1,9 @@
 //! Answers against the examples of the documents: names, their order, and what is text.
 
 use axum::http::Method;
+use gateway_core::desk::limits::Rules;
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
 use marketdata::{History, Market};
 use protocol::command::VenueLimits;
 use protocol::event::{
@@ -18,12 +21,9 @@ use super::general::{self, Venue};
 use super::{ENDPOINTS, depth, rules};
 
 mod phases;
-use crate::binance::endpoint::{Call, Security};
-use crate::binance::params::Params;
-use crate::binance::past::Told;
-use crate::desk::limits::Rules;
-use crate::error::ApiError;
-use crate::json::TimeUnit;
+use crate::endpoint::{Call, Security};
+use crate::params::Params;
+use crate::past::Told;
 
 /// 2023-01-02T00:00Z, a Monday.
 const START: u64 = 1_672_617_600 * SECOND_NS;
@@ -39,7 +39,7 @@ type Answer = fn(&Market, &Call<'_>) -> Result<String, ApiError>;
 macro_rules! whole {
     ($($module:ident::$name:ident)*) => {$(
         pub(super) fn $name(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
-            crate::binance::market::$module::$name(market, call).map(|rows| rows.whole(market))
+            crate::market::$module::$name(market, call).map(|rows| rows.whole(market))
         }
     )*};
 }
@@ -58,7 +58,7 @@ macro_rules! kept {
         pub(super) fn $name(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
             let mut venue = crate::testing::Venue::new();
             venue.views.market = market.clone();
-            match crate::binance::market::$module::$name(&venue.desk(), call)? {
+            match crate::market::$module::$name(&venue.desk(), call)? {
                 Told::Whole(text) => Ok(text),
                 Told::Older(_) => panic!("asks for more than the views keep"),
             }
@@ -68,14 +68,14 @@ macro_rules! kept {
 
 mod trades {
     use super::*;
-    pub(super) use crate::binance::market::trades::blocks;
+    pub(super) use crate::market::trades::blocks;
 
     kept!(trades::recent trades::historical trades::aggregates);
 }
 
 mod klines {
     use super::*;
-    pub(super) use crate::binance::market::klines::average;
+    pub(super) use crate::market::klines::average;
 
     kept!(klines::candles);
 }

@@ -1,14 +1,14 @@
 //! Statistics of a day or a window, last prices, best bids and asks.
 
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use marketdata::{Instrument, Level, Market, Ticker};
 use protocol::{Amount, MINUTE_NS, Price, Side, Stamp};
 
 use super::read::{self, Asked};
-use crate::binance::endpoint::Call;
-use crate::binance::params::Params;
-use crate::binance::rows::Rows;
-use crate::error::ApiError;
-use crate::json::Json;
+use crate::endpoint::Call;
+use crate::params::Params;
+use crate::rows::Rows;
 
 const HOUR_NS: u64 = 60 * MINUTE_NS;
 const DAY_NS: u64 = 24 * HOUR_NS;

@@ -1,15 +1,15 @@
 //! Trades, one by one and by taker.
 
+use gateway_core::desk::link::{Moment, Page};
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
 use marketdata::{AggregateTrade, Instrument, Market, TradeRow, Trades};
 use protocol::{AggregateTradeId, Stamp, TradeId};
 
 use super::read;
-use crate::binance::Desk;
-use crate::binance::endpoint::Call;
-use crate::binance::past::{Told, joined, moment};
-use crate::desk::link::{Moment, Page};
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
+use crate::Desk;
+use crate::endpoint::Call;
+use crate::past::{Told, joined, moment};
 
 type Recalled = Result<Told, ApiError>;
 

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::wire::outbox::Outbox;
 use protocol::{Sequence, Stamp};
 
 use super::events::EventQueue;
 use super::history::{Recorded, Recording, Records};
 use super::relay::Basket;
-use crate::json::{Json, TimeUnit};
-use crate::wire::outbox::Outbox;
 
 /// One connection, as long as the gateway runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,12 +3,12 @@
 
 use std::borrow::Cow;
 
+use gateway_core::json::{Json, TimeUnit};
 use serde::{Deserialize, Deserializer};
 use serde_json::error::Category;
 use serde_json::value::RawValue;
 
 use super::name::Name;
-use crate::json::{Json, TimeUnit};
 
 /// Characters of an id that is text.
 const ID_LENGTH_MAX: usize = 36;

@@ -24,6 +24,13 @@ use axum::body::{Body, Bytes};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use gateway_core::error::ApiError;
+use gateway_core::gateway::Admitted;
+use gateway_core::json::TimeUnit;
+use gateway_core::options::OutboxLimits;
+use gateway_core::wire::conduct::{Conduct, TURN};
+use gateway_core::wire::outbox::SHARED_BYTES;
+use gateway_core::wire::pool::Share;
 use protocol::Sequence;
 use tokio::sync::Notify;
 use tokio::time::sleep;
@@ -33,14 +40,7 @@ use super::audience::combined;
 use super::history::EventId;
 use super::missed::{Backlog, Missed};
 use super::name::{Name, Stream};
-use crate::binance::Gateway;
-use crate::error::ApiError;
-use crate::gateway::Admitted;
-use crate::json::TimeUnit;
-use crate::options::OutboxLimits;
-use crate::wire::conduct::{Conduct, TURN};
-use crate::wire::outbox::SHARED_BYTES;
-use crate::wire::pool::Share;
+use crate::Gateway;
 
 /// After this long without a message a comment is sent, so that nobody in between hangs up.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -80,7 +80,7 @@ impl EventQueue {
     /// With bounds of its own alone.
     #[cfg(test)]
     pub(super) fn new(limits: OutboxLimits) -> EventQueue {
-        EventQueue::sharing(limits, crate::wire::pool::Pool::new(usize::MAX, 0).share())
+        EventQueue::sharing(limits, gateway_core::wire::pool::Pool::new(usize::MAX, 0).share())
     }
 
     /// One of those that share a bound.

@@ -7,19 +7,19 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use gateway_core::desk::venues::{Venues, own};
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::latency::{Figures, report};
+use gateway_core::options::Options;
+use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::mirror::Fidelity;
 use marketdata::{FeedSource, Instrument, Market};
 use protocol::event::InstrumentDefined;
 use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
-use crate::binance::Gateway;
-use crate::binance::executions;
-use crate::desk::venues::{Venues, own};
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
-use crate::latency::{Figures, report};
-use crate::options::Options;
-use crate::wire::outbox::{Close, Outbox};
+use crate::Gateway;
+use crate::executions;
 
 mod audience;
 mod control;

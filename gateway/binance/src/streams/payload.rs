@@ -1,12 +1,12 @@
 //! The payloads of web-socket-streams.md, field by field. Each function writes the fields of one
 //! object; the order is the document's.
 
+use gateway_core::json::Json;
 use marketdata::{AggregateTrade, Auction, AveragePrice, Candle, Depth, DepthDiff, Ticker};
 use protocol::event::Trade;
 use protocol::{Amount, InstrumentStatus, Price, Side, Stamp, TradeId, UpdateId};
 
 use super::name::{TickerKind, Window};
-use crate::json::Json;
 
 /// Best price and quantity of both sides; zeros for a side that is empty.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -4,15 +4,15 @@
 use std::mem;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use gateway_core::desk::venues::Venues;
+use gateway_core::json::TimeUnit;
+use gateway_core::options::Options;
 use marketdata::Market;
 use protocol::event::CommandBegan;
 use protocol::{Event, MINUTE_NS, Sequence, Stamp};
 
 use super::name::{Malformed, Name, Stream, Topic};
 use super::{ConnectionId, Sink, Streams};
-use crate::desk::venues::Venues;
-use crate::json::TimeUnit;
-use crate::options::Options;
 
 /// The longest one.
 const MONTH_NS: u64 = 31 * 24 * 60 * MINUTE_NS;

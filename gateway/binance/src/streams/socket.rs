@@ -3,22 +3,22 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::limits::MessagePace;
+use gateway_core::gateway::Admitted;
+use gateway_core::json::TimeUnit;
+use gateway_core::options::Options;
+use gateway_core::wire::conduct::Conduct;
+use gateway_core::wire::outbox::{Close, Outbox};
+use gateway_core::wire::socket::{Ended, Heard, Life, converse, farewell};
+use gateway_core::wire::websocket::ClientSocket;
+use gateway_core::wire::websocket::codec::{Codec, Message, Unreadable};
 use protocol::Stamp;
 use tokio::time::Instant;
 
 use super::control::{Refusal, parse_control};
 use super::{Connected, Name, TooManyStreams};
-use crate::binance::listen_keys::Subscriber;
-use crate::binance::{Binance, Desk, Gateway};
-use crate::desk::limits::MessagePace;
-use crate::gateway::Admitted;
-use crate::json::TimeUnit;
-use crate::options::Options;
-use crate::wire::conduct::Conduct;
-use crate::wire::outbox::{Close, Outbox};
-use crate::wire::socket::{Ended, Heard, Life, converse, farewell};
-use crate::wire::websocket::ClientSocket;
-use crate::wire::websocket::codec::{Codec, Message, Unreadable};
+use crate::listen_keys::Subscriber;
+use crate::{Binance, Desk, Gateway};
 
 /// How a connection begins: what its URL says.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -157,10 +157,10 @@ mod tests {
     use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
     use super::*;
-    use crate::options::OutboxLimits;
-    use crate::wire::conduct::tests::conduct;
-    use crate::wire::websocket::Socket;
-    use crate::wire::websocket::codec::tests::{client_frame, frames_of, texts_of};
+    use gateway_core::options::OutboxLimits;
+    use gateway_core::testing::wire::conduct;
+    use gateway_core::testing::wire::{client_frame, frames_of, texts_of};
+    use gateway_core::wire::websocket::Socket;
 
     const TEXT: u8 = 0x81;
     const BINARY: u8 = 0x82;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use gateway_core::options::OutboxLimits;
+use gateway_core::testing::wire::drain;
 use protocol::event::{BookChanged, Trade};
 use protocol::random::Random;
 use protocol::{
@@ -11,7 +13,6 @@ use protocol::{
 use serde_json::Value;
 
 use super::*;
-use crate::options::OutboxLimits;
 
 mod auctions;
 mod depth;
@@ -128,7 +129,7 @@ struct Client {
 impl Client {
     fn texts(&self) -> Vec<Arc<str>> {
         let mut messages = Vec::new();
-        self.outbox.drain(&mut messages);
+        drain(&self.outbox, &mut messages);
         messages
     }
 

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use gateway_core::desk::venues::Venues;
+use gateway_core::mirror::write_fidelity;
 use marketdata::mirror::Fidelity;
 use marketdata::{FeedSource, Instrument};
 use protocol::{MILLISECOND_NS, Stamp};
@@ -12,9 +14,7 @@ use protocol::{MILLISECOND_NS, Stamp};
 use super::audience::{Audience, Publisher};
 use super::name::VenueTopic;
 use super::symbol_stream::Elapsed;
-use crate::binance::feeds;
-use crate::desk::venues::Venues;
-use crate::mirror::write_fidelity;
+use crate::feeds;
 
 /// How often a message is sent at most.
 pub(super) const INTERVAL_NS: u64 = 100 * MILLISECOND_NS;

@@ -1,16 +1,16 @@
 //! What an account may ask about itself.
 
+use gateway_core::error::ApiError;
+use gateway_core::exchange_info::{exchange_filters, filters};
+use gateway_core::json::Json;
 use protocol::command::account_permission;
 use protocol::{AssetId, instrument::filter};
 
 use super::instrument;
-use crate::binance::Desk;
-use crate::binance::answers::no_discount;
-use crate::binance::endpoint::Call;
-use crate::binance::reply::limits;
-use crate::error::ApiError;
-use crate::exchange_info::{exchange_filters, filters};
-use crate::json::Json;
+use crate::Desk;
+use crate::answers::no_discount;
+use crate::endpoint::Call;
+use crate::reply::limits;
 use accounts::{Balance, Rates};
 
 type Found = Result<String, ApiError>;

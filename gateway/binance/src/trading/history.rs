@@ -3,19 +3,19 @@
 use std::collections::BTreeSet;
 
 use accounts::{Fill, Order, OrderList};
+use gateway_core::desk::link::{Owner, Page};
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
 use protocol::command::AccountName;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::{AssetId, MILLISECOND_NS, OrderId, OrderListId, SECOND_NS, Stamp, TradeId};
 
 use super::queries::{LIMIT_DEFAULT, LIMIT_MAX, stamp};
 use super::{client_order_id, instrument, order_id, order_list_id};
-use crate::binance::endpoint::Call;
-use crate::binance::params::Params;
-use crate::binance::past::{Told, bounded, joined, moment};
-use crate::binance::{Desk, executions};
-use crate::desk::link::{Owner, Page};
-use crate::error::ApiError;
-use crate::json::{Json, TimeUnit};
+use crate::endpoint::Call;
+use crate::params::Params;
+use crate::past::{Told, bounded, joined, moment};
+use crate::{Desk, executions};
 
 type Recalled = Result<Told, ApiError>;
 

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::binance::Desk;
-use crate::binance::endpoint::{Apart, Call};
-use crate::error::ApiError;
-use crate::json::Json;
-use crate::latency::report;
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
+use gateway_core::latency::report;
+
+use crate::Desk;
+use crate::endpoint::{Apart, Call};
 
 /// `GET /api/v3/myLatency`
 pub(super) fn my_latency(desk: &Desk, call: &Call<'_>) -> Result<Apart, ApiError> {

@@ -1,17 +1,17 @@
 //! Order lists: their parameters, which orders fit together, and the commands they become
 //! (rest-api.md, "Order lists"; the codes are errors.md's).
 
+use gateway_core::error::ApiError;
 use protocol::command::*;
 use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side, TimeInForce};
 
 use super::orders::envelope;
 use super::terms::{Basics, Names, Reader, response_kind_or};
 use super::{client_order_id, instrument, order_list_id};
-use crate::binance::Desk;
-use crate::binance::endpoint::{Asked, Call};
-use crate::binance::executions::ResponseKind;
-use crate::binance::waiting::Expect;
-use crate::error::ApiError;
+use crate::Desk;
+use crate::endpoint::{Asked, Call};
+use crate::executions::ResponseKind;
+use crate::waiting::Expect;
 
 /// Optional parameters of a request for a list: of working orders, of orders that may be contingent
 /// (both by the prefix of their names), and further ones.

@@ -13,16 +13,16 @@ mod tests;
 pub(crate) use orders::over_the_limit;
 
 use axum::http::Method;
+use gateway_core::error::ApiError;
 use marketdata::Instrument;
 use protocol::command::ClientOrderId;
 use protocol::{OrderId, OrderListId};
 
-use crate::binance::Desk;
-use crate::binance::endpoint::{Endpoint, Run, Security, weight};
-use crate::binance::life::{self, LIFE_WEIGHT};
-use crate::binance::params::{CLIENT_ORDER_ID_RANGE, Params};
-use crate::binance::waiting::AMEND_WEIGHT;
-use crate::error::ApiError;
+use crate::Desk;
+use crate::endpoint::{Endpoint, Run, Security, weight};
+use crate::life::{self, LIFE_WEIGHT};
+use crate::params::{CLIENT_ORDER_ID_RANGE, Params};
+use crate::waiting::AMEND_WEIGHT;
 
 /// A new order's parameters besides the mandatory three, and those of one more kind of request.
 macro_rules! order_parameters {
@@ -101,7 +101,7 @@ const fn read(
 }
 
 /// Every signed endpoint.
-pub const ENDPOINTS: &[Endpoint] = &[
+pub(crate) const ENDPOINTS: &[Endpoint] = &[
     trade(
         "order.place",
         (Method::POST, "/api/v3/order"),
@@ -365,7 +365,7 @@ fn instrument<'c>(desk: &'c Desk, params: &Params<'_>) -> Result<&'c Instrument,
     desk.views.market.by_symbol(symbol).ok_or_else(|| {
         let is_odd = |it: char| it.is_lowercase() || !(it.is_alphanumeric() || "-._&".contains(it));
         match symbol.contains(is_odd) {
-            true => ApiError::illegal("symbol", crate::binance::params::SYMBOL_RANGE),
+            true => ApiError::illegal("symbol", crate::params::SYMBOL_RANGE),
             false => ApiError::symbol(),
         }
     })

@@ -1,15 +1,15 @@
 //! Requests that become commands.
 
+use gateway_core::error::ApiError;
 use protocol::command::*;
 use protocol::{CancelReplaceMode, CancelRestrictions, Command, Envelope, OrderId, Quantity};
 
 use super::terms::{self, Reader};
 use super::{client_order_id, instrument, order_id};
-use crate::binance::Desk;
-use crate::binance::endpoint::{Asked, Call};
-use crate::binance::params::Params;
-use crate::binance::waiting::Expect;
-use crate::error::ApiError;
+use crate::Desk;
+use crate::endpoint::{Asked, Call};
+use crate::params::Params;
+use crate::waiting::Expect;
 
 /// What desk fills in when it sends: origin, session and request; the deadline is the call's.
 pub(super) fn envelope(call: &Call<'_>) -> Envelope {

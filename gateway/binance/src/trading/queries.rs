@@ -1,14 +1,14 @@
 //! What an account may ask about its orders. Answered from the views; `history` has what may be older.
 
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use protocol::{ExecutionId, MILLISECOND_NS, OrderId, PreventedMatchId, Stamp};
 
 use super::{client_order_id, instrument, order_id, order_list_id};
-use crate::binance::Desk;
-use crate::binance::endpoint::Call;
-use crate::binance::executions;
-use crate::binance::params::Params;
-use crate::error::ApiError;
-use crate::json::Json;
+use crate::Desk;
+use crate::endpoint::Call;
+use crate::executions;
+use crate::params::Params;
 use accounts::{Activity, Order, OrderList};
 
 type Found = Result<String, ApiError>;

@@ -3,6 +3,7 @@
 //! the market, or on what a symbol allows, is refused by the engine.
 
 use accounts::ids::STRATEGY_TYPE_MIN;
+use gateway_core::error::ApiError;
 use marketdata::Instrument;
 use protocol::command::{ListedOrder, OrderRequest, OrderTerms, PEG_LEVEL_MAX};
 use protocol::{
@@ -11,11 +12,10 @@ use protocol::{
 };
 
 use super::client_order_id;
-use crate::binance::Desk;
-use crate::binance::endpoint::Call;
-use crate::binance::executions::{PRICE_LEVEL, ResponseKind};
-use crate::binance::params::Params;
-use crate::error::ApiError;
+use crate::Desk;
+use crate::endpoint::Call;
+use crate::executions::{PRICE_LEVEL, ResponseKind};
+use crate::params::Params;
 
 /// What an order's own parameters are called; empty where a request has no such parameter.
 pub(super) struct Names {

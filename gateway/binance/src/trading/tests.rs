@@ -1,15 +1,15 @@
 //! Requests and the commands they become, or the codes that errors.md has for them.
 
+use gateway_core::json::TimeUnit;
 use protocol::command::*;
 use protocol::*;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::binance::endpoint::{Call, Caller};
-use crate::binance::past::Told;
-use crate::binance::waiting::Expect;
-use crate::json::TimeUnit;
+use crate::endpoint::{Call, Caller};
+use crate::past::Told;
 use crate::testing::*;
+use crate::waiting::Expect;
 
 fn endpoint(method: &str) -> &'static Endpoint {
     ENDPOINTS.iter().find(|it| it.method == method).unwrap()

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use gateway_core::error::ApiError;
+use gateway_core::latency::report;
 use marketdata::Market;
 use protocol::{AssetId, InstrumentId};
 
-use crate::binance::params::Params;
-use crate::error::ApiError;
-use crate::latency::report;
+use crate::params::Params;
 
 /// Events that can be asked for.
 const EVENTS: &[&str] = &[

@@ -1,5 +1,7 @@
 //! What listeners are told, and in which order.
 
+use gateway_core::options::OutboxLimits;
+use gateway_core::testing::wire::drain;
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::*;
 use protocol::{
@@ -9,7 +11,6 @@ use protocol::{
 use serde_json::{Value, json};
 
 use super::*;
-use crate::options::OutboxLimits;
 use crate::testing::*;
 
 #[test]
@@ -32,7 +33,7 @@ fn a_listen_key_is_a_stream_of_its_connection() {
         let about = About { event: "balanceUpdate", ..About::default() };
         users.send(account, about, |json| json.text_field("e", "balanceUpdate"));
         let mut messages = Vec::new();
-        outbox.drain(&mut messages);
+        drain(&outbox, &mut messages);
         messages.iter().map(|it| it.to_string()).collect::<String>()
     };
     assert_eq!(told(&users), r#"{"e":"balanceUpdate"}"#);

@@ -105,57 +105,24 @@ impl<D: Dialect> Desk<D> {
 
 #[cfg(test)]
 mod tests {
-    use protocol::{Command, Origin, Stamp};
+    use protocol::{Command, Stamp};
 
     use super::*;
-    use crate::desk::link::{Broken, Polled, Seer};
+    use crate::testing::FakeLink;
 
     const ALICE: AccountId = AccountId(1);
     const BOB: AccountId = AccountId(2);
 
-    /// A ring with room for so many commands.
-    #[derive(Default)]
-    struct Ring {
-        room: usize,
-        sent: Vec<Command>,
-    }
-
-    impl Link for Ring {
-        fn send(&mut self, command: Command) -> Result<(), Full> {
-            self.room = self.room.checked_sub(1).ok_or(Full)?;
-            self.sent.push(command);
-            Ok(())
-        }
-
-        fn poll(&mut self, _: usize, _: &mut Seer<'_>) -> Result<Polled, Broken> {
-            Ok(Polled::Nothing)
-        }
-
-        fn has_news(&self) -> bool {
-            false
-        }
-
-        fn origin(&self) -> Origin {
-            Origin::default()
-        }
-
-        fn now(&self) -> Stamp {
-            Stamp(0)
-        }
-    }
-
-    impl Ring {
-        fn canceled(&mut self) -> Vec<AccountId> {
-            let accounts = self.sent.drain(..).map(|command| match command {
-                Command::MassCancel(it) => {
-                    assert_eq!(it.cause, MassCancelCause::Disconnect);
-                    assert_eq!(it.envelope.deadline, Stamp::NEVER);
-                    it.account
-                }
-                other => panic!("{other:?}"),
-            });
-            accounts.collect()
-        }
+    fn canceled(ring: &FakeLink) -> Vec<AccountId> {
+        let accounts = ring.take_sent().into_iter().map(|command| match command {
+            Command::MassCancel(it) => {
+                assert_eq!(it.cause, MassCancelCause::Disconnect);
+                assert_eq!(it.envelope.deadline, Stamp::NEVER);
+                it.account
+            }
+            other => panic!("{other:?}"),
+        });
+        accounts.collect()
     }
 
     #[test]
@@ -179,16 +146,17 @@ mod tests {
 
     #[test]
     fn what_a_full_ring_does_not_take_is_sent_later() {
-        let (mut ring, mut partings) = (Ring::default(), Partings::default());
+        let (mut ring, mut partings) = (FakeLink::default(), Partings::default());
+        ring.set_room(0);
         partings.add([BOB, ALICE].into());
         partings.send(&mut ring);
-        assert_eq!(ring.canceled(), []);
-        ring.room = 1;
+        assert_eq!(canceled(&ring), []);
+        ring.set_room(1);
         partings.send(&mut ring);
-        assert_eq!(ring.canceled(), [ALICE]);
-        ring.room = 9;
+        assert_eq!(canceled(&ring), [ALICE]);
+        ring.set_room(9);
         partings.send(&mut ring);
         partings.send(&mut ring);
-        assert_eq!(ring.canceled(), [BOB]);
+        assert_eq!(canceled(&ring), [BOB]);
     }
 }

@@ -410,50 +410,14 @@ fn placed(events: &[Event]) -> (u64, u32) {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::VecDeque;
     use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 
+    use protocol::CommandPart;
     use protocol::command::{CancelAllOrders, Envelope};
-    use protocol::event::{CommandAnswered, CommandRefused};
-    use protocol::{CommandPart, Sequence};
+    use protocol::event::CommandRefused;
 
-    use super::link::Seer;
     use super::*;
-    use crate::testing::{ALICE, INSTRUMENT, NOW, Venue};
-
-    /// Tells what happened to one command after the other.
-    struct Told(VecDeque<RejectReason>, u64);
-
-    impl Link for Told {
-        fn send(&mut self, _: Command) -> Result<(), Full> {
-            Ok(())
-        }
-
-        fn poll(&mut self, _: usize, see: &mut Seer<'_>) -> Result<Polled, Broken> {
-            let Some(reason) = self.0.pop_front() else { return Ok(Polled::Nothing) };
-            self.1 += 1;
-            let (sequence, origin) = (Sequence(self.1), Origin::default());
-            let began =
-                CommandBegan { sequence, stamp: NOW, origin, session: 0, request: 0, kind: 0 };
-            let refused = CommandRefused { part: CommandPart::Whole, reason };
-            for event in [began.into(), refused.into(), CommandAnswered { sequence }.into()] {
-                see(&event, &began);
-            }
-            Ok(Polled::All)
-        }
-
-        fn has_news(&self) -> bool {
-            !self.0.is_empty()
-        }
-
-        fn origin(&self) -> Origin {
-            Origin::default()
-        }
-
-        fn now(&self) -> Stamp {
-            NOW
-        }
-    }
+    use crate::testing::{ALICE, FakeLink, INSTRUMENT, Nobody};
 
     /// A dialect of few words: it passes on what came.
     struct Passed(Sender<Vec<Event>>);
@@ -476,13 +440,18 @@ mod tests {
     #[test]
     fn a_command_that_came_before_a_lost_one_is_answered_when_it_comes_again() {
         let told = [RejectReason::NumberGap, RejectReason::NumberGap, RejectReason::UnknownOrder];
-        let link = Box::new(Told(told.into(), 100));
-        let mut desk = Desk::new(link, Venue::new().views, Silent, Options::default());
+        let (link, options) = (FakeLink::default(), Options::default());
+        let views = Views::new(&options, Arc::new(Nobody));
+        let mut desk = Desk::new(Box::new(link.clone()), views, Silent, options);
         let (sender, receiver): (_, Receiver<Vec<Event>>) = channel();
         let envelope = Envelope::INTERNAL;
         let cancel = CancelAllOrders { envelope, account: ALICE, instrument: INSTRUMENT };
         let alice = super::Sender { account: ALICE, orders: 0, came: None };
         assert!(desk.send(cancel.into(), alice, Passed(sender)).is_ok());
+        let sent = link.take_sent().remove(0);
+        for reason in told {
+            link.publish(&sent, &[CommandRefused { part: CommandPart::Whole, reason }.into()]);
+        }
         for _ in 0..2 {
             desk.pump().unwrap();
             assert_eq!(receiver.try_recv(), Err(TryRecvError::Empty));

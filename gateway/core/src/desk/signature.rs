@@ -177,7 +177,7 @@ fn parse_hex(text: &str) -> Option<[u8; HMAC_LENGTH]> {
     Some(bytes)
 }
 
-pub(crate) fn hex_byte(digits: [u8; 2]) -> Option<u8> {
+pub fn hex_byte(digits: [u8; 2]) -> Option<u8> {
     let [high, low] = digits.map(|digit| char::from(digit).to_digit(16));
     u8::try_from(high? * 16 + low?).ok()
 }

@@ -282,12 +282,9 @@ impl Conduct {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
-
-    pub(crate) fn conduct() -> Conduct {
-        Conduct::new(&Arc::default(), Duration::from_secs(10))
-    }
+    use crate::testing::wire::conduct;
 
     #[test]
     fn what_a_client_got_wrong_is_in_vain_and_what_the_exchange_refuses_is_not() {

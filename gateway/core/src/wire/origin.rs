@@ -75,11 +75,7 @@ fn check_origin(headers: &HeaderMap, peer: &Peer, allowed: &[String]) -> Result<
 }
 
 /// Is it our page that is asked for? A name that is not ours could be a stranger's, who lets it point here.
-pub(crate) fn check_page(
-    options: &Options,
-    peer: &Peer,
-    headers: &HeaderMap,
-) -> Result<(), ApiError> {
+pub fn check_page(options: &Options, peer: &Peer, headers: &HeaderMap) -> Result<(), ApiError> {
     let asked = text(headers, HOST).unwrap_or("");
     let named = options.origins.iter().filter_map(|it| it.split_once("://"));
     let is_named = options.admin_remote || named.into_iter().any(|(_, it)| it == asked);
@@ -95,7 +91,7 @@ pub(crate) fn check_page(
 
 /// The origin of a page that the configuration names: of those in `server.origins`, and of the pages of
 /// the other nodes. Pages of all others cannot read what the admin API answers.
-pub(crate) fn named_origin(options: &Options, headers: &HeaderMap) -> Option<HeaderValue> {
+pub fn named_origin(options: &Options, headers: &HeaderMap) -> Option<HeaderValue> {
     let origin = text(headers, ORIGIN)?;
     let authority = origin.split_once("://").map_or("", |(_, authority)| authority);
     let is_named = options.origins.iter().any(|it| it.eq_ignore_ascii_case(origin))
@@ -104,7 +100,7 @@ pub(crate) fn named_origin(options: &Options, headers: &HeaderMap) -> Option<Hea
 }
 
 /// Lets a page of this origin read the answer.
-pub(crate) fn show_to(response: &mut Response, origin: HeaderValue) {
+pub fn show_to(response: &mut Response, origin: HeaderValue) {
     let headers = response.headers_mut();
     headers.insert(VARY, HeaderValue::from_static("origin"));
     headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
@@ -119,11 +115,7 @@ pub(crate) fn show_to(response: &mut Response, origin: HeaderValue) {
 
 /// May the caller run the exchange from where it is? From this machine, unless others may, and from no
 /// stranger's page.
-pub(crate) fn check_operator(
-    options: &Options,
-    peer: &Peer,
-    headers: &HeaderMap,
-) -> Result<(), ApiError> {
+pub fn check_operator(options: &Options, peer: &Peer, headers: &HeaderMap) -> Result<(), ApiError> {
     if !options.admin_remote {
         if !peer.is_here() {
             return Err(refusal("the admin API answers callers on this machine only".to_owned()));
@@ -134,11 +126,7 @@ pub(crate) fn check_operator(
 }
 
 /// May the page speak to us? Those of the other nodes may as well.
-pub(crate) fn check_visitor(
-    options: &Options,
-    peer: &Peer,
-    headers: &HeaderMap,
-) -> Result<(), ApiError> {
+pub fn check_visitor(options: &Options, peer: &Peer, headers: &HeaderMap) -> Result<(), ApiError> {
     match named_origin(options, headers) {
         Some(_) => Ok(()),
         None => check_origin(headers, peer, &options.origins),
@@ -150,7 +138,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::wire::conduct::tests::conduct;
+    use crate::testing::wire::conduct;
 
     fn peer(address: &str, local: &str) -> Peer {
         let (address, local) = (address.parse().unwrap(), local.parse().unwrap());

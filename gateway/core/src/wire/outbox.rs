@@ -300,6 +300,15 @@ impl Outbox {
         self.lock().bytes()
     }
 
+    /// Takes the queue for a test: the frames, the shared messages behind them, and the reason to close.
+    pub(crate) fn take_queued(&self) -> (Vec<u8>, Vec<Arc<str>>, Option<Close>) {
+        let mut queue = self.lock();
+        let frames = std::mem::take(&mut queue.frames);
+        let shared = queue.shared.drain(..).map(|it| it.text).collect();
+        queue.cut();
+        (frames, shared, queue.close)
+    }
+
     /// Completes when something waits, or the connection is to be closed.
     pub async fn ready(&self) {
         self.until(|queue| !queue.is_empty() || queue.close.is_some()).await;
@@ -332,18 +341,7 @@ fn wake(mut queue: MutexGuard<'_, Queue>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::websocket::codec::tests::texts_of;
-
-    impl Outbox {
-        /// Takes all that waits, message by message; those that are shared as they lie there.
-        pub(crate) fn drain(&self, into: &mut Vec<Arc<str>>) -> Option<Close> {
-            let mut queue = self.lock();
-            into.extend(texts_of(&queue.frames).into_iter().map(Arc::from));
-            into.extend(queue.shared.drain(..).map(|it| it.text));
-            queue.cut();
-            queue.close
-        }
-    }
+    use crate::testing::wire::texts_of;
 
     #[test]
     fn what_waits_behind_a_shared_message_counts_whole_in_the_sum_of_all() {

@@ -1,5 +1,10 @@
 //! Accounts, their keys and their money.
 
+use gateway_core::desk::signature::parse_public_key;
+use gateway_core::desk::{Dialect, Views};
+use gateway_core::error::ApiError;
+use gateway_core::gateway::Gateway;
+use gateway_core::json::Json;
 use protocol::command::*;
 use protocol::instrument::AssetName;
 use protocol::text::is_name;
@@ -7,11 +12,6 @@ use protocol::{Bytes, Envelope, KeyKind, TransferDirection};
 use serde::Deserialize;
 
 use super::{Admin, Answered, amount, find, list, object, refusal};
-use crate::desk::signature::parse_public_key;
-use crate::desk::{Dialect, Views};
-use crate::error::ApiError;
-use crate::gateway::Gateway;
-use crate::json::Json;
 use accounts::{Account, Key};
 
 const KEY_CHARACTERS: &[u8; 64] =

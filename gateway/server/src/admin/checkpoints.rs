@@ -1,14 +1,14 @@
 //! Remembers what everybody had and what was open, and goes back to it.
 
+use gateway_core::desk::Dialect;
+use gateway_core::desk::checkpoints::{CHECKPOINTS_MAX, Checkpoint};
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use protocol::command::MassCancel;
 use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause};
 use serde::Deserialize;
 
 use super::{Admin, Answered, list, object, refusal};
-use crate::desk::Dialect;
-use crate::desk::checkpoints::{CHECKPOINTS_MAX, Checkpoint};
-use crate::error::ApiError;
-use crate::json::Json;
 
 /// Bytes of a name.
 const NAME_MAX: usize = 64;

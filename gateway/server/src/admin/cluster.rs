@@ -3,13 +3,13 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use gateway_core::desk::Dialect;
+use gateway_core::desk::cluster::ClusterState;
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use serde::Deserialize;
 
 use super::{Admin, Answered, object, refusal};
-use crate::desk::Dialect;
-use crate::desk::cluster::ClusterState;
-use crate::error::ApiError;
-use crate::json::Json;
 
 /// A hand-over that has not come about by then will not: the old leader goes on.
 const HAND_OVER: Duration = Duration::from_secs(2);

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::Dialect;
+use gateway_core::error::ApiError;
+use gateway_core::latency::{Latency, report};
 use protocol::Stamp;
 
 use super::orders::order_id;
 use super::{Admin, Answered, find, object, refusal};
-use crate::desk::Dialect;
-use crate::error::ApiError;
-use crate::latency::{Latency, report};
 
 impl<D: Dialect> Admin<'_, D> {
     /// Runs it apart, and gives with its result the moment by which times are told.

@@ -1,5 +1,9 @@
 //! The policies of mirrors, and the clock of a recorded market.
 
+use gateway_core::desk::Dialect;
+use gateway_core::error::ApiError;
+use gateway_core::exchange_info::shape::Word;
+use gateway_core::mirror;
 use marketdata::mirror::ClockWish;
 use protocol::Envelope;
 use protocol::mirror::{IMPACT_MS_MAX, MirrorPolicy, SetMirror};
@@ -8,10 +12,6 @@ use serde_json::value::RawValue;
 use tokio::sync::oneshot;
 
 use super::{Admin, Answered, find_instrument, object, refusal};
-use crate::desk::Dialect;
-use crate::error::ApiError;
-use crate::exchange_info::shape::Word;
-use crate::mirror;
 
 /// What is left out stays as it is.
 #[derive(Deserialize)]

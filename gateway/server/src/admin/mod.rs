@@ -17,6 +17,15 @@ use axum::extract::Request;
 use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::Response;
+use gateway_core::desk::access::{Rank, rank};
+use gateway_core::desk::{Desk, Dialect, Executed, Failure, Question, Sender, Views};
+use gateway_core::error::ApiError;
+use gateway_core::gateway::{AtDesk, Gateway};
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::options::Options;
+use gateway_core::wire::http::{decode, json, refused, whole_body};
+use gateway_core::wire::listener::Peer;
+use gateway_core::wire::origin::{check_operator, named_origin, show_to};
 use marketdata::Instrument;
 use protocol::{AccountId, Amount, Command, CommandPart, Event, Price, TransferDirection};
 use serde::Deserialize;
@@ -24,20 +33,14 @@ use tokio::sync::oneshot;
 
 use ::accounts::Account;
 
-use crate::desk::access::{Rank, rank};
-use crate::desk::{Desk, Dialect, Executed, Failure, Question, Sender, Views};
-use crate::error::ApiError;
-use crate::gateway::{AtDesk, Gateway};
-use crate::json::{Json, TimeUnit};
-use crate::options::Options;
-use crate::wire::http::{decode, json, refused, whole_body};
-use crate::wire::listener::Peer;
-use crate::wire::origin::{check_operator, named_origin, show_to};
-
 type Answered = Result<String, ApiError>;
 
 /// Answers one request.
-pub async fn answer(gateway: &Gateway<impl Dialect>, peer: &Peer, request: Request) -> Response {
+pub(crate) async fn answer(
+    gateway: &Gateway<impl Dialect>,
+    peer: &Peer,
+    request: Request,
+) -> Response {
     let named = named_origin(&gateway.options, request.headers());
     let mut response = match answered(gateway, peer, request).await {
         Ok(body) => json(StatusCode::OK, body),

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::{Dialect, Untold};
+use gateway_core::error::ApiError;
 use protocol::command::{ClientOrderId, MassCancel, ReplaceOrder};
 use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause, OrderId, Price, Quantity};
 use serde::Deserialize;
 
 use super::{Admin, Answered, decimal, find, find_instrument, object, refusal};
-use crate::desk::{Dialect, Untold};
-use crate::error::ApiError;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

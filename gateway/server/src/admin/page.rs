@@ -4,11 +4,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::http::Method;
+use gateway_core::desk::Dialect;
+use gateway_core::error::{self, ApiError};
 use serde::Deserialize;
 
 use super::{Admin, Answered, find, list, refusal};
-use crate::desk::Dialect;
-use crate::error::{self, ApiError};
 
 /// Whoever has started the nodes kills one that is asked for within a moment.
 const KILL: Duration = Duration::from_secs(2);

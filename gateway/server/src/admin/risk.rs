@@ -1,15 +1,15 @@
 //! What accounts may do at most, and the kill switches.
 
+use gateway_core::desk::{Dialect, Views};
+use gateway_core::error::ApiError;
+use gateway_core::exchange_info::shape::decimal_text;
+use gateway_core::json::Json;
 use protocol::command::{AccountName, RiskLimits, SetKillSwitch, SetRiskLimits};
 use protocol::instrument::Symbol;
 use protocol::{AccountId, Envelope, InstrumentId};
 use serde::Deserialize;
 
 use super::{Admin, Answered, amount, decimal, find, find_instrument, list, object};
-use crate::desk::{Dialect, Views};
-use crate::error::ApiError;
-use crate::exchange_info::shape::decimal_text;
-use crate::json::Json;
 
 /// What is left out is no limit.
 #[derive(Deserialize)]

@@ -1,18 +1,18 @@
 //! How an instrument trades: execution rules, reference price, volatility band, calendar.
 
+use gateway_core::calendar::{
+    DAYS_ALLOWED, TIME_ALLOWED, calendar_of, days_text, entries, parse_days, parse_status,
+    parse_time, settable_words, time_text,
+};
+use gateway_core::desk::Dialect;
+use gateway_core::error::ApiError;
+use gateway_core::exchange_info::shape::decimal_text;
+use gateway_core::json::Json;
 use protocol::command::{Calendar, CalendarEntry, SetCalendar, SetTradingRules, TradingRules};
 use protocol::{Envelope, Price};
 use serde::Deserialize;
 
 use super::{Admin, Answered, decimal, find_instrument, object, refusal};
-use crate::calendar::{
-    DAYS_ALLOWED, TIME_ALLOWED, calendar_of, days_text, entries, parse_days, parse_status,
-    parse_time, settable_words, time_text,
-};
-use crate::desk::Dialect;
-use crate::error::ApiError;
-use crate::exchange_info::shape::decimal_text;
-use crate::json::Json;
 
 /// What is left out stays as it is.
 #[derive(Deserialize)]

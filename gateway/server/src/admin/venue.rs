@@ -1,13 +1,13 @@
 //! The exchange itself: where it stands, its instruments, snapshots, bans.
 
+use gateway_core::calendar::settable_words;
+use gateway_core::desk::Dialect;
 use protocol::command::SetInstrumentStatus;
 use protocol::instrument::Symbol;
 use protocol::{Envelope, InstrumentStatus};
 use serde::Deserialize;
 
 use super::{Admin, Answered, list, object, refusal};
-use crate::calendar::settable_words;
-use crate::desk::Dialect;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

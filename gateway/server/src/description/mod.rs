@@ -7,9 +7,9 @@ use axum::body::Bytes;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, VARY};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
+use gateway_core::wire::http::with_cors;
 
 use crate::page::files::File;
-use crate::wire::http::with_cors;
 
 const YAML: &str = "application/yaml";
 

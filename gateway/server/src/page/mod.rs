@@ -3,7 +3,7 @@
 //! Nothing secret is in a file: whoever wants more than to read brings a token.
 
 pub(crate) mod files;
-pub mod state;
+pub(crate) mod state;
 
 use std::sync::Arc;
 
@@ -14,11 +14,10 @@ use axum::http::header::{
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
-
-use crate::binance::{Gateway, rest};
-use crate::wire::http::{empty, refused};
-use crate::wire::listener::Peer;
-use crate::wire::origin::check_page;
+use gateway_binance::{Gateway, rest};
+use gateway_core::wire::http::{empty, refused};
+use gateway_core::wire::listener::Peer;
+use gateway_core::wire::origin::check_page;
 
 /// What a browser may do with the page: nothing that is not here.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; \
@@ -26,7 +25,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; f
                       require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self'";
 
 /// Answers a request for a file. What asks for none gets what any other path gives.
-pub async fn answer(gateway: Arc<Gateway>, peer: &Peer, request: Request) -> Response {
+pub(crate) async fn answer(gateway: Arc<Gateway>, peer: &Peer, request: Request) -> Response {
     let path = request.uri().path();
     let name = path.strip_prefix("/page/").unwrap_or("index.html");
     let reads = [Method::GET, Method::HEAD].contains(request.method());

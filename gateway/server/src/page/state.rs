@@ -5,12 +5,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use gateway_binance::{Desk, Gateway};
+use gateway_core::desk::cluster::{ClusterState, MemberState};
+use gateway_core::json::Json;
+use gateway_core::options::Options;
 use protocol::{InstrumentStatus, Record, Stamp, command::Tick};
-
-use crate::binance::{Desk, Gateway};
-use crate::desk::cluster::{ClusterState, MemberState};
-use crate::json::Json;
-use crate::options::Options;
 
 /// How often it is looked at. Each look counts the commands since the one before.
 const LOOK: Duration = Duration::from_millis(100);
@@ -24,7 +23,7 @@ const CHANGES_KEPT: usize = 64;
 const STATUSES_MAX: usize = 1_000;
 
 /// Looks at the exchange as long as it runs.
-pub async fn follow(gateway: Arc<Gateway>) {
+pub(crate) async fn follow(gateway: Arc<Gateway>) {
     let mut watch = Watch::default();
     let mut ticks = tokio::time::interval(LOOK);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);

@@ -1,6 +1,6 @@
 //! Answers of `exchangeInfo`: what is imported comes back the same in both of its written forms.
 
-use gateway::exchange_info::{import_bytes, to_json, to_toml};
+use gateway_core::exchange_info::{import_bytes, to_json, to_toml};
 use outcry::config;
 use outcry::import::import_answer;
 use protocol::InstrumentDefinition;

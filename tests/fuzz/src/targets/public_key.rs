@@ -1,7 +1,7 @@
 //! Public keys as people paste them: PEM or base64, of two kinds. What is taken can be used, and is
 //! the same key in either form.
 
-use gateway::desk::signature::{InvalidKey, Verifier, parse_public_key};
+use gateway_core::desk::signature::{InvalidKey, Verifier, parse_public_key};
 use protocol::KeyKind;
 
 use crate::feedback::note;

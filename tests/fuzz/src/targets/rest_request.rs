@@ -2,8 +2,8 @@
 //!
 //! The input is the query, a line break, the body.
 
-use gateway::binance::params::{PARAMS_MAX, Params};
-use gateway::binance::payload::payload_of_rest;
+use gateway_binance::params::{PARAMS_MAX, Params};
+use gateway_binance::payload::payload_of_rest;
 
 use crate::feedback::note;
 use crate::target::Target;

@@ -1,8 +1,8 @@
 //! Requests of the WebSocket API: an object is taken or refused with a code, blanks around it change
 //! nothing, and the quick reader reads what `serde_json` reads.
 
-use gateway::binance::socket_api::{parse, parse_any_frame, parse_frame};
-use gateway::error::ApiError;
+use gateway_binance::socket_api::{parse, parse_any_frame, parse_frame};
+use gateway_core::error::ApiError;
 
 use crate::feedback::note;
 use crate::target::Target;

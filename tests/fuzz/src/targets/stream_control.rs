@@ -1,7 +1,7 @@
 //! What clients of streams send: messages that are read come back from what was read of them, and
 //! so do the names of streams.
 
-use gateway::binance::streams::{Control, Name, Request, parse_control};
+use gateway_binance::streams::{Control, Name, Request, parse_control};
 
 use crate::feedback::{note, rule};
 use crate::target::Target;

@@ -3,7 +3,7 @@
 
 use std::io::{self, Read, Write};
 
-use gateway::wire::websocket::codec::{Codec, Message, Unreadable};
+use gateway_core::wire::websocket::codec::{Codec, Message, Unreadable};
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{self, Error, WebSocket, error::ProtocolError};
 

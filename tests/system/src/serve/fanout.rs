@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use async_nats::jetstream::stream::{Config, DiscardPolicy};
-use gateway::binance::streams::Relay;
+use gateway_binance::streams::Relay;
 use marketdata::{History, Market};
 use node::offline::Folder;
 use protocol::event::CommandBegan;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::binance::streams::events::{Reader, parse_names};
+use crate::streams::events::{Reader, parse_names};
 
 const STREAMS: [&str; 4] =
     ["btcusdt@trade", "btcusdt@depth@100ms", "btcusdt@depth@1000ms", "!bookTicker"];

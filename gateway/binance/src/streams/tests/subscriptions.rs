@@ -104,7 +104,7 @@ fn a_client_that_does_not_read_is_closed_and_the_others_go_on() {
         let trade = venue.trade(1, aggregate, 100, 1);
         venue.command(1, &[trade]);
     }
-    assert_eq!(slow.drain(&mut Vec::new()), Some(Close::TooSlow));
+    assert_eq!(drain(&slow, &mut Vec::new()), Some(Close::TooSlow));
     assert_eq!(good.messages().len(), 4);
 }
 
@@ -115,7 +115,7 @@ fn the_end_is_told_to_everybody() {
     let wrapped = venue.client(&[], TimeUnit::Microsecond, true);
     venue.streams.shut_down(Stamp(BEGIN));
     let mut messages = Vec::new();
-    assert_eq!(raw.outbox.drain(&mut messages), Some(Close::ShuttingDown));
+    assert_eq!(drain(&raw.outbox, &mut messages), Some(Close::ShuttingDown));
     assert_eq!(&*messages[0], "{\"e\":\"serverShutdown\",\"E\":1700000000000,\"T\":1700000000000}");
     assert_eq!(
         &*wrapped.texts()[0],

@@ -1,11 +1,11 @@
 //! Streams over venues: imbalances and the consolidated book.
 
+use gateway_core::desk::venues::LogState;
 use protocol::FeedState;
 use serde_json::json;
 
 use super::*;
-use crate::binance::feeds::tests::{defined as source_defined, message, status};
-use crate::desk::venues::LogState;
+use crate::feeds::tests::{defined as source_defined, message, status};
 
 /// A venue with a feed of two sources of BTCUSDT and one of a symbol that is not ours.
 struct Fed {

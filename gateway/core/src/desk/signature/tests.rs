@@ -4,18 +4,12 @@
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
 
 use super::*;
-use crate::binance::payload::{payload_of_rest, payload_of_ws};
-
-const HMAC_SECRET: &[u8] = b"NhqPtmdSJYdKjVHjA7PZj4Mge3R5YNiP1e3UZjInClVN65XAbvqqM6A7H5fATj0j";
-const HMAC_API_KEY: &str = "vmPUZE6mv9SD5VNHk4HlWFsOr6aKE2zvsw0MuIgwCIPy6utIco14y7Ju91duEh8A";
-const RSA_API_KEY: &str = "CAvIjXy3F44yW6Pou5k8Dy1swsYDWJZLeoK2r8G4cFDnE9nosRppc2eKc1T8TRTQ";
+use crate::testing::signatures::*;
 
 const HMAC_REST: &str = "symbol=LTCBTC&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=0.1\
     &recvWindow=5000&timestamp=1499827319559";
 const HMAC_REST_SIGNATURE: &str =
     "c8db56825ae71d6d79447849e617115f4a920fa2acdcab2b053c4b2838bd6b71";
-const SELL_REST: &str = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=1\
-    &price=0.2&timestamp=1668481559918&recvWindow=5000";
 const SELL_REST_NOT_ASCII: &str = "symbol=%EF%BC%91%EF%BC%92%EF%BC%93%EF%BC%94%EF%BC%95%EF%BC%96\
     &side=SELL&type=LIMIT&timeInForce=GTC&quantity=1&price=0.2&timestamp=1668481559918\
     &recvWindow=5000";
@@ -42,40 +36,11 @@ NfqDmFD7d7dUc/6PZQ1bKFALu/UETsobmBk82ShbrBhlc0JXuhf9qBR7QASjHjFQ
 2N+VF2PfH8dm5prZIpz/MFKPkBW4Yuss0OXiD+jQt1J2JUKspLqsIqoXjHQQGjL7
 3wIDAQAB
 -----END PUBLIC KEY-----";
-const RSA_PEM: &str = "-----BEGIN PUBLIC KEY-----
-MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEAtowOqZdC0Ykb+SLv5ClC
-PMa6K5ltjE2Q8pe7ZzjaOCeawRKujlMlISQkedAKKI4AekKQjX8mpbflSkcUr+IO
-mjHOJ+qk4Kkze9GZ7sLzqNcPXj6a2Rukyth1iTAHk/dj9PkXlMH+NUHBsVz6TBfQ
-5RmUT8ibAPYspqwR3BV+P6vtvAAlzbXKpbceEiFAAfHabIrcqijkUgYqwnX7JGQO
-BA9rtbc0gMeIS354wvAX5HwJqsxm901FMONg2FUeQ/k8wOse0Bg4+wZwlVEhJwg+
-jxMr/o46Zoj18TqblkbLu0MUAjRT6ACXCQ0JfmfExkrUuUd2CIhG01UwaDigR76b
-nwIDAQAB
------END PUBLIC KEY-----
-";
-const RSA_REST_SIGNATURE: &str = "LL8jz8ru9jRonWdlxfqAnm81qbTLuji0kvaoHFKgRZdMlbpLvTnMoFAcl3Npcdq\
-    PSdo1wdWXYahFMOuZC9CugHtph4LsVkwpuxqmU5JX47qgUITxh9zJE7xpxPe1ybsJARzXOSDqaIoI2rhxDXK9tQ01c4n\
-    psCH2qDQduZaf7xonB36xZObyXZJWcb29kDKm6Ip/5luLobgHPnE3eAZUeK0+Ycr4Wrg275IpH5XI/825Qv2HahCCiSa\
-    2qv18n7ati7qiXH//CIArVx++5UejyNBg4fA3dow7Lk8zcZZNi7ZS11js3PNNcnXeBLbY9WEf+k7iAFNiX/YRmDj/8ic\
-    A/w==";
 const RSA_REST_NOT_ASCII_SIGNATURE: &str = "Hjz4sncPhdB9ADo4mihlNsrQSBZt4LJlaq9iatNx1Qx1XRV3Nck90\
     CuCaSnfa4MMinIbjWsHCzpfkmVg/JaGTyE2wN9NgbU/0tFKa0wZw//Yht0ptJWi4Q20domrjvHFeOljDgSW63EHH1Cgp\
     Eu3j1ikPL5d/Q05qQEp+C5M22S1BrDVoNjKNcr5Lez+sNc5G6+md9lnM6d7QkDvI85TL1PFYHphaqguNKlQp5QUqeO+g\
     N6E2XCcffSZM1MsFvILWhLxaP+mrlkAPMiIE73ypK2srs7qUQb+A30bKvTlvn30h/HZ1m/i7a2l3o2chH6AjwtZ7Hlwc\
     9UGKcC5Y+BoxQ==";
-const RSA_WS_SIGNATURE: &str = "mgOcEY3KTkJCipy8EoOz/V5CNHmhPmFmlWstVaw+0WWUbC25Gp8NMpmF7SQZvdv4k\
-    Wn/E8B7FPDBZv0rx1vnXlKTa2JFqFMPHN6fkMYcL2wPSHlXxTAyJsF3dw1S5yHSNFoUBOo6d5CODNBXmR47z5iqxBa0U\
-    +GqeoZrBR6qE8BtvSo2lJCreqF50xt2XrFj4aeRdESYaHKrE6CZKMJTqKlcw6u7OQcVV7yKs5DImyaXeFYLTbjouxQgJ\
-    gmrKqFPx7sAB+Bd3eAtXLr3o1OAW8gB+CqpGzQbz3pDodixtKODaMbv4wwV/s/3eWF+bd/rxI2B3vFUPwNazZsfltG5y\
-    Q==";
-const RSA_WS_NOT_ASCII_SIGNATURE: &str = "eP3dFVyeCczU05yaiDD4dKMjZ0CQR+ozMgNozj3D6CHtdSgainbFW7Z\
-    Ju2y5O8YsLdXQOTbyfQDoBXesH6/LF9bgsoql/ML4SeQ9gPnzoYVA60Bu7861BNYGWaOkzkIwbDwiGMS5mt9tq6TR0MP\
-    xvi6sZWWMG5dtiAASJLp0J0tQiDAO3hwAH2OD2fY7g5ouvly1/dX224Zi9VfAuL/ZgZcFfEusZMIhAQstSS6EjYVp4A4\
-    r9o6wpFl3ZDnx4KZSnipd+AE9/46plvEPkVo4wxji68iPg3yEthUEiMBJQMr57PFsVPcuf97VJfXssEidiLUpQ9hMWkR\
-    bSkRIhyn4PQ==";
-
-fn hmac_verifier() -> Verifier {
-    Verifier::new(KeyKind::Hmac, HMAC_SECRET).unwrap()
-}
 
 fn ed25519_pair() -> Ed25519KeyPair {
     Ed25519KeyPair::from_pkcs8_maybe_unchecked(&BASE64.decode(ED25519_PRIVATE).unwrap()).unwrap()
@@ -86,42 +51,6 @@ fn ed25519_verifier() -> Verifier {
     Verifier::new(KeyKind::Ed25519, &spki).unwrap()
 }
 
-fn rsa_verifier() -> Verifier {
-    let (kind, spki) = parse_public_key(RSA_PEM).unwrap();
-    Verifier::new(kind, &spki).unwrap()
-}
-
-/// The first example of the WebSocket API, in the order of the request.
-fn sell_of_ws(api_key: &'static str) -> [(&'static str, &'static str); 10] {
-    [
-        ("symbol", "BTCUSDT"),
-        ("side", "SELL"),
-        ("type", "LIMIT"),
-        ("timeInForce", "GTC"),
-        ("quantity", "0.01000000"),
-        ("price", "52000.00"),
-        ("recvWindow", "100"),
-        ("timestamp", "1645423376532"),
-        ("apiKey", api_key),
-        ("signature", "------ FILL ME ------"),
-    ]
-}
-
-/// The second one.
-fn buy_of_ws(api_key: &'static str) -> [(&'static str, &'static str); 9] {
-    [
-        ("symbol", "１２３４５６"),
-        ("side", "BUY"),
-        ("type", "LIMIT"),
-        ("timeInForce", "GTC"),
-        ("quantity", "1.00000000"),
-        ("price", "0.10000000"),
-        ("recvWindow", "5000"),
-        ("timestamp", "1645423376532"),
-        ("apiKey", api_key),
-    ]
-}
-
 #[test]
 fn signatures_of_the_documents_are_valid() {
     let hmac_not_ascii = SELL_REST_NOT_ASCII
@@ -129,19 +58,13 @@ fn signatures_of_the_documents_are_valid() {
         .replace("price=0.2&timestamp=1668481559918", "price=0.1")
         + "&timestamp=1499827319559";
     #[rustfmt::skip]
-    let table: [(Verifier, &str, &str); 9] = [
+    let table: [(Verifier, &str, &str); 5] = [
         (hmac_verifier(), HMAC_REST, HMAC_REST_SIGNATURE),
         (hmac_verifier(), &hmac_not_ascii,
             "e1353ec6b14d888f1164ae9af8228a3dbd508bc82eb867db8ab6046442f33ef3"),
-        (hmac_verifier(), &payload_of_ws(&sell_of_ws(HMAC_API_KEY)),
-            "aa1b5712c094bc4e57c05a1a5c1fd8d88dcd628338ea863fec7b88e59fe2db24"),
-        (hmac_verifier(), &payload_of_ws(&buy_of_ws(HMAC_API_KEY)),
-            "b33892ae8e687c939f4468c6268ddd4c40ac1af18ad19a064864c47bae0752cd"),
         (ed25519_verifier(), ED25519_LOGON, ED25519_LOGON_SIGNATURE),
         (rsa_verifier(), SELL_REST, RSA_REST_SIGNATURE),
         (rsa_verifier(), SELL_REST_NOT_ASCII, RSA_REST_NOT_ASCII_SIGNATURE),
-        (rsa_verifier(), &payload_of_ws(&sell_of_ws(RSA_API_KEY)), RSA_WS_SIGNATURE),
-        (rsa_verifier(), &payload_of_ws(&buy_of_ws(RSA_API_KEY)), RSA_WS_NOT_ASCII_SIGNATURE),
     ];
     for (verifier, payload, signature) in table {
         check_only_valid_for(&verifier, payload, signature);
@@ -156,23 +79,6 @@ fn what_an_ed25519_key_signs_is_valid() {
     for payload in [SELL_REST, SELL_REST_NOT_ASCII, ""] {
         let signature = BASE64.encode(pair.sign(payload.as_bytes()));
         assert!(ed25519_verifier().verify(payload, &signature), "{payload}");
-    }
-}
-
-/// Valid as it is; not for another payload, nor changed in one character or length.
-fn check_only_valid_for(verifier: &Verifier, payload: &str, signature: &str) {
-    assert!(verifier.verify(payload, signature), "{verifier:?} {payload}");
-    assert!(!verifier.verify(&format!("{payload}0"), signature), "longer {payload}");
-    assert!(!verifier.verify(&payload[1..], signature), "shorter {payload}");
-    for place in 0..signature.len() {
-        let mut tampered = signature.to_owned();
-        let other = if &signature[place..=place] == "1" { "0" } else { "1" };
-        tampered.replace_range(place..=place, other);
-        assert!(!verifier.verify(payload, &tampered), "{verifier:?} place {place}");
-        assert!(!verifier.verify(payload, &signature[..place]), "{verifier:?} cut at {place}");
-    }
-    for wrong in [format!("{signature}0"), format!("{signature} "), format!("{signature}\n")] {
-        assert!(!verifier.verify(payload, &wrong), "{verifier:?} {wrong:?}");
     }
 }
 
@@ -203,94 +109,6 @@ fn a_verifier_prints_no_key() {
     assert_eq!(format!("{:?}", hmac_verifier()), "Verifier(HMAC)");
     assert_eq!(format!("{:?}", ed25519_verifier()), "Verifier(ED25519)");
     assert_eq!(format!("{:?}", rsa_verifier()), "Verifier(RSA)");
-}
-
-#[test]
-fn a_signature_is_taken_out_wherever_it_stands() {
-    #[rustfmt::skip]
-    let table = [
-        ("a=1&signature=x", "", "a=1"),
-        ("a=1&signature=x&b=2", "", "a=1&b=2"),
-        ("signature=x&a=1", "", "a=1"),
-        ("signature=x", "", ""),
-        ("", "a=1&signature=x", "a=1"),
-        ("", "a=1&signature=x&b=2", "a=1&b=2"),
-        ("", "signature=x&a=1", "a=1"),
-        ("a=1", "b=2&signature=x", "a=1b=2"),
-        ("a=1&signature=x", "b=2", "a=1b=2"),
-        ("signature=x", "a=1&b=2", "a=1&b=2"),
-        ("a=1&b=2", "signature=x", "a=1&b=2"),
-        ("a=1&signature=x", "signature=y&b=2", "a=1b=2"),
-        ("signature=x&a=1&signature=y", "", "a=1"),
-        ("a=%5B%22%2B%22%5D+b&signature=x&B=%2f", "", "a=%5B%22%2B%22%5D+b&B=%2f"),
-        ("&&a=1&&signature=x&", "", "&&a=1&&"),
-        ("mysignature=1&signature=x&signatures=2", "", "mysignature=1&signatures=2"),
-        ("signature=x&signature", "{\"signature\":1}", "signature{\"signature\":1}"),
-    ];
-    for (query, body, payload) in table {
-        let found = payload_of_rest(query, body);
-        assert_eq!(found, Some((payload.to_owned(), "x".to_owned())), "{query} | {body}");
-    }
-}
-
-#[test]
-fn without_the_parameter_there_is_no_signature() {
-    for (query, body) in [("", ""), ("a=1", "b=2"), ("signature", ""), ("a=signature=x", "")] {
-        assert_eq!(payload_of_rest(query, body), None, "{query} | {body}");
-    }
-}
-
-#[test]
-fn a_signature_is_percent_decoded() {
-    #[rustfmt::skip]
-    let table = [
-        ("HZ8HOjiJ1s%2FigS9JA%2Bn7%2B7Ti%2fA%3D%3D", "HZ8HOjiJ1s/igS9JA+n7+7Ti/A=="),
-        ("a/b+c==", "a/b+c=="),
-        ("%", "%"),
-        ("a%2", "a%2"),
-        ("a%zzb", "a%zzb"),
-        ("a%+1", "a%+1"),
-        ("%ff", "%ff"),
-        ("%é", "%é"),
-        ("", ""),
-    ];
-    for (sent, decoded) in table {
-        let (_, signature) = payload_of_rest(&format!("signature={sent}"), "").unwrap();
-        assert_eq!(signature, decoded, "{sent}");
-    }
-}
-
-#[test]
-fn a_signed_rest_request_is_valid_as_sent() {
-    let encoded = RSA_REST_SIGNATURE.replace('/', "%2F").replace('+', "%2B").replace('=', "%3D");
-    let (symbol, rest) = SELL_REST.split_once('&').unwrap();
-    #[rustfmt::skip]
-    let table = [
-        (format!("{SELL_REST}&signature={encoded}"), String::new()),
-        (format!("signature={encoded}&{SELL_REST}"), String::new()),
-        (format!("{symbol}&signature={encoded}&{rest}"), String::new()),
-        (String::new(), format!("{SELL_REST}&signature={encoded}")),
-        (SELL_REST.to_owned(), format!("signature={encoded}")),
-    ];
-    for (query, body) in table {
-        let (payload, signature) = payload_of_rest(&query, &body).unwrap();
-        assert!(rsa_verifier().verify(&payload, &signature), "{query} | {body}");
-    }
-}
-
-#[test]
-fn parameters_of_the_websocket_api_are_signed_in_the_order_of_their_names() {
-    #[rustfmt::skip]
-    let table: [(&[(&str, &str)], &str); 4] = [
-        (&[], ""),
-        (&[("signature", "x")], ""),
-        (&[("timestamp", "1"), ("returnRateLimits", "false"), ("apiKey", "k")],
-            "apiKey=k&returnRateLimits=false&timestamp=1"),
-        (&[("b", ""), ("signature", "x"), ("a", "[\"A\",\"B\"]")], "a=[\"A\",\"B\"]&b="),
-    ];
-    for (params, payload) in table {
-        assert_eq!(payload_of_ws(params), payload);
-    }
 }
 
 #[test]

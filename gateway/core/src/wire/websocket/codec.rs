@@ -9,16 +9,16 @@
 
 const FINAL: u8 = 0x80;
 const RESERVED: u8 = 0x70;
-const OPCODE: u8 = 0x0f;
-const MASKED: u8 = 0x80;
-const LENGTH_16: u8 = 126;
-const LENGTH_64: u8 = 127;
+pub(crate) const OPCODE: u8 = 0x0f;
+pub(crate) const MASKED: u8 = 0x80;
+pub(crate) const LENGTH_16: u8 = 126;
+pub(crate) const LENGTH_64: u8 = 127;
 /// Payload of a control frame.
 const CONTROL_MAX: usize = 125;
 
-mod opcode {
+pub(crate) mod opcode {
     pub(super) const CONTINUED: u8 = 0;
-    pub(super) const TEXT: u8 = 1;
+    pub(crate) const TEXT: u8 = 1;
     pub(super) const BINARY: u8 = 2;
     pub(super) const CLOSE: u8 = 8;
     pub(super) const PING: u8 = 9;
@@ -283,7 +283,7 @@ fn push_frame(out: &mut Vec<u8>, code: u8, parts: &[&[u8]]) {
     parts.iter().for_each(|part| out.extend_from_slice(part));
 }
 
-fn push_header(out: &mut Vec<u8>, code: u8, length: usize) {
+pub(crate) fn push_header(out: &mut Vec<u8>, code: u8, length: usize) {
     match (u8::try_from(length), u16::try_from(length)) {
         (Ok(short @ 0..LENGTH_16), _) => out.extend_from_slice(&[FINAL | code, short]),
         (_, Ok(length)) => {
@@ -316,43 +316,9 @@ pub fn push_close(out: &mut Vec<u8>, code: u16, reason: &str) {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
-
-    /// What a client reads: opcode and payload of each frame.
-    pub(crate) fn frames_of(mut bytes: &[u8]) -> Vec<(u8, Vec<u8>)> {
-        let mut frames = Vec::new();
-        while let [first, second, rest @ ..] = bytes {
-            let wide = match *second {
-                LENGTH_16 => 2,
-                LENGTH_64 => 8,
-                _ => 0,
-            };
-            let (length, rest) = rest.split_at(wide);
-            let length = length.iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte));
-            let length = if wide == 0 { usize::from(*second) } else { length };
-            let (payload, rest) = rest.split_at(length);
-            frames.push((first & OPCODE, payload.to_vec()));
-            bytes = rest;
-        }
-        frames
-    }
-
-    /// The texts among them.
-    pub(crate) fn texts_of(bytes: &[u8]) -> Vec<String> {
-        let texts = frames_of(bytes).into_iter().filter(|(code, _)| *code == opcode::TEXT);
-        texts.map(|(_, payload)| String::from_utf8(payload).unwrap()).collect()
-    }
-
-    pub(crate) fn client_frame(first: u8, payload: &[u8], mask: [u8; 4]) -> Vec<u8> {
-        let mut frame = Vec::new();
-        push_header(&mut frame, first & OPCODE, payload.len());
-        frame[0] = first;
-        frame[1] |= MASKED;
-        frame.extend_from_slice(&mask);
-        frame.extend(payload.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
-        frame
-    }
+    use crate::testing::wire::client_frame;
 
     fn codec(bytes: &[u8]) -> Codec {
         let mut codec = Codec::new(100_000, 4_096);

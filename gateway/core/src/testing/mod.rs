@@ -1,0 +1,124 @@
+//! Fakes and fixtures for the tests of the gateway's crates. Production code never uses them.
+
+pub mod signatures;
+pub mod wire;
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use protocol::event::{CommandAnswered, CommandBegan};
+use protocol::{AccountId, ApiKey, Command, Event, InstrumentId, Origin, Sequence, Stamp};
+
+use crate::desk::link::Seer;
+use crate::desk::{Broken, Full, Host, Link, NodeState, Polled, Untold};
+
+pub const ALICE: AccountId = AccountId(1);
+
+/// LTCBTC, the symbol of most examples.
+pub const INSTRUMENT: InstrumentId = InstrumentId(1);
+
+/// The time of the example of an OCO in rest-api.md.
+pub const NOW: Stamp = Stamp(1_710_485_608_839_000_000);
+
+/// A node that does nothing.
+pub struct Nobody;
+
+impl Host for Nobody {
+    fn seal(&self, _: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
+        Ok(secret.to_vec())
+    }
+
+    fn unseal(&self, _: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String> {
+        Ok(sealed.to_vec())
+    }
+
+    fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
+        buffer.fill(7);
+        Ok(())
+    }
+
+    fn explain(&self, _: &str) -> Result<String, Untold> {
+        Err(Untold::Unreadable("no log".to_owned()))
+    }
+
+    fn request_snapshot(&self) {}
+
+    fn is_stalled(&self) -> bool {
+        false
+    }
+
+    fn node(&self) -> NodeState {
+        NodeState::default()
+    }
+}
+
+/// A link whose node is played by the test. Clones share their state, so the test keeps one.
+#[derive(Clone, Default)]
+pub struct FakeLink(Arc<Mutex<FakeNode>>);
+
+#[derive(Default)]
+struct FakeNode {
+    /// So many more commands are accepted; none: any number.
+    room: Option<usize>,
+    sent: Vec<Command>,
+    sequence: Sequence,
+    published: VecDeque<(CommandBegan, Vec<Event>)>,
+}
+
+impl FakeLink {
+    fn node(&self) -> MutexGuard<'_, FakeNode> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Accepts only so many more commands.
+    pub fn set_room(&self, commands: usize) {
+        self.node().room = Some(commands);
+    }
+
+    /// The commands that were sent since the last call.
+    pub fn take_sent(&self) -> Vec<Command> {
+        std::mem::take(&mut self.node().sent)
+    }
+
+    /// Publishes the events of a command. Each poll delivers one command.
+    pub fn publish(&self, command: &Command, events: &[Event]) {
+        let mut node = self.node();
+        node.sequence = node.sequence.next();
+        let (sequence, origin) = (node.sequence, self.origin());
+        let (session, request) = (command.envelope().session, command.envelope().request);
+        let began = CommandBegan { sequence, stamp: NOW, origin, session, request, kind: 0 };
+        let events = [&[began.into()], events, &[CommandAnswered { sequence }.into()]].concat();
+        node.published.push_back((began, events));
+    }
+}
+
+impl Link for FakeLink {
+    fn send(&mut self, command: Command) -> Result<(), Full> {
+        let mut node = self.node();
+        if let Some(room) = &mut node.room {
+            *room = room.checked_sub(1).ok_or(Full)?;
+        }
+        node.sent.push(command);
+        Ok(())
+    }
+
+    fn poll(&mut self, _: usize, see: &mut Seer<'_>) -> Result<Polled, Broken> {
+        let Some((began, events)) = self.node().published.pop_front() else {
+            return Ok(Polled::Nothing);
+        };
+        events.iter().for_each(|event| see(event, &began));
+        Ok(Polled::All)
+    }
+
+    fn has_news(&self) -> bool {
+        !self.node().published.is_empty()
+    }
+
+    fn origin(&self) -> Origin {
+        Origin::default()
+    }
+
+    fn now(&self) -> Stamp {
+        NOW
+    }
+}

@@ -1,0 +1,55 @@
+//! Test helpers for connections: WebSocket frames as a client writes and reads them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::wire::conduct::Conduct;
+use crate::wire::outbox::{Close, Outbox};
+use crate::wire::websocket::codec::{LENGTH_16, LENGTH_64, MASKED, OPCODE, opcode, push_header};
+
+/// Takes all that waits, message by message; those that are shared as they lie there.
+pub fn drain(outbox: &Outbox, into: &mut Vec<Arc<str>>) -> Option<Close> {
+    let (frames, shared, close) = outbox.take_queued();
+    into.extend(texts_of(&frames).into_iter().map(Arc::from));
+    into.extend(shared);
+    close
+}
+
+pub fn conduct() -> Conduct {
+    Conduct::new(&Arc::default(), Duration::from_secs(10))
+}
+
+/// What a client reads: opcode and payload of each frame.
+pub fn frames_of(mut bytes: &[u8]) -> Vec<(u8, Vec<u8>)> {
+    let mut frames = Vec::new();
+    while let [first, second, rest @ ..] = bytes {
+        let wide = match *second {
+            LENGTH_16 => 2,
+            LENGTH_64 => 8,
+            _ => 0,
+        };
+        let (length, rest) = rest.split_at(wide);
+        let length = length.iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte));
+        let length = if wide == 0 { usize::from(*second) } else { length };
+        let (payload, rest) = rest.split_at(length);
+        frames.push((first & OPCODE, payload.to_vec()));
+        bytes = rest;
+    }
+    frames
+}
+
+/// The texts among them.
+pub fn texts_of(bytes: &[u8]) -> Vec<String> {
+    let texts = frames_of(bytes).into_iter().filter(|(code, _)| *code == opcode::TEXT);
+    texts.map(|(_, payload)| String::from_utf8(payload).expect("a valid frame")).collect()
+}
+
+pub fn client_frame(first: u8, payload: &[u8], mask: [u8; 4]) -> Vec<u8> {
+    let mut frame = Vec::new();
+    push_header(&mut frame, first & OPCODE, payload.len());
+    frame[0] = first;
+    frame[1] |= MASKED;
+    frame.extend_from_slice(&mask);
+    frame.extend(payload.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+    frame
+}
