@@ -54,6 +54,7 @@ impl<D: Dialect> Gateway<D> {
     }
 
     /// The desk; what is done with it must be short and must not wait.
+    #[inline]
     pub fn desk(&self) -> AtDesk<'_, D> {
         AtDesk(self.desk.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -86,18 +87,21 @@ pub struct AtDesk<'a, D>(MutexGuard<'a, Desk<D>>);
 impl<D> Deref for AtDesk<'_, D> {
     type Target = Desk<D>;
 
+    #[inline]
     fn deref(&self) -> &Desk<D> {
         &self.0
     }
 }
 
 impl<D> DerefMut for AtDesk<'_, D> {
+    #[inline]
     fn deref_mut(&mut self) -> &mut Desk<D> {
         &mut self.0
     }
 }
 
 impl<D> Drop for AtDesk<'_, D> {
+    #[inline]
     fn drop(&mut self) {
         self.0.link.deliver();
     }
@@ -109,6 +113,7 @@ pub struct Admitted {
 }
 
 impl Drop for Admitted {
+    #[inline]
     fn drop(&mut self) {
         self.connections.fetch_sub(1, Ordering::AcqRel);
     }

@@ -25,6 +25,7 @@ pub enum TimeUnit {
 
 impl TimeUnit {
     /// A stored time in this unit.
+    #[inline]
     pub const fn of(self, stamp: Stamp) -> u64 {
         match self {
             TimeUnit::Millisecond => stamp.0 / 1_000_000,
@@ -39,18 +40,21 @@ pub trait Decimal: Copy {
 }
 
 impl Decimal for Price {
+    #[inline]
     fn parts(self) -> (bool, u128) {
         (false, u128::from(self.0))
     }
 }
 
 impl Decimal for Quantity {
+    #[inline]
     fn parts(self) -> (bool, u128) {
         (false, u128::from(self.0))
     }
 }
 
 impl Decimal for Amount {
+    #[inline]
     fn parts(self) -> (bool, u128) {
         (self.0 < 0, self.0.unsigned_abs())
     }
@@ -75,11 +79,13 @@ pub struct Json {
 }
 
 impl Json {
+    #[inline]
     pub fn new(unit: TimeUnit) -> Json {
         Json::with_room(ROOM, unit)
     }
 
     /// For a text of about so many bytes.
+    #[inline]
     pub fn with_room(bytes: usize, unit: TimeUnit) -> Json {
         Json { out: vec![0; bytes], unit, ..Json::default() }
     }
@@ -90,11 +96,13 @@ impl Json {
     }
 
     /// Begins another text in the same room.
+    #[inline]
     pub fn begin_anew(&mut self, unit: TimeUnit) {
         (self.at, self.unit) = (0, unit);
     }
 
     /// Bytes of the text so far.
+    #[inline]
     pub fn length(&self) -> usize {
         self.at
     }
@@ -112,6 +120,7 @@ impl Json {
     }
 
     /// One object as a text of its own.
+    #[inline]
     pub fn of(unit: TimeUnit, fields: impl FnOnce(&mut Json)) -> String {
         let mut json = Json::new(unit);
         json.object(fields);
@@ -119,12 +128,14 @@ impl Json {
     }
 
     /// One array as a text of its own.
+    #[inline]
     pub fn list(unit: TimeUnit, items: impl FnOnce(&mut Json)) -> String {
         let mut json = Json::new(unit);
         json.array(items);
         json.finish()
     }
 
+    #[inline]
     pub fn finish(mut self) -> String {
         self.uncomma();
         self.out.truncate(self.at);
@@ -133,16 +144,19 @@ impl Json {
     }
 
     /// The text for those who write bytes: nobody looks at each again.
+    #[inline]
     pub fn bytes(&mut self) -> &[u8] {
         self.uncomma();
         &self.out[..self.at]
     }
 
+    #[inline]
     pub fn unit(&self) -> TimeUnit {
         self.unit
     }
 
     /// The text so far; the buffer is empty after and keeps its room.
+    #[inline]
     pub fn take(&mut self) -> String {
         let text = String::from_utf8_lossy(self.bytes()).into_owned();
         self.at = 0;
@@ -212,6 +226,7 @@ impl Json {
 
     // Values: elements of an array, or the whole text.
 
+    #[inline]
     pub fn object(&mut self, fields: impl FnOnce(&mut Json)) {
         self.put(b"{");
         fields(self);
@@ -219,6 +234,7 @@ impl Json {
         self.put(b"},");
     }
 
+    #[inline]
     pub fn array(&mut self, items: impl FnOnce(&mut Json)) {
         self.put(b"[");
         items(self);
@@ -226,6 +242,7 @@ impl Json {
         self.put(b"],");
     }
 
+    #[inline]
     pub fn text(&mut self, text: &str) {
         self.put(b"\"");
         match first_special(text.as_bytes()) {
@@ -249,6 +266,7 @@ impl Json {
     }
 
     /// The same of a text that is stored inline: it is copied with its padding.
+    #[inline]
     fn inline_text<const N: usize>(&mut self, text: &Text<N>) {
         let length = text.as_bytes().len();
         // Padding is special, too.
@@ -263,16 +281,19 @@ impl Json {
     }
 
     /// JSON that is written already.
+    #[inline]
     pub fn raw(&mut self, json: &str) {
         self.put(json.as_bytes());
         self.put(b",");
     }
 
+    #[inline]
     pub fn decimal(&mut self, value: impl Decimal) {
         self.any_decimal(None, value.parts(), DIGITS);
     }
 
     /// Counts of 10^-`places` as text.
+    #[inline]
     pub fn scaled(&mut self, units: u128, places: u8) {
         self.any_decimal(None, (false, units), usize::from(places));
     }
@@ -292,6 +313,7 @@ impl Json {
         }
     }
 
+    #[inline]
     pub fn number(&mut self, value: impl Into<i128>) {
         self.any_number(None, value.into());
     }
@@ -313,6 +335,7 @@ impl Json {
         self.raw(json);
     }
 
+    #[inline]
     pub fn time(&mut self, stamp: Stamp) {
         let time = self.unit.of(stamp);
         if !USUAL_TIMES.contains(&time) {
@@ -331,11 +354,13 @@ impl Json {
 
     // Fields of an object.
 
+    #[inline]
     pub fn object_field(&mut self, name: &str, fields: impl FnOnce(&mut Json)) {
         self.name(name);
         self.object(fields);
     }
 
+    #[inline]
     pub fn array_field(&mut self, name: &str, items: impl FnOnce(&mut Json)) {
         self.name(name);
         self.array(items);
@@ -408,6 +433,7 @@ impl Json {
     }
 
     /// Counts of 10^-`places` as text.
+    #[inline]
     pub fn scaled_field(&mut self, name: &str, units: u128, places: u8) {
         self.any_decimal(Some(name), (false, units), usize::from(places));
     }

@@ -9,6 +9,7 @@ pub struct Scanner<'a> {
 }
 
 impl<'a> Scanner<'a> {
+    #[inline]
     pub fn new(text: &'a str) -> Scanner<'a> {
         Scanner { text, at: 0 }
     }
@@ -27,6 +28,7 @@ impl<'a> Scanner<'a> {
 
     /// Is this byte the next one besides blanks?
     #[cold]
+    #[inline]
     fn is_at(&mut self, byte: u8) -> bool {
         self.skip_blanks();
         self.peek() == Some(byte)
@@ -46,6 +48,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Is there nothing more?
+    #[inline]
     pub fn is_over(&mut self) -> bool {
         self.skip_blanks();
         self.at == self.text.len()
@@ -94,6 +97,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
+    #[inline]
     fn word(&mut self, word: &'static str) -> Option<(&'a str, &'a str)> {
         let found = self.text.get(self.at..self.at + word.len()).filter(|it| *it == word)?;
         self.at += word.len();
@@ -101,6 +105,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Without an exponent.
+    #[inline]
     fn number(&mut self) -> Option<()> {
         if self.peek() == Some(b'-') {
             self.at += 1;
@@ -118,6 +123,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// How many there are; none is no number.
+    #[inline]
     fn digits(&mut self) -> Option<usize> {
         let start = self.at;
         while self.peek().is_some_and(|byte| byte.is_ascii_digit()) {

@@ -42,12 +42,14 @@ impl Protection {
     }
 
     /// A command of the account was sent.
+    #[inline]
     pub fn sent(&mut self, account: AccountId) {
         if self.everybody {
             self.accounts.insert(account);
         }
     }
 
+    #[inline]
     pub const fn is_for_everybody(&self) -> bool {
         self.everybody
     }

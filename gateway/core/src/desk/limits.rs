@@ -29,6 +29,7 @@ impl Used {
     pub const NOTHING: Used = Used { orders: Statuses::EMPTY, weights: Statuses::EMPTY };
 
     /// In the order of `rateLimits`.
+    #[inline]
     pub fn iter(&self) -> impl Iterator<Item = &RateLimitStatus> {
         self.orders.iter().chain(self.weights.iter())
     }

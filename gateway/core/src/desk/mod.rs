@@ -155,6 +155,7 @@ impl<D: Dialect> Desk<D> {
     }
 
     /// The time of the market.
+    #[inline]
     pub fn now(&self) -> Stamp {
         match self.options.time {
             Time::Machine => self.link.now(),
@@ -276,6 +277,7 @@ impl<D: Dialect> Desk<D> {
     }
 
     /// May the account place so many orders more?
+    #[inline]
     pub fn may_place(
         &self,
         account: AccountId,
@@ -291,6 +293,7 @@ impl<D: Dialect> Desk<D> {
     }
 
     /// Charges a client; where limits are off it only learns what it has used.
+    #[inline]
     pub fn charge(
         &mut self,
         client: &ClientId,

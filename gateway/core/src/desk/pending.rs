@@ -72,21 +72,25 @@ pub struct Pending {
 }
 
 impl Pending {
+    #[inline]
     pub fn len(&self) -> usize {
         self.count
     }
 
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
     /// The two numbers that the command of the next request carries (session, request).
+    #[inline]
     pub fn next(&self) -> (u32, u32) {
         let index = self.free.last().copied().unwrap_or(self.slots.len() as u32);
         (self.slots.get(index as usize).map_or(0, |slot| slot.0), index)
     }
 
     /// Keeps a request under the numbers that [`Pending::next`] gave.
+    #[inline]
     pub fn insert(&mut self, waiting: Waiting) {
         let index = self.free.pop().unwrap_or(self.slots.len() as u32);
         if index as usize == self.slots.len() {

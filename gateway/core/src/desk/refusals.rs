@@ -63,6 +63,7 @@ impl Refusals {
     }
 
     /// How many there have been.
+    #[inline]
     pub const fn count(&self) -> u64 {
         self.count
     }
@@ -126,6 +127,7 @@ impl Asked {
         }
     }
 
+    #[inline]
     pub const fn instrument(&self) -> InstrumentId {
         self.instrument
     }

@@ -245,6 +245,7 @@ impl Verifiers {
     }
 
     /// None: the key is unknown, or signs nothing here.
+    #[inline]
     pub fn get(&self, key: &ApiKey) -> Option<&Verifier> {
         self.of_keys.get(key)
     }

@@ -157,11 +157,13 @@ impl Views {
     }
 
     /// A command is over and answered: what is too old goes.
+    #[inline]
     pub fn settle(&mut self) {
         self.accounts.settle();
     }
 
     /// An account's unfilled-order counts.
+    #[inline]
     pub fn order_counts(&self, account: AccountId, now: Stamp) -> Statuses {
         self.limits.orders.counts(&self.limits.rules, account, now)
     }

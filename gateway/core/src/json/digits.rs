@@ -40,6 +40,7 @@ pub(super) fn number(number: u64, out: &mut Room) -> usize {
 }
 
 /// A number of 13 digits. Made in registers: read back from a text, digits would wait for their own stores.
+#[inline]
 pub(super) const fn thirteen(number: u64) -> [u64; 2] {
     let (first, last) = (eight_digits(number / SCALE), eight_digits(number % SCALE));
     [first >> 24 | last << 40, last >> 24 | (b',' as u64) << 40]

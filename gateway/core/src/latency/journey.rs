@@ -53,6 +53,7 @@ pub struct Measured {
 
 impl Measured {
     /// Its answer is made, and not written yet. `orders`: the first one and how many.
+    #[inline]
     pub fn new(
         departure: Departure,
         account: AccountId,

@@ -120,6 +120,7 @@ impl Latency {
         Latency { zero, node: Some(node), noted: Mutex::default(), counted: Mutex::new(counted) }
     }
 
+    #[inline]
     pub fn is_on(&self) -> bool {
         self.zero.is_some()
     }
@@ -133,6 +134,7 @@ impl Latency {
         self.zero.map_or(0, |zero| moment.saturating_duration_since(zero).as_nanos() as u64)
     }
 
+    #[inline]
     pub fn now(&self) -> u64 {
         self.at(Instant::now())
     }

@@ -97,6 +97,7 @@ pub enum Fault {
 
 impl Fault {
     /// What the exchange itself refuses, an order without money for it, is no fault.
+    #[inline]
     pub fn of(error: &ApiError) -> Option<Fault> {
         match (error.status, error.code) {
             (418, _) => Some(Fault::Banned),
@@ -163,11 +164,13 @@ impl Conduct {
         }
     }
 
+    #[inline]
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Nothing is there to be read. Gives the moment by which a head must be there that has begun.
+    #[inline]
     pub fn paused(&self) -> Option<Instant> {
         let mut state = self.state();
         state.busy_since = None;
@@ -192,6 +195,7 @@ impl Conduct {
     }
 
     /// Has it worked so long that others come first?
+    #[inline]
     pub fn is_long(&self, now: Instant) -> bool {
         self.state().busy_since.is_some_and(|since| now.duration_since(since) > TURN)
     }
@@ -224,6 +228,7 @@ impl Conduct {
     }
 
     /// So many bytes more of what came are read.
+    #[inline]
     pub fn took(&self, bytes: usize) {
         let _ = self.unread.set(self.unread.bytes().saturating_sub(bytes));
     }
@@ -240,6 +245,7 @@ impl Conduct {
         self.latency().written(measured.into_iter());
     }
 
+    #[inline]
     pub fn latency(&self) -> &Latency {
         &self.turns.latency
     }
@@ -252,11 +258,13 @@ impl Conduct {
 
     /// A WebSocket has so much that it cannot read yet. False: that is too much beside the others.
     #[must_use]
+    #[inline]
     pub fn holds(&self, bytes: usize) -> bool {
         self.unread.set(bytes)
     }
 
     /// How long a body or a message may take from its beginning to its end.
+    #[inline]
     pub const fn whole_after(&self) -> Duration {
         self.whole_after
     }

@@ -98,24 +98,29 @@ struct Waiting {
 }
 
 impl Queue {
+    #[inline]
     fn bytes(&self) -> usize {
         self.frames.len() + self.shared_bytes
     }
 
     /// Memory that is this connection's alone.
+    #[inline]
     fn own_bytes(&self) -> usize {
         self.frames.len() + self.shared_own
     }
 
+    #[inline]
     fn is_empty(&self) -> bool {
         self.frames.is_empty() && self.shared.is_empty()
     }
 
+    #[inline]
     fn is_over(&self, limits: &OutboxLimits) -> bool {
         let count = self.frames_count + self.shared.len();
         count > limits.messages_max || self.bytes() > limits.bytes_max
     }
 
+    #[inline]
     fn push_shared(&mut self, text: Arc<str>, own: usize) {
         self.shared_bytes += text.len();
         self.shared_own += own;
@@ -172,18 +177,21 @@ pub struct Outbox {
 pub struct Unanswered(Arc<Outbox>);
 
 impl Unanswered {
+    #[inline]
     pub fn of(outbox: &Arc<Outbox>) -> Unanswered {
         outbox.unanswered.fetch_add(1, Ordering::Relaxed);
         Unanswered(Arc::clone(outbox))
     }
 
     /// `measured`: the request's way, which ends when the answer is written.
+    #[inline]
     pub fn answer(self, message: &[u8], measured: Option<Measured>) {
         self.0.push_measured(&[message], measured);
     }
 }
 
 impl Drop for Unanswered {
+    #[inline]
     fn drop(&mut self) {
         self.0.unanswered.fetch_sub(1, Ordering::Relaxed);
     }
@@ -200,11 +208,13 @@ impl Outbox {
         Outbox { limits, queue: Mutex::default(), share, unanswered: AtomicUsize::new(0) }
     }
 
+    #[inline]
     fn lock(&self) -> MutexGuard<'_, Queue> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A message for this connection alone, made of these parts.
+    #[inline]
     pub fn push(&self, parts: &[&[u8]]) {
         self.push_measured(parts, None);
     }
@@ -232,6 +242,7 @@ impl Outbox {
     }
 
     /// A message that others get, too.
+    #[inline]
     pub fn push_shared(&self, message: &Arc<str>) {
         self.add(|queue| queue.push_shared(Arc::clone(message), SHARED_BYTES));
     }
@@ -270,6 +281,7 @@ impl Outbox {
     }
 
     /// What was taken has been written: so end the ways of requests that it answers.
+    #[inline]
     pub fn written(&self, latency: &Latency) {
         let Queue { measured, taken, .. } = &mut *self.lock();
         let ended = match measured.last() {
@@ -280,6 +292,7 @@ impl Outbox {
     }
 
     /// Requests whose answer is still to come.
+    #[inline]
     pub fn unanswered(&self) -> usize {
         self.unanswered.load(Ordering::Relaxed)
     }
@@ -291,11 +304,13 @@ impl Outbox {
         wake(queue);
     }
 
+    #[inline]
     pub fn is_closed(&self) -> bool {
         self.lock().close.is_some()
     }
 
     /// Bytes that wait to be taken.
+    #[inline]
     pub fn waiting_bytes(&self) -> usize {
         self.lock().bytes()
     }
@@ -332,6 +347,7 @@ impl Outbox {
     }
 }
 
+#[inline]
 fn wake(mut queue: MutexGuard<'_, Queue>) {
     let waker = queue.waker.take();
     drop(queue);

@@ -41,6 +41,7 @@ pub struct Share {
 impl Share {
     /// It holds so much from here on. False: that is too much beside what the others hold.
     #[must_use]
+    #[inline]
     pub fn set(&self, bytes: usize) -> bool {
         let before = self.bytes.swap(bytes, Ordering::Relaxed);
         if before == bytes {
@@ -52,6 +53,7 @@ impl Share {
         bytes <= self.pool.each || held <= self.pool.max
     }
 
+    #[inline]
     pub fn bytes(&self) -> usize {
         self.bytes.load(Ordering::Relaxed)
     }

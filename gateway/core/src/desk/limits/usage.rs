@@ -45,6 +45,7 @@ pub enum ClientId {
 }
 
 impl ClientId {
+    #[inline]
     pub fn of(visitor: Visitor, signed_by: Option<ApiKey>) -> ClientId {
         let address = visitor.address.to_canonical();
         match signed_by {
@@ -55,6 +56,7 @@ impl ClientId {
     }
 
     /// Somebody who did not show that the key he names is his.
+    #[inline]
     pub fn unproven(visitor: Visitor, named: Option<ApiKey>) -> ClientId {
         match ClientId::of(visitor, named) {
             ClientId::Key(key) => ClientId::Named(key),
@@ -199,6 +201,7 @@ impl Usage {
     }
 
     /// Gives back weight that was charged at `charged`; no longer possible when its window is over.
+    #[inline]
     pub fn refund(&mut self, rules: &Rules, client: &ClientId, weight: u32, charged: Stamp) {
         if let Some(counts) = self.clients.get_mut(client) {
             for rule in rules.of(RateLimitKind::RequestWeight) {
@@ -208,6 +211,7 @@ impl Usage {
     }
 
     /// The weights used, for the headers `X-MBX-USED-WEIGHT-*` and for `rateLimits`.
+    #[inline]
     pub fn used(&self, rules: &Rules, client: &ClientId, now: Stamp) -> Statuses {
         let counts = self.clients.get(client);
         Statuses::of(rules.of(RateLimitKind::RequestWeight), |rule| {

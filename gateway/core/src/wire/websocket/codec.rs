@@ -105,17 +105,20 @@ impl Codec {
     }
 
     /// So many bytes have come into the room.
+    #[inline]
     pub fn came(&mut self, count: usize) {
         self.end = self.buffer.len().min(self.end + count);
     }
 
     /// Bytes that came and belong to no whole message yet.
+    #[inline]
     pub fn unread(&self) -> usize {
         let parts = self.parts.as_ref().filter(|parts| !parts.are_whole);
         self.end - self.start + parts.map_or(0, |parts| parts.payload.len().max(1))
     }
 
     /// So many messages were there whole.
+    #[inline]
     pub const fn whole(&self) -> u64 {
         self.whole
     }
@@ -278,11 +281,13 @@ fn unmask(payload: &mut [u8], mask: [u8; 4]) {
 }
 
 /// Appends a frame whose payload is made of these parts.
+#[inline]
 fn push_frame(out: &mut Vec<u8>, code: u8, parts: &[&[u8]]) {
     push_header(out, code, parts.iter().map(|part| part.len()).sum());
     parts.iter().for_each(|part| out.extend_from_slice(part));
 }
 
+#[inline]
 pub(crate) fn push_header(out: &mut Vec<u8>, code: u8, length: usize) {
     match (u8::try_from(length), u16::try_from(length)) {
         (Ok(short @ 0..LENGTH_16), _) => out.extend_from_slice(&[FINAL | code, short]),
@@ -298,11 +303,13 @@ pub(crate) fn push_header(out: &mut Vec<u8>, code: u8, length: usize) {
 }
 
 /// Appends a text message made of these parts.
+#[inline]
 pub fn push_text(out: &mut Vec<u8>, parts: &[&[u8]]) {
     push_frame(out, opcode::TEXT, parts);
 }
 
 /// Begins a text message of this length; the text follows.
+#[inline]
 pub fn push_text_header(out: &mut Vec<u8>, length: usize) {
     push_header(out, opcode::TEXT, length);
 }
