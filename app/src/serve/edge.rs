@@ -7,7 +7,9 @@ use std::thread::JoinHandle;
 
 use anyhow::{Result, anyhow, ensure};
 use feed::log::FeedReader;
-use gateway_binance::{Binance, Desk, Gateway};
+use gateway_binance::Binance;
+use gateway_core::Gateway;
+use gateway_core::desk::Desk;
 use gateway_core::{Alarm, Options, Role, Views, Visits};
 use node::seal::Sealer;
 use node::venue::VenueState;
@@ -63,7 +65,8 @@ impl Edge {
             Some(lock) => Some((demo::keys(&state, sealer)?, lock?)),
         };
         let binance = Binance::new(&options, host.as_ref()).map_err(|it| anyhow!(it))?;
-        let mut desk = Desk::new(Box::new(link), views, binance, options);
+        let mut desk = Desk::new(Box::new(link), views, options);
+        desk.register(binance);
         desk.follow_feed(Box::new(FeedLog(FeedReader::new(start.data()))));
         desk.past = past::link(start.data(), &start.config.local.report)?;
         let (stop, stopping) = watch::channel(false);

@@ -1,12 +1,12 @@
 //! The clock of a recorded market at the WebSocket API. *Ours* (docs/mirror.md).
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::access::{Rank, rank};
 use gateway_core::desk::limits::Used;
 use gateway_core::error::ApiError;
 use gateway_core::mirror;
 use marketdata::mirror::ClockWish;
 
-use super::Desk;
 use super::params::Params;
 use super::reply::{Answer, Reply};
 use super::request::check_session_names;

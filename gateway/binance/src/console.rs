@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use accounts::{Accounts, Key};
+use gateway_core::desk::Desk;
 use gateway_core::desk::Views;
 use gateway_core::desk::access::rank;
 use gateway_core::desk::refusals::Refusal;
@@ -14,7 +15,7 @@ use gateway_core::wire::outbox::Outbox;
 use protocol::command::key_permission;
 use protocol::{AccountId, ApiKey, Bytes, KeyKind};
 
-use super::Desk;
+use super::Binance;
 use super::endpoint::{Caller, Security};
 use super::params::Params;
 use super::request::Request;
@@ -110,7 +111,7 @@ pub(crate) fn log_on(
     let permissions = key_permission::TRADE | key_permission::USER_DATA | key_permission::UNLIMITED;
     let key = Key { account, kind: KeyKind::Hmac, permissions, material: Bytes::EMPTY, added };
     let operator = Operator { name, key, outbox: Arc::clone(outbox) };
-    desk.dialect.console.operators.insert(connection, operator);
+    desk.apis.get_mut::<Binance>().console.operators.insert(connection, operator);
     Ok(Caller { account, key: name, since: added })
 }
 
@@ -148,7 +149,7 @@ pub(crate) fn note(
         check: None,
     };
     desk.views.refusals.note(refusal);
-    desk.dialect.console.tell(&desk.views);
+    desk.apis.get_mut::<Binance>().console.tell(&desk.views);
 }
 
 /// The name of a session's account.

@@ -2,6 +2,7 @@
 //! it may carry, what it costs, and the function that answers it.
 
 use axum::http::Method;
+use gateway_core::desk::Desk;
 use gateway_core::desk::Reader;
 use gateway_core::desk::limits::Used;
 use gateway_core::error::ApiError;
@@ -13,7 +14,6 @@ use super::past::Recall;
 use super::reply::{Answer, Reply};
 use super::rows::Rows;
 use super::waiting::Expect;
-use super::{Binance, Desk};
 
 /// Who asks: the account behind a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl Call<'_> {
         reply: Reply,
         used: Used,
         answer: impl FnOnce(&Desk, &Call<'_>, Reply) + Send + 'static,
-    ) -> Reader<Binance> {
+    ) -> Reader {
         let (params, call) = (self.params.to_owned(), (self.unit, self.now, self.deadline));
         let (caller, is_socket) = (self.caller, self.is_socket);
         Box::new(move |desk| {

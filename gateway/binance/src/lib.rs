@@ -65,9 +65,6 @@ pub struct Binance {
     ids: Cell<(u64, u64)>,
 }
 
-pub type Desk = gateway_core::desk::Desk<Binance>;
-pub type Gateway = gateway_core::gateway::Gateway<Binance>;
-
 impl Binance {
     /// Errors: no randomness for the ids it draws.
     pub fn new(options: &Options, host: &dyn Host) -> Result<Binance, String> {

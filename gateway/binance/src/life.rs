@@ -3,12 +3,13 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::Untold;
 use gateway_core::error::ApiError;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
-use super::Desk;
+use super::Binance;
 use super::console::name_of;
 use super::endpoint::{Apart, Call};
 
@@ -34,10 +35,11 @@ pub(crate) fn tell(desk: &Desk, call: &Call<'_>) -> Result<Apart, ApiError> {
     let order = id.or(name.map(|name| format!("id:{name}")));
     let order = order.ok_or_else(|| ApiError::either("orderId", "origClientOrderId"))?;
     let owner = name_of(&desk.views.accounts, call.account()?).to_owned();
-    let permit = Arc::clone(&desk.dialect.lives.0).try_acquire_owned().map_err(|_| {
-        let text = "The log is being read for another order.life: try again.";
-        ApiError::new(-1008, text)
-    })?;
+    let permit =
+        Arc::clone(&desk.apis.get::<Binance>().lives.0).try_acquire_owned().map_err(|_| {
+            let text = "The log is being read for another order.life: try again.";
+            ApiError::new(-1008, text)
+        })?;
     let host = Arc::clone(&desk.views.host);
     Ok(Box::new(move || {
         let told = host.explain(&order);

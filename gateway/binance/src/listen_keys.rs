@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use axum::http::Method;
+use gateway_core::desk::Desk;
 use gateway_core::desk::Host;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
@@ -12,7 +13,7 @@ use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 use protocol::ids::MINUTE_NS;
 
-use super::Desk;
+use super::Binance;
 use super::streams::{Name, Request};
 use super::users::{Filter, Listener, Users, Wrap};
 
@@ -40,8 +41,8 @@ pub(crate) fn listen_key(
     }
     let (account, now) = (known.account, desk.link.now());
     let ends = Stamp(now.0.saturating_add(LIFE_NS));
-    desk.dialect.users.end_listen_keys(now);
-    let keys = &mut desk.dialect.users.listen_keys;
+    desk.apis.get_mut::<Binance>().users.end_listen_keys(now);
+    let keys = &mut desk.apis.get_mut::<Binance>().users.listen_keys;
     if *verb == Method::POST {
         // Asking again gives the same key and a new hour.
         let own = keys.iter_mut().find(|(_, it)| it.0 == account && it.1 == key);
@@ -54,7 +55,7 @@ pub(crate) fn listen_key(
         }
         let listen_key = draw_listen_key(desk.views.host.as_ref())?;
         let text = shown(&listen_key);
-        desk.dialect.users.listen_keys.insert(listen_key, (account, key, ends));
+        desk.apis.get_mut::<Binance>().users.listen_keys.insert(listen_key, (account, key, ends));
         return Ok(text);
     }
     let listen_key = listen_key.ok_or_else(|| ApiError::mandatory("listenKey"))?;
@@ -63,7 +64,7 @@ pub(crate) fn listen_key(
         entry.2 = ends;
     } else {
         keys.remove(listen_key);
-        desk.dialect.users.listen_key_ended(listen_key, now);
+        desk.apis.get_mut::<Binance>().users.listen_key_ended(listen_key, now);
     }
     Ok("{}".to_owned())
 }
@@ -98,7 +99,7 @@ impl Subscriber {
         let now = desk.link.now();
         for name in names {
             let Some((account, key, ends)) =
-                desk.dialect.users.listen_keys.get(&*name.text).copied()
+                desk.apis.get::<Binance>().users.listen_keys.get(&*name.text).copied()
             else {
                 continue;
             };
@@ -113,7 +114,7 @@ impl Subscriber {
             };
             if ends > now {
                 // It may listen to this account already.
-                let _ = desk.dialect.users.subscribe(account, listener);
+                let _ = desk.apis.get_mut::<Binance>().users.subscribe(account, listener);
             }
         }
     }
@@ -124,18 +125,18 @@ impl Subscriber {
             Request::Subscribe(names) => self.join(desk, names, is_combined),
             Request::Unsubscribe(names) => {
                 for name in names {
-                    desk.dialect.users.leave_stream(self.connection, &name.text);
+                    desk.apis.get_mut::<Binance>().users.leave_stream(self.connection, &name.text);
                 }
             }
             Request::SetCombined(_) => {
-                desk.dialect.users.set_combined(self.connection, is_combined)
+                desk.apis.get_mut::<Binance>().users.set_combined(self.connection, is_combined)
             }
             Request::List | Request::GetCombined => {}
         }
     }
 
     pub(crate) fn disconnect(&self, desk: &mut Desk) {
-        desk.dialect.users.disconnected(self.connection);
+        desk.apis.get_mut::<Binance>().users.disconnected(self.connection);
     }
 }
 

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::Past;
 use gateway_core::desk::limits::Used;
 use gateway_core::desk::link::{Moment, Page};
 use gateway_core::error::ApiError;
 use protocol::Stamp;
 
-use super::Desk;
 use super::endpoint::Call;
 use super::reply::{Answer, Reply};
 

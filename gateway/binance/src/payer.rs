@@ -1,10 +1,10 @@
 //! Whose limits a request counts for. Only a signature shows who somebody is: whoever names a key that
 //! is not his spends nothing of its owner's.
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::limits::{ClientId, Visitor};
 use protocol::command::{ApiKey, key_permission};
 
-use super::Desk;
 use super::request::{Credentials, still};
 
 /// Who pays, and whether limits do not apply to him.

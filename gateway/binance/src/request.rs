@@ -10,6 +10,7 @@ use std::sync::OnceLock;
 use std::time::Instant;
 
 use axum::http::Method;
+use gateway_core::desk::Desk;
 use gateway_core::desk::Sender;
 use gateway_core::desk::limits::{ClientId, Statuses, Used, Visitor};
 use gateway_core::desk::refusals::Asked;
@@ -23,7 +24,7 @@ use protocol::ids::{MILLISECOND_NS, SECOND_NS};
 use protocol::{AccountId, Stamp, number::parse_decimal};
 use rustc_hash::FxHashMap;
 
-use super::Desk;
+use super::Binance;
 use super::console;
 use super::endpoint::{COMMON, Call, Caller, Endpoint, Run, SIGNED, Security};
 use super::params::Params;
@@ -522,7 +523,7 @@ fn key_of(params: &Params<'_>) -> Result<ApiKey, ApiError> {
 /// The key that a session logged on with, if it still is that one.
 pub fn still(desk: &Desk, session: Caller) -> Result<&Key, ApiError> {
     let key = desk.views.accounts.keys.get(&session.key);
-    let key = key.or_else(|| desk.dialect.console.key(&session.key));
+    let key = key.or_else(|| desk.apis.get::<Binance>().console.key(&session.key));
     key.filter(|it| it.added == session.since).ok_or_else(ApiError::key)
 }
 

@@ -8,6 +8,8 @@ use axum::extract::Request as HttpRequest;
 use axum::http::header::ACCEPT;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
+use gateway_core::Gateway;
+use gateway_core::desk::Desk;
 use gateway_core::desk::limits::{ClientId, RateLimitStatus, Used, Visitor};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
@@ -18,8 +20,6 @@ use protocol::{ApiKey, RateLimitKind};
 use tokio::sync::oneshot;
 use tokio::time::{Duration, Instant};
 
-use super::Desk;
-use super::Gateway;
 use super::endpoint::Security;
 use super::listen_keys;
 use super::market::neighbours;

@@ -8,6 +8,7 @@ use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
+use gateway_core::Gateway;
 use gateway_core::desk::limits::ClientId;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::Admitted;
@@ -19,7 +20,7 @@ use gateway_core::wire::websocket::Asked;
 use gateway_core::wire::websocket::codec::Codec;
 
 use super::socket_api::{self, CONNECT_WEIGHT, Opened};
-use super::{Gateway, rest, streams};
+use super::{rest, streams};
 
 /// What is read from a socket at once: requests come in crowds, controls of streams do not. After so
 /// much others have their turn.

@@ -6,6 +6,8 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use gateway_core::Gateway;
+use gateway_core::desk::Desk;
 use gateway_core::desk::disconnect::Protection;
 use gateway_core::desk::limits::{ClientId, Used, Visitor};
 use gateway_core::error::ApiError;
@@ -22,8 +24,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
-use super::Desk;
-use super::Gateway;
+use super::Binance;
 use super::endpoint::Caller;
 use super::executions;
 use super::params::Params;
@@ -87,7 +88,12 @@ pub async fn serve(
         next_subscription: 0,
         protection: Protection::new(opened.cancel_on_disconnect),
     };
-    gateway.desk().dialect.sessions.insert(opened.connection, Arc::clone(&outbox));
+    gateway
+        .desk()
+        .apis
+        .get_mut::<Binance>()
+        .sessions
+        .insert(opened.connection, Arc::clone(&outbox));
     let read =
         |codec: &mut Codec, life: &mut Life, now| read(&gateway, codec, &mut session, life, now);
     let ended = converse(&mut socket, &outbox, &gateway.options, conduct, read).await;
@@ -95,9 +101,9 @@ pub async fn serve(
     {
         let mut desk = gateway.desk();
         desk.part(&mut session.protection);
-        desk.dialect.users.disconnected(opened.connection);
-        desk.dialect.sessions.remove(&opened.connection);
-        desk.dialect.console.left(opened.connection);
+        desk.apis.get_mut::<Binance>().users.disconnected(opened.connection);
+        desk.apis.get_mut::<Binance>().sessions.remove(&opened.connection);
+        desk.apis.get_mut::<Binance>().console.left(opened.connection);
     }
     farewell(&mut socket, &outbox, ended).await;
     drop(admitted);
@@ -473,12 +479,12 @@ impl Session<'_> {
             "session.status" => Ok(self.status(desk)),
             "session.logout" => {
                 self.logged_on = None;
-                desk.dialect.users.logged_out(self.opened.connection, now);
-                desk.dialect.console.left(self.opened.connection);
+                desk.apis.get_mut::<Binance>().users.logged_out(self.opened.connection, now);
+                desk.apis.get_mut::<Binance>().console.left(self.opened.connection);
                 Ok(self.status(desk))
             }
             "session.subscriptions" => {
-                let ids = desk.dialect.users.of_connection(self.opened.connection);
+                let ids = desk.apis.get::<Binance>().users.of_connection(self.opened.connection);
                 Ok(Json::list(self.opened.unit, |json| {
                     for id in ids {
                         json.object(|json| json.number_field("subscriptionId", id));
@@ -502,7 +508,11 @@ impl Session<'_> {
             "userDataStream.unsubscribe" => {
                 let id = params.integer("subscriptionId")?;
                 let id = id.map(|id| u32::try_from(id).unwrap_or(u32::MAX));
-                desk.dialect.users.unsubscribe(self.opened.connection, id, now)?;
+                desk.apis.get_mut::<Binance>().users.unsubscribe(
+                    self.opened.connection,
+                    id,
+                    now,
+                )?;
                 Ok("{}".to_owned())
             }
             "userDataStream.start" | "userDataStream.ping" | "userDataStream.stop"
@@ -541,7 +551,7 @@ impl Session<'_> {
             is_of_logon,
             filter,
         };
-        desk.dialect.users.subscribe(account, listener)?;
+        desk.apis.get_mut::<Binance>().users.subscribe(account, listener)?;
         self.next_subscription += 1;
         Ok(Json::of(self.opened.unit, |json| json.number_field("subscriptionId", id)))
     }
@@ -566,7 +576,8 @@ impl Session<'_> {
                 json.flag_field("cancelOnDisconnect", true);
             }
             json.time_field("serverTime", desk.now());
-            let is_listening = !desk.dialect.users.of_connection(self.opened.connection).is_empty();
+            let is_listening =
+                !desk.apis.get::<Binance>().users.of_connection(self.opened.connection).is_empty();
             json.flag_field("userDataStream", is_listening);
         })
     }

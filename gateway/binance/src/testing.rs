@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use gateway_core::desk::{Dialect, Views, tell};
+use gateway_core::desk::Apis;
+use gateway_core::desk::Desk;
+use gateway_core::desk::{Views, tell};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::{Options, OutboxLimits};
@@ -16,10 +18,10 @@ use protocol::instrument::{AssetName, Symbol};
 use protocol::*;
 use serde_json::Value;
 
+use crate::Binance;
 use crate::answers::Facts;
 use crate::users::{Filter, Listener, Wrap};
 use crate::waiting::Expect;
-use crate::{Binance, Desk};
 
 pub(crate) fn text<const N: usize>(text: &str) -> Text<N> {
     Text::new(text).unwrap()
@@ -28,7 +30,7 @@ pub(crate) fn text<const N: usize>(text: &str) -> Text<N> {
 /// Views that are told of commands one by one, and somebody who listens to Alice.
 pub(crate) struct Venue {
     pub(crate) views: Views,
-    pub(crate) binance: Binance,
+    apis: Apis,
     began: CommandBegan,
     answer: Vec<Event>,
     outbox: Arc<Outbox>,
@@ -44,7 +46,7 @@ impl Venue {
         let outbox = OutboxLimits { messages_max: 999, bytes_max: 999_999 };
         let mut venue = Venue {
             views: Views::new(&options, Arc::new(Nobody)),
-            binance: Binance::new(&options, &Nobody).unwrap(),
+            apis: Apis::default(),
             began: CommandBegan {
                 sequence: Sequence(0),
                 stamp: NOW,
@@ -56,6 +58,7 @@ impl Venue {
             answer: Vec::new(),
             outbox: Arc::new(Outbox::new(outbox)),
         };
+        venue.apis.register(Binance::new(&options, &Nobody).unwrap(), &venue.views);
         let (base, quote) = (AssetName::new("LTC").unwrap(), AssetName::new("BTC").unwrap());
         let definition = InstrumentDefinition::open(Symbol::new("LTCBTC").unwrap(), base, quote);
         let (instrument, name) = (INSTRUMENT, AccountName::new("alice").unwrap());
@@ -81,7 +84,7 @@ impl Venue {
             is_of_logon: false,
             filter: Filter::default(),
         };
-        venue.binance.users.subscribe(ALICE, listener).unwrap();
+        venue.apis.get_mut::<Binance>().users.subscribe(ALICE, listener).unwrap();
         venue
     }
 
@@ -120,7 +123,7 @@ impl Venue {
     }
 
     fn tell(&mut self, event: &Event, began: &CommandBegan) {
-        tell(&mut self.views, &mut self.binance, event, began);
+        tell(&mut self.views, &mut self.apis, event, began);
     }
 
     /// Commands are executed so much later from here on.
@@ -138,7 +141,7 @@ impl Venue {
 
     /// What Alice was told since she was asked last.
     pub(crate) fn told(&mut self) -> Vec<Value> {
-        self.binance.settle(&self.views);
+        self.apis.settle(&self.views);
         self.views.settle();
         let mut messages = Vec::new();
         drain(&self.outbox, &mut messages);
@@ -146,7 +149,9 @@ impl Venue {
     }
 
     pub(crate) fn desk(self) -> Desk {
-        Desk::new(Box::new(FakeLink::default()), self.views, self.binance, Options::default())
+        let mut desk = Desk::new(Box::new(FakeLink::default()), self.views, Options::default());
+        desk.apis = self.apis;
+        desk
     }
 }
 

@@ -6,15 +6,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::watch;
 
-use crate::desk::{Alarm, Desk, Dialect, Host};
+use crate::desk::{Alarm, Desk, Host};
 use crate::options::Options;
 use crate::wire::conduct::Turns;
 use crate::wire::outbox::{Outbox, UNSENT_BYTES_EACH, UNSENT_BYTES_MAX};
 use crate::wire::pool::Pool;
 
 /// A gateway: its desk behind one lock, and what needs none.
-pub struct Gateway<D> {
-    desk: Mutex<Desk<D>>,
+pub struct Gateway {
+    desk: Mutex<Desk>,
     pub options: Options,
     pub host: Arc<dyn Host>,
     pub alarm: Arc<Alarm>,
@@ -30,13 +30,13 @@ pub struct Gateway<D> {
     next_connection: AtomicU64,
 }
 
-impl<D: Dialect> Gateway<D> {
+impl Gateway {
     pub fn new(
-        desk: Desk<D>,
+        desk: Desk,
         host: Arc<dyn Host>,
         alarm: Arc<Alarm>,
         stopping: watch::Receiver<bool>,
-    ) -> Gateway<D> {
+    ) -> Gateway {
         let options = desk.options.clone();
         let turns = Turns::measured_by(Arc::clone(&desk.latency));
         Gateway {
@@ -55,7 +55,7 @@ impl<D: Dialect> Gateway<D> {
 
     /// The desk; what is done with it must be short and must not wait.
     #[inline]
-    pub fn desk(&self) -> AtDesk<'_, D> {
+    pub fn desk(&self) -> AtDesk<'_> {
         AtDesk(self.desk.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -82,25 +82,25 @@ impl<D: Dialect> Gateway<D> {
 }
 
 /// Somebody works at the desk. The commands that he sends go on their way when he leaves, all at once.
-pub struct AtDesk<'a, D>(MutexGuard<'a, Desk<D>>);
+pub struct AtDesk<'a>(MutexGuard<'a, Desk>);
 
-impl<D> Deref for AtDesk<'_, D> {
-    type Target = Desk<D>;
+impl Deref for AtDesk<'_> {
+    type Target = Desk;
 
     #[inline]
-    fn deref(&self) -> &Desk<D> {
+    fn deref(&self) -> &Desk {
         &self.0
     }
 }
 
-impl<D> DerefMut for AtDesk<'_, D> {
+impl DerefMut for AtDesk<'_> {
     #[inline]
-    fn deref_mut(&mut self) -> &mut Desk<D> {
+    fn deref_mut(&mut self) -> &mut Desk {
         &mut self.0
     }
 }
 
-impl<D> Drop for AtDesk<'_, D> {
+impl Drop for AtDesk<'_> {
     #[inline]
     fn drop(&mut self) {
         self.0.link.deliver();

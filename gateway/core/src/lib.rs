@@ -24,5 +24,6 @@ pub use desk::{
     Alarm, Broken, FeedLink, FeedPolled, Full, Host, Link, NodeState, Polled, Untold, Views,
     link::ReportState,
 };
+pub use gateway::Gateway;
 pub use options::{Options, Role};
 pub use wire::conduct::Visits;

@@ -8,11 +8,11 @@ use std::fmt;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
+use gateway_core::Gateway;
+use gateway_core::desk::Views;
 use gateway_core::desk::cluster::ClusterState;
 use gateway_core::desk::link::{FanoutState, NodeState, ReportState};
 use gateway_core::desk::venues::LogState;
-use gateway_core::desk::{Dialect, Views};
-use gateway_core::gateway::Gateway;
 use gateway_core::latency::{STAGES, Totals};
 use gateway_core::wire::http;
 use prometheus_client::collector::Collector;
@@ -184,11 +184,7 @@ fn seconds(ns: u64) -> f64 {
 }
 
 /// Answers one request. `ways`: how long requests took, if it is measured.
-pub(crate) fn answer(
-    gateway: &Gateway<impl Dialect>,
-    ways: Option<Totals>,
-    headers: &HeaderMap,
-) -> Response {
+pub(crate) fn answer(gateway: &Gateway, ways: Option<Totals>, headers: &HeaderMap) -> Response {
     let accepted = headers.get_all(ACCEPT).iter().filter_map(|it| it.to_str().ok());
     let is_open = accepted.into_iter().any(|it| it.contains("application/openmetrics-text"));
     let mut registry = Registry::with_prefix(PREFIX);
@@ -230,7 +226,7 @@ fn as_prometheus(open_metrics: &str) -> String {
 }
 
 /// Every figure that there is now.
-fn page(gateway: &Gateway<impl Dialect>) -> Page {
+fn page(gateway: &Gateway) -> Page {
     let mut page = Page::default();
     node(&mut page, gateway);
     connections(&mut page, gateway);
@@ -254,7 +250,7 @@ fn page(gateway: &Gateway<impl Dialect>) -> Page {
     page
 }
 
-fn node(page: &mut Page, gateway: &Gateway<impl Dialect>) {
+fn node(page: &mut Page, gateway: &Gateway) {
     let (host, state) = (&gateway.host, gateway.host.node());
     let version = vec![("version", env!("CARGO_PKG_VERSION").to_owned())];
     let build = std::iter::once((version, 1_u64));
@@ -273,7 +269,7 @@ fn node(page: &mut Page, gateway: &Gateway<impl Dialect>) {
     page.each("log_commands", "The last command of each stage", true, sequences);
 }
 
-fn connections(page: &mut Page, gateway: &Gateway<impl Dialect>) {
+fn connections(page: &mut Page, gateway: &Gateway) {
     let (visits, options) = (&gateway.turns.visits, &gateway.options);
     page.gauge("sockets", "Open sockets of all kinds", visits.open());
     page.gauge("sockets_max", "With so many, more are refused", options.sockets_max);

@@ -2,10 +2,10 @@
 
 use axum::http::StatusCode;
 use axum::response::Response;
+use gateway_core::Gateway;
 use gateway_core::desk::link::ReportState;
 use gateway_core::desk::venues::Venues;
-use gateway_core::desk::{Desk, Dialect, NodeState};
-use gateway_core::gateway::Gateway;
+use gateway_core::desk::{Desk, NodeState};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::http::json;
 use protocol::FeedState;
@@ -36,7 +36,7 @@ pub(crate) fn starting() -> Response {
 }
 
 /// Answers one request.
-pub(crate) fn answer(gateway: &Gateway<impl Dialect>) -> Response {
+pub(crate) fn answer(gateway: &Gateway) -> Response {
     let (node, desk) = (gateway.host.node(), gateway.desk());
     let mut problems = Problems::default();
     problems.of_node(gateway, &desk, &node);
@@ -63,7 +63,7 @@ pub(crate) fn answer(gateway: &Gateway<impl Dialect>) -> Response {
 }
 
 impl Problems {
-    fn of_node<D: Dialect>(&mut self, gateway: &Gateway<D>, desk: &Desk<D>, node: &NodeState) {
+    fn of_node(&mut self, gateway: &Gateway, desk: &Desk, node: &NodeState) {
         let host = &gateway.host;
         let mut tell = |is_so: bool, what: &str| {
             if is_so {

@@ -12,9 +12,9 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{any, get};
-use gateway_binance::Gateway;
+use gateway_core::Gateway;
+use gateway_core::desk::Broken;
 use gateway_core::desk::venues::LogState;
-use gateway_core::desk::{Broken, Dialect};
 use gateway_core::error::ApiError;
 use gateway_core::latency::{Measured, Wanted};
 use gateway_core::options::{Options, Role};
@@ -255,14 +255,14 @@ async fn count_latency(gateway: Arc<Gateway>) {
         let second = latency.second();
         let wanted = match std::mem::replace(&mut told, second) == second {
             true => Wanted::default(),
-            false => gateway.desk().dialect.wants_latency(),
+            false => gateway.desk().apis.wants_latency(),
         };
         if !wanted.is_empty() {
             let now = (gateway.desk().now(), latency.now());
             let tell = move || latency.tell(&wanted);
             // A panic there was printed by its own hook.
             let Ok(told) = tokio::task::spawn_blocking(tell).await else { continue };
-            gateway.desk().dialect.measured(&told, now);
+            gateway.desk().apis.measured(&told, now);
         } else if latency.has_news() {
             let _ = tokio::task::spawn_blocking(move || latency.count()).await;
         }

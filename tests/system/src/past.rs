@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use accounts::{Fill, Order, OrderList};
+use gateway_binance::Binance;
 use gateway_binance::endpoint::{Call, Caller, Run};
 use gateway_binance::params::Params;
 use gateway_binance::past::Told;
 use gateway_binance::request::of_method;
-use gateway_binance::{Binance, Desk};
+use gateway_core::desk::Desk;
 use gateway_core::desk::link::{Moment, Owner, Page, PastReader};
 use gateway_core::desk::{Past, PastLink, Unread, tell};
 use gateway_core::json::TimeUnit;
@@ -43,18 +44,16 @@ fn desk(kept: usize) -> Desk {
         ..Options::default()
     };
     let binance = Binance::new(&options, &Nobody).unwrap();
-    Desk::new(
-        Box::new(FakeLink::default()),
-        Views::new(&options, Arc::new(Nobody)),
-        binance,
-        options,
-    )
+    let views = Views::new(&options, Arc::new(Nobody));
+    let mut desk = Desk::new(Box::new(FakeLink::default()), views, options);
+    desk.register(binance);
+    desk
 }
 
 type Narrated = (CommandBegan, Vec<Event>);
 
 fn follow(desk: &mut Desk, (began, events): &Narrated) {
-    events.iter().for_each(|event| tell(&mut desk.views, &mut desk.dialect, event, began));
+    events.iter().for_each(|event| tell(&mut desk.views, &mut desk.apis, event, began));
     desk.views.settle();
 }
 

@@ -1,5 +1,6 @@
 //! `GET /feed/v1/status`, `obi`, `book` and `mirror`.
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::venues::{Venues, own};
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -9,7 +10,6 @@ use protocol::{FeedState, Side, Stamp};
 
 use super::payload::{Together, imbalances, level, levels, own_imbalance, scales};
 use super::{OWN_MARKET, OWN_VENUE};
-use crate::Desk;
 use crate::endpoint::{Call, Endpoint, weight};
 use crate::market::query;
 use crate::params::Params;

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::link::{FeedLink, FeedPolled, FeedSeer};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
@@ -11,7 +12,6 @@ use protocol::feed::*;
 use protocol::{Amount, FeedEvent, FeedState, LevelQuantity, Price, SCALE, Side, Stamp, UpdateId};
 use serde_json::{Value, json};
 
-use crate::Desk;
 use crate::endpoint::{Call, Run};
 use crate::params::Params;
 use crate::testing::{INSTRUMENT, NOW, Venue, text};

@@ -1,5 +1,6 @@
 //! The venue as a whole: is it there, what time is it, what is traded by which rules.
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::limits::Rules;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::permission_bit;
@@ -11,7 +12,6 @@ use protocol::command::VenueLimits;
 use protocol::instrument::flag;
 
 use super::read;
-use crate::Desk;
 use crate::endpoint::Call;
 use crate::params::Params;
 use crate::rows::Rows;

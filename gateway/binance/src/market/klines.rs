@@ -1,12 +1,12 @@
 //! Candles, and the average price.
 
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{Candle, Interval, Market};
 use protocol::Stamp;
 
 use super::read;
-use crate::Desk;
 use crate::endpoint::Call;
 use crate::past::{Told, moment};
 

@@ -14,9 +14,9 @@ mod trades;
 mod tests;
 
 use axum::http::Method;
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 
-use crate::Desk;
 use crate::endpoint::{Call, Endpoint, Run, Security, weight};
 use crate::params::Params;
 use crate::past::Recall;

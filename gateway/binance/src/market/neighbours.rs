@@ -2,12 +2,12 @@
 //! here, and the answers say so. Signatures are not looked at.
 
 use axum::http::Method;
+use gateway_core::desk::Desk;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::Market;
 use protocol::{AccountId, InstrumentId, Stamp};
 
-use crate::Desk;
 use accounts::Rates;
 
 /// The answer to a request of a neighbour; none when there is no such neighbour.

@@ -1,5 +1,6 @@
 //! Trades, one by one and by taker.
 
+use gateway_core::desk::Desk;
 use gateway_core::desk::link::{Moment, Page};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
@@ -7,7 +8,6 @@ use marketdata::{AggregateTrade, Instrument, Market, TradeRow, Trades};
 use protocol::{AggregateTradeId, Stamp, TradeId};
 
 use super::read;
-use crate::Desk;
 use crate::endpoint::Call;
 use crate::past::{Told, joined, moment};
 

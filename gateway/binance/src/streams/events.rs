@@ -24,6 +24,7 @@ use axum::body::{Body, Bytes};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::Admitted;
 use gateway_core::json::TimeUnit;
@@ -40,7 +41,7 @@ use super::audience::combined;
 use super::history::EventId;
 use super::missed::{Backlog, Missed};
 use super::name::{Name, Stream};
-use crate::Gateway;
+use crate::Binance;
 
 /// After this long without a message a comment is sent, so that nobody in between hangs up.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -197,12 +198,12 @@ async fn open(
     let queue = Arc::new(EventQueue::sharing(gateway.options.outbox, gateway.unsent.share()));
     let (id, mut listening) = {
         let desk = &mut *gateway.desk();
-        let (views, streams) = (&desk.views, &mut desk.dialect.streams);
+        let (views, streams) = (&desk.views, &mut desk.apis.get_mut::<Binance>().streams);
         streams.listen(&names, unit, resume, Arc::clone(&queue), &views.market)?
     };
     let _connected = Connected::new(Arc::clone(gateway), id);
     let unsent = gateway.unsent.share();
-    while !gateway.desk().dialect.streams.gather(id, &mut listening, TURN) {
+    while !gateway.desk().apis.get::<Binance>().streams.gather(id, &mut listening, TURN) {
         conduct.pause().await;
     }
     let length = listening.missed.as_ref().map_or(0, |missed| missed.backlog.len());

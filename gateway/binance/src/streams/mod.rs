@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use gateway_core::Gateway;
 use gateway_core::desk::venues::{Venues, own};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
@@ -18,7 +19,7 @@ use marketdata::{FeedSource, Instrument, Market};
 use protocol::event::InstrumentDefined;
 use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
-use crate::Gateway;
+use crate::Binance;
 use crate::executions;
 
 mod audience;
@@ -747,6 +748,6 @@ impl Connected {
 
 impl Drop for Connected {
     fn drop(&mut self) {
-        self.gateway.desk().dialect.streams.disconnect(self.id);
+        self.gateway.desk().apis.get_mut::<Binance>().streams.disconnect(self.id);
     }
 }

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use gateway_core::Gateway;
+use gateway_core::desk::Desk;
 use gateway_core::desk::limits::MessagePace;
 use gateway_core::gateway::Admitted;
 use gateway_core::json::TimeUnit;
@@ -17,8 +19,8 @@ use tokio::time::Instant;
 
 use super::control::{Refusal, parse_control};
 use super::{Connected, Name, TooManyStreams};
+use crate::Binance;
 use crate::listen_keys::Subscriber;
-use crate::{Binance, Desk, Gateway};
 
 /// How a connection begins: what its URL says.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -66,7 +68,8 @@ fn connect(
 ) -> Connected {
     let names: Vec<Name> = start.names.iter().filter_map(|name| Name::parse(name).ok()).collect();
     let mut desk = gateway.desk();
-    let Desk { views, dialect: Binance { streams, .. }, .. } = &mut *desk;
+    let Desk { views, apis, .. } = &mut *desk;
+    let streams = &mut apis.get_mut::<Binance>().streams;
     let id = streams.connect(Arc::clone(outbox), start.unit, start.is_combined);
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {
         let text = format!("too many streams, at most {}", gateway.options.streams_max);
@@ -89,12 +92,13 @@ fn answer(
     let answer = match parse_control(text) {
         Ok(control) => {
             let mut desk = gateway.desk();
-            let Desk { views, dialect: Binance { streams, .. }, .. } = &mut *desk;
+            let Desk { views, apis, .. } = &mut *desk;
+            let streams = &mut apis.get_mut::<Binance>().streams;
             let answer = streams.control(connected.id, &control, &views.market);
             // Under the lock: an event that follows must not overtake it.
             outbox.push(&[answer.as_bytes()]);
             if let Some(subscriber) = subscriber {
-                let is_combined = desk.dialect.streams.is_combined(connected.id);
+                let is_combined = desk.apis.get::<Binance>().streams.is_combined(connected.id);
                 subscriber.follow(&mut desk, &control.request, is_combined);
             }
             return;

@@ -1,5 +1,6 @@
 //! What an account may ask about itself.
 
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::{exchange_filters, filters};
 use gateway_core::json::Json;
@@ -7,7 +8,6 @@ use protocol::command::account_permission;
 use protocol::{AssetId, instrument::filter};
 
 use super::instrument;
-use crate::Desk;
 use crate::answers::no_discount;
 use crate::endpoint::Call;
 use crate::reply::limits;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use accounts::{Fill, Order, OrderList};
+use gateway_core::desk::Desk;
 use gateway_core::desk::link::{Owner, Page};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
@@ -13,9 +14,9 @@ use protocol::{AssetId, MILLISECOND_NS, OrderId, OrderListId, SECOND_NS, Stamp, 
 use super::queries::{LIMIT_DEFAULT, LIMIT_MAX, stamp};
 use super::{client_order_id, instrument, order_id, order_list_id};
 use crate::endpoint::Call;
+use crate::executions;
 use crate::params::Params;
 use crate::past::{Told, bounded, joined, moment};
-use crate::{Desk, executions};
 
 type Recalled = Result<Told, ApiError>;
 

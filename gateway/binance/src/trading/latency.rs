@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::latency::report;
 
-use crate::Desk;
 use crate::endpoint::{Apart, Call};
 
 /// `GET /api/v3/myLatency`

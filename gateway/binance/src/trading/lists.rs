@@ -1,6 +1,7 @@
 //! Order lists: their parameters, which orders fit together, and the commands they become
 //! (rest-api.md, "Order lists"; the codes are errors.md's).
 
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use protocol::command::*;
 use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side, TimeInForce};
@@ -8,7 +9,7 @@ use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Si
 use super::orders::envelope;
 use super::terms::{Basics, Names, Reader, response_kind_or};
 use super::{client_order_id, instrument, order_list_id};
-use crate::Desk;
+use crate::Binance;
 use crate::endpoint::{Asked, Call};
 use crate::executions::ResponseKind;
 use crate::waiting::Expect;
@@ -215,7 +216,8 @@ fn place(
         account: reader.account,
         instrument: reader.instrument.id,
         kind,
-        list_client_order_id: named.unwrap_or_else(|| reader.desk.dialect.draw_client_order_id()),
+        list_client_order_id: named
+            .unwrap_or_else(|| reader.desk.apis.get::<Binance>().draw_client_order_id()),
         orders,
     };
     let allowed = reader.instrument.definition.order_kinds;

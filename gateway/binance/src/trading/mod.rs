@@ -13,12 +13,12 @@ mod tests;
 pub(crate) use orders::over_the_limit;
 
 use axum::http::Method;
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use marketdata::Instrument;
 use protocol::command::ClientOrderId;
 use protocol::{OrderId, OrderListId};
 
-use crate::Desk;
 use crate::endpoint::{Endpoint, Run, Security, weight};
 use crate::life::{self, LIFE_WEIGHT};
 use crate::params::{CLIENT_ORDER_ID_RANGE, Params};

@@ -1,12 +1,13 @@
 //! Requests that become commands.
 
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use protocol::command::*;
 use protocol::{CancelReplaceMode, CancelRestrictions, Command, Envelope, OrderId, Quantity};
 
 use super::terms::{self, Reader};
 use super::{client_order_id, instrument, order_id};
-use crate::Desk;
+use crate::Binance;
 use crate::endpoint::{Asked, Call};
 use crate::params::Params;
 use crate::waiting::Expect;
@@ -162,7 +163,8 @@ pub(super) fn amend(desk: &Desk, call: &Call<'_>) -> Asked {
         instrument,
         order,
         client_order_id,
-        new_client_order_id: named.unwrap_or_else(|| desk.dialect.draw_client_order_id()),
+        new_client_order_id: named
+            .unwrap_or_else(|| desk.apis.get::<Binance>().draw_client_order_id()),
         quantity,
     };
     Ok((command.into(), Expect::Amend))

@@ -1,11 +1,11 @@
 //! What an account may ask about its orders. Answered from the views; `history` has what may be older.
 
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use protocol::{ExecutionId, MILLISECOND_NS, OrderId, PreventedMatchId, Stamp};
 
 use super::{client_order_id, instrument, order_id, order_list_id};
-use crate::Desk;
 use crate::endpoint::Call;
 use crate::executions;
 use crate::params::Params;

@@ -3,6 +3,7 @@
 //! the market, or on what a symbol allows, is refused by the engine.
 
 use accounts::ids::STRATEGY_TYPE_MIN;
+use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 use marketdata::Instrument;
 use protocol::command::{ListedOrder, OrderRequest, OrderTerms, PEG_LEVEL_MAX};
@@ -12,7 +13,7 @@ use protocol::{
 };
 
 use super::client_order_id;
-use crate::Desk;
+use crate::Binance;
 use crate::endpoint::Call;
 use crate::executions::{PRICE_LEVEL, ResponseKind};
 use crate::params::Params;
@@ -141,7 +142,8 @@ impl<'a> Reader<'a> {
             price,
             quantity,
             stop_price,
-            client_order_id: named.unwrap_or_else(|| desk.dialect.draw_client_order_id()),
+            client_order_id: named
+                .unwrap_or_else(|| desk.apis.get::<Binance>().draw_client_order_id()),
             strategy_id,
             strategy_type,
         };

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use protocol::command::MassCancel;
 use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause};
 
+use super::Desk;
 use super::link::{Full, Link};
-use super::{Desk, Dialect};
 
 /// Carried where a request's two numbers stand: nobody waits for the answer.
 const NOBODY: u32 = u32::MAX;
@@ -88,7 +88,7 @@ impl Partings {
     }
 }
 
-impl<D: Dialect> Desk<D> {
+impl Desk {
     /// A connection has ended: what it protects is canceled. Not when the exchange stops: then
     /// every connection ends.
     pub fn part(&mut self, protection: &mut Protection) {

@@ -1,10 +1,12 @@
 //! The desk: what every way of speaking with the exchange stands on. It folds the event log into
 //! [`Views`], sends commands, keeps the requests that wait for them, and counts who used what.
 //!
-//! A [`Dialect`] says it to clients: the desk hands it events and views, and knows no codes, no JSON and
-//! no sockets. One lock guards a desk; what runs under it waits for nobody.
+//! Each registered API, a [`Dialect`], says it to clients: the desk hands it events and views, and knows no
+//! codes, no JSON and no sockets. Views, rate limits, bans and pending requests are shared by all APIs.
+//! One lock guards a desk; what runs under it waits for nobody.
 
 pub mod access;
+mod apis;
 pub mod checkpoints;
 pub mod cluster;
 pub mod controls;
@@ -16,21 +18,22 @@ pub mod pending;
 mod reads;
 pub mod refusals;
 pub mod signature;
+#[cfg(test)]
+mod tests;
 pub mod venues;
 pub mod views;
 
+pub use apis::{Apis, Dialect, tell};
 pub use link::{
     Alarm, Broken, FeedLink, FeedPolled, Full, Host, Link, NodeState, Past, PastLink, Polled,
     Unread, Untold,
 };
 pub use pending::{Executed, Failure, Question, Sender};
-pub use reads::Reader;
 pub use views::Views;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use marketdata::FeedSource;
 use protocol::event::CommandBegan;
 use protocol::ids::SECOND_NS;
 use protocol::{
@@ -38,7 +41,7 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 
-use crate::latency::{Latency, Measured, Told, Wanted};
+use crate::latency::{Latency, Measured};
 use crate::options::{Options, Time};
 use disconnect::Partings;
 use limits::{ClientId, Statuses, TooMany, TooManyOrders};
@@ -56,68 +59,21 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Records of a feed that are folded before others get their turn.
 const RECORDS_PER_TURN: usize = 4_096;
 
-/// What speaks with clients in its own words, and what it keeps for that behind the desk's lock. It is
-/// told of each event when the views hold it.
-pub trait Dialect: Send + Sized + 'static {
-    /// The views were rebuilt up to here without its knowing.
-    fn start(&mut self, _views: &Views) {}
-
-    /// A command begins; the views know nothing of it yet.
-    fn began(&mut self, _command: &CommandBegan, _views: &Views) {}
-
-    fn apply(&mut self, _event: &Event, _command: &CommandBegan, _views: &Views) {}
-
-    /// What belongs together is complete.
-    fn settle(&mut self, _views: &Views) {}
-
-    /// A source of a feed shows something else, or goes.
-    fn source_changed(&mut self, _source: &FeedSource) {}
-
-    /// Everything that a feed has published up to `now` is in the views.
-    fn feeds_settled(&mut self, _now: Stamp, _views: &Views) {}
-
-    /// Comes about once a second, with the machine's time.
-    fn sweep(&mut self, _now: Stamp, _views: &Views) {}
-
-    /// Whose latencies it tells to somebody, once a second.
-    fn wants_latency(&self) -> Wanted {
-        Wanted::default()
-    }
-
-    /// They are these. `now`: the clock, and the same moment as times are noted.
-    fn measured(&mut self, _told: &Told, _now: (Stamp, u64)) {}
-
-    /// The exchange stops: whoever is connected is to be told.
-    fn shut_down(&mut self, _now: Stamp) {}
-}
-
-/// Puts an event into the views, then tells the dialect.
-pub fn tell(views: &mut Views, dialect: &mut impl Dialect, event: &Event, command: &CommandBegan) {
-    if let Event::CommandBegan(began) = event {
-        dialect.settle(views);
-        dialect.began(began, views);
-        return views.apply(event, command);
-    }
-    views.apply(event, command);
-    dialect.apply(event, command, views);
-    if matches!(event, Event::CommandAnswered(_)) {
-        // The answer is told as a whole; closed orders stay known: it is made of them next.
-        dialect.settle(views);
-    }
-}
+/// Responds from the desk as it then is, or says why not.
+pub type Reader = reads::Reader<Desk>;
 
 /// Everything that requests, streams and the event log have in common.
-pub struct Desk<D> {
+pub struct Desk {
     pub link: Box<dyn Link>,
     /// None: no feed is looked for.
     feed_link: Option<Box<dyn FeedLink>>,
     /// None: what the views keep is all there is.
     pub past: Option<Box<dyn PastLink>>,
     pub views: Views,
-    pub dialect: D,
+    pub apis: Apis,
     pub pending: Pending,
     /// Only where other nodes serve the same accounts.
-    reads: Reads<D>,
+    reads: Reads<Desk>,
     /// Orders sent and not yet answered, per account.
     in_flight: FxHashMap<AccountId, u32>,
     answer: Vec<Event>,
@@ -129,10 +85,9 @@ pub struct Desk<D> {
     swept: Stamp,
 }
 
-impl<D: Dialect> Desk<D> {
-    /// A desk over views that were rebuilt.
-    pub fn new(link: Box<dyn Link>, views: Views, mut dialect: D, options: Options) -> Desk<D> {
-        dialect.start(&views);
+impl Desk {
+    /// A desk over views that were rebuilt. It has no API yet.
+    pub fn new(link: Box<dyn Link>, views: Views, options: Options) -> Desk {
         let host = Arc::clone(&views.host);
         let node = Box::new(move |sequence| host.passed(Sequence(sequence)));
         let latency = Latency::new(views.host.times_since(), node, options.traced_orders);
@@ -141,7 +96,7 @@ impl<D: Dialect> Desk<D> {
             feed_link: None,
             past: None,
             views,
-            dialect,
+            apis: Apis::default(),
             pending: Pending::default(),
             reads: Reads::default(),
             in_flight: FxHashMap::default(),
@@ -152,6 +107,11 @@ impl<D: Dialect> Desk<D> {
             is_draining: false,
             swept: Stamp(0),
         }
+    }
+
+    /// Adds an API. Its state is then in [`Desk::apis`], by its type.
+    pub fn register(&mut self, api: impl Dialect) {
+        self.apis.register(api, &self.views);
     }
 
     /// The time of the market.
@@ -188,9 +148,9 @@ impl<D: Dialect> Desk<D> {
     /// Folds some of what a feed has published; true when there is more.
     pub fn pump_feed(&mut self) -> bool {
         let now = self.link.now();
-        let Desk { feed_link: Some(link), views, dialect, .. } = self else { return false };
+        let Desk { feed_link: Some(link), views, apis, .. } = self else { return false };
         let polled = link.poll(now, RECORDS_PER_TURN, &mut |event: &FeedEvent, stamp| {
-            views.venues.feeds.apply(event, stamp, |source| dialect.source_changed(source));
+            views.venues.feeds.apply(event, stamp, |source| apis.source_changed(source));
         });
         let log = match polled {
             FeedPolled { is_live: true, .. } => LogState::Live,
@@ -204,9 +164,9 @@ impl<D: Dialect> Desk<D> {
         if log != views.venues.log {
             views.venues.log = log;
             // Every source counts for something else now.
-            views.venues.feeds.sources().for_each(|source| dialect.source_changed(source));
+            views.venues.feeds.sources().for_each(|source| apis.source_changed(source));
         }
-        dialect.feeds_settled(now, views);
+        apis.each().for_each(|api| api.feeds_settled(now, views));
         polled.has_more
     }
 
@@ -217,12 +177,12 @@ impl<D: Dialect> Desk<D> {
         self.send_partings();
         let ready = self.reads.count_ready(self.views.host.as_ref());
         let origin = self.link.origin();
-        let Desk { link, views, dialect, pending, in_flight, answer, .. } = self;
-        let mut fold = Fold { origin, views, dialect, pending, in_flight, answer };
+        let Desk { link, views, apis, pending, in_flight, answer, .. } = self;
+        let mut fold = Fold { origin, views, apis, pending, in_flight, answer };
         let polled = link.poll(EVENTS_PER_TURN, &mut |event, command| fold.see(event, command))?;
         // In between a command may be cut: its rest comes with the next turn.
         if polled == Polled::All {
-            self.dialect.settle(&self.views);
+            self.apis.settle(&self.views);
             self.views.settle();
             self.views.host.served(self.views.sequence);
         }
@@ -272,7 +232,7 @@ impl<D: Dialect> Desk<D> {
 
     /// Answers from the desk when this node has everything that any node had answered before
     /// `question`, a number of the host.
-    pub fn read_later(&mut self, question: u64, reader: Reader<D>) {
+    pub fn read_later(&mut self, question: u64, reader: Reader) {
         self.reads.push(question, reader);
     }
 
@@ -318,7 +278,7 @@ impl<D: Dialect> Desk<D> {
             return;
         }
         self.swept = now;
-        self.dialect.sweep(now, &self.views);
+        self.apis.each().for_each(|api| api.sweep(now, &self.views));
         self.give_up(ANSWER_TIMEOUT);
     }
 
@@ -335,7 +295,7 @@ impl<D: Dialect> Desk<D> {
     pub fn shut_down(&mut self) {
         let now = self.now();
         self.is_draining = true;
-        self.dialect.shut_down(now);
+        self.apis.each().for_each(|api| api.shut_down(now));
     }
 }
 
@@ -352,17 +312,17 @@ fn forget_in_flight(in_flight: &mut FxHashMap<AccountId, u32>, answered: &Waitin
 }
 
 /// One pass over what was published.
-struct Fold<'a, D> {
+struct Fold<'a> {
     origin: Origin,
     views: &'a mut Views,
-    dialect: &'a mut D,
+    apis: &'a mut Apis,
     pending: &'a mut Pending,
     in_flight: &'a mut FxHashMap<AccountId, u32>,
     /// Events of the own command whose answer is being read.
     answer: &'a mut Vec<Event>,
 }
 
-impl<D: Dialect> Fold<'_, D> {
+impl Fold<'_> {
     fn see(&mut self, event: &Event, command: &CommandBegan) {
         let Origin { node, slot, incarnation, .. } = command.origin;
         let is_own = (node, slot, incarnation)
@@ -376,7 +336,7 @@ impl<D: Dialect> Fold<'_, D> {
                 event => self.answer.push(event.clone()),
             }
         }
-        tell(self.views, self.dialect, event, command);
+        tell(self.views, self.apis, event, command);
         if is_own && matches!(event, Event::CommandAnswered(_)) {
             self.answered(command);
         }
@@ -408,59 +368,5 @@ fn placed(events: &[Event]) -> (u64, u32) {
     match orders.next() {
         None => (OrderId::NONE.0, 0),
         Some(first) => (first.0, 1 + orders.count() as u32),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
-
-    use protocol::CommandPart;
-    use protocol::command::{CancelAllOrders, Envelope};
-    use protocol::event::CommandRefused;
-
-    use super::*;
-    use crate::testing::{ALICE, FakeLink, INSTRUMENT, Nobody};
-
-    /// A dialect of few words: it passes on what came.
-    struct Passed(Sender<Vec<Event>>);
-
-    impl Question for Passed {
-        fn answer(self: Box<Self>, executed: Executed<'_>, _: &mut Views) {
-            self.0.send(executed.events.to_vec()).unwrap();
-        }
-
-        fn fail(self: Box<Self>, why: Failure) {
-            panic!("{why:?}");
-        }
-    }
-
-    #[derive(Default)]
-    struct Silent;
-
-    impl Dialect for Silent {}
-
-    #[test]
-    fn a_command_that_came_before_a_lost_one_is_answered_when_it_comes_again() {
-        let told = [RejectReason::NumberGap, RejectReason::NumberGap, RejectReason::UnknownOrder];
-        let (link, options) = (FakeLink::default(), Options::default());
-        let views = Views::new(&options, Arc::new(Nobody));
-        let mut desk = Desk::new(Box::new(link.clone()), views, Silent, options);
-        let (sender, receiver): (_, Receiver<Vec<Event>>) = channel();
-        let envelope = Envelope::INTERNAL;
-        let cancel = CancelAllOrders { envelope, account: ALICE, instrument: INSTRUMENT };
-        let alice = super::Sender { account: ALICE, orders: 0, came: None };
-        assert!(desk.send(cancel.into(), alice, Passed(sender)).is_ok());
-        let sent = link.take_sent().remove(0);
-        for reason in told {
-            link.publish(&sent, &[CommandRefused { part: CommandPart::Whole, reason }.into()]);
-        }
-        for _ in 0..2 {
-            desk.pump().unwrap();
-            assert_eq!(receiver.try_recv(), Err(TryRecvError::Empty));
-        }
-        desk.pump().unwrap();
-        let refused = CommandRefused { part: CommandPart::Whole, reason: told[2] };
-        assert!(receiver.try_recv().unwrap().contains(&refused.into()));
     }
 }

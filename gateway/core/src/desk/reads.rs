@@ -5,33 +5,33 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
+use super::Host;
 use super::pending::Failure;
-use super::{Desk, Host};
 
-/// Answers from the desk as it then is, or says why not.
-pub type Reader<D> = Box<dyn FnOnce(Result<&Desk<D>, Failure>) + Send>;
+/// Answers from the state `S` as it then is, or says why not.
+pub(super) type Reader<S> = Box<dyn FnOnce(Result<&S, Failure>) + Send>;
 
 /// A question that waits.
-pub(super) struct Read<D> {
+pub(super) struct Read<S> {
     /// Its number at the host.
     question: u64,
     since: Instant,
-    pub(super) reader: Reader<D>,
+    pub(super) reader: Reader<S>,
 }
 
 /// Questions that wait, in the order of their numbers.
-pub(super) struct Reads<D> {
-    waiting: VecDeque<Read<D>>,
+pub(super) struct Reads<S> {
+    waiting: VecDeque<Read<S>>,
 }
 
-impl<D> Default for Reads<D> {
-    fn default() -> Reads<D> {
+impl<S> Default for Reads<S> {
+    fn default() -> Reads<S> {
         Reads { waiting: VecDeque::new() }
     }
 }
 
-impl<D> Reads<D> {
-    pub(super) fn push(&mut self, question: u64, reader: Reader<D>) {
+impl<S> Reads<S> {
+    pub(super) fn push(&mut self, question: u64, reader: Reader<S>) {
         let since = Instant::now();
         self.waiting.push_back(Read { question, since, reader });
     }
@@ -41,7 +41,7 @@ impl<D> Reads<D> {
         self.waiting.iter().take_while(|read| host.has_all(read.question)).count()
     }
 
-    pub(super) fn take(&mut self, count: usize) -> Vec<Read<D>> {
+    pub(super) fn take(&mut self, count: usize) -> Vec<Read<S>> {
         self.waiting.drain(..count.min(self.waiting.len())).collect()
     }
 

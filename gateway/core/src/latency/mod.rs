@@ -96,6 +96,13 @@ pub struct Wanted {
 }
 
 impl Wanted {
+    /// What either wants; accounts keep their order.
+    pub(crate) fn merge(mut self, mut other: Wanted) -> Wanted {
+        other.accounts.retain(|account| !self.accounts.contains(account));
+        self.accounts.append(&mut other.accounts);
+        Wanted { all: self.all || other.all, accounts: self.accounts }
+    }
+
     pub fn is_empty(&self) -> bool {
         !self.all && self.accounts.is_empty()
     }

@@ -1,9 +1,9 @@
 //! Accounts, their keys and their money.
 
+use gateway_core::Gateway;
+use gateway_core::desk::Views;
 use gateway_core::desk::signature::parse_public_key;
-use gateway_core::desk::{Dialect, Views};
 use gateway_core::error::ApiError;
-use gateway_core::gateway::Gateway;
 use gateway_core::json::Json;
 use protocol::command::*;
 use protocol::instrument::AssetName;
@@ -74,7 +74,7 @@ struct Moved {
     amount: String,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     pub(super) fn accounts(&self) -> Answered {
         let desk = self.desk()?;
         Ok(list(|json| {
@@ -253,7 +253,7 @@ fn find_key<'c>(views: &'c Views, text: &str) -> Result<(ApiKey, &'c Key), ApiEr
 }
 
 /// A key or secret of 64 letters and digits.
-fn draw(gateway: &Gateway<impl Dialect>) -> Result<String, ApiError> {
+fn draw(gateway: &Gateway) -> Result<String, ApiError> {
     let mut bytes = [0u8; DRAWN_LENGTH];
     gateway.host.random(&mut bytes).map_err(|error| refusal(500, error))?;
     Ok(bytes.iter().map(|byte| char::from(KEY_CHARACTERS[usize::from(byte & 63)])).collect())

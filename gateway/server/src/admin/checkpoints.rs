@@ -1,6 +1,5 @@
 //! Remembers what everybody had and what was open, and goes back to it.
 
-use gateway_core::desk::Dialect;
 use gateway_core::desk::checkpoints::{CHECKPOINTS_MAX, Checkpoint};
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -19,7 +18,7 @@ struct Named {
     name: String,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     pub(super) fn checkpoints(&self) -> Answered {
         let desk = self.desk()?;
         Ok(list(|json| {

@@ -3,7 +3,6 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use gateway_core::desk::Dialect;
 use gateway_core::desk::cluster::ClusterState;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -21,7 +20,7 @@ struct NewLeader {
     node: u32,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     fn cluster_state(&self) -> Result<ClusterState, ApiError> {
         let state = self.gateway.host.cluster();
         state.ok_or_else(|| refusal(404, "this node is alone: see docs/operate.md"))

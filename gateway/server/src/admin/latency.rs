@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use gateway_core::desk::Dialect;
 use gateway_core::error::ApiError;
 use gateway_core::latency::{Latency, report};
 use protocol::Stamp;
@@ -10,7 +9,7 @@ use protocol::Stamp;
 use super::orders::order_id;
 use super::{Admin, Answered, find, object, refusal};
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     /// Runs it apart, and gives with its result the moment by which times are told.
     async fn measured<T: Send + 'static>(
         &self,

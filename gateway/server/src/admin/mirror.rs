@@ -1,6 +1,5 @@
 //! The policies of mirrors, and the clock of a recorded market.
 
-use gateway_core::desk::Dialect;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::Word;
 use gateway_core::mirror;
@@ -59,7 +58,7 @@ struct Wish {
     until: Option<u64>,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     pub(super) fn mirror(&self, symbol: &str) -> Answered {
         let stands = self.standing_mirror(symbol)?;
         Ok(object(|json| mirror::write_policy(json, &stands.policy)))

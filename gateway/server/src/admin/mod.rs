@@ -18,7 +18,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::Response;
 use gateway_core::desk::access::{Rank, rank};
-use gateway_core::desk::{Desk, Dialect, Executed, Failure, Question, Sender, Views};
+use gateway_core::desk::{Desk, Executed, Failure, Question, Sender, Views};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{AtDesk, Gateway};
 use gateway_core::json::{Json, TimeUnit};
@@ -36,11 +36,7 @@ use ::accounts::Account;
 type Answered = Result<String, ApiError>;
 
 /// Answers one request.
-pub(crate) async fn answer(
-    gateway: &Gateway<impl Dialect>,
-    peer: &Peer,
-    request: Request,
-) -> Response {
+pub(crate) async fn answer(gateway: &Gateway, peer: &Peer, request: Request) -> Response {
     let named = named_origin(&gateway.options, request.headers());
     let mut response = match answered(gateway, peer, request).await {
         Ok(body) => json(StatusCode::OK, body),
@@ -55,7 +51,7 @@ pub(crate) async fn answer(
     response
 }
 
-async fn answered(gateway: &Gateway<impl Dialect>, peer: &Peer, request: Request) -> Answered {
+async fn answered(gateway: &Gateway, peer: &Peer, request: Request) -> Answered {
     let (parts, body) = request.into_parts();
     check_operator(&gateway.options, peer, &parts.headers)?;
     if parts.method == Method::OPTIONS {
@@ -77,7 +73,7 @@ async fn answered(gateway: &Gateway<impl Dialect>, peer: &Peer, request: Request
     admin.route(&parts.method, &path).await
 }
 
-fn check_token(gateway: &Gateway<impl Dialect>, headers: &HeaderMap) -> Result<Rank, ApiError> {
+fn check_token(gateway: &Gateway, headers: &HeaderMap) -> Result<Rank, ApiError> {
     let Options { admin_token, page_token, .. } = &gateway.options;
     if admin_token.is_none() && page_token.is_none() {
         return Err(refusal(403, "the admin API is off: set admin.token in the configuration"));
@@ -123,8 +119,8 @@ impl Question for Waiting {
 }
 
 /// Sends a command of the operator. The answer says how many orders it closed.
-fn send<D: Dialect>(
-    desk: &mut Desk<D>,
+fn send(
+    desk: &mut Desk,
     command: Command,
 ) -> Result<oneshot::Receiver<Result<u64, ApiError>>, ApiError> {
     let (sender, receiver) = oneshot::channel();
@@ -133,13 +129,13 @@ fn send<D: Dialect>(
     Ok(receiver)
 }
 
-struct Admin<'a, D> {
-    gateway: &'a Gateway<D>,
+struct Admin<'a> {
+    gateway: &'a Gateway,
     body: &'a [u8],
     query: &'a str,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     async fn route(&self, method: &Method, path: &[&str]) -> Answered {
         match (method.as_str(), path) {
             ("GET", ["state"]) => self.state(),
@@ -205,7 +201,7 @@ impl<D: Dialect> Admin<'_, D> {
     }
 
     /// The desk, up to date.
-    fn desk(&self) -> Result<AtDesk<'_, D>, ApiError> {
+    fn desk(&self) -> Result<AtDesk<'_>, ApiError> {
         let mut desk = self.gateway.desk();
         desk.catch_up().map_err(|_| ApiError::shutting_down())?;
         Ok(desk)

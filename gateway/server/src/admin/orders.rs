@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use gateway_core::desk::{Dialect, Untold};
+use gateway_core::desk::Untold;
 use gateway_core::error::ApiError;
 use protocol::command::{ClientOrderId, MassCancel, ReplaceOrder};
 use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause, OrderId, Price, Quantity};
@@ -18,7 +18,7 @@ struct NewTerms {
     quantity: String,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     /// Cancels open orders: of an account, on a symbol, of both, or all there are.
     pub(super) async fn cancel_all(&self) -> Answered {
         self.only(&["account", "symbol"])?;

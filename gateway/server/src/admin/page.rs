@@ -4,7 +4,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::http::Method;
-use gateway_core::desk::Dialect;
 use gateway_core::error::{self, ApiError};
 use serde::Deserialize;
 
@@ -35,7 +34,7 @@ struct Victim {
     node: u32,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     /// What was refused of late, the newest first.
     pub(super) fn refusals(&self) -> Answered {
         self.only(&["account"])?;

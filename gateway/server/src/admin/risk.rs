@@ -1,6 +1,6 @@
 //! What accounts may do at most, and the kill switches.
 
-use gateway_core::desk::{Dialect, Views};
+use gateway_core::desk::Views;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
@@ -80,7 +80,7 @@ fn write_limits(json: &mut Json, entry: &Entry, limits: &RiskLimits) {
     json.text_field("collar", &decimal_text(u128::from(limits.collar)));
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     pub(super) fn risk(&self) -> Answered {
         let desk = self.desk()?;
         Ok(list(|json| {

@@ -4,7 +4,6 @@ use gateway_core::calendar::{
     DAYS_ALLOWED, TIME_ALLOWED, calendar_of, days_text, entries, parse_days, parse_status,
     parse_time, settable_words, time_text,
 };
-use gateway_core::desk::Dialect;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
@@ -109,7 +108,7 @@ impl NewCalendar {
     }
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     pub(super) fn rules(&self, symbol: &str) -> Answered {
         let desk = self.desk()?;
         let instrument = find_instrument(&desk.views, symbol)?;

@@ -1,7 +1,6 @@
 //! The exchange itself: where it stands, its instruments, snapshots, bans.
 
 use gateway_core::calendar::settable_words;
-use gateway_core::desk::Dialect;
 use protocol::command::SetInstrumentStatus;
 use protocol::instrument::Symbol;
 use protocol::{Envelope, InstrumentStatus};
@@ -15,7 +14,7 @@ struct NewStatus {
     status: String,
 }
 
-impl<D: Dialect> Admin<'_, D> {
+impl Admin<'_> {
     pub(super) fn state(&self) -> Answered {
         let desk = self.desk()?;
         let node = self.gateway.host.node();

@@ -14,7 +14,8 @@ use axum::http::header::{
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
-use gateway_binance::{Gateway, rest};
+use gateway_binance::rest;
+use gateway_core::Gateway;
 use gateway_core::wire::http::{empty, refused};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::check_page;

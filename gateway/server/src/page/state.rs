@@ -5,7 +5,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::{Desk, Gateway};
+use gateway_binance::Binance;
+use gateway_core::Gateway;
+use gateway_core::desk::Desk;
 use gateway_core::desk::cluster::{ClusterState, MemberState};
 use gateway_core::json::Json;
 use gateway_core::options::Options;
@@ -100,13 +102,13 @@ impl Watch {
         let now = desk.now();
         self.count(desk, now);
         let is_other = self.compare(cluster.as_ref(), now) | self.read_statuses(desk);
-        let made = desk.dialect.streams.connections_made();
+        let made = desk.apis.get::<Binance>().streams.connections_made();
         let is_new = std::mem::replace(&mut self.connections, made) != made;
         self.looks += 1;
         if is_other || is_new || self.looks >= LOOKS_QUIET {
             self.looks = 0;
             let sequence = desk.views.sequence.0;
-            desk.dialect.streams.tell_state(|json| {
+            desk.apis.get_mut::<Binance>().streams.tell_state(|json| {
                 json.object(|json| self.write(json, sequence, cluster.as_ref(), options));
             });
         }

@@ -1,0 +1,165 @@
+//! The desk against a fake node.
+
+use std::sync::Mutex;
+use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
+
+use protocol::command::{CancelAllOrders, Envelope, OrderRequest};
+use protocol::event::{CommandRefused, OrderAccepted, RateLimitSet};
+use protocol::{CommandPart, ExecutionId, RateLimitInterval, RateLimitKind};
+
+use super::*;
+use crate::latency::Wanted;
+use crate::testing::{ALICE, FakeLink, INSTRUMENT, NOW, Nobody};
+
+/// A dialect of few words: it passes on what came.
+struct Passed(Sender<Vec<Event>>);
+
+impl Question for Passed {
+    fn answer(self: Box<Self>, executed: Executed<'_>, _: &mut Views) {
+        self.0.send(executed.events.to_vec()).unwrap();
+    }
+
+    fn fail(self: Box<Self>, why: Failure) {
+        panic!("{why:?}");
+    }
+}
+
+#[test]
+fn a_command_that_came_before_a_lost_one_is_answered_when_it_comes_again() {
+    let told = [RejectReason::NumberGap, RejectReason::NumberGap, RejectReason::UnknownOrder];
+    let (link, options) = (FakeLink::default(), Options::default());
+    let views = Views::new(&options, Arc::new(Nobody));
+    let mut desk = Desk::new(Box::new(link.clone()), views, options);
+    let (sender, receiver): (_, Receiver<Vec<Event>>) = channel();
+    let envelope = Envelope::INTERNAL;
+    let cancel = CancelAllOrders { envelope, account: ALICE, instrument: INSTRUMENT };
+    let alice = super::Sender { account: ALICE, orders: 0, came: None };
+    assert!(desk.send(cancel.into(), alice, Passed(sender)).is_ok());
+    let sent = link.take_sent().remove(0);
+    for reason in told {
+        link.publish(&sent, &[CommandRefused { part: CommandPart::Whole, reason }.into()]);
+    }
+    for _ in 0..2 {
+        desk.pump().unwrap();
+        assert_eq!(receiver.try_recv(), Err(TryRecvError::Empty));
+    }
+    desk.pump().unwrap();
+    let refused = CommandRefused { part: CommandPart::Whole, reason: told[2] };
+    assert!(receiver.try_recv().unwrap().contains(&refused.into()));
+}
+
+#[derive(Debug, Clone, PartialEq)]
+enum Notice {
+    Began,
+    Event(Event),
+    Shutdown,
+}
+
+/// What the APIs were notified of, in order, each with the API's number.
+type Notices = Arc<Mutex<Vec<(u32, Notice)>>>;
+
+/// An API that records its notifications. Each number is a type of its own.
+struct Recorder<const N: u32>(Notices);
+
+impl<const N: u32> Dialect for Recorder<N> {
+    fn began(&mut self, _: &CommandBegan, _: &Views) {
+        self.0.lock().unwrap().push((N, Notice::Began));
+    }
+
+    fn apply(&mut self, event: &Event, _: &CommandBegan, _: &Views) {
+        self.0.lock().unwrap().push((N, Notice::Event(event.clone())));
+    }
+
+    fn wants_latency(&self) -> Wanted {
+        Wanted { all: N == 2, accounts: vec![ALICE, AccountId(10 + N)] }
+    }
+
+    fn shut_down(&mut self, _: Stamp) {
+        self.0.lock().unwrap().push((N, Notice::Shutdown));
+    }
+}
+
+fn desk_with_two_apis() -> (Desk, FakeLink, Notices) {
+    let (link, notices) = (FakeLink::default(), Notices::default());
+    let options = Options { rate_limits: true, ..Options::default() };
+    let views = Views::new(&options, Arc::new(Nobody));
+    let mut desk = Desk::new(Box::new(link.clone()), views, options);
+    desk.register(Recorder::<1>(Arc::clone(&notices)));
+    desk.register(Recorder::<2>(Arc::clone(&notices)));
+    (desk, link, notices)
+}
+
+fn any_command() -> Command {
+    CancelAllOrders { envelope: Envelope::INTERNAL, account: ALICE, instrument: INSTRUMENT }.into()
+}
+
+/// Sends a request that counts as one order of Alice; its response comes through the receiver.
+fn place(desk: &mut Desk) -> Receiver<Vec<Event>> {
+    let (sender, receiver) = channel();
+    let alice = super::Sender { account: ALICE, orders: 1, came: None };
+    assert!(desk.send(any_command(), alice, Passed(sender)).is_ok());
+    receiver
+}
+
+fn accepted(order: u64) -> Event {
+    let request = OrderRequest { account: ALICE, instrument: INSTRUMENT, ..OrderRequest::EMPTY };
+    OrderAccepted { order: OrderId(order), execution: ExecutionId(order), request }.into()
+}
+
+#[test]
+fn two_apis_get_every_event_and_the_shutdown_in_registration_order() {
+    let (mut desk, link, notices) = desk_with_two_apis();
+    link.publish(&any_command(), &[accepted(1)]);
+    desk.catch_up().unwrap();
+    desk.shut_down();
+    let answered = protocol::event::CommandAnswered { sequence: Sequence(1) }.into();
+    let each =
+        [Notice::Began, Notice::Event(accepted(1)), Notice::Event(answered), Notice::Shutdown];
+    let expected: Vec<_> = each.into_iter().flat_map(|it| [(1, it.clone()), (2, it)]).collect();
+    assert_eq!(*notices.lock().unwrap(), expected);
+}
+
+#[test]
+fn two_apis_get_only_the_responses_to_their_own_requests() {
+    let (mut desk, link, _) = desk_with_two_apis();
+    let (of_first, of_second) = (place(&mut desk), place(&mut desk));
+    let sent = link.take_sent();
+    link.publish(&sent[1], &[accepted(1)]);
+    desk.catch_up().unwrap();
+    assert_eq!(of_first.try_recv(), Err(TryRecvError::Empty));
+    link.publish(&sent[0], &[accepted(2)]);
+    desk.catch_up().unwrap();
+    for (responses, order) in [(of_first, 2), (of_second, 1)] {
+        let orders: Vec<_> = responses.try_iter().map(|events| placed(&events)).collect();
+        assert_eq!(orders, [(order, 1)]);
+    }
+}
+
+#[test]
+fn two_apis_share_the_order_count_limit_of_an_account() {
+    let (mut desk, link, _) = desk_with_two_apis();
+    let (kind, interval) = (RateLimitKind::Orders, RateLimitInterval::Second);
+    let limit = RateLimitSet { kind, interval, interval_count: 10, limit: 2 };
+    link.publish(&any_command(), &[limit.into()]);
+    desk.catch_up().unwrap();
+    let _of_first = place(&mut desk);
+    link.publish(&link.take_sent()[0], &[accepted(1)]);
+    desk.catch_up().unwrap();
+    assert!(desk.may_place(ALICE, 1, NOW).is_ok());
+    let _of_second = place(&mut desk);
+    assert!(desk.may_place(ALICE, 1, NOW).is_err(), "one accepted, one in flight");
+}
+
+#[test]
+fn the_latencies_that_two_apis_want_are_merged() {
+    let Wanted { all, accounts } = desk_with_two_apis().0.apis.wants_latency();
+    assert_eq!((all, accounts), (true, vec![ALICE, AccountId(11), AccountId(12)]));
+}
+
+#[test]
+fn the_state_of_an_api_is_found_by_its_type() {
+    let (mut desk, _, notices) = desk_with_two_apis();
+    desk.apis.get_mut::<Recorder<2>>().0 = Notices::default();
+    assert!(Arc::ptr_eq(&desk.apis.get::<Recorder<1>>().0, &notices));
+    assert!(!Arc::ptr_eq(&desk.apis.get::<Recorder<2>>().0, &notices));
+}
