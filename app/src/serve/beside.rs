@@ -16,10 +16,10 @@ use node::venue::VenueState;
 use store::runtime::Notice;
 
 use super::edge::{Edge, Joined, gateway_options};
-use super::link::{NodeLink, Process, SlotLink};
+use super::link::{NodeLink, SlotLink};
 use super::port::Port;
 use super::porter::DURABILITIES;
-use super::{Start, demo, remove_ready_file, views, write_ready_file};
+use super::{Start, demo, host, remove_ready_file, views, write_ready_file};
 use crate::cli;
 
 /// How often it looks at signals, at the node and at the files that they share.
@@ -121,7 +121,7 @@ fn join(
         ensure!(!stop.load(Ordering::Acquire), "stopped while it was starting");
         Ok(())
     })?;
-    let host = Arc::new(Process::new(start, sealer, node.clone(), times));
+    let host = host::with_node(start, sealer, node.clone(), times, None);
     let (mut views, mut state) = (Views::new(&gateway_options(start), host), VenueState::default());
     let readers = bus.readers.named(&format!("gateway in slot {}", guest.number));
     let mut reader = start.rebuild(&readers).begin(&mut views, &mut state)?;

@@ -9,14 +9,13 @@ use std::thread::JoinHandle;
 
 use anyhow::Result;
 use bus::{EventReader, Readers};
-use gateway_core::{Host, NodeState, Untold, Views};
+use gateway_core::Views;
 use node::seal::Sealer;
 use node::venue::VenueState;
-use protocol::ApiKey;
 
 use super::edge::gateway_options;
 use super::views::{Rebuild, catch_up};
-use super::{Start, joined, link, spawn};
+use super::{Start, host, joined, spawn};
 
 /// A thread that rebuilds views; it is stopped when this is dropped.
 pub(super) struct EarlyViews {
@@ -30,7 +29,7 @@ impl EarlyViews {
         if !start.has_gateway {
             return None;
         }
-        let host = Arc::new(Recovering(Sealer::open(start.data()).ok()??));
+        let host = host::without_node(Sealer::open(start.data()).ok()??);
         let mut views = Views::new(&gateway_options(start), host);
         let Rebuild { data, replay_bytes_max, prefers_kept, .. } = start.rebuild(&readers);
         let (data, stop) = (data.to_owned(), Arc::<AtomicBool>::default());
@@ -75,36 +74,5 @@ impl Drop for EarlyViews {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         drop(self.thread.take().map(JoinHandle::join));
-    }
-}
-
-/// A process whose node does not run yet.
-struct Recovering(Sealer);
-
-impl Host for Recovering {
-    fn seal(&self, key: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
-        link::seal(&self.0, key, secret)
-    }
-
-    fn unseal(&self, key: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String> {
-        link::unseal(&self.0, key, sealed)
-    }
-
-    fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
-        link::random(buffer)
-    }
-
-    fn explain(&self, _: &str) -> Result<String, Untold> {
-        Err(Untold::Unreadable("the exchange is starting".to_owned()))
-    }
-
-    fn request_snapshot(&self) {}
-
-    fn is_stalled(&self) -> bool {
-        false
-    }
-
-    fn node(&self) -> NodeState {
-        NodeState::default()
     }
 }

@@ -10,7 +10,7 @@ use fanout::{Beginning, Exchange, Fanout, Figures};
 use feed::escaped::Escaped;
 use feed::shell::net::{NetOptions, tls_config};
 use gateway_binance::streams::Relay;
-use gateway_core::desk::link::FanoutState;
+use gateway_core::desk::host::FanoutState;
 use gateway_core::{Host, Options, Views};
 use marketdata::{History, Market};
 use node::NodeHandle;
@@ -50,7 +50,7 @@ pub(super) struct Log {
     data: PathBuf,
     readers: Readers,
     node: NodeHandle,
-    host: Arc<dyn Host>,
+    host: Arc<Host>,
     options: Options,
     replay_bytes_max: u64,
     /// So long before what is published next reading has to begin.
@@ -63,7 +63,7 @@ pub(super) struct Log {
 pub(super) fn start(
     local: &Local,
     options: fanout::Options,
-    (readers, node, host): (Readers, NodeHandle, Arc<dyn Host>),
+    (readers, node, host): (Readers, NodeHandle, Arc<Host>),
     figures: Arc<Figures>,
 ) -> Result<Fanout> {
     let data = local.data_directory.clone();

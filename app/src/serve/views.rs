@@ -145,7 +145,7 @@ pub(super) struct Historian {
     pub(super) data: PathBuf,
     pub(super) readers: Readers,
     pub(super) options: Options,
-    pub(super) host: Arc<dyn Host>,
+    pub(super) host: Arc<Host>,
 }
 
 impl Historian {

@@ -36,6 +36,8 @@ pub(super) fn move_clock(
     let (wish, reply) = (wish.map_err(|why| ApiError::new(-1130, why))?, reply());
     let answer =
         move |state| reply.send(Answer { result: mirror::moved(state), used: Used::NOTHING });
-    host.move_clock(wish, Box::new(answer));
+    if let Some(mirrors) = &host.mirrors {
+        mirrors.move_clock(wish, Box::new(answer));
+    }
     Ok(())
 }

@@ -67,9 +67,9 @@ pub struct Binance {
 
 impl Binance {
     /// Errors: no randomness for the ids it draws.
-    pub fn new(options: &Options, host: &dyn Host) -> Result<Binance, String> {
+    pub fn new(options: &Options, host: &Host) -> Result<Binance, String> {
         let mut seed = [0u8; 8];
-        host.random(&mut seed)?;
+        host.secrets.random(&mut seed)?;
         Ok(Binance {
             streams: Streams::new(options),
             users: Users::default(),
@@ -119,7 +119,7 @@ impl Dialect for Binance {
 
     fn sweep(&mut self, now: Stamp, views: &Views) {
         self.users.end_listen_keys(now);
-        self.streams.tell_mirrors(|| views.host.mirrors());
+        self.streams.tell_mirrors(|| views.host.fidelity());
     }
 
     fn wants_latency(&self) -> Wanted {

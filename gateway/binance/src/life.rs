@@ -42,7 +42,7 @@ pub(crate) fn tell(desk: &Desk, call: &Call<'_>) -> Result<Apart, ApiError> {
         })?;
     let host = Arc::clone(&desk.views.host);
     Ok(Box::new(move || {
-        let told = host.explain(&order);
+        let told = host.store.explain(&order);
         drop(permit);
         told.map_err(refusal).and_then(|it| own(&it, &owner))
     }))

@@ -141,9 +141,9 @@ impl Subscriber {
 }
 
 /// A listen key: 60 letters and digits.
-fn draw_listen_key(host: &dyn Host) -> Result<String, ApiError> {
+fn draw_listen_key(host: &Host) -> Result<String, ApiError> {
     let mut bytes = [0u8; 60];
-    host.random(&mut bytes).map_err(|_| ApiError::new(-1000, "no randomness"))?;
+    host.secrets.random(&mut bytes).map_err(|_| ApiError::new(-1000, "no randomness"))?;
     const LETTERS: &[u8; 64] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyzXZ";
     Ok(bytes.iter().map(|byte| char::from(LETTERS[usize::from(byte & 63)])).collect())
 }

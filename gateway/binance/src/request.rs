@@ -353,9 +353,9 @@ fn ready(desk: &mut Desk, call: &Call<'_>) -> Result<Option<u64>, ApiError> {
         // Market data may be a moment old.
         return Ok(None);
     }
-    match desk.views.host.is_leaderless() {
+    match desk.views.host.node.is_leaderless() {
         true => Err(ApiError::busy()),
-        false => Ok(desk.views.host.ask()),
+        false => Ok(desk.views.host.cluster.as_ref().map(|cluster| cluster.ask())),
     }
 }
 

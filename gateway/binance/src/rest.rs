@@ -10,6 +10,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::desk::Desk;
+use gateway_core::desk::host::Cluster;
 use gateway_core::desk::limits::{ClientId, RateLimitStatus, Used, Visitor};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
@@ -125,8 +126,10 @@ impl Come<'_> {
         };
         let signed = payload_of_rest(self.query, body);
         let key = self.key();
-        if endpoint.security != Security::None && gateway.host.has_others() {
-            self.meet_key(gateway, key).await;
+        if endpoint.security != Security::None
+            && let Some(cluster) = &gateway.host.cluster
+        {
+            self.meet_key(gateway, cluster.as_ref(), key).await;
         }
         let (sender, receiver) = oneshot::channel();
         let ran = {
@@ -178,14 +181,14 @@ impl Come<'_> {
 
     /// A key that is unknown here may have been added through another node a moment ago: then this one
     /// is about to hear of it.
-    async fn meet_key(&self, gateway: &Gateway, key: Option<&str>) {
+    async fn meet_key(&self, gateway: &Gateway, cluster: &dyn Cluster, key: Option<&str>) {
         let Some(key) = key.and_then(|key| ApiKey::new(key).ok()) else { return };
         if gateway.desk().views.accounts.keys.contains_key(&key) {
             return;
         }
-        let Some(question) = gateway.host.ask() else { return };
+        let question = cluster.ask();
         let began = Instant::now();
-        while !gateway.host.has_all(question) && began.elapsed() < MEET_KEY {
+        while !cluster.has_all(question) && began.elapsed() < MEET_KEY {
             tokio::time::sleep(MEET_KEY / 1_000).await;
         }
         // A failure is met again by the request itself.

@@ -10,7 +10,7 @@ use gateway_core::json::TimeUnit;
 use gateway_core::options::{Options, OutboxLimits};
 use gateway_core::testing::wire::drain;
 pub(crate) use gateway_core::testing::{ALICE, INSTRUMENT, NOW};
-use gateway_core::testing::{FakeLink, Nobody};
+use gateway_core::testing::{FakeLink, host};
 use gateway_core::wire::outbox::Outbox;
 use protocol::command::{AccountName, OrderRequest, OrderTerms, account_permission};
 use protocol::event::*;
@@ -45,7 +45,7 @@ impl Venue {
         let options = Options { closed_orders_max, ..Options::default() };
         let outbox = OutboxLimits { messages_max: 999, bytes_max: 999_999 };
         let mut venue = Venue {
-            views: Views::new(&options, Arc::new(Nobody)),
+            views: Views::new(&options, host()),
             apis: Apis::default(),
             began: CommandBegan {
                 sequence: Sequence(0),
@@ -58,7 +58,7 @@ impl Venue {
             answer: Vec::new(),
             outbox: Arc::new(Outbox::new(outbox)),
         };
-        venue.apis.register(Binance::new(&options, &Nobody).unwrap(), &venue.views);
+        venue.apis.register(Binance::new(&options, &host()).unwrap(), &venue.views);
         let (base, quote) = (AssetName::new("LTC").unwrap(), AssetName::new("BTC").unwrap());
         let definition = InstrumentDefinition::open(Symbol::new("LTCBTC").unwrap(), base, quote);
         let (instrument, name) = (INSTRUMENT, AccountName::new("alice").unwrap());

@@ -16,7 +16,7 @@ use crate::wire::pool::Pool;
 pub struct Gateway {
     desk: Mutex<Desk>,
     pub options: Options,
-    pub host: Arc<dyn Host>,
+    pub host: Arc<Host>,
     pub alarm: Arc<Alarm>,
     /// Becomes true when the exchange stops.
     pub stopping: watch::Receiver<bool>,
@@ -33,7 +33,7 @@ pub struct Gateway {
 impl Gateway {
     pub fn new(
         desk: Desk,
-        host: Arc<dyn Host>,
+        host: Arc<Host>,
         alarm: Arc<Alarm>,
         stopping: watch::Receiver<bool>,
     ) -> Gateway {

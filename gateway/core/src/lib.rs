@@ -22,7 +22,7 @@ pub mod wire;
 
 pub use desk::{
     Alarm, Broken, FeedLink, FeedPolled, Full, Host, Link, NodeState, Polled, Untold, Views,
-    link::ReportState,
+    host::ReportState,
 };
 pub use gateway::Gateway;
 pub use options::{Options, Role};

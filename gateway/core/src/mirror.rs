@@ -56,9 +56,13 @@ pub fn write_policy(json: &mut Json, it: &MirrorPolicy) {
 }
 
 /// Where the clock stands. Errors: it is the machine's.
-pub fn clock(host: &dyn Host) -> Result<String, ApiError> {
+pub fn clock(host: &Host) -> Result<String, ApiError> {
     let text = "the clock is the machine's: only that of `outcry serve --market` can be moved";
-    moved(Ok(host.clock().ok_or_else(|| ApiError::new(-1000, text).with_status(404))?))
+    moved(Ok(host
+        .mirrors
+        .as_ref()
+        .and_then(|it| it.clock())
+        .ok_or_else(|| ApiError::new(-1000, text).with_status(404))?))
 }
 
 /// What the clock has answered.

@@ -11,7 +11,7 @@ use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::desk::Views;
 use gateway_core::desk::cluster::ClusterState;
-use gateway_core::desk::link::{FanoutState, NodeState, ReportState};
+use gateway_core::desk::host::{FanoutState, NodeState, ReportState};
 use gateway_core::desk::venues::LogState;
 use gateway_core::latency::{STAGES, Totals};
 use gateway_core::wire::http;
@@ -230,13 +230,13 @@ fn page(gateway: &Gateway) -> Page {
     let mut page = Page::default();
     node(&mut page, gateway);
     connections(&mut page, gateway);
-    if let Some(state) = gateway.host.cluster() {
+    if let Some(state) = gateway.host.cluster_state() {
         cluster(&mut page, &state);
     }
-    if let Some(state) = gateway.host.fanout() {
-        fanout(&mut page, &state, &gateway.host.node());
+    if let Some(status) = &gateway.host.fanout {
+        fanout(&mut page, &status.state(), &gateway.host.node.state());
     }
-    reports(&mut page, &gateway.host.reports());
+    reports(&mut page, &gateway.host.store.reports());
     let desk = gateway.desk();
     let apart = desk.clock_apart_ms() as f64 / 1_000.0;
     page.gauge("clock_apart_seconds", "How far stored time is ahead of the clock", apart);
@@ -251,13 +251,13 @@ fn page(gateway: &Gateway) -> Page {
 }
 
 fn node(page: &mut Page, gateway: &Gateway) {
-    let (host, state) = (&gateway.host, gateway.host.node());
+    let (host, state) = (&gateway.host, gateway.host.node.state());
     let version = vec![("version", env!("CARGO_PKG_VERSION").to_owned())];
     let build = std::iter::once((version, 1_u64));
     page.each("build_info", "The version that runs", false, build);
     page.gauge("up", "1 while the node runs, 0 after it has failed", state.is_running);
-    page.gauge("disk_full", "1 while nothing can be written", host.is_stalled());
-    page.gauge("disk_short", "1 while there is room for cancels alone", host.is_short());
+    page.gauge("disk_full", "1 while nothing can be written", host.node.is_stalled());
+    page.gauge("disk_short", "1 while there is room for cancels alone", host.node.is_short());
     if let Some((free, size)) = state.disk {
         page.gauge("disk_free_bytes", "Free space where the data folder is", free);
         page.gauge("disk_size_bytes", "Size of that file system", size);

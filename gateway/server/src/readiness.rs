@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use gateway_core::Gateway;
-use gateway_core::desk::link::ReportState;
+use gateway_core::desk::host::ReportState;
 use gateway_core::desk::venues::Venues;
 use gateway_core::desk::{Desk, NodeState};
 use gateway_core::json::{Json, TimeUnit};
@@ -37,11 +37,11 @@ pub(crate) fn starting() -> Response {
 
 /// Answers one request.
 pub(crate) fn answer(gateway: &Gateway) -> Response {
-    let (node, desk) = (gateway.host.node(), gateway.desk());
+    let (node, desk) = (gateway.host.node.state(), gateway.desk());
     let mut problems = Problems::default();
     problems.of_node(gateway, &desk, &node);
     problems.of_feeds(&desk.views.venues);
-    problems.of_reports(&gateway.host.reports());
+    problems.of_reports(&gateway.host.store.reports());
     let apart = desk.clock_apart_ms();
     drop(desk);
     let Problems { grave, slight } = &problems;
@@ -70,15 +70,15 @@ impl Problems {
                 self.grave.push(what.to_owned());
             }
         };
-        let is_stalled = host.is_stalled();
+        let is_stalled = host.node.is_stalled();
         tell(is_stalled, "halted: the disk is full; it goes on when there is room");
-        let is_short = host.is_short() && !is_stalled;
+        let is_short = host.node.is_short() && !is_stalled;
         tell(is_short, "halted: the disk is full; cancels and queries go on");
         tell(desk.is_draining, "draining");
         // At the end it stops, too.
         let has_failed = !node.is_running && !desk.is_draining;
         tell(has_failed, "halted: the node has failed, its log says why");
-        if let Some(why) = host.cluster().and_then(|it| it.is_not_ready()) {
+        if let Some(why) = host.cluster_state().and_then(|it| it.is_not_ready()) {
             tell(true, &why);
         }
         let at = |name: &str| node.cursors.iter().find(|it| it.0 == name).map_or(0, |it| it.2);

@@ -2,7 +2,6 @@
 //! that keeps all, however far the tables lag.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
 use accounts::{Fill, Order, OrderList};
 use gateway_binance::Binance;
@@ -14,7 +13,7 @@ use gateway_core::desk::Desk;
 use gateway_core::desk::link::{Moment, Owner, Page, PastReader};
 use gateway_core::desk::{Past, PastLink, Unread, tell};
 use gateway_core::json::TimeUnit;
-use gateway_core::testing::{FakeLink, Nobody};
+use gateway_core::testing::{FakeLink, host};
 use gateway_core::{Options, Views};
 use marketdata::{AggregateTrade, Bar, Candle, History, Instrument, Interval, TradeRow};
 use protocol::command::AccountName;
@@ -43,8 +42,8 @@ fn desk(kept: usize) -> Desk {
         fills_max: kept,
         ..Options::default()
     };
-    let binance = Binance::new(&options, &Nobody).unwrap();
-    let views = Views::new(&options, Arc::new(Nobody));
+    let binance = Binance::new(&options, &host()).unwrap();
+    let views = Views::new(&options, host());
     let mut desk = Desk::new(Box::new(FakeLink::default()), views, options);
     desk.register(binance);
     desk

@@ -82,7 +82,7 @@ fn name_of(source: &FeedSource) -> String {
 
 /// `mirror`: one object for each.
 fn mirror(desk: &Desk, call: &Call<'_>) -> Result<String, ApiError> {
-    let mut mirrors = desk.views.host.mirrors();
+    let mut mirrors = desk.views.host.fidelity();
     if let Some(symbol) = call.params.get("symbol") {
         mirrors.retain(|it| it.symbol.as_str().eq_ignore_ascii_case(symbol));
         if mirrors.is_empty() {

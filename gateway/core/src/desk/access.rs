@@ -15,7 +15,7 @@ pub enum Rank {
 }
 
 /// The rank of whoever sent this token; none: it is no token of ours.
-pub fn rank(options: &Options, host: &dyn Host, sent: &str) -> Option<Rank> {
+pub fn rank(options: &Options, host: &Host, sent: &str) -> Option<Rank> {
     let is = |token: &Option<String>| token.as_ref().is_some_and(|it| is_same(host, it, sent));
     match (is(&options.admin_token), is(&options.page_token)) {
         (true, _) => Some(Rank::Admin),
@@ -25,9 +25,9 @@ pub fn rank(options: &Options, host: &dyn Host, sent: &str) -> Option<Rank> {
 }
 
 /// Compares in a time that says nothing about where they differ: by keyed digests.
-fn is_same(host: &dyn Host, token: &str, sent: &str) -> bool {
+fn is_same(host: &Host, token: &str, sent: &str) -> bool {
     let mut seed = [0u8; 32];
-    if host.random(&mut seed).is_err() {
+    if host.secrets.random(&mut seed).is_err() {
         return false;
     }
     let key = hmac::Key::new(hmac::HMAC_SHA256, &seed);

@@ -1,22 +1,15 @@
-//! What the gateway needs of the node and of the process around it: traits that `app` fills.
+//! What the gateway needs of the node's logs: traits that `app` fills.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering, fence};
-use std::time::{Duration, Instant};
 
 use accounts::{Fill, Order, OrderList};
-use marketdata::mirror::{ClockAnswer, ClockState, ClockWish, Fidelity};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::event::CommandBegan;
 use protocol::instrument::Symbol;
-use protocol::{
-    AccountId, ApiKey, Command, Event, FeedEvent, InstrumentId, Origin, Sequence, Stamp,
-};
+use protocol::{AccountId, Command, Event, FeedEvent, InstrumentId, Origin, Sequence, Stamp};
 use tokio::sync::Notify;
-
-use super::cluster::ClusterState;
-use crate::latency::Passed;
 
 /// The gateway's end of its slot: commands out, every published event in.
 pub trait Link: Send {
@@ -28,12 +21,10 @@ pub trait Link: Send {
 
     /// Whatever was sent goes on its way: called once after many commands. It may be executed by the time
     /// this returns.
-    fn deliver(&mut self) {}
+    fn deliver(&mut self);
 
     /// There is nothing to do. True: the next request is so near that looking for it beats sleeping.
-    fn lingers(&mut self) -> bool {
-        false
-    }
+    fn lingers(&mut self) -> bool;
 
     /// Hands over events that were published since the last call, with their commands, in order: all
     /// of them, or a little more than `events_max`.
@@ -49,9 +40,7 @@ pub trait Link: Send {
     fn now(&self) -> Stamp;
 
     /// How far stored time is ahead of that clock, in milliseconds; below 0 it is behind.
-    fn clock_apart_ms(&self) -> i64 {
-        0
-    }
+    fn clock_apart_ms(&self) -> i64;
 }
 
 /// What is called for each event.
@@ -202,153 +191,6 @@ impl fmt::Display for Broken {
 }
 
 impl std::error::Error for Broken {}
-
-/// The process around the gateway: secrets, randomness, and what only the node knows.
-pub trait Host: Send + Sync {
-    /// Seals an HMAC secret for the log.
-    fn seal(&self, key: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String>;
-
-    /// Opens what `seal` made.
-    fn unseal(&self, key: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String>;
-
-    /// Fills the buffer from the operating system's generator.
-    fn random(&self, buffer: &mut [u8]) -> Result<(), String>;
-
-    /// The life of an order, as JSON: what was asked for it, and every event that is about it. Reads
-    /// the log: to be called on a thread that may wait.
-    ///
-    /// Errors: why it cannot be told.
-    fn explain(&self, order: &str) -> Result<String, Untold>;
-
-    /// Asks the node for a snapshot; it is taken between two turns.
-    fn request_snapshot(&self);
-
-    /// Does the node wait for room on its disk?
-    fn is_stalled(&self) -> bool;
-
-    /// Is the disk full, and what room is left kept for cancels?
-    fn is_short(&self) -> bool {
-        false
-    }
-
-    /// Where the node stands.
-    fn node(&self) -> NodeState;
-
-    /// Where the times begin that the node notes; none: it notes none.
-    fn times_since(&self) -> Option<Instant> {
-        None
-    }
-
-    /// When a command passed the node's stages, if that was a moment ago.
-    fn passed(&self, _sequence: Sequence) -> Passed {
-        Passed::default()
-    }
-
-    /// Databases that the log is kept for, and how far they are.
-    fn reports(&self) -> Vec<ReportState> {
-        Vec::new()
-    }
-
-    /// Do other nodes serve the same accounts?
-    fn has_others(&self) -> bool {
-        false
-    }
-
-    /// How it stands among others with the same log; none: it is alone.
-    fn cluster(&self) -> Option<ClusterState> {
-        None
-    }
-
-    /// Has nobody led for a second, or is the node's process long gone? What is sent now may wait for long.
-    fn is_leaderless(&self) -> bool {
-        false
-    }
-
-    /// Asks for another leader. Whether it comes about is seen in the state.
-    fn hand_over(&self, _to: u32) {}
-
-    /// Asks what all nodes have answered until now; none: this one is alone and knows.
-    fn ask(&self) -> Option<u64> {
-        None
-    }
-
-    /// Is everything published that any node had answered before this question? The alarm rings when
-    /// it is.
-    fn has_all(&self, _question: u64) -> bool {
-        true
-    }
-
-    /// How true the mirrors are that this process keeps.
-    fn mirrors(&self) -> Vec<Fidelity> {
-        Vec::new()
-    }
-
-    /// That of the recorded market which this process plays.
-    fn clock(&self) -> Option<ClockState> {
-        None
-    }
-
-    /// Only where there is a clock.
-    fn move_clock(&self, _wish: ClockWish, _answer: ClockAnswer) {}
-
-    /// Clients are told of all commands up to this one.
-    fn served(&self, _sequence: Sequence) {}
-
-    /// How far the events are that go to other machines; none: they do not.
-    fn fanout(&self) -> Option<FanoutState> {
-        None
-    }
-}
-
-/// Where the fan-out stands.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct FanoutState {
-    /// It is this node that publishes.
-    pub is_publishing: bool,
-    pub is_connected: bool,
-    /// The last command whose events are published.
-    pub sequence: u64,
-    pub messages: u64,
-    pub failures: u64,
-}
-
-/// So far a report may be behind before somebody should look: the log grows meanwhile.
-const REPORT_BEHIND_MAX: Duration = Duration::from_secs(600);
-
-/// A database that follows the log.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ReportState {
-    pub name: String,
-    /// Commands that are not there yet, and since when the first of them waits.
-    pub behind_commands: u64,
-    pub behind: Duration,
-}
-
-impl ReportState {
-    pub fn is_late(&self) -> bool {
-        self.behind > REPORT_BEHIND_MAX
-    }
-}
-
-/// Why the life of an order is not told.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Untold {
-    /// The log has no such order, or not its beginning any more.
-    NoSuchOrder(String),
-    /// The log cannot be read.
-    Unreadable(String),
-}
-
-/// Where the node stands, for the admin API and `/readyz`.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct NodeState {
-    pub is_running: bool,
-    pub durability: String,
-    /// Cursors: position in bytes and sequence of the last command.
-    pub cursors: Vec<(&'static str, u64, u64)>,
-    /// Free and all bytes where the data folder is.
-    pub disk: Option<(u64, u64)>,
-}
 
 /// Wakes the gateway when events were published; the node's thread rings it.
 #[derive(Default)]

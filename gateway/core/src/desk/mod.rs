@@ -12,6 +12,7 @@ pub mod cluster;
 pub mod controls;
 pub mod counts;
 pub mod disconnect;
+pub mod host;
 pub mod limits;
 pub mod link;
 pub mod pending;
@@ -24,10 +25,8 @@ pub mod venues;
 pub mod views;
 
 pub use apis::{Apis, Dialect, tell};
-pub use link::{
-    Alarm, Broken, FeedLink, FeedPolled, Full, Host, Link, NodeState, Past, PastLink, Polled,
-    Unread, Untold,
-};
+pub use host::{Host, NodeState, Untold};
+pub use link::{Alarm, Broken, FeedLink, FeedPolled, Full, Link, Past, PastLink, Polled, Unread};
 pub use pending::{Executed, Failure, Question, Sender};
 pub use views::Views;
 
@@ -89,8 +88,14 @@ impl Desk {
     /// A desk over views that were rebuilt. It has no API yet.
     pub fn new(link: Box<dyn Link>, views: Views, options: Options) -> Desk {
         let host = Arc::clone(&views.host);
-        let node = Box::new(move |sequence| host.passed(Sequence(sequence)));
-        let latency = Latency::new(views.host.times_since(), node, options.traced_orders);
+        let since = host.stage_timer.as_ref().map(|timer| timer.times_since());
+        let node = Box::new(move |sequence| {
+            host.stage_timer
+                .as_ref()
+                .map(|timer| timer.passed(Sequence(sequence)))
+                .unwrap_or_default()
+        });
+        let latency = Latency::new(since, node, options.traced_orders);
         Desk {
             link,
             feed_link: None,
@@ -175,7 +180,7 @@ impl Desk {
     /// would look as if they were slow.
     pub fn pump(&mut self) -> Result<bool, Broken> {
         self.send_partings();
-        let ready = self.reads.count_ready(self.views.host.as_ref());
+        let ready = self.reads.count_ready(self.views.host.cluster.as_deref());
         let origin = self.link.origin();
         let Desk { link, views, apis, pending, in_flight, answer, .. } = self;
         let mut fold = Fold { origin, views, apis, pending, in_flight, answer };
@@ -194,7 +199,7 @@ impl Desk {
 
     /// Is there anything to do for [`Desk::pump`]?
     pub fn has_news(&self) -> bool {
-        self.link.has_news() || self.reads.count_ready(self.views.host.as_ref()) > 0
+        self.link.has_news() || self.reads.count_ready(self.views.host.cluster.as_deref()) > 0
     }
 
     /// Sends a command of somebody, for a question that waits for it.
@@ -211,7 +216,7 @@ impl Desk {
             return Err((Failure::Stopping, question));
         }
         // Without room on the disk, or a leader, nothing is answered until there is one.
-        let must_wait = self.views.host.is_stalled() || self.views.host.is_leaderless();
+        let must_wait = self.views.host.node.is_stalled() || self.views.host.node.is_leaderless();
         if self.pending.len() >= self.options.pending_max || must_wait {
             return Err((Failure::Busy, question));
         }
@@ -271,7 +276,7 @@ impl Desk {
     /// leader that is so at once.
     pub fn sweep(&mut self) {
         let now = self.link.now();
-        if self.views.host.is_leaderless() {
+        if self.views.host.node.is_leaderless() {
             self.give_up(Duration::ZERO);
         }
         if now.0 < self.swept.0.saturating_add(SECOND_NS) {

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use super::Host;
+use super::host::Cluster;
 use super::pending::Failure;
 
 /// Answers from the state `S` as it then is, or says why not.
@@ -37,8 +37,11 @@ impl<S> Reads<S> {
     }
 
     /// How many may be answered once everything is folded that is published now.
-    pub(super) fn count_ready(&self, host: &dyn Host) -> usize {
-        self.waiting.iter().take_while(|read| host.has_all(read.question)).count()
+    pub(super) fn count_ready(&self, cluster: Option<&dyn Cluster>) -> usize {
+        self.waiting
+            .iter()
+            .take_while(|read| cluster.is_none_or(|it| it.has_all(read.question)))
+            .count()
     }
 
     pub(super) fn take(&mut self, count: usize) -> Vec<Read<S>> {

@@ -225,11 +225,11 @@ impl Verifiers {
     }
 
     /// A key whose secret cannot be opened here signs nothing.
-    pub(super) fn add(&mut self, added: &KeyAdded, host: &dyn Host) {
+    pub(super) fn add(&mut self, added: &KeyAdded, host: &Host) {
         let material = added.material.as_bytes();
         let verifier = match added.kind {
             KeyKind::Hmac => {
-                let secret = host.unseal(&added.key, material).ok();
+                let secret = host.secrets.unseal(&added.key, material).ok();
                 secret.and_then(|secret| Verifier::new(added.kind, &secret).ok())
             }
             KeyKind::Ed25519 | KeyKind::Rsa => Verifier::new(added.kind, material).ok(),

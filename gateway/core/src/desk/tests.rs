@@ -9,7 +9,7 @@ use protocol::{CommandPart, ExecutionId, RateLimitInterval, RateLimitKind};
 
 use super::*;
 use crate::latency::Wanted;
-use crate::testing::{ALICE, FakeLink, INSTRUMENT, NOW, Nobody};
+use crate::testing::{ALICE, FakeLink, INSTRUMENT, NOW, host};
 
 /// A dialect of few words: it passes on what came.
 struct Passed(Sender<Vec<Event>>);
@@ -28,7 +28,7 @@ impl Question for Passed {
 fn a_command_that_came_before_a_lost_one_is_answered_when_it_comes_again() {
     let told = [RejectReason::NumberGap, RejectReason::NumberGap, RejectReason::UnknownOrder];
     let (link, options) = (FakeLink::default(), Options::default());
-    let views = Views::new(&options, Arc::new(Nobody));
+    let views = Views::new(&options, host());
     let mut desk = Desk::new(Box::new(link.clone()), views, options);
     let (sender, receiver): (_, Receiver<Vec<Event>>) = channel();
     let envelope = Envelope::INTERNAL;
@@ -82,7 +82,7 @@ impl<const N: u32> Dialect for Recorder<N> {
 fn desk_with_two_apis() -> (Desk, FakeLink, Notices) {
     let (link, notices) = (FakeLink::default(), Notices::default());
     let options = Options { rate_limits: true, ..Options::default() };
-    let views = Views::new(&options, Arc::new(Nobody));
+    let views = Views::new(&options, host());
     let mut desk = Desk::new(Box::new(link.clone()), views, options);
     desk.register(Recorder::<1>(Arc::clone(&notices)));
     desk.register(Recorder::<2>(Arc::clone(&notices)));

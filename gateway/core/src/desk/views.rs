@@ -47,7 +47,7 @@ impl Limits {
 
 /// What the events made.
 pub struct Views {
-    pub host: Arc<dyn Host>,
+    pub host: Arc<Host>,
     pub market: Market,
     pub accounts: Accounts,
     /// What checks the signatures of their keys.
@@ -82,12 +82,12 @@ pub struct Views {
 
 impl Views {
     /// Empty views.
-    pub fn new(options: &Options, host: Arc<dyn Host>) -> Views {
+    pub fn new(options: &Options, host: Arc<Host>) -> Views {
         let kept =
             Kept { closed_orders_max: options.closed_orders_max, fills_max: options.fills_max };
         let mut seed = [0; size_of::<usize>()];
         // Without randomness the seed stays 0: a dialect that needs it then refuses to start.
-        let _ = host.random(&mut seed);
+        let _ = host.secrets.random(&mut seed);
         let seed = usize::from_le_bytes(seed);
         let connects =
             Connects::new(options.connects_per_five_minutes, options.connects_count_here);
@@ -117,7 +117,7 @@ impl Views {
     /// Accounts that were saved, within the same bounds.
     pub fn load_accounts(&self, saved: &[u8]) -> Result<Accounts, LoadError> {
         let mut seed = [0; size_of::<usize>()];
-        let _ = self.host.random(&mut seed);
+        let _ = self.host.secrets.random(&mut seed);
         Accounts::load(saved, self.kept, usize::from_le_bytes(seed))
     }
 

@@ -9,8 +9,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use protocol::event::{CommandAnswered, CommandBegan};
 use protocol::{AccountId, ApiKey, Command, Event, InstrumentId, Origin, Sequence, Stamp};
 
+use crate::desk::host::Secrets;
 use crate::desk::link::Seer;
-use crate::desk::{Broken, Full, Host, Link, NodeState, Polled, Untold};
+use crate::desk::{Broken, Full, Host, Link, Polled};
 
 pub const ALICE: AccountId = AccountId(1);
 
@@ -20,10 +21,14 @@ pub const INSTRUMENT: InstrumentId = InstrumentId(1);
 /// The time of the example of an OCO in rest-api.md.
 pub const NOW: Stamp = Stamp(1_710_485_608_839_000_000);
 
-/// A node that does nothing.
-pub struct Nobody;
+/// A host without a node, whose secrets are not encrypted and whose random bytes are constant.
+pub fn host() -> Arc<Host> {
+    Arc::new(Host::without_node(Box::new(FakeSecrets)))
+}
 
-impl Host for Nobody {
+struct FakeSecrets;
+
+impl Secrets for FakeSecrets {
     fn seal(&self, _: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
         Ok(secret.to_vec())
     }
@@ -35,20 +40,6 @@ impl Host for Nobody {
     fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
         buffer.fill(7);
         Ok(())
-    }
-
-    fn explain(&self, _: &str) -> Result<String, Untold> {
-        Err(Untold::Unreadable("no log".to_owned()))
-    }
-
-    fn request_snapshot(&self) {}
-
-    fn is_stalled(&self) -> bool {
-        false
-    }
-
-    fn node(&self) -> NodeState {
-        NodeState::default()
     }
 }
 
@@ -102,6 +93,12 @@ impl Link for FakeLink {
         Ok(())
     }
 
+    fn deliver(&mut self) {}
+
+    fn lingers(&mut self) -> bool {
+        false
+    }
+
     fn poll(&mut self, _: usize, see: &mut Seer<'_>) -> Result<Polled, Broken> {
         let Some((began, events)) = self.node().published.pop_front() else {
             return Ok(Polled::Nothing);
@@ -120,5 +117,9 @@ impl Link for FakeLink {
 
     fn now(&self) -> Stamp {
         NOW
+    }
+
+    fn clock_apart_ms(&self) -> i64 {
+        0
     }
 }

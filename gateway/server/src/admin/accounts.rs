@@ -168,7 +168,7 @@ impl Admin<'_> {
                         (drawn.clone(), Some(drawn))
                     }
                 };
-                let sealed = host.seal(&key, secret.as_bytes());
+                let sealed = host.secrets.seal(&key, secret.as_bytes());
                 (KeyKind::Hmac, sealed.map_err(|error| refusal(500, error))?, drawn)
             }
         };
@@ -255,7 +255,7 @@ fn find_key<'c>(views: &'c Views, text: &str) -> Result<(ApiKey, &'c Key), ApiEr
 /// A key or secret of 64 letters and digits.
 fn draw(gateway: &Gateway) -> Result<String, ApiError> {
     let mut bytes = [0u8; DRAWN_LENGTH];
-    gateway.host.random(&mut bytes).map_err(|error| refusal(500, error))?;
+    gateway.host.secrets.random(&mut bytes).map_err(|error| refusal(500, error))?;
     Ok(bytes.iter().map(|byte| char::from(KEY_CHARACTERS[usize::from(byte & 63)])).collect())
 }
 

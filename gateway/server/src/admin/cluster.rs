@@ -22,7 +22,7 @@ struct NewLeader {
 
 impl Admin<'_> {
     fn cluster_state(&self) -> Result<ClusterState, ApiError> {
-        let state = self.gateway.host.cluster();
+        let state = self.gateway.host.cluster_state();
         state.ok_or_else(|| refusal(404, "this node is alone: see docs/operate.md"))
     }
 
@@ -61,9 +61,11 @@ impl Admin<'_> {
                 format!("node {node} cannot lead: it has no vote, or no link"),
             ));
         }
-        self.gateway.host.hand_over(node);
+        if let Some(cluster) = &self.gateway.host.cluster {
+            cluster.hand_over(node);
+        }
         let moved = async {
-            while self.gateway.host.cluster().is_none_or(|state| state.leader != Some(node)) {
+            while self.gateway.host.cluster_state().is_none_or(|state| state.leader != Some(node)) {
                 tokio::time::sleep(LOOK).await;
             }
         };

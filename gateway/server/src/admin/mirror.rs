@@ -98,7 +98,9 @@ impl Admin<'_> {
             ClockWish::new(&action, speed, (r#for, until)).map_err(|why| refusal(400, why))?;
         let (sender, answer) = oneshot::channel();
         // Whoever asked may have gone.
-        self.gateway.host.move_clock(wish, Box::new(move |state| drop(sender.send(state))));
+        if let Some(mirrors) = &self.gateway.host.mirrors {
+            mirrors.move_clock(wish, Box::new(move |state| drop(sender.send(state))));
+        }
         mirror::moved(answer.await.map_err(|_| ApiError::shutting_down())?)
     }
 }

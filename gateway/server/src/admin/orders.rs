@@ -67,7 +67,7 @@ impl Admin<'_> {
     pub(super) async fn life_of_order(&self, id: &str) -> Answered {
         let id = named(id)?;
         let host = Arc::clone(&self.gateway.host);
-        let told = tokio::task::spawn_blocking(move || host.explain(&id)).await;
+        let told = tokio::task::spawn_blocking(move || host.store.explain(&id)).await;
         told.map_err(|_| refusal(500, "the reader of the log failed"))?.map_err(|why| match why {
             Untold::NoSuchOrder(what) => refusal(404, what),
             Untold::Unreadable(what) => refusal(500, what),

@@ -58,7 +58,7 @@ impl Admin<'_> {
             ));
         }
         let Victim { node } = self.read()?;
-        let state = || self.gateway.host.cluster();
+        let state = || self.gateway.host.cluster_state();
         let is_up = || {
             let members = state().map(|it| it.members).unwrap_or_default();
             members.iter().any(|it| it.node == node && it.is_linked)

@@ -17,7 +17,7 @@ struct NewStatus {
 impl Admin<'_> {
     pub(super) fn state(&self) -> Answered {
         let desk = self.desk()?;
-        let node = self.gateway.host.node();
+        let node = self.gateway.host.node.state();
         Ok(object(|json| {
             json.flag_field("isRunning", node.is_running);
             json.text_field("durability", &node.durability);
@@ -63,7 +63,7 @@ impl Admin<'_> {
     }
 
     pub(super) fn snapshot(&self) -> Answered {
-        self.gateway.host.request_snapshot();
+        self.gateway.host.store.request_snapshot();
         Ok(object(|json| json.flag_field("requested", true)))
     }
 

@@ -35,7 +35,7 @@ pub(crate) async fn follow(gateway: Arc<Gateway>) {
             _ = stopping.wait_for(|stop| *stop) => return,
             _ = ticks.tick() => {}
         }
-        let cluster = gateway.host.cluster();
+        let cluster = gateway.host.cluster_state();
         watch.look(&mut gateway.desk(), cluster, &gateway.options);
     }
 }

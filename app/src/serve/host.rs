@@ -1,0 +1,262 @@
+//! The gateway's [`Host`]: this process's implementation of each of its parts.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use fanout::Figures;
+use gateway_core::desk::cluster::{ClusterState, MemberState, Told};
+use gateway_core::desk::host::{
+    Cluster, EventStore, FanoutState, FanoutStatus, Host, MirrorControl, NodeState, NodeStatus,
+    ReportState, Secrets, StageTimer, Untold,
+};
+use gateway_core::latency::Passed;
+use inspect::explain;
+use marketdata::mirror::{ClockAnswer, ClockState, ClockWish, Fidelity};
+use mirror::Board;
+use node::seal::Sealer;
+use node::{CommandTimes, Health, NodeHandle, StageTimes};
+use protocol::{ApiKey, Sequence};
+use replication::{MemberStatus, NodeId, Status};
+use ring::rand::{SecureRandom, SystemRandom};
+use store::{CursorKind, Disk};
+
+use super::link::{NodeLink, now};
+use super::{Start, publishing};
+
+/// The host of a gateway whose node runs. `times`: none if latency is not measured. `fanout`: none if no
+/// events go to other machines.
+pub(super) fn with_node(
+    start: &Start<'_>,
+    sealer: &Arc<Sealer>,
+    node: NodeLink,
+    times: Option<StageTimes>,
+    fanout: Option<Arc<Figures>>,
+) -> Arc<Host> {
+    let (local, data) = (&start.config.local, start.data().to_path_buf());
+    let durability = format!("{:?}", local.durability).to_lowercase();
+    let board = start.sources.as_ref().map(|sources| Arc::clone(&sources.board));
+    let cluster = match (&node, u32::from(local.cluster.node)) {
+        (NodeLink::Inside(node), number @ 1..) => Some(Member { node: node.clone(), number }),
+        _ => None,
+    };
+    Arc::new(Host {
+        secrets: Box::new(SecretKey(Arc::clone(sealer))),
+        node: Box::new(NodeMonitor { node: node.clone(), durability, data: data.clone() }),
+        store: Box::new(DataFolder { node, data, board: board.clone() }),
+        stage_timer: times.map(|it| Box::new(SharedTimes(it)) as _),
+        cluster: cluster.map(|it| Box::new(it) as _),
+        mirrors: board.map(|it| Box::new(MirrorThread(it)) as _),
+        fanout: fanout.map(|it| Box::new(FanoutThread(it)) as _),
+    })
+}
+
+/// The host of views that are rebuilt while the node recovers.
+pub(super) fn without_node(sealer: Sealer) -> Arc<Host> {
+    Arc::new(Host::without_node(Box::new(SecretKey(Arc::new(sealer)))))
+}
+
+/// The data folder's `secret.key`, and the system's random generator.
+struct SecretKey(Arc<Sealer>);
+
+impl Secrets for SecretKey {
+    fn seal(&self, key: &ApiKey, secret: &[u8]) -> Result<Vec<u8>, String> {
+        self.0.seal(secret, key.as_bytes()).map_err(|error| format!("{error:#}"))
+    }
+
+    fn unseal(&self, key: &ApiKey, sealed: &[u8]) -> Result<Vec<u8>, String> {
+        let opened = self.0.unseal(sealed, key.as_bytes());
+        opened.map(|secret| secret.as_bytes().to_vec()).map_err(|error| error.to_string())
+    }
+
+    fn random(&self, buffer: &mut [u8]) -> Result<(), String> {
+        let filled = SystemRandom::new().fill(buffer);
+        filled.map_err(|_| "the system gives no random bytes".to_owned())
+    }
+}
+
+struct NodeMonitor {
+    node: NodeLink,
+    durability: String,
+    /// The folder of the logs.
+    data: PathBuf,
+}
+
+impl NodeStatus for NodeMonitor {
+    fn state(&self) -> NodeState {
+        let cursor = |name, kind| {
+            let place = self.node.cursors().place(kind);
+            (name, place.position, place.sequence)
+        };
+        NodeState {
+            is_running: self.node.is_running(),
+            durability: self.durability.clone(),
+            cursors: vec![
+                cursor("appended", CursorKind::Appended),
+                cursor("committed", CursorKind::Committed),
+                cursor("applied", CursorKind::Applied),
+                cursor("published", CursorKind::Published),
+            ],
+            disk: rustix::fs::statvfs(&self.data)
+                .ok()
+                .map(|it| (it.f_bavail * it.f_frsize, it.f_blocks * it.f_frsize)),
+        }
+    }
+
+    fn is_stalled(&self) -> bool {
+        match &self.node {
+            NodeLink::Inside(node) => node.is_stalled(),
+            NodeLink::Beside { bus, .. } => bus.is_stalled(),
+        }
+    }
+
+    fn is_short(&self) -> bool {
+        self.node.is_short()
+    }
+
+    fn is_leaderless(&self) -> bool {
+        match &self.node {
+            NodeLink::Inside(node) => node.is_leaderless(),
+            NodeLink::Beside { bus, is_long_gone } => {
+                is_long_gone.load(Ordering::Relaxed) && !bus.is_open()
+            }
+        }
+    }
+}
+
+struct DataFolder {
+    node: NodeLink,
+    data: PathBuf,
+    /// Has the clock of a recorded market, by which the lag of a report is measured.
+    board: Option<Arc<Board>>,
+}
+
+impl EventStore for DataFolder {
+    fn explain(&self, order: &str) -> Result<String, Untold> {
+        let untold = |error: anyhow::Error| match error.is::<explain::NoSuchOrder>() {
+            true => Untold::NoSuchOrder(format!("{error:#}")),
+            false => Untold::Unreadable(format!("{error:#}")),
+        };
+        explain::explain_json(&self.data, order).map_err(untold)
+    }
+
+    fn request_snapshot(&self) {
+        match &self.node {
+            NodeLink::Inside(node) => node.request_snapshot(),
+            NodeLink::Beside { bus, .. } => bus.request_snapshot(),
+        }
+    }
+
+    fn reports(&self) -> Vec<ReportState> {
+        // One that cannot be read is told of when something is to be removed.
+        let found = store::reporters::reporters(&Disk, &self.data.join("reporters"));
+        let published = self.node.cursors().place(CursorKind::Published).sequence;
+        let clock = self.board.as_deref().and_then(Board::clock);
+        let now = clock.map_or_else(now, |clock| clock.time).0;
+        let state = |it: &store::Position| ReportState {
+            name: it.name().to_owned(),
+            behind_commands: published.saturating_sub(it.sequence),
+            behind: Duration::from_nanos(now.saturating_sub(it.stamp)),
+        };
+        found.unwrap_or_default().iter().map(state).collect()
+    }
+}
+
+struct SharedTimes(StageTimes);
+
+impl StageTimer for SharedTimes {
+    fn times_since(&self) -> Instant {
+        self.0.zero()
+    }
+
+    fn passed(&self, sequence: Sequence) -> Passed {
+        let CommandTimes { sequenced, committed, applied, published, ahead } =
+            self.0.of(sequence.0);
+        Passed { sequenced, committed, applied, published, ahead }
+    }
+}
+
+/// This node as a member of its cluster.
+struct Member {
+    node: NodeHandle,
+    number: u32,
+}
+
+impl Cluster for Member {
+    fn state(&self) -> Option<ClusterState> {
+        let node = &self.node;
+        let view = node.standing()?;
+        let Status { reign, committed, has_vote, .. } = view.status;
+        let others = node.others();
+        let told = |node| {
+            let Health { clock_apart, version, venue, span, is_equal, .. } = others.get(&node)?;
+            Some(Told {
+                last: span.last_index,
+                clock_apart_us: clock_apart / 1_000,
+                version: version.clone(),
+                venue: *venue,
+                state: *is_equal,
+            })
+        };
+        let member = |it: &MemberStatus| MemberState {
+            node: it.node.0,
+            has_vote: it.has_vote,
+            is_linked: it.is_linked,
+            matched: it.matched_index,
+            refusal: it.refusal,
+            told: told(it.node),
+        };
+        Some(ClusterState {
+            node: self.number,
+            leader: reign.leader.map(|leader| leader.0),
+            term: reign.term,
+            has_vote,
+            elections: view.elections,
+            last_pause: view.last_pause,
+            committed: (committed.index, committed.sequence),
+            applied: node.cursors.place(CursorKind::Applied).sequence,
+            members: view.members.iter().map(member).collect(),
+        })
+    }
+
+    fn hand_over(&self, to: u32) {
+        self.node.hand_over(NodeId(to));
+    }
+
+    fn ask(&self) -> u64 {
+        self.node.ask()
+    }
+
+    fn has_all(&self, question: u64) -> bool {
+        self.node.has_all(question)
+    }
+}
+
+struct MirrorThread(Arc<Board>);
+
+impl MirrorControl for MirrorThread {
+    fn fidelity(&self) -> Vec<Fidelity> {
+        self.0.fidelity()
+    }
+
+    fn clock(&self) -> Option<ClockState> {
+        self.0.clock()
+    }
+
+    fn move_clock(&self, wish: ClockWish, answer: ClockAnswer) {
+        self.0.move_clock(wish, answer);
+    }
+
+    fn served(&self, sequence: Sequence) {
+        self.0.serve(sequence);
+    }
+}
+
+struct FanoutThread(Arc<Figures>);
+
+impl FanoutStatus for FanoutThread {
+    fn state(&self) -> FanoutState {
+        publishing::state(&self.0)
+    }
+}
