@@ -12,9 +12,9 @@ use protocol::{
 };
 
 use super::executions::{self, ResponseKind};
+use super::expect::Expect;
 use super::ids::cancel_id;
 use super::refusal::{Refused, refusal};
-use super::waiting::Expect;
 use accounts::{Accounts, Order, OrderList};
 
 /// What an answer is made of: the events of its command, and the views as they stand after it.

@@ -1,25 +1,20 @@
 //! The operator at the WebSocket API: a session of any account, opened by a token in place of a key, and
 //! word of whatever is refused to anybody. *Ours* (docs/binance.md).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use accounts::{Accounts, Key};
 use gateway_core::desk::Desk;
-use gateway_core::desk::Views;
 use gateway_core::desk::access::rank;
 use gateway_core::desk::refusals::Refusal;
-use gateway_core::error::{self, ApiError};
-use gateway_core::json::{Json, TimeUnit};
+use gateway_core::error::ApiError;
 use gateway_core::wire::outbox::Outbox;
 use protocol::command::key_permission;
 use protocol::{AccountId, ApiKey, Bytes, KeyKind};
 
 use super::Binance;
-use super::endpoint::{Caller, Security};
+use super::endpoint::Caller;
 use super::params::Params;
-use super::request::Request;
-use super::socket_api::Opened;
 
 /// Parameters that tell which order was meant.
 const TOLD: [&str; 9] = [
@@ -38,58 +33,13 @@ const NAMES: [&str; 3] = ["newClientOrderId", "origClientOrderId", "listClientOr
 /// Characters of a value that is said back.
 const VALUE_LENGTH_MAX: usize = 64;
 
-/// A session that a token has opened.
-#[derive(Debug)]
-struct Operator {
-    /// Not a word that a key can be: it has a blank.
-    name: ApiKey,
-    /// What the session may do, as if it had logged on with it.
-    key: Key,
-    outbox: Arc<Outbox>,
-}
-
-/// The operators that are connected, by the numbers of their connections.
-#[derive(Debug, Default)]
-pub struct Console {
-    operators: BTreeMap<u64, Operator>,
-    /// The newest refusal that they know.
-    told: u64,
-}
-
-impl Console {
-    /// What a session opened by a token may do.
-    pub fn key(&self, name: &ApiKey) -> Option<&Key> {
-        self.operators.values().find(|it| it.name == *name).map(|it| &it.key)
-    }
-
-    /// An operator logs out, or the connection is gone.
-    pub fn left(&mut self, connection: u64) {
-        self.operators.remove(&connection);
-    }
-
-    /// Tells the operators what was refused since they were told last.
-    pub fn tell(&mut self, views: &Views) {
-        let (told, count) = (self.told, views.refusals.count());
-        self.told = count;
-        if told == count || self.operators.is_empty() {
-            return;
-        }
-        for refusal in views.refusals.after(told) {
-            let event = Json::of(TimeUnit::Millisecond, |json| {
-                error::refusal(json, refusal, &views.accounts);
-            });
-            let parts: [&[u8]; 3] = [b"{\"event\":", event.as_bytes(), b"}"];
-            self.operators.values().for_each(|it| it.outbox.push(&parts));
-        }
-    }
-}
-
 /// `console.logon`: a session of the account, for whoever has the admin token or that of the page.
 ///
 /// Errors: another place or token, or no such account.
 pub(crate) fn log_on(
     desk: &mut Desk,
-    Opened { connection, may_run, .. }: Opened,
+    connection: u64,
+    may_run: bool,
     outbox: &Arc<Outbox>,
     params: &Params<'_>,
 ) -> Result<Caller, ApiError> {
@@ -110,21 +60,11 @@ pub(crate) fn log_on(
     let name = ApiKey::new(&format!("console {connection}")).map_err(|_| ApiError::key())?;
     let permissions = key_permission::TRADE | key_permission::USER_DATA | key_permission::UNLIMITED;
     let key = Key { account, kind: KeyKind::Hmac, permissions, material: Bytes::EMPTY, added };
-    let operator = Operator { name, key, outbox: Arc::clone(outbox) };
-    desk.apis.get_mut::<Binance>().console.operators.insert(connection, operator);
+    desk.apis.get_mut::<Binance>().console.add(connection, name, key, Arc::clone(outbox));
     Ok(Caller { account, key: name, since: added })
 }
 
-/// Keeps that a signed request was refused before it became a command, and tells the operators.
-pub(crate) fn refused(desk: &mut Desk, request: &Request<'_>, error: &ApiError) {
-    if request.endpoint.security == Security::None {
-        return;
-    }
-    let session = request.credentials.session.map(|caller| caller.account);
-    note(desk, request.endpoint.method, request.params, (request.credentials.key, session), error);
-}
-
-/// The same of a request about the session itself.
+/// Records that a request was rejected before it became a command, and notifies the operators.
 pub(crate) fn note(
     desk: &mut Desk,
     method: &'static str,

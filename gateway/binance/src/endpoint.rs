@@ -2,18 +2,17 @@
 //! it may carry, what it costs, and the function that answers it.
 
 use axum::http::Method;
-use gateway_core::desk::Desk;
-use gateway_core::desk::Reader;
 use gateway_core::desk::limits::Used;
+use gateway_core::desk::{Desk, Reader};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use protocol::{AccountId, ApiKey, Command, Stamp};
 
+use super::expect::Expect;
 use super::params::Params;
-use super::past::Recall;
+use super::past::Told;
 use super::reply::{Answer, Reply};
 use super::rows::Rows;
-use super::waiting::Expect;
 
 /// Who asks: the account behind a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,6 +80,9 @@ pub type Asked = Result<(Command, Expect), ApiError>;
 
 /// Answers from the views, with the JSON of the result.
 pub type Query = fn(&Desk, &Call<'_>) -> Result<String, ApiError>;
+
+/// Answers a question about history.
+pub type Recall = fn(&Desk, &Call<'_>) -> Result<Told, ApiError>;
 
 /// Answers on a thread that may wait.
 pub type Apart = Box<dyn FnOnce() -> Result<String, ApiError> + Send>;

@@ -3,11 +3,9 @@
 
 use std::sync::Arc;
 
-use gateway_core::desk::Desk;
-use gateway_core::desk::Untold;
+use gateway_core::desk::{Desk, Untold};
 use gateway_core::error::ApiError;
 use serde_json::Value;
-use tokio::sync::Semaphore;
 
 use super::Binance;
 use super::console::name_of;
@@ -15,16 +13,6 @@ use super::endpoint::{Apart, Call};
 
 /// What it costs: it reads more than any other request.
 pub(crate) const LIFE_WEIGHT: u32 = 20;
-
-/// Whoever holds the permit may have the log read.
-#[derive(Debug)]
-pub(crate) struct Turn(Arc<Semaphore>);
-
-impl Default for Turn {
-    fn default() -> Turn {
-        Turn(Arc::new(Semaphore::new(1)))
-    }
-}
 
 /// Reads the log for an order's owner.
 ///

@@ -4,8 +4,7 @@
 use std::sync::Arc;
 
 use axum::http::Method;
-use gateway_core::desk::Desk;
-use gateway_core::desk::Host;
+use gateway_core::desk::{Desk, Host};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::outbox::Outbox;
@@ -15,7 +14,7 @@ use protocol::ids::MINUTE_NS;
 
 use super::Binance;
 use super::streams::{Name, Request};
-use super::users::{Filter, Listener, Users, Wrap};
+use super::users::{Filter, Listener, Wrap};
 
 /// A key lives this long after it was made or asked to live on.
 const LIFE_NS: u64 = 60 * MINUTE_NS;
@@ -67,18 +66,6 @@ pub(crate) fn listen_key(
         desk.apis.get_mut::<Binance>().users.listen_key_ended(listen_key, now);
     }
     Ok("{}".to_owned())
-}
-
-impl Users {
-    /// Ends what listens with keys that have run out.
-    pub fn end_listen_keys(&mut self, now: Stamp) {
-        let over = self.listen_keys.iter().filter(|(_, (_, _, ends))| *ends <= now);
-        let over: Vec<String> = over.map(|(listen_key, _)| listen_key.clone()).collect();
-        for listen_key in over {
-            self.listen_keys.remove(&listen_key);
-            self.listen_key_ended(&listen_key, now);
-        }
-    }
 }
 
 fn shown(listen_key: &str) -> String {

@@ -3,14 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use gateway_core::desk::Desk;
-use gateway_core::desk::Past;
 use gateway_core::desk::limits::Used;
 use gateway_core::desk::link::{Moment, Page};
+use gateway_core::desk::{Desk, Past};
 use gateway_core::error::ApiError;
 use protocol::Stamp;
 
-use super::endpoint::Call;
 use super::reply::{Answer, Reply};
 
 /// What a question about history comes to.
@@ -23,9 +21,6 @@ pub enum Told {
 
 /// Makes the answer of the past and of what it has taken along.
 pub type Older = Box<dyn FnOnce(&mut dyn Past) -> Result<String, ApiError> + Send>;
-
-/// Answers a question about history.
-pub type Recall = fn(&Desk, &Call<'_>) -> Result<Told, ApiError>;
 
 /// Answers now or later, by the reply.
 pub(super) fn answer(desk: &Desk, told: Result<Told, ApiError>, reply: Reply, used: Used) {

@@ -5,7 +5,7 @@ use gateway_core::desk::Desk;
 use gateway_core::desk::limits::{ClientId, Visitor};
 use protocol::command::{ApiKey, key_permission};
 
-use super::request::{Credentials, still};
+use super::credentials::{Credentials, still};
 
 /// Who pays, and whether limits do not apply to him.
 pub(crate) fn payer(

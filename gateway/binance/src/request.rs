@@ -4,28 +4,25 @@
 //! Order of the checks: weight, form of the key, parameters that must be there, parameters that
 //! nobody reads, then timestamp, key, signature and permission, then what the endpoint refuses.
 
-use std::cell::OnceCell;
 use std::collections::HashMap;
 use std::sync::OnceLock;
 use std::time::Instant;
 
 use axum::http::Method;
-use gateway_core::desk::Desk;
-use gateway_core::desk::Sender;
 use gateway_core::desk::limits::{ClientId, Statuses, Used, Visitor};
 use gateway_core::desk::refusals::Asked;
-use gateway_core::desk::signature::Verifiers;
+use gateway_core::desk::{Desk, Sender};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::Time;
 use gateway_core::wire::conduct::TURN;
 use protocol::command::{ApiKey, key_permission};
 use protocol::ids::{MILLISECOND_NS, SECOND_NS};
-use protocol::{AccountId, Stamp, number::parse_decimal};
+use protocol::{Stamp, number::parse_decimal};
 use rustc_hash::FxHashMap;
 
-use super::Binance;
 use super::console;
+use super::credentials::{Credentials, still};
 use super::endpoint::{COMMON, Call, Caller, Endpoint, Run, SIGNED, Security};
 use super::params::Params;
 use super::past::{self, Told};
@@ -76,40 +73,6 @@ pub fn of_method(method: &str) -> Option<&'static Endpoint> {
         named.map(|endpoint| (endpoint.method, endpoint)).collect()
     });
     table.get(method.strip_prefix("v3/").unwrap_or(method)).copied()
-}
-
-/// How a request shows who sent it.
-pub struct Credentials<'a> {
-    /// The key's text, if any came.
-    pub key: Option<&'a str>,
-    /// What was signed; asked for only when it is needed.
-    pub payload: &'a dyn Fn() -> String,
-    pub signature: Option<&'a str>,
-    /// The key that the session is logged on with.
-    pub session: Option<Caller>,
-    /// Is the signature that of the key? Found out once.
-    pub is_signed: OnceCell<bool>,
-}
-
-impl Credentials<'_> {
-    pub fn none() -> Credentials<'static> {
-        let payload = &String::new;
-        Credentials {
-            key: None,
-            payload,
-            signature: None,
-            session: None,
-            is_signed: OnceCell::new(),
-        }
-    }
-
-    /// `key` is the one that is named.
-    pub fn is_signed_with(&self, key: &ApiKey, verifiers: &Verifiers) -> bool {
-        *self.is_signed.get_or_init(|| {
-            let signed = verifiers.get(key).zip(self.signature);
-            signed.is_some_and(|(verifier, it)| verifier.verify(&(self.payload)(), it))
-        })
-    }
 }
 
 /// One request, ready to be run.
@@ -163,7 +126,7 @@ impl Request<'_> {
         match self.checked(desk, now, client, &mut used, reply) {
             Ok(ran) => ran,
             Err(error) => {
-                console::refused(desk, self, &error);
+                refused(desk, self, &error);
                 Ran::Now(Answer { result: Err(error), used })
             }
         }
@@ -345,6 +308,21 @@ impl Request<'_> {
     }
 }
 
+/// Keeps that a signed request was refused before it became a command, and tells the operators.
+fn refused(desk: &mut Desk, request: &Request<'_>, error: &ApiError) {
+    if request.endpoint.security == Security::None {
+        return;
+    }
+    let session = request.credentials.session.map(|caller| caller.account);
+    console::note(
+        desk,
+        request.endpoint.method,
+        request.params,
+        (request.credentials.key, session),
+        error,
+    );
+}
+
 /// Puts into the views what was published when the question came: it is in the answer. An account's own data
 /// waits for other nodes: gives the number of that question.
 fn ready(desk: &mut Desk, call: &Call<'_>) -> Result<Option<u64>, ApiError> {
@@ -518,17 +496,4 @@ pub fn sign_in(
 
 fn key_of(params: &Params<'_>) -> Result<ApiKey, ApiError> {
     ApiKey::new(params.required("apiKey")?).map_err(|_| key_format())
-}
-
-/// The key that a session logged on with, if it still is that one.
-pub fn still(desk: &Desk, session: Caller) -> Result<&Key, ApiError> {
-    let key = desk.views.accounts.keys.get(&session.key);
-    let key = key.or_else(|| desk.apis.get::<Binance>().console.key(&session.key));
-    key.filter(|it| it.added == session.since).ok_or_else(ApiError::key)
-}
-
-/// The account that a caller may listen to.
-pub fn may_listen(desk: &Desk, caller: Caller) -> Result<AccountId, ApiError> {
-    let key = still(desk, caller)?;
-    if key.may(key_permission::USER_DATA) { Ok(key.account) } else { Err(ApiError::key()) }
 }

@@ -21,13 +21,14 @@ use protocol::{ApiKey, RateLimitKind};
 use tokio::sync::oneshot;
 use tokio::time::{Duration, Instant};
 
+use super::credentials::Credentials;
 use super::endpoint::Security;
 use super::listen_keys;
 use super::market::neighbours;
 use super::params::Params;
 use super::payload::payload_of_rest;
 use super::reply::{Answer, Reply};
-use super::request::{Credentials, Ran, Request, of_rest};
+use super::request::{Ran, Request, of_rest};
 use super::rows::Rows;
 
 const KEY_HEADER: &str = "x-mbx-apikey";

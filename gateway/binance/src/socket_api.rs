@@ -25,16 +25,13 @@ use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::Binance;
+use super::credentials::{Credentials, may_listen, still};
 use super::endpoint::Caller;
-use super::executions;
 use super::params::Params;
 use super::payer::payer;
 use super::payload::payload_of_ws;
 use super::reply::{Answer, Reply, RequestId, socket_answer};
-use super::request::{
-    Credentials, LOGON, Ran, Request, SUBSCRIBE, check_session_names, may_listen, of_method,
-    sign_in, still,
-};
+use super::request::{LOGON, Ran, Request, SUBSCRIBE, check_session_names, of_method, sign_in};
 use super::rows::Rows;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrap};
 use super::{clock, console, listen_keys};
@@ -471,7 +468,8 @@ impl Session<'_> {
                 Ok(self.status(desk))
             }
             "console.logon" => {
-                let caller = console::log_on(desk, self.opened, &self.outbox, params)?;
+                let Opened { connection, may_run, .. } = self.opened;
+                let caller = console::log_on(desk, connection, may_run, &self.outbox, params)?;
                 self.logged_on = Some((caller, now));
                 Ok(self.status(desk))
             }
@@ -586,18 +584,4 @@ impl Session<'_> {
 /// The name of a request that signs in.
 fn signing(method: &str) -> Option<&'static str> {
     [LOGON.method, SUBSCRIBE.method].into_iter().find(|it| *it == method)
-}
-
-/// What every WebSocket API connection is told before the exchange stops.
-pub fn shutdown_notice(stamp: Stamp) -> String {
-    let event = Json::of(TimeUnit::Millisecond, |json| {
-        executions::server_shutdown(json, stamp);
-    });
-    format!("{{\"event\":{event}}}")
-}
-
-/// Tells a connection that the exchange stops, and ends it.
-pub fn shut_down(outbox: &Outbox, stamp: Stamp) {
-    outbox.push(&[shutdown_notice(stamp).as_bytes()]);
-    outbox.close(Close::ShuttingDown);
 }

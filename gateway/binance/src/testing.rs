@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use gateway_core::desk::Apis;
-use gateway_core::desk::Desk;
-use gateway_core::desk::{Views, tell};
+use gateway_core::desk::{Apis, Desk, Views, tell};
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::{Options, OutboxLimits};
@@ -20,8 +18,8 @@ use serde_json::Value;
 
 use crate::Binance;
 use crate::answers::Facts;
+use crate::expect::Expect;
 use crate::users::{Filter, Listener, Wrap};
-use crate::waiting::Expect;
 
 pub(crate) fn text<const N: usize>(text: &str) -> Text<N> {
     Text::new(text).unwrap()

@@ -35,7 +35,7 @@ pub(crate) const SUBSCRIPTION_ID_MAX: u32 = 65_535;
 
 /// How events are wrapped.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Wrap {
+pub(crate) enum Wrap {
     /// `{"subscriptionId":0,"event":{…}}`
     Subscription(u32),
     /// As a stream whose name is a listen key (legacy): the event alone, or in the wrapper of
@@ -45,7 +45,7 @@ pub enum Wrap {
 
 /// Who listens.
 #[derive(Debug, Clone)]
-pub struct Listener {
+pub(crate) struct Listener {
     pub outbox: Arc<Outbox>,
     /// Number of the connection.
     pub connection: u64,
@@ -86,7 +86,7 @@ impl Listener {
 
 /// All listeners, and what is still to be told about the command that is being folded.
 #[derive(Debug, Default)]
-pub struct Users {
+pub(crate) struct Users {
     listeners: FxHashMap<AccountId, Vec<Listener>>,
     /// Keeps its room from event to event.
     scratch: RefCell<Json>,
@@ -104,7 +104,7 @@ pub struct Users {
 
 impl Users {
     /// Ids of a connection's subscriptions, ascending.
-    pub fn of_connection(&self, connection: u64) -> Vec<u32> {
+    pub(crate) fn of_connection(&self, connection: u64) -> Vec<u32> {
         let mut ids: Vec<u32> = self
             .listeners
             .values()
@@ -122,7 +122,11 @@ impl Users {
     /// Begins to listen.
     ///
     /// Errors: the connection listens to this account already, or to too many.
-    pub fn subscribe(&mut self, account: AccountId, listener: Listener) -> Result<(), ApiError> {
+    pub(crate) fn subscribe(
+        &mut self,
+        account: AccountId,
+        listener: Listener,
+    ) -> Result<(), ApiError> {
         let connection = listener.connection;
         let of_account = self.listeners.entry(account).or_default();
         if of_account.iter().any(|it| it.connection == connection) {
@@ -139,7 +143,7 @@ impl Users {
     }
 
     /// Ends one subscription of a connection, or all; each is told.
-    pub fn unsubscribe(
+    pub(crate) fn unsubscribe(
         &mut self,
         connection: u64,
         id: Option<u32>,
@@ -157,12 +161,12 @@ impl Users {
     }
 
     /// The session's key is forgotten: what it had subscribed to ends.
-    pub fn logged_out(&mut self, connection: u64, stamp: Stamp) {
+    pub(crate) fn logged_out(&mut self, connection: u64, stamp: Stamp) {
         self.retain(|it| it.connection != connection || !it.is_of_logon, Some(stamp));
     }
 
     /// A connection of streams listens no longer with this listen key (legacy).
-    pub fn leave_stream(&mut self, connection: u64, listen_key: &str) {
+    pub(crate) fn leave_stream(&mut self, connection: u64, listen_key: &str) {
         let is_meant = |it: &Listener| match &it.wrap {
             Wrap::Stream { name, .. } => it.connection == connection && **name == *listen_key,
             Wrap::Subscription(_) => false,
@@ -171,14 +175,14 @@ impl Users {
     }
 
     /// A listen key is closed or has run out: whoever listens with it is told and left.
-    pub fn listen_key_ended(&mut self, listen_key: &str, stamp: Stamp) {
+    pub(crate) fn listen_key_ended(&mut self, listen_key: &str, stamp: Stamp) {
         let is_of_it =
             |it: &Listener| matches!(&it.wrap, Wrap::Stream { name, .. } if **name == *listen_key);
         self.retain(|it| !is_of_it(it), Some(stamp));
     }
 
     /// A connection of streams wants its messages wrapped, or no longer.
-    pub fn set_combined(&mut self, connection: u64, is_now_combined: bool) {
+    pub(crate) fn set_combined(&mut self, connection: u64, is_now_combined: bool) {
         let listeners = self.listeners.values_mut().flatten();
         for listener in listeners.filter(|it| it.connection == connection) {
             if let Wrap::Stream { is_combined, .. } = &mut listener.wrap {
@@ -188,7 +192,7 @@ impl Users {
     }
 
     /// Accounts some of whose listeners want to know how fast they are served.
-    pub fn want_latency(&self) -> Vec<AccountId> {
+    pub(crate) fn want_latency(&self) -> Vec<AccountId> {
         let about = About { event: report::EVENT, ..About::default() };
         let wants = |it: &Listener| it.filter.lets_pass(&about);
         let accounts = self.listeners.iter().filter(|(_, of)| of.iter().any(wants));
@@ -196,18 +200,28 @@ impl Users {
     }
 
     /// Tells them.
-    pub fn tell_latency(&self, account: AccountId, figures: &Figures, now: (Stamp, u64)) {
+    pub(crate) fn tell_latency(&self, account: AccountId, figures: &Figures, now: (Stamp, u64)) {
         let about = About { event: report::EVENT, ..About::default() };
         self.send(account, about, |json| report::event(json, figures, now));
     }
 
+    /// Ends what listens with keys that have run out.
+    pub(crate) fn end_listen_keys(&mut self, now: Stamp) {
+        let over = self.listen_keys.iter().filter(|(_, (_, _, ends))| *ends <= now);
+        let over: Vec<String> = over.map(|(listen_key, _)| listen_key.clone()).collect();
+        for listen_key in over {
+            self.listen_keys.remove(&listen_key);
+            self.listen_key_ended(&listen_key, now);
+        }
+    }
+
     /// The connection is gone.
-    pub fn disconnected(&mut self, connection: u64) {
+    pub(crate) fn disconnected(&mut self, connection: u64) {
         self.retain(|it| it.connection != connection, None);
     }
 
     /// A key was deleted: what it opened ends.
-    pub fn key_removed(&mut self, key: &ApiKey, stamp: Stamp) {
+    pub(crate) fn key_removed(&mut self, key: &ApiKey, stamp: Stamp) {
         self.retain(|it| it.key != *key, Some(stamp));
         self.listen_keys.retain(|_, (_, of, _)| of != key);
     }
@@ -246,7 +260,7 @@ impl Users {
 
     /// Tells what an event of the command `sequence` means to the owners concerned. The views hold it
     /// already.
-    pub fn apply(
+    pub(crate) fn apply(
         &mut self,
         event: &Event,
         (sequence, stamp): (Sequence, Stamp),
@@ -404,7 +418,7 @@ impl Users {
     }
 
     /// The command's balances are final: one message per account.
-    pub fn settle(&mut self, stamp: Stamp, accounts: &Accounts, market: &Market) {
+    pub(crate) fn settle(&mut self, stamp: Stamp, accounts: &Accounts, market: &Market) {
         if self.touched.is_empty() {
             return;
         }

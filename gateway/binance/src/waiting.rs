@@ -1,98 +1,14 @@
-//! Requests whose command is on its way: what they expect of it, and how they are answered when it was
-//! executed.
+//! Requests whose command is on its way, and how they are answered when it was executed.
 
 use gateway_core::desk::limits::{ClientId, Used};
 use gateway_core::desk::refusals::{Asked, Refusal};
 use gateway_core::desk::{Executed, Failure, Question, Views};
-use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use protocol::{AccountId, CommandPart, Event, InstrumentId, OrderKind, Stamp};
+use protocol::{AccountId, Event, Stamp};
 
 use super::answers::Facts;
-use super::executions::ResponseKind;
+use super::expect::Expect;
 use super::reply::{Answer, Reply};
-
-/// What a request expects of its command.
-#[derive(Debug, Clone)]
-pub enum Expect {
-    Place {
-        kind: OrderKind,
-        response: ResponseKind,
-    },
-    PlaceList {
-        /// Of the order that the instrument does not allow, if there is one.
-        kind: OrderKind,
-        response: ResponseKind,
-        orders: u32,
-    },
-    Test {
-        kind: OrderKind,
-        instrument: InstrumentId,
-        account: AccountId,
-        with_rates: bool,
-    },
-    /// Of an order or of a list; an order of a list takes its list along.
-    Cancel,
-    CancelAll,
-    CancelReplace {
-        kind: OrderKind,
-        response: ResponseKind,
-        cancels_anyway: bool,
-    },
-    /// The cancel of a cancel-replace whose new order is over the account's limit.
-    CancelInstead {
-        refused: Box<ApiError>,
-        stops: bool,
-    },
-    Amend,
-}
-
-impl Expect {
-    /// Orders that the command places, for the unfilled order count.
-    pub const fn orders_placed(&self) -> u32 {
-        match self {
-            Expect::Place { .. } | Expect::CancelReplace { .. } => 1,
-            Expect::PlaceList { orders, .. } => *orders,
-            _ => 0,
-        }
-    }
-
-    /// Was a new order left out because the cancel before it failed? It counts all the same (rest-api.md,
-    /// "Cancel an Existing Order and Send a New Order").
-    pub fn is_not_attempted(&self, events: &[Event]) -> bool {
-        let refused = |parts: &[CommandPart]| {
-            events
-                .iter()
-                .any(|it| matches!(it, Event::CommandRefused(it) if parts.contains(&it.part)))
-        };
-        let is_placed = |event: &Event| {
-            matches!(event, Event::OrderAccepted(_) | Event::OrderAcceptedWithTerms(_))
-        };
-        matches!(self, Expect::CancelReplace { .. })
-            && refused(&[CommandPart::Cancel])
-            && !refused(&[CommandPart::New])
-            && !events.iter().any(is_placed)
-    }
-
-    /// Weight that is given back when it is done: successful order requests weigh nothing (changelog
-    /// 2026-03-27), an amend if it expired the order (2026-04-02).
-    pub fn refund(&self, events: &[Event]) -> u32 {
-        match self {
-            Expect::Place { .. }
-            | Expect::PlaceList { .. }
-            | Expect::CancelReplace { .. }
-            | Expect::Cancel
-            | Expect::CancelAll => 1,
-            Expect::Amend if events.iter().any(|it| matches!(it, Event::OrderClosed(_))) => {
-                AMEND_WEIGHT
-            }
-            _ => 0,
-        }
-    }
-}
-
-/// What an amend costs.
-pub(crate) const AMEND_WEIGHT: u32 = 4;
 
 /// A request whose command is on its way.
 #[derive(Debug)]

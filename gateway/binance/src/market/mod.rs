@@ -17,9 +17,9 @@ use axum::http::Method;
 use gateway_core::desk::Desk;
 use gateway_core::error::ApiError;
 
+use crate::endpoint::Recall;
 use crate::endpoint::{Call, Endpoint, Run, Security, weight};
 use crate::params::Params;
-use crate::past::Recall;
 use crate::rows::Rows;
 
 const KLINES: &[&str] = &["startTime", "endTime", "timeZone", "limit"];

@@ -6,9 +6,9 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::outbox::Outbox;
 use protocol::{Sequence, Stamp};
 
-use super::events::EventQueue;
+use super::basket::Basket;
+use super::event_queue::EventQueue;
 use super::history::{Recorded, Recording, Records};
-use super::relay::Basket;
 
 /// One connection, as long as the gateway runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,8 +15,7 @@
 //! is no longer kept, `event: reset` with the data `{}` comes first. `event: serverShutdown` is the
 //! last event before the exchange stops. A client that does not read fast enough is cut off.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use std::{io, mem};
 
@@ -28,134 +27,23 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::Admitted;
 use gateway_core::json::TimeUnit;
-use gateway_core::options::OutboxLimits;
 use gateway_core::wire::conduct::{Conduct, TURN};
 use gateway_core::wire::outbox::SHARED_BYTES;
 use gateway_core::wire::pool::Share;
-use protocol::Sequence;
-use tokio::sync::Notify;
 use tokio::time::sleep;
 
-use super::Connected;
 use super::audience::combined;
+use super::connected::Connected;
+use super::event_queue::{CHUNK_BYTES, End, EventQueue, write_event};
 use super::history::EventId;
-use super::missed::{Backlog, Missed};
-use super::name::{Name, Stream};
+use super::missed::{Backlog, Listening};
+use super::name::Name;
 use crate::Binance;
 
 /// After this long without a message a comment is sent, so that nobody in between hangs up.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
-/// A piece of the body is ended when it has this many bytes.
-const CHUNK_BYTES: usize = 64 * 1024;
 /// What the names in the parameter `streams` are made of.
 const STREAMS_RANGE: &str = "^<symbol>@<stream>(/<symbol>@<stream>)*$";
-
-/// Why nothing more comes.
-#[derive(Debug, Clone)]
-pub(super) enum End {
-    TooSlow,
-    /// With the message that says so.
-    ShuttingDown(Arc<str>),
-}
-
-#[derive(Debug)]
-struct Waiting {
-    messages: VecDeque<(EventId, Arc<str>)>,
-    bytes: usize,
-    /// Id of the newest message that was pushed.
-    newest: EventId,
-    end: Option<End>,
-}
-
-/// What waits to be written to one subscriber. The sender never waits: a full queue ends it.
-#[derive(Debug)]
-pub(super) struct EventQueue {
-    limits: OutboxLimits,
-    waiting: Mutex<Waiting>,
-    ready: Notify,
-    /// Of what waits for all connections.
-    share: Share,
-}
-
-impl EventQueue {
-    /// With bounds of its own alone.
-    #[cfg(test)]
-    pub(super) fn new(limits: OutboxLimits) -> EventQueue {
-        EventQueue::sharing(limits, gateway_core::wire::pool::Pool::new(usize::MAX, 0).share())
-    }
-
-    /// One of those that share a bound.
-    fn sharing(limits: OutboxLimits, share: Share) -> EventQueue {
-        let (messages, newest) = (VecDeque::new(), EventId::default());
-        let waiting = Mutex::new(Waiting { messages, bytes: 0, newest, end: None });
-        EventQueue { limits, waiting, ready: Notify::new(), share }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Sets after which message the subscription begins.
-    pub(super) fn begin(&self, at: EventId) {
-        self.lock().newest = at;
-    }
-
-    pub(super) fn push(&self, sequence: Sequence, message: Arc<str>) {
-        let mut waiting = self.lock();
-        if waiting.end.is_some() {
-            return;
-        }
-        let id = waiting.newest.next(sequence);
-        waiting.newest = id;
-        waiting.bytes += message.len();
-        waiting.messages.push_back((id, message));
-        let Waiting { messages, bytes, .. } = &*waiting;
-        let has_room = self.share.set(SHARED_BYTES * messages.len());
-        let is_full = messages.len() > self.limits.messages_max || *bytes > self.limits.bytes_max;
-        if is_full || !has_room {
-            waiting.messages = VecDeque::new();
-            waiting.end = Some(End::TooSlow);
-            let _ = self.share.set(0);
-        }
-        drop(waiting);
-        self.ready.notify_one();
-    }
-
-    /// Ends after what waits has been written; the first reason stands.
-    pub(super) fn end(&self, end: End) {
-        self.lock().end.get_or_insert(end);
-        self.ready.notify_one();
-    }
-
-    /// Takes messages for one chunk; an end means that nothing comes after it.
-    pub(super) fn take(&self, into: &mut String) -> Option<End> {
-        let mut waiting = self.lock();
-        while into.len() < CHUNK_BYTES {
-            let Some((id, message)) = waiting.messages.pop_front() else {
-                return waiting.end.clone();
-            };
-            let _ = self.share.set(SHARED_BYTES * waiting.messages.len());
-            waiting.bytes -= message.len();
-            write_event(into, id, &message);
-        }
-        None
-    }
-}
-
-fn write_event(out: &mut String, id: EventId, message: &str) {
-    out.push_str(&format!("id: {id}\ndata: {message}\n\n"));
-}
-
-/// How a subscription begins.
-#[derive(Debug)]
-pub(super) struct Listening {
-    /// What the subscriber asked for is not kept.
-    pub(super) is_reset: bool,
-    /// After which message its queue begins.
-    pub(super) at: EventId,
-    /// What comes before the queue.
-    pub(super) missed: Option<Missed>,
-}
 
 /// Answers a request for a stream of events.
 pub async fn answer(
@@ -234,15 +122,6 @@ pub(super) fn parse_names(streams: &[String], streams_max: usize) -> Result<Vec<
     names.sort_by(|a, b| a.text.cmp(&b.text));
     names.dedup();
     Ok(names)
-}
-
-/// The instrument's part of a name.
-pub(super) fn symbol_of(name: &Name) -> Option<&str> {
-    match name.stream.as_ref()? {
-        Stream::Of { symbol, .. } => Some(symbol),
-        // Another venue may have it although we do not, now or later.
-        Stream::Market(_) | Stream::Venues { .. } => None,
-    }
 }
 
 /// Writes the body, chunk by chunk.

@@ -5,12 +5,16 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use marketdata::Market;
 use protocol::Sequence;
 
-use super::Streams;
-use super::audience::ConnectionId;
-use super::events::Listening;
+use super::audience::{ConnectionId, Sink};
+use super::event_queue::EventQueue;
 use super::history::{EventId, Recorded, Recording};
+use super::name::{Name, Stream};
+use super::registry::{Streams, find};
 
 /// Id, name of the stream and raw payload.
 pub(super) type Backlog = VecDeque<(EventId, Arc<str>, Arc<str>)>;
@@ -40,7 +44,49 @@ impl Missed {
     }
 }
 
+/// How a subscription begins.
+#[derive(Debug)]
+pub(super) struct Listening {
+    /// What the subscriber asked for is not kept.
+    pub(super) is_reset: bool,
+    /// After which message its queue begins.
+    pub(super) at: EventId,
+    /// What comes before the queue.
+    pub(super) missed: Option<Missed>,
+}
+
 impl Streams {
+    /// A subscriber over HTTP begins: `resume` is where it stood, if it came back; an id that could
+    /// not be read is `Some(None)`. What it has missed is then to be gathered.
+    ///
+    /// Errors: a symbol that does not exist; the exchange stops.
+    pub(super) fn listen(
+        &mut self,
+        names: &[Name],
+        unit: TimeUnit,
+        resume: Option<Option<EventId>>,
+        queue: Arc<EventQueue>,
+        market: &Market,
+    ) -> Result<(ConnectionId, Listening), ApiError> {
+        if self.stopped.is_some() {
+            return Err(ApiError::shutting_down());
+        }
+        if names.iter().filter_map(symbol_of).any(|symbol| find(symbol, market).is_none()) {
+            return Err(ApiError::symbol());
+        }
+        let id = self.add(Sink::Events(Arc::clone(&queue)), unit, true);
+        names.iter().for_each(|name| self.join(id, name, market));
+        let current = self.publisher.sequence;
+        let at = EventId { sequence: current, count: self.count_at(id, current) };
+        queue.begin(at);
+        let missed = match resume {
+            Some(Some(after)) if after <= at => self.missed(id, after),
+            _ => None,
+        };
+        let is_reset = resume.is_some() && missed.is_none();
+        Ok((id, Listening { is_reset, at, missed }))
+    }
+
     fn recordings(
         &self,
         id: ConnectionId,
@@ -53,14 +99,14 @@ impl Streams {
     }
 
     /// How many messages of the subscriber's streams a sequence has.
-    pub(super) fn count_at(&self, id: ConnectionId, sequence: Sequence) -> u32 {
+    fn count_at(&self, id: ConnectionId, sequence: Sequence) -> u32 {
         let recordings = self.recordings(id).filter_map(|(_, recording)| recording);
         let count = recordings.map(|it| it.at(sequence)).sum::<usize>();
         u32::try_from(count).unwrap_or(u32::MAX)
     }
 
     /// Begins to gather what came after a message; none if that is not kept.
-    pub(super) fn missed(&self, id: ConnectionId, after: EventId) -> Option<Missed> {
+    fn missed(&self, id: ConnectionId, after: EventId) -> Option<Missed> {
         let begin = EventId { sequence: after.sequence, count: 0 };
         let length = self.recordings(id).map(|(_, recording)| {
             Some(recording.filter(|it| it.reaches(after.sequence))?.from(after.sequence).len())
@@ -118,5 +164,14 @@ impl Streams {
             }
         }
         Some(true)
+    }
+}
+
+/// The instrument's part of a name.
+fn symbol_of(name: &Name) -> Option<&str> {
+    match name.stream.as_ref()? {
+        Stream::Of { symbol, .. } => Some(symbol),
+        // Another venue may have it although we do not, now or later.
+        Stream::Market(_) | Stream::Venues { .. } => None,
     }
 }

@@ -1,15 +1,9 @@
-//! Market data streams: who has subscribed to what, and what is sent when.
-//!
-//! [`Streams`] is plain data behind the desk's lock. It follows the event log in stored time, so
-//! every node sends the same bytes; it reads no clock and never waits. A stream without subscribers
-//! costs nothing: nothing is encoded and no change is kept.
+//! The registry of stream connections and their subscriptions, which publishes each event to them.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use gateway_core::Gateway;
 use gateway_core::desk::venues::{Venues, own};
-use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{Figures, report};
 use gateway_core::options::Options;
@@ -19,47 +13,22 @@ use marketdata::{FeedSource, Instrument, Market};
 use protocol::event::InstrumentDefined;
 use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
-use crate::Binance;
+use super::audience::{Audience, ConnectionId, Form, Publisher, Sink, combined};
+use super::control::{self, Control, Refusal, Request};
+use super::event_queue::End;
+use super::history::{RECORDED_BYTES_MAX, Records};
+use super::market_stream::MarketStream;
+use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
+use super::symbol_stream::{Elapsed, SymbolStream};
+use super::venue_stream::VenueStream;
 use crate::executions;
-
-mod audience;
-mod control;
-pub mod events;
-mod history;
-mod market_stream;
-mod missed;
-pub(crate) mod name;
-mod payload;
-mod relay;
-pub mod socket;
-mod symbol_stream;
-#[cfg(test)]
-mod tests;
-mod venue_stream;
-
-pub use audience::ConnectionId;
-pub use control::{Control, Refusal, Request, parse_control};
-pub use history::{EventId, RECORDED_BYTES_MAX};
-pub use name::{Malformed, Name, Stream};
-pub use relay::{Relay, Said};
-pub use socket::Start;
-
-pub(crate) use audience::combined_parts;
-
-use audience::{Audience, Form, Publisher, Sink, combined};
-use events::{End, EventQueue, Listening, symbol_of};
-use history::Records;
-use market_stream::MarketStream;
-use name::{MarketTopic, Topic, VenueTopic};
-use symbol_stream::{Elapsed, SymbolStream};
-use venue_stream::VenueStream;
 
 /// Nothing is sent on the beat of less than this.
 const BEAT_NS: u64 = 100 * MILLISECOND_NS;
 
 /// Where a name's messages come from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Source {
+pub(super) enum Source {
     /// Nowhere: there is no such stream.
     Silent,
     /// The instrument is not defined yet.
@@ -71,12 +40,12 @@ enum Source {
 
 /// One connection and what it listens to.
 #[derive(Debug)]
-struct Connection {
+pub(super) struct Connection {
     sink: Sink,
-    unit: TimeUnit,
+    pub(super) unit: TimeUnit,
     is_combined: bool,
     /// With the place in the order of subscribing.
-    names: HashMap<Arc<str>, (u64, Source)>,
+    pub(super) names: HashMap<Arc<str>, (u64, Source)>,
     subscribed: u64,
 }
 
@@ -96,8 +65,8 @@ pub struct Streams {
     streams_max: usize,
     /// Stored time of the newest command.
     now: Stamp,
-    publisher: Publisher,
-    connections: BTreeMap<ConnectionId, Connection>,
+    pub(super) publisher: Publisher,
+    pub(super) connections: BTreeMap<ConnectionId, Connection>,
     connections_made: u64,
     /// At the place of the instrument's id, by topic; none is empty after a second has passed.
     symbol_streams: Vec<Vec<SymbolStream>>,
@@ -105,16 +74,16 @@ pub struct Streams {
     active: BTreeSet<usize>,
     market_streams: Vec<MarketStream>,
     /// By symbol and topic; each has its own in it.
-    venue_streams: Vec<VenueStream>,
+    pub(super) venue_streams: Vec<VenueStream>,
     /// Instruments whose books changed since the streams over venues were looked at.
     own_changed: BTreeSet<InstrumentId>,
     /// The newest time of the feed.
     feed_now: Stamp,
     /// Names of instruments that are not defined yet, by symbol.
-    awaited: HashMap<Box<str>, Vec<(ConnectionId, Arc<str>)>>,
+    pub(super) awaited: HashMap<Box<str>, Vec<(ConnectionId, Arc<str>)>>,
     /// Instruments of this command's events.
     touched: Vec<InstrumentId>,
-    stopped: Option<Stamp>,
+    pub(super) stopped: Option<Stamp>,
 }
 
 impl Streams {
@@ -332,7 +301,7 @@ impl Streams {
         }
     }
 
-    fn is_idle(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.active.is_empty() && self.market_streams.is_empty() && self.venue_streams.is_empty()
     }
 
@@ -387,7 +356,7 @@ impl Streams {
         self.add(Sink::Socket(outbox), unit, is_combined)
     }
 
-    fn add(&mut self, sink: Sink, unit: TimeUnit, is_combined: bool) -> ConnectionId {
+    pub(super) fn add(&mut self, sink: Sink, unit: TimeUnit, is_combined: bool) -> ConnectionId {
         self.connections_made += 1;
         let id = ConnectionId(self.connections_made);
         let names = HashMap::new();
@@ -489,7 +458,7 @@ impl Streams {
         connection.is_combined = is_combined;
     }
 
-    fn join(&mut self, id: ConnectionId, name: &Name, market: &Market) {
+    pub(super) fn join(&mut self, id: ConnectionId, name: &Name, market: &Market) {
         let source = source_of(name, market);
         let (sequence, now) = (self.publisher.sequence, self.now);
         let Some(connection) = self.connections.get_mut(&id) else { return };
@@ -595,40 +564,7 @@ impl Streams {
         }
     }
 
-    // Subscribers over HTTP.
-
-    /// A subscriber over HTTP begins: `resume` is where it stood, if it came back; an id that could
-    /// not be read is `Some(None)`. What it has missed is then to be gathered.
-    ///
-    /// Errors: a symbol that does not exist; the exchange stops.
-    fn listen(
-        &mut self,
-        names: &[Name],
-        unit: TimeUnit,
-        resume: Option<Option<EventId>>,
-        queue: Arc<EventQueue>,
-        market: &Market,
-    ) -> Result<(ConnectionId, Listening), ApiError> {
-        if self.stopped.is_some() {
-            return Err(ApiError::shutting_down());
-        }
-        if names.iter().filter_map(symbol_of).any(|symbol| find(symbol, market).is_none()) {
-            return Err(ApiError::symbol());
-        }
-        let id = self.add(Sink::Events(Arc::clone(&queue)), unit, true);
-        names.iter().for_each(|name| self.join(id, name, market));
-        let current = self.publisher.sequence;
-        let at = EventId { sequence: current, count: self.count_at(id, current) };
-        queue.begin(at);
-        let missed = match resume {
-            Some(Some(after)) if after <= at => self.missed(id, after),
-            _ => None,
-        };
-        let is_reset = resume.is_some() && missed.is_none();
-        Ok((id, Listening { is_reset, at, missed }))
-    }
-
-    fn audience(&self, source: &Source) -> Option<&Audience> {
+    pub(super) fn audience(&self, source: &Source) -> Option<&Audience> {
         match source {
             Source::Silent | Source::Awaited(_) => None,
             Source::Of(id, topic) => {
@@ -709,7 +645,7 @@ fn source_of(name: &Name, market: &Market) -> Source {
 }
 
 /// The instrument whose symbol is this in small letters.
-fn find<'m>(symbol: &str, market: &'m Market) -> Option<&'m Instrument> {
+pub(super) fn find<'m>(symbol: &str, market: &'m Market) -> Option<&'m Instrument> {
     let upper = symbol.to_uppercase();
     let found = market.by_symbol(&upper).or_else(|| market.by_symbol(symbol))?;
     (found.symbol().to_lowercase() == symbol).then_some(found)
@@ -730,24 +666,5 @@ fn say_goodbye(connection: &Connection, now: Stamp) {
         Sink::Events(queue) => queue.end(End::ShuttingDown(message)),
         // It ends with the log that it follows.
         Sink::Basket(_) => {}
-    }
-}
-
-/// A connection's place in the streams, until it is dropped.
-pub(crate) struct Connected {
-    gateway: Arc<Gateway>,
-    pub(crate) id: ConnectionId,
-}
-
-impl Connected {
-    /// Must not be dropped while the desk is locked.
-    pub(crate) fn new(gateway: Arc<Gateway>, id: ConnectionId) -> Connected {
-        Connected { gateway, id }
-    }
-}
-
-impl Drop for Connected {
-    fn drop(&mut self) {
-        self.gateway.desk().apis.get_mut::<Binance>().streams.disconnect(self.id);
     }
 }

@@ -1,9 +1,6 @@
 //! What the streams of all instruments say, for those who pass it on: the same bytes as a client gets,
 //! made of events alone.
 
-use std::mem;
-use std::sync::{Arc, Mutex, PoisonError};
-
 use gateway_core::desk::venues::Venues;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::Options;
@@ -11,33 +8,15 @@ use marketdata::Market;
 use protocol::event::CommandBegan;
 use protocol::{Event, MINUTE_NS, Sequence, Stamp};
 
+use super::audience::{ConnectionId, Sink};
+use super::basket::{Basket, Said};
 use super::name::{Malformed, Name, Stream, Topic};
-use super::{ConnectionId, Sink, Streams};
+use super::registry::Streams;
 
 /// The longest one.
 const MONTH_NS: u64 = 31 * 24 * 60 * MINUTE_NS;
 /// An average price is at most one of so long.
 const AVERAGE_NS: u64 = 60 * MINUTE_NS;
-
-/// One message of a stream.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Said {
-    /// The stream's name: `btcusdt@trade`.
-    pub stream: Arc<str>,
-    /// One JSON value.
-    pub payload: Arc<str>,
-}
-
-/// Where messages wait until they are taken. Whoever follows the events empties it after each command.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Basket(Arc<Mutex<Vec<Said>>>);
-
-impl Basket {
-    pub(super) fn put(&self, stream: &Arc<str>, payload: &Arc<str>) {
-        let said = Said { stream: Arc::clone(stream), payload: Arc::clone(payload) };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(said);
-    }
-}
 
 /// Follows the event log with a market of its own, and subscribes to the same streams of each
 /// instrument from its definition on. Equal events give equal messages in the same order.
@@ -130,7 +109,7 @@ impl Relay {
 
     /// Takes what was said since the last call.
     pub fn take(&mut self) -> Vec<Said> {
-        mem::take(&mut *self.basket.0.lock().unwrap_or_else(PoisonError::into_inner))
+        self.basket.take()
     }
 }
 

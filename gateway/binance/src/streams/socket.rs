@@ -17,8 +17,9 @@ use gateway_core::wire::websocket::codec::{Codec, Message, Unreadable};
 use protocol::Stamp;
 use tokio::time::Instant;
 
+use super::connected::Connected;
 use super::control::{Refusal, parse_control};
-use super::{Connected, Name, TooManyStreams};
+use super::{Name, TooManyStreams};
 use crate::Binance;
 use crate::listen_keys::Subscriber;
 

@@ -1,15 +1,22 @@
 //! The publisher against hand-made events.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use gateway_core::options::OutboxLimits;
+use gateway_core::desk::venues::Venues;
+use gateway_core::json::TimeUnit;
+use gateway_core::options::{Options, OutboxLimits};
 use gateway_core::testing::wire::drain;
+use gateway_core::wire::outbox::{Close, Outbox};
+use marketdata::Market;
+use protocol::event::InstrumentDefined;
 use protocol::event::{BookChanged, Trade};
 use protocol::random::Random;
 use protocol::{
     AggregateTradeId, Amount, AssetId, InstrumentDefinition, LevelQuantity, OrderId, Price,
     Quantity, SCALE, Side, Text, TradeId, UpdateId,
 };
+use protocol::{Event, InstrumentId, MILLISECOND_NS, Sequence, Stamp};
 use serde_json::Value;
 
 use super::*;

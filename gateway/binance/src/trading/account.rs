@@ -7,7 +7,7 @@ use gateway_core::json::Json;
 use protocol::command::account_permission;
 use protocol::{AssetId, instrument::filter};
 
-use super::instrument;
+use super::identifiers::instrument;
 use crate::answers::no_discount;
 use crate::endpoint::Call;
 use crate::reply::limits;

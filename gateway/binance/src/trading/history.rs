@@ -11,8 +11,8 @@ use protocol::command::AccountName;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::{AssetId, MILLISECOND_NS, OrderId, OrderListId, SECOND_NS, Stamp, TradeId};
 
+use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
 use super::queries::{LIMIT_DEFAULT, LIMIT_MAX, stamp};
-use super::{client_order_id, instrument, order_id, order_list_id};
 use crate::endpoint::Call;
 use crate::executions;
 use crate::params::Params;

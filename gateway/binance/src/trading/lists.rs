@@ -6,13 +6,13 @@ use gateway_core::error::ApiError;
 use protocol::command::*;
 use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side, TimeInForce};
 
+use super::identifiers::{client_order_id, instrument, order_list_id};
 use super::orders::envelope;
 use super::terms::{Basics, Names, Reader, response_kind_or};
-use super::{client_order_id, instrument, order_list_id};
 use crate::Binance;
 use crate::endpoint::{Asked, Call};
 use crate::executions::ResponseKind;
-use crate::waiting::Expect;
+use crate::expect::Expect;
 
 /// Optional parameters of a request for a list: of working orders, of orders that may be contingent
 /// (both by the prefix of their names), and further ones.

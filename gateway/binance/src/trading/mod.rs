@@ -2,6 +2,7 @@
 
 mod account;
 mod history;
+mod identifiers;
 mod latency;
 mod lists;
 mod orders;
@@ -10,19 +11,15 @@ mod terms;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use identifiers::client_order_id;
 pub(crate) use orders::over_the_limit;
 
 use axum::http::Method;
-use gateway_core::desk::Desk;
-use gateway_core::error::ApiError;
-use marketdata::Instrument;
-use protocol::command::ClientOrderId;
-use protocol::{OrderId, OrderListId};
 
 use crate::endpoint::{Endpoint, Run, Security, weight};
+use crate::expect::AMEND_WEIGHT;
 use crate::life::{self, LIFE_WEIGHT};
-use crate::params::{CLIENT_ORDER_ID_RANGE, Params};
-use crate::waiting::AMEND_WEIGHT;
+use crate::params::Params;
 
 /// A new order's parameters besides the mandatory three, and those of one more kind of request.
 macro_rules! order_parameters {
@@ -358,34 +355,3 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         Run::Query(queries::open_order_lists),
     ),
 ];
-
-/// The instrument of the parameter `symbol`.
-fn instrument<'c>(desk: &'c Desk, params: &Params<'_>) -> Result<&'c Instrument, ApiError> {
-    let symbol = params.required("symbol")?;
-    desk.views.market.by_symbol(symbol).ok_or_else(|| {
-        let is_odd = |it: char| it.is_lowercase() || !(it.is_alphanumeric() || "-._&".contains(it));
-        match symbol.contains(is_odd) {
-            true => ApiError::illegal("symbol", crate::params::SYMBOL_RANGE),
-            false => ApiError::symbol(),
-        }
-    })
-}
-
-pub(super) fn client_order_id(
-    params: &Params<'_>,
-    name: &str,
-) -> Result<Option<ClientOrderId>, ApiError> {
-    let Some(text) = params.get(name) else { return Ok(None) };
-    match ClientOrderId::new(text) {
-        Ok(id) if accounts::ids::is_allowed(&id) => Ok(Some(id)),
-        _ => Err(ApiError::illegal(name, CLIENT_ORDER_ID_RANGE)),
-    }
-}
-
-fn order_id(params: &Params<'_>, name: &str) -> Result<Option<OrderId>, ApiError> {
-    Ok(params.integer(name)?.map(OrderId))
-}
-
-fn order_list_id(params: &Params<'_>, name: &str) -> Result<Option<OrderListId>, ApiError> {
-    Ok(params.integer(name)?.map(OrderListId))
-}

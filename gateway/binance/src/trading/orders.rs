@@ -5,12 +5,12 @@ use gateway_core::error::ApiError;
 use protocol::command::*;
 use protocol::{CancelReplaceMode, CancelRestrictions, Command, Envelope, OrderId, Quantity};
 
+use super::identifiers::{self, client_order_id, instrument, order_id};
 use super::terms::{self, Reader};
-use super::{client_order_id, instrument, order_id};
 use crate::Binance;
 use crate::endpoint::{Asked, Call};
+use crate::expect::Expect;
 use crate::params::Params;
-use crate::waiting::Expect;
 
 /// What desk fills in when it sends: origin, session and request; the deadline is the call's.
 pub(super) fn envelope(call: &Call<'_>) -> Envelope {
@@ -72,7 +72,7 @@ pub(super) fn cancel(desk: &Desk, call: &Call<'_>) -> Asked {
     let (account, instrument) = (call.account()?, instrument(desk, call.params)?.id);
     let (order, client_order_id) = chosen(call.params, "orderId", "origClientOrderId")?;
     let restrictions = restrictions(call.params)?;
-    let cancel_client_order_id = super::client_order_id(call.params, "newClientOrderId")?;
+    let cancel_client_order_id = identifiers::client_order_id(call.params, "newClientOrderId")?;
     let command = match (client_order_id.is_empty(), cancel_client_order_id) {
         (true, None) => {
             CancelOrder { envelope: envelope(call), account, instrument, order, restrictions }
@@ -156,7 +156,7 @@ pub(super) fn amend(desk: &Desk, call: &Call<'_>) -> Asked {
     let (account, instrument) = (call.account()?, instrument(desk, call.params)?.id);
     let (order, client_order_id) = chosen(call.params, "orderId", "origClientOrderId")?;
     let quantity = call.params.quantity("newQty")?.unwrap_or(Quantity::ZERO);
-    let named = super::client_order_id(call.params, "newClientOrderId")?;
+    let named = identifiers::client_order_id(call.params, "newClientOrderId")?;
     let command = AmendOrder {
         envelope: envelope(call),
         account,

@@ -5,7 +5,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use protocol::{ExecutionId, MILLISECOND_NS, OrderId, PreventedMatchId, Stamp};
 
-use super::{client_order_id, instrument, order_id, order_list_id};
+use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
 use crate::endpoint::Call;
 use crate::executions;
 use crate::params::Params;

@@ -12,7 +12,7 @@ use protocol::{
     number::parse_decimal,
 };
 
-use super::client_order_id;
+use super::identifiers::{client_order_id, instrument};
 use crate::Binance;
 use crate::endpoint::Call;
 use crate::executions::{PRICE_LEVEL, ResponseKind};
@@ -105,7 +105,7 @@ pub(super) struct Reader<'a> {
 impl<'a> Reader<'a> {
     pub(super) fn new(desk: &'a Desk, call: &'a Call<'_>) -> Result<Reader<'a>, ApiError> {
         let (account, params) = (call.account()?, call.params);
-        Ok(Reader { desk, params, account, instrument: super::instrument(desk, params)? })
+        Ok(Reader { desk, params, account, instrument: instrument(desk, params)? })
     }
 
     /// The order of a request for a single one.

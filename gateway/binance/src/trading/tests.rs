@@ -1,5 +1,7 @@
 //! Requests and the commands they become, or the codes that errors.md has for them.
 
+use gateway_core::desk::Desk;
+use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use protocol::command::*;
 use protocol::*;
@@ -7,9 +9,9 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::endpoint::{Call, Caller};
+use crate::expect::Expect;
 use crate::past::Told;
 use crate::testing::*;
-use crate::waiting::Expect;
 
 fn endpoint(method: &str) -> &'static Endpoint {
     ENDPOINTS.iter().find(|it| it.method == method).unwrap()

@@ -40,7 +40,7 @@ pub(super) struct About<'a> {
 
 /// The lists of a filter; an empty one was not sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Filter {
+pub(crate) struct Filter {
     events: Vec<&'static str>,
     instruments: Vec<InstrumentId>,
     assets: Vec<AssetId>,
@@ -51,7 +51,7 @@ impl Filter {
     /// The parameter `filter`; without it everything passes.
     ///
     /// Errors: it is no object of lists, or names what does not exist.
-    pub fn read(params: &Params<'_>, market: &Market) -> Result<Filter, ApiError> {
+    pub(crate) fn read(params: &Params<'_>, market: &Market) -> Result<Filter, ApiError> {
         let Some(text) = params.get("filter") else { return Ok(Filter::default()) };
         let lists: BTreeMap<String, Vec<String>> = serde_json::from_str(text)
             .map_err(|_| ApiError::new(-1135, "JSON sent for parameter 'filter' is not valid"))?;

@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 use protocol::command::MassCancel;
 use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause};
 
-use super::Desk;
 use super::link::{Full, Link};
 
 /// Carried where a request's two numbers stand: nobody waits for the answer.
@@ -85,23 +84,6 @@ impl Partings {
                 Err(Full) => return,
             };
         }
-    }
-}
-
-impl Desk {
-    /// A connection has ended: what it protects is canceled. Not when the exchange stops: then
-    /// every connection ends.
-    pub fn part(&mut self, protection: &mut Protection) {
-        let accounts = protection.take();
-        if !self.is_draining && !accounts.is_empty() {
-            self.partings.add(accounts);
-            self.send_partings();
-        }
-    }
-
-    /// Tries again what the ring had no room for.
-    pub fn send_partings(&mut self) {
-        self.partings.send(self.link.as_mut());
     }
 }
 

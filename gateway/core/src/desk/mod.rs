@@ -30,6 +30,7 @@ pub use link::{Alarm, Broken, FeedLink, FeedPolled, Full, Link, Past, PastLink, 
 pub use pending::{Executed, Failure, Question, Sender};
 pub use views::Views;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -42,7 +43,8 @@ use rustc_hash::FxHashMap;
 
 use crate::latency::{Latency, Measured};
 use crate::options::{Options, Time};
-use disconnect::Partings;
+use checkpoints::Checkpoint;
+use disconnect::{Partings, Protection};
 use limits::{ClientId, Statuses, TooMany, TooManyOrders};
 use pending::{Pending, Waiting};
 use reads::Reads;
@@ -71,6 +73,8 @@ pub struct Desk {
     pub views: Views,
     pub apis: Apis,
     pub pending: Pending,
+    /// Moments to go back to, by name. They are not in the log.
+    pub checkpoints: BTreeMap<String, Checkpoint>,
     /// Only where other nodes serve the same accounts.
     reads: Reads<Desk>,
     /// Orders sent and not yet answered, per account.
@@ -103,6 +107,7 @@ impl Desk {
             views,
             apis: Apis::default(),
             pending: Pending::default(),
+            checkpoints: BTreeMap::new(),
             reads: Reads::default(),
             in_flight: FxHashMap::default(),
             answer: Vec::new(),
@@ -239,6 +244,21 @@ impl Desk {
     /// `question`, a number of the host.
     pub fn read_later(&mut self, question: u64, reader: Reader) {
         self.reads.push(question, reader);
+    }
+
+    /// A connection has ended: what it protects is canceled. Not when the exchange stops: then
+    /// every connection ends.
+    pub fn part(&mut self, protection: &mut Protection) {
+        let accounts = protection.take();
+        if !self.is_draining && !accounts.is_empty() {
+            self.partings.add(accounts);
+            self.send_partings();
+        }
+    }
+
+    /// Tries again what the ring had no room for.
+    pub fn send_partings(&mut self) {
+        self.partings.send(self.link.as_mut());
     }
 
     /// May the account place so many orders more?

@@ -3,7 +3,6 @@
 //!
 //! **Invariants:** the views hold an event before a dialect is told of it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use accounts::{Accounts, Kept};
@@ -13,7 +12,6 @@ use protocol::saved::LoadError;
 use protocol::{AccountId, Event, Sequence, Stamp};
 
 use super::Host;
-use super::checkpoints::Checkpoint;
 use super::controls::Controls;
 use super::counts::Counts;
 use super::limits::{Connects, OrderCounts, Rules, Statuses, Usage};
@@ -57,8 +55,6 @@ pub struct Views {
     pub limits: Limits,
     /// Not of the log: what this gateway has answered.
     pub refusals: Refusals,
-    /// Moments to go back to, by name. Not of the log either.
-    pub checkpoints: BTreeMap<String, Checkpoint>,
     /// Books of other venues.
     pub venues: Venues,
     /// Of the newest command seen.
@@ -100,7 +96,6 @@ impl Views {
             counts: Counts::default(),
             limits: Limits { connects, ..Limits::default() },
             refusals: Refusals::default(),
-            checkpoints: BTreeMap::new(),
             venues: Venues::default(),
             sequence: Sequence(0),
             stamp: Stamp(0),

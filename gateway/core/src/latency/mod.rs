@@ -23,7 +23,7 @@ use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use protocol::{AccountId, OrderId};
+use protocol::{AccountId, OrderId, SECOND_NS};
 use rustc_hash::FxHashMap;
 
 use traces::Traces;
@@ -36,7 +36,6 @@ pub const ACCOUNTS_MAX: usize = 64;
 /// Decimal digits that figures are exact to: those of all, and those of one account.
 const DIGITS: u8 = 2;
 const ACCOUNT_DIGITS: u8 = 1;
-const SECOND_NS: u64 = protocol::SECOND_NS;
 
 /// Tells when a command, by its number, passed the node's stages, if that was a moment ago.
 pub type NodeTimes = Box<dyn Fn(u64) -> Passed + Send + Sync>;

@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 
 use hdrhistogram::{Counter, Histogram};
+use protocol::SECOND_NS;
 
 use super::bursts::{Bursts, Crowd, greatest};
 use super::journey::{Journey, STAGES};
@@ -180,7 +181,7 @@ impl Windows {
 
     fn begin_second(&mut self, at: u64) {
         let open = self.seconds.back().map_or(0, |it| it.number + u64::from(self.is_summed));
-        let number = open.max(at / super::SECOND_NS);
+        let number = open.max(at / SECOND_NS);
         if self.seconds.back().is_none_or(|last| last.number < number) {
             self.settle(number);
             let (spans, bursts) = (Spans::new(self.digits), Bursts::default());
@@ -188,7 +189,7 @@ impl Windows {
             let latest = [(0, 0); SERIES];
             self.seconds.push_back(Second { number, spans, latest, sums_ns, bursts });
             self.is_summed = false;
-            self.last_ends = (number + 1) * super::SECOND_NS;
+            self.last_ends = (number + 1) * SECOND_NS;
         }
     }
 

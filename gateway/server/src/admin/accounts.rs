@@ -11,7 +11,7 @@ use protocol::text::is_name;
 use protocol::{Bytes, Envelope, KeyKind, TransferDirection};
 use serde::Deserialize;
 
-use super::{Admin, Answered, amount, find, list, object, refusal};
+use super::request::{Admin, Answered, amount, find, list, object, refusal};
 use accounts::{Account, Key};
 
 const KEY_CHARACTERS: &[u8; 64] =

@@ -7,7 +7,7 @@ use protocol::command::MassCancel;
 use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause};
 use serde::Deserialize;
 
-use super::{Admin, Answered, list, object, refusal};
+use super::request::{Admin, Answered, list, object, refusal, send};
 
 /// Bytes of a name.
 const NAME_MAX: usize = 64;
@@ -22,7 +22,7 @@ impl Admin<'_> {
     pub(super) fn checkpoints(&self) -> Answered {
         let desk = self.desk()?;
         Ok(list(|json| {
-            for (name, checkpoint) in &desk.views.checkpoints {
+            for (name, checkpoint) in &desk.checkpoints {
                 json.object(|json| write(json, name, checkpoint));
             }
         }))
@@ -36,7 +36,7 @@ impl Admin<'_> {
         }
         let mut desk = self.desk()?;
         let checkpoint = Checkpoint::of(&desk.views);
-        let checkpoints = &mut desk.views.checkpoints;
+        let checkpoints = &mut desk.checkpoints;
         if checkpoints.len() >= CHECKPOINTS_MAX && !checkpoints.contains_key(&name) {
             let text = format!("there are {CHECKPOINTS_MAX} checkpoints: delete one of them first");
             return Err(refusal(409, text));
@@ -47,12 +47,12 @@ impl Admin<'_> {
     }
 
     pub(super) fn remove_checkpoint(&self, name: &str) -> Answered {
-        let removed = self.gateway.desk().views.checkpoints.remove(name);
+        let removed = self.gateway.desk().checkpoints.remove(name);
         removed.map(|_| "{}".to_owned()).ok_or_else(no_such)
     }
 
     pub(super) async fn revert(&self, name: &str) -> Answered {
-        let checkpoint = self.desk()?.views.checkpoints.get(name).cloned().ok_or_else(no_such)?;
+        let checkpoint = self.desk()?.checkpoints.get(name).cloned().ok_or_else(no_such)?;
         let everything = MassCancel {
             envelope: Envelope::INTERNAL,
             account: AccountId::NONE,
@@ -77,7 +77,7 @@ impl Admin<'_> {
         for some in commands.chunks(IN_FLIGHT_MAX) {
             let sent: Vec<_> = {
                 let mut desk = self.desk()?;
-                some.iter().map(|it| super::send(&mut desk, it.clone())).collect()
+                some.iter().map(|it| send(&mut desk, it.clone())).collect()
             };
             for (command, sent) in some.iter().zip(sent) {
                 let answer = match sent {

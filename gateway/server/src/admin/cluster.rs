@@ -8,7 +8,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use serde::Deserialize;
 
-use super::{Admin, Answered, object, refusal};
+use super::request::{Admin, Answered, object, refusal};
 
 /// A hand-over that has not come about by then will not: the old leader goes on.
 const HAND_OVER: Duration = Duration::from_secs(2);

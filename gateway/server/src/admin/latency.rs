@@ -7,7 +7,7 @@ use gateway_core::latency::{Latency, report};
 use protocol::Stamp;
 
 use super::orders::order_id;
-use super::{Admin, Answered, find, object, refusal};
+use super::request::{Admin, Answered, find, object, refusal};
 
 impl Admin<'_> {
     /// Runs it apart, and gives with its result the moment by which times are told.

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::sync::oneshot;
 
-use super::{Admin, Answered, find_instrument, object, refusal};
+use super::request::{Admin, Answered, find_instrument, object, refusal};
 
 /// What is left out stays as it is.
 #[derive(Deserialize)]

@@ -9,6 +9,7 @@ mod latency;
 mod mirror;
 mod orders;
 mod page;
+mod request;
 mod risk;
 mod rules;
 mod venue;
@@ -18,22 +19,14 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::Response;
 use gateway_core::desk::access::{Rank, rank};
-use gateway_core::desk::{Desk, Executed, Failure, Question, Sender, Views};
 use gateway_core::error::ApiError;
-use gateway_core::gateway::{AtDesk, Gateway};
-use gateway_core::json::{Json, TimeUnit};
+use gateway_core::gateway::Gateway;
 use gateway_core::options::Options;
 use gateway_core::wire::http::{decode, json, refused, whole_body};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{check_operator, named_origin, show_to};
-use marketdata::Instrument;
-use protocol::{AccountId, Amount, Command, CommandPart, Event, Price, TransferDirection};
-use serde::Deserialize;
-use tokio::sync::oneshot;
-
-use ::accounts::Account;
-
-type Answered = Result<String, ApiError>;
+use protocol::TransferDirection;
+use request::{Admin, Answered, refusal};
 
 /// Answers one request.
 pub(crate) async fn answer(gateway: &Gateway, peer: &Peer, request: Request) -> Response {
@@ -84,55 +77,6 @@ fn check_token(gateway: &Gateway, headers: &HeaderMap) -> Result<Rank, ApiError>
     rank.ok_or_else(|| {
         refusal(401, "send the header `Authorization: Bearer TOKEN` with the admin token")
     })
-}
-
-fn refusal(status: u16, text: impl Into<std::borrow::Cow<'static, str>>) -> ApiError {
-    ApiError::new(-1000, text).with_status(status)
-}
-
-fn object(fields: impl FnOnce(&mut Json)) -> String {
-    Json::of(TimeUnit::Millisecond, fields)
-}
-
-fn list(items: impl FnOnce(&mut Json)) -> String {
-    Json::list(TimeUnit::Millisecond, items)
-}
-
-/// A request that waits for its command.
-struct Waiting(oneshot::Sender<Result<u64, ApiError>>);
-
-impl Question for Waiting {
-    fn answer(self: Box<Self>, executed: Executed<'_>, _: &mut Views) {
-        let refused = executed.events.iter().find_map(|event| match event {
-            Event::CommandRefused(it) if it.part == CommandPart::Whole => Some(it.reason),
-            _ => None,
-        });
-        let closed = executed.events.iter().filter(|it| matches!(it, Event::OrderClosed(_)));
-        let answer = refused.map_or(Ok(closed.count() as u64), |it| Err(ApiError::plain(it)));
-        // Whoever asked may have gone.
-        let _ = self.0.send(answer);
-    }
-
-    fn fail(self: Box<Self>, why: Failure) {
-        let _ = self.0.send(Err(why.into()));
-    }
-}
-
-/// Sends a command of the operator. The answer says how many orders it closed.
-fn send(
-    desk: &mut Desk,
-    command: Command,
-) -> Result<oneshot::Receiver<Result<u64, ApiError>>, ApiError> {
-    let (sender, receiver) = oneshot::channel();
-    let operator = Sender { account: AccountId::VENUE, orders: 0, came: None };
-    desk.send(command, operator, Waiting(sender)).map_err(|(why, _)| why)?;
-    Ok(receiver)
-}
-
-struct Admin<'a> {
-    gateway: &'a Gateway,
-    body: &'a [u8],
-    query: &'a str,
 }
 
 impl Admin<'_> {
@@ -191,72 +135,4 @@ impl Admin<'_> {
             _ => Err(refusal(404, format!("no {method} of this path: see docs/admin.md"))),
         }
     }
-
-    fn read<T: for<'de> Deserialize<'de>>(&self) -> Result<T, ApiError> {
-        // An array would be taken for the fields in order.
-        if !self.body.trim_ascii_start().starts_with(b"{") {
-            return Err(refusal(400, "body: not a JSON object"));
-        }
-        serde_json::from_slice(self.body).map_err(|error| refusal(400, format!("body: {error}")))
-    }
-
-    /// The desk, up to date.
-    fn desk(&self) -> Result<AtDesk<'_>, ApiError> {
-        let mut desk = self.gateway.desk();
-        desk.catch_up().map_err(|_| ApiError::shutting_down())?;
-        Ok(desk)
-    }
-
-    /// Sends a command and waits until it was executed. Gives how many orders it closed.
-    async fn submit(&self, command: impl Into<Command>) -> Result<u64, ApiError> {
-        let answer = {
-            let mut desk = self.desk()?;
-            send(&mut desk, command.into())?
-        };
-        answer.await.map_err(|_| ApiError::shutting_down())?
-    }
-
-    async fn done(&self, command: impl Into<Command>) -> Answered {
-        self.submit(command).await.map(|_| "{}".to_owned())
-    }
-
-    fn asked(&self, name: &str) -> Result<Option<String>, ApiError> {
-        let mut pairs = self.query.split('&').filter_map(|pair| pair.split_once('='));
-        let found = pairs.find(|(key, _)| *key == name);
-        found.map(|(_, value)| decode(value).map(|it| it.into_owned())).transpose()
-    }
-
-    /// Refuses parameters that nobody reads: a name written wrong must not mean everybody.
-    fn only(&self, names: &[&str]) -> Result<(), ApiError> {
-        let parts = self.query.split('&').filter(|part| !part.is_empty());
-        let is_known = |part: &&str| {
-            names.iter().any(|name| part.split_once('=').is_some_and(|it| it.0 == *name))
-        };
-        let unknown = parts.into_iter().find(|part| !is_known(part));
-        unknown.map_or(Ok(()), |part| {
-            let name = part.split('=').next().unwrap_or(part);
-            Err(refusal(
-                400,
-                format!("parameter {name}: of {}, each with a value", names.join(", ")),
-            ))
-        })
-    }
-}
-
-fn find_instrument<'c>(views: &'c Views, symbol: &str) -> Result<&'c Instrument, ApiError> {
-    views.market.by_symbol(symbol).ok_or_else(|| refusal(404, "no such symbol"))
-}
-
-/// Counts of 10^-8 that fit a price or a quantity.
-fn decimal(name: &str, text: &str) -> Result<u64, ApiError> {
-    let parsed = Price::parse(text).map(|price| price.0);
-    parsed.map_err(|error| refusal(400, format!("{name}: {error}")))
-}
-
-fn amount(name: &str, text: &str) -> Result<Amount, ApiError> {
-    Amount::parse(text).map_err(|error| refusal(400, format!("{name}: {error}")))
-}
-
-fn find<'c>(views: &'c Views, name: &str) -> Result<&'c Account, ApiError> {
-    views.accounts.by_name(name).ok_or_else(|| refusal(404, "no such account"))
 }

@@ -8,7 +8,7 @@ use protocol::command::{ClientOrderId, MassCancel, ReplaceOrder};
 use protocol::{AccountId, Envelope, InstrumentId, MassCancelCause, OrderId, Price, Quantity};
 use serde::Deserialize;
 
-use super::{Admin, Answered, decimal, find, find_instrument, object, refusal};
+use super::request::{Admin, Answered, decimal, find, find_instrument, object, refusal};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -7,7 +7,7 @@ use axum::http::Method;
 use gateway_core::error::{self, ApiError};
 use serde::Deserialize;
 
-use super::{Admin, Answered, find, list, refusal};
+use super::request::{Admin, Answered, find, list, refusal};
 
 /// Whoever has started the nodes kills one that is asked for within a moment.
 const KILL: Duration = Duration::from_secs(2);

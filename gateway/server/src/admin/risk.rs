@@ -9,7 +9,7 @@ use protocol::instrument::Symbol;
 use protocol::{AccountId, Envelope, InstrumentId};
 use serde::Deserialize;
 
-use super::{Admin, Answered, amount, decimal, find, find_instrument, list, object};
+use super::request::{Admin, Answered, amount, decimal, find, find_instrument, list, object};
 
 /// What is left out is no limit.
 #[derive(Deserialize)]

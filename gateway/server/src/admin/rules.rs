@@ -11,7 +11,7 @@ use protocol::command::{Calendar, CalendarEntry, SetCalendar, SetTradingRules, T
 use protocol::{Envelope, Price};
 use serde::Deserialize;
 
-use super::{Admin, Answered, decimal, find_instrument, object, refusal};
+use super::request::{Admin, Answered, decimal, find_instrument, object, refusal};
 
 /// What is left out stays as it is.
 #[derive(Deserialize)]

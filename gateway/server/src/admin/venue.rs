@@ -6,7 +6,7 @@ use protocol::instrument::Symbol;
 use protocol::{Envelope, InstrumentStatus};
 use serde::Deserialize;
 
-use super::{Admin, Answered, list, object, refusal};
+use super::request::{Admin, Answered, list, object, refusal};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::*;
+use crate::streams::event_queue::EventQueue;
 use crate::streams::events::{Reader, parse_names};
 
 const STREAMS: [&str; 4] =

@@ -3,7 +3,7 @@
 
 use protocol::KeyKind;
 
-use super::{InvalidKey, RSA_BITS_MAX, RSA_BITS_MIN};
+use super::invalid_key::{InvalidKey, RSA_BITS_MAX, RSA_BITS_MIN};
 
 pub(super) const ED25519_LENGTH: usize = 32;
 

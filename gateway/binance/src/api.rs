@@ -1,0 +1,117 @@
+//! The state of the Binance API, and its handling of the core's notifications.
+
+use std::cell::Cell;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use gateway_core::desk::{Dialect, Host, Views};
+use gateway_core::latency::{Told, Wanted};
+use gateway_core::options::Options;
+use gateway_core::wire::outbox::Outbox;
+use marketdata::FeedSource;
+use protocol::command::ClientOrderId;
+use protocol::event::CommandBegan;
+use protocol::{Event, Stamp};
+use tokio::sync::Semaphore;
+
+use crate::operators::Console;
+use crate::shutdown;
+use crate::streams::Streams;
+use crate::users::Users;
+
+/// What Binance's API keeps behind the desk's lock.
+pub struct Binance {
+    pub streams: Streams,
+    pub(crate) users: Users,
+    /// Open connections of the WebSocket API, by number.
+    pub(crate) sessions: HashMap<u64, Arc<Outbox>>,
+    pub(crate) console: Console,
+    pub(crate) lives: Turn,
+    ids: Cell<(u64, u64)>,
+}
+
+impl Binance {
+    /// Errors: no randomness for the ids it draws.
+    pub fn new(options: &Options, host: &Host) -> Result<Binance, String> {
+        let mut seed = [0u8; 8];
+        host.secrets.random(&mut seed)?;
+        Ok(Binance {
+            streams: Streams::new(options),
+            users: Users::default(),
+            sessions: HashMap::new(),
+            console: Console::default(),
+            lives: Turn::default(),
+            ids: Cell::new((options.seed.unwrap_or(u64::from_le_bytes(seed)), 0)),
+        })
+    }
+
+    /// A client order id for an order that came without.
+    pub(crate) fn draw_client_order_id(&self) -> ClientOrderId {
+        let (seed, count) = self.ids.get();
+        self.ids.set((seed, count.wrapping_add(1)));
+        accounts::ids::id_from(seed, count)
+    }
+}
+
+impl Dialect for Binance {
+    fn start(&mut self, views: &Views) {
+        self.streams.begin(views.stamp, views.sequence);
+    }
+
+    fn began(&mut self, command: &CommandBegan, views: &Views) {
+        self.streams.advance(command.stamp, command.sequence, &views.market, &views.venues);
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        let (sequence, stamp) = (command.sequence, command.stamp);
+        self.streams.apply(event, stamp, sequence, &views.market);
+        self.users.apply(event, (sequence, stamp), &views.accounts, &views.market);
+    }
+
+    fn settle(&mut self, views: &Views) {
+        self.streams.settle(views.stamp, views.sequence, &views.market);
+        self.users.settle(views.stamp, &views.accounts, &views.market);
+        self.console.tell(views);
+    }
+
+    fn source_changed(&mut self, source: &FeedSource) {
+        self.streams.source_changed(source);
+    }
+
+    fn feeds_settled(&mut self, now: Stamp, views: &Views) {
+        self.streams.advance_feeds(now, &views.market, &views.venues);
+    }
+
+    fn sweep(&mut self, now: Stamp, views: &Views) {
+        self.users.end_listen_keys(now);
+        self.streams.tell_mirrors(|| views.host.fidelity());
+    }
+
+    fn wants_latency(&self) -> Wanted {
+        Wanted { all: self.streams.wants_latency(), accounts: self.users.want_latency() }
+    }
+
+    fn measured(&mut self, told: &Told, now: (Stamp, u64)) {
+        if let Some(figures) = &told.all {
+            self.streams.tell_latency(figures, now);
+        }
+        for (account, figures) in &told.accounts {
+            self.users.tell_latency(*account, figures, now);
+        }
+    }
+
+    fn shut_down(&mut self, now: Stamp) {
+        self.streams.shut_down(now);
+        self.sessions.values().for_each(|outbox| shutdown::shut_down(outbox, now));
+    }
+}
+
+/// Whoever holds the permit may have the log read.
+#[derive(Debug)]
+pub(crate) struct Turn(pub(crate) Arc<Semaphore>);
+
+impl Default for Turn {
+    fn default() -> Turn {
+        Turn(Arc::new(Semaphore::new(1)))
+    }
+}

@@ -1,0 +1,88 @@
+//! The outcome that a request expects of its command, and its effect on the rate limits.
+
+use gateway_core::error::ApiError;
+use protocol::{AccountId, CommandPart, Event, InstrumentId, OrderKind};
+
+use crate::executions::ResponseKind;
+
+/// What a request expects of its command.
+#[derive(Debug, Clone)]
+pub enum Expect {
+    Place {
+        kind: OrderKind,
+        response: ResponseKind,
+    },
+    PlaceList {
+        /// Of the order that the instrument does not allow, if there is one.
+        kind: OrderKind,
+        response: ResponseKind,
+        orders: u32,
+    },
+    Test {
+        kind: OrderKind,
+        instrument: InstrumentId,
+        account: AccountId,
+        with_rates: bool,
+    },
+    /// Of an order or of a list; an order of a list takes its list along.
+    Cancel,
+    CancelAll,
+    CancelReplace {
+        kind: OrderKind,
+        response: ResponseKind,
+        cancels_anyway: bool,
+    },
+    /// The cancel of a cancel-replace whose new order is over the account's limit.
+    CancelInstead {
+        refused: Box<ApiError>,
+        stops: bool,
+    },
+    Amend,
+}
+
+impl Expect {
+    /// Orders that the command places, for the unfilled order count.
+    pub const fn orders_placed(&self) -> u32 {
+        match self {
+            Expect::Place { .. } | Expect::CancelReplace { .. } => 1,
+            Expect::PlaceList { orders, .. } => *orders,
+            _ => 0,
+        }
+    }
+
+    /// Was a new order left out because the cancel before it failed? It counts all the same (rest-api.md,
+    /// "Cancel an Existing Order and Send a New Order").
+    pub fn is_not_attempted(&self, events: &[Event]) -> bool {
+        let refused = |parts: &[CommandPart]| {
+            events
+                .iter()
+                .any(|it| matches!(it, Event::CommandRefused(it) if parts.contains(&it.part)))
+        };
+        let is_placed = |event: &Event| {
+            matches!(event, Event::OrderAccepted(_) | Event::OrderAcceptedWithTerms(_))
+        };
+        matches!(self, Expect::CancelReplace { .. })
+            && refused(&[CommandPart::Cancel])
+            && !refused(&[CommandPart::New])
+            && !events.iter().any(is_placed)
+    }
+
+    /// Weight that is given back when it is done: successful order requests weigh nothing (changelog
+    /// 2026-03-27), an amend if it expired the order (2026-04-02).
+    pub fn refund(&self, events: &[Event]) -> u32 {
+        match self {
+            Expect::Place { .. }
+            | Expect::PlaceList { .. }
+            | Expect::CancelReplace { .. }
+            | Expect::Cancel
+            | Expect::CancelAll => 1,
+            Expect::Amend if events.iter().any(|it| matches!(it, Event::OrderClosed(_))) => {
+                AMEND_WEIGHT
+            }
+            _ => 0,
+        }
+    }
+}
+
+/// What an amend costs.
+pub(crate) const AMEND_WEIGHT: u32 = 4;

@@ -1,0 +1,62 @@
+//! The operator sessions that are connected, to which rejections are published.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use accounts::Key;
+use gateway_core::desk::Views;
+use gateway_core::error::{self};
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::wire::outbox::Outbox;
+use protocol::ApiKey;
+
+/// A session that a token has opened.
+#[derive(Debug)]
+struct Operator {
+    /// Not a word that a key can be: it has a blank.
+    name: ApiKey,
+    /// What the session may do, as if it had logged on with it.
+    key: Key,
+    outbox: Arc<Outbox>,
+}
+
+/// The operators that are connected, by the numbers of their connections.
+#[derive(Debug, Default)]
+pub(crate) struct Console {
+    operators: BTreeMap<u64, Operator>,
+    /// The newest refusal that they know.
+    told: u64,
+}
+
+impl Console {
+    /// Adds the session that a token has opened on a connection.
+    pub(crate) fn add(&mut self, connection: u64, name: ApiKey, key: Key, outbox: Arc<Outbox>) {
+        self.operators.insert(connection, Operator { name, key, outbox });
+    }
+
+    /// What a session opened by a token may do.
+    pub(crate) fn key(&self, name: &ApiKey) -> Option<&Key> {
+        self.operators.values().find(|it| it.name == *name).map(|it| &it.key)
+    }
+
+    /// An operator logs out, or the connection is gone.
+    pub(crate) fn left(&mut self, connection: u64) {
+        self.operators.remove(&connection);
+    }
+
+    /// Tells the operators what was refused since they were told last.
+    pub(crate) fn tell(&mut self, views: &Views) {
+        let (told, count) = (self.told, views.refusals.count());
+        self.told = count;
+        if told == count || self.operators.is_empty() {
+            return;
+        }
+        for refusal in views.refusals.after(told) {
+            let event = Json::of(TimeUnit::Millisecond, |json| {
+                error::refusal(json, refusal, &views.accounts);
+            });
+            let parts: [&[u8]; 3] = [b"{\"event\":", event.as_bytes(), b"}"];
+            self.operators.values().for_each(|it| it.outbox.push(&parts));
+        }
+    }
+}

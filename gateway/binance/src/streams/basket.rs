@@ -1,0 +1,28 @@
+//! An in-memory buffer of stream messages, which a relay reads in place of a socket.
+
+use std::mem;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// One message of a stream.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Said {
+    /// The stream's name: `btcusdt@trade`.
+    pub stream: Arc<str>,
+    /// One JSON value.
+    pub payload: Arc<str>,
+}
+
+/// Where messages wait until they are taken. Whoever follows the events empties it after each command.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Basket(Arc<Mutex<Vec<Said>>>);
+
+impl Basket {
+    pub(super) fn put(&self, stream: &Arc<str>, payload: &Arc<str>) {
+        let said = Said { stream: Arc::clone(stream), payload: Arc::clone(payload) };
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(said);
+    }
+
+    pub(super) fn take(&self) -> Vec<Said> {
+        mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}

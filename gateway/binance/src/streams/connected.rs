@@ -1,0 +1,27 @@
+//! A guard that removes a connection from the streams when it is dropped.
+
+use std::sync::Arc;
+
+use gateway_core::Gateway;
+
+use super::audience::ConnectionId;
+use crate::Binance;
+
+/// A connection's place in the streams, until it is dropped.
+pub(crate) struct Connected {
+    gateway: Arc<Gateway>,
+    pub(crate) id: ConnectionId,
+}
+
+impl Connected {
+    /// Must not be dropped while the desk is locked.
+    pub(crate) fn new(gateway: Arc<Gateway>, id: ConnectionId) -> Connected {
+        Connected { gateway, id }
+    }
+}
+
+impl Drop for Connected {
+    fn drop(&mut self) {
+        self.gateway.desk().apis.get_mut::<Binance>().streams.disconnect(self.id);
+    }
+}

@@ -1,0 +1,111 @@
+//! The queue of messages that wait to be written to one subscriber of server-sent events.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use gateway_core::options::OutboxLimits;
+use gateway_core::wire::outbox::SHARED_BYTES;
+use gateway_core::wire::pool::Share;
+use protocol::Sequence;
+use tokio::sync::Notify;
+
+use super::history::EventId;
+
+/// A piece of the body is ended when it has this many bytes.
+pub(super) const CHUNK_BYTES: usize = 64 * 1024;
+
+/// Why nothing more comes.
+#[derive(Debug, Clone)]
+pub(super) enum End {
+    TooSlow,
+    /// With the message that says so.
+    ShuttingDown(Arc<str>),
+}
+
+#[derive(Debug)]
+struct Waiting {
+    messages: VecDeque<(EventId, Arc<str>)>,
+    bytes: usize,
+    /// Id of the newest message that was pushed.
+    newest: EventId,
+    end: Option<End>,
+}
+
+/// What waits to be written to one subscriber. The sender never waits: a full queue ends it.
+#[derive(Debug)]
+pub(super) struct EventQueue {
+    limits: OutboxLimits,
+    waiting: Mutex<Waiting>,
+    pub(super) ready: Notify,
+    /// Of what waits for all connections.
+    share: Share,
+}
+
+impl EventQueue {
+    /// With bounds of its own alone.
+    #[cfg(test)]
+    pub(super) fn new(limits: OutboxLimits) -> EventQueue {
+        EventQueue::sharing(limits, gateway_core::wire::pool::Pool::new(usize::MAX, 0).share())
+    }
+
+    /// One of those that share a bound.
+    pub(super) fn sharing(limits: OutboxLimits, share: Share) -> EventQueue {
+        let (messages, newest) = (VecDeque::new(), EventId::default());
+        let waiting = Mutex::new(Waiting { messages, bytes: 0, newest, end: None });
+        EventQueue { limits, waiting, ready: Notify::new(), share }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Waiting> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sets after which message the subscription begins.
+    pub(super) fn begin(&self, at: EventId) {
+        self.lock().newest = at;
+    }
+
+    pub(super) fn push(&self, sequence: Sequence, message: Arc<str>) {
+        let mut waiting = self.lock();
+        if waiting.end.is_some() {
+            return;
+        }
+        let id = waiting.newest.next(sequence);
+        waiting.newest = id;
+        waiting.bytes += message.len();
+        waiting.messages.push_back((id, message));
+        let Waiting { messages, bytes, .. } = &*waiting;
+        let has_room = self.share.set(SHARED_BYTES * messages.len());
+        let is_full = messages.len() > self.limits.messages_max || *bytes > self.limits.bytes_max;
+        if is_full || !has_room {
+            waiting.messages = VecDeque::new();
+            waiting.end = Some(End::TooSlow);
+            let _ = self.share.set(0);
+        }
+        drop(waiting);
+        self.ready.notify_one();
+    }
+
+    /// Ends after what waits has been written; the first reason stands.
+    pub(super) fn end(&self, end: End) {
+        self.lock().end.get_or_insert(end);
+        self.ready.notify_one();
+    }
+
+    /// Takes messages for one chunk; an end means that nothing comes after it.
+    pub(super) fn take(&self, into: &mut String) -> Option<End> {
+        let mut waiting = self.lock();
+        while into.len() < CHUNK_BYTES {
+            let Some((id, message)) = waiting.messages.pop_front() else {
+                return waiting.end.clone();
+            };
+            let _ = self.share.set(SHARED_BYTES * waiting.messages.len());
+            waiting.bytes -= message.len();
+            write_event(into, id, &message);
+        }
+        None
+    }
+}
+
+pub(super) fn write_event(out: &mut String, id: EventId, message: &str) {
+    out.push_str(&format!("id: {id}\ndata: {message}\n\n"));
+}

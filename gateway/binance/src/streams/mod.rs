@@ -1,0 +1,35 @@
+//! Market data streams: who has subscribed to what, and what is sent when.
+//!
+//! [`Streams`] is plain data behind the desk's lock. It follows the event log in stored time, so
+//! every node sends the same bytes; it reads no clock and never waits. A stream without subscribers
+//! costs nothing: nothing is encoded and no change is kept.
+
+mod audience;
+mod basket;
+mod connected;
+mod control;
+mod event_queue;
+pub mod events;
+mod history;
+mod market_stream;
+mod missed;
+pub(crate) mod name;
+mod payload;
+mod registry;
+mod relay;
+pub mod socket;
+mod symbol_stream;
+#[cfg(test)]
+mod tests;
+mod venue_stream;
+
+pub use audience::ConnectionId;
+pub use basket::Said;
+pub use control::{Control, Refusal, Request, parse_control};
+pub use history::{EventId, RECORDED_BYTES_MAX};
+pub use name::{Malformed, Name, Stream};
+pub use registry::{Streams, TooManyStreams};
+pub use relay::Relay;
+pub use socket::Start;
+
+pub(crate) use audience::combined_parts;

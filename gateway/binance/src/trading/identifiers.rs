@@ -1,0 +1,46 @@
+//! The parameters that identify an instrument, an order or an order list.
+
+use gateway_core::desk::Desk;
+use gateway_core::error::ApiError;
+use marketdata::Instrument;
+use protocol::command::ClientOrderId;
+use protocol::{OrderId, OrderListId};
+
+use crate::params::{CLIENT_ORDER_ID_RANGE, Params};
+
+/// The instrument of the parameter `symbol`.
+pub(super) fn instrument<'c>(
+    desk: &'c Desk,
+    params: &Params<'_>,
+) -> Result<&'c Instrument, ApiError> {
+    let symbol = params.required("symbol")?;
+    desk.views.market.by_symbol(symbol).ok_or_else(|| {
+        let is_odd = |it: char| it.is_lowercase() || !(it.is_alphanumeric() || "-._&".contains(it));
+        match symbol.contains(is_odd) {
+            true => ApiError::illegal("symbol", crate::params::SYMBOL_RANGE),
+            false => ApiError::symbol(),
+        }
+    })
+}
+
+pub(crate) fn client_order_id(
+    params: &Params<'_>,
+    name: &str,
+) -> Result<Option<ClientOrderId>, ApiError> {
+    let Some(text) = params.get(name) else { return Ok(None) };
+    match ClientOrderId::new(text) {
+        Ok(id) if accounts::ids::is_allowed(&id) => Ok(Some(id)),
+        _ => Err(ApiError::illegal(name, CLIENT_ORDER_ID_RANGE)),
+    }
+}
+
+pub(super) fn order_id(params: &Params<'_>, name: &str) -> Result<Option<OrderId>, ApiError> {
+    Ok(params.integer(name)?.map(OrderId))
+}
+
+pub(super) fn order_list_id(
+    params: &Params<'_>,
+    name: &str,
+) -> Result<Option<OrderListId>, ApiError> {
+    Ok(params.integer(name)?.map(OrderListId))
+}
