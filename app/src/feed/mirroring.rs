@@ -11,7 +11,7 @@ use feed::stepper::Stepper;
 use mirror::Live;
 use protocol::FeedEvent;
 
-use super::{Venues, is_symbol};
+use super::venues::{Venues, is_symbol};
 use crate::config::local::FeedSettings;
 
 /// Asks the venues what these sources are, and adds them to those of the feed.

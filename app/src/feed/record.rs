@@ -14,7 +14,7 @@ use feed::shell::{Failure, Listener};
 use protocol::FeedEvent;
 use protocol::feed::{FeedReason, FeedState};
 
-use super::Venues;
+use super::venues::{Venues, run};
 
 /// Between two lines that say how far it is.
 const SAY_EVERY_NS: u64 = 10 * 1_000_000_000;
@@ -54,7 +54,7 @@ pub fn record(args: &Record, signals: &Signals, out: &mut impl Write) -> Result<
         names: BTreeMap::new(),
         told: BTreeMap::new(),
     };
-    let Recording { tape, counts, .. } = super::run(&venues, listener, signals)?;
+    let Recording { tape, counts, .. } = run(&venues, listener, signals)?;
     let lost = tape.lost_count();
     tape.finish().with_context(|| format!("cannot write {}", args.out.display()))?;
     let Counts { messages, bytes, answers, opened } = counts;

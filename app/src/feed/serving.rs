@@ -12,8 +12,8 @@ use feed::shell::clock::now_ns;
 use feed::shell::{Failure, Listener};
 use protocol::{FeedEvent, SECOND_NS};
 
-use super::Venues;
 use super::mirroring::Following;
+use super::venues::{Venues, run};
 use crate::config::local::FeedSettings;
 
 /// Notes are printed no more often than so many in so long; the others are counted.
@@ -62,7 +62,7 @@ impl Keeper {
         let listener =
             Telling { log, mirrors, noted: 0, left_out: 0, since_ns: now_ns(), is_full: false };
         let run = move || {
-            let ended = super::run(&venues, listener, &ours).map(drop);
+            let ended = run(&venues, listener, &ours).map(drop);
             if let Err(error) = &ended {
                 eprintln!("outcry: the feed has ended, the exchange goes on: {error:#}");
             }
@@ -70,33 +70,6 @@ impl Keeper {
         };
         let thread = std::thread::Builder::new().name("feed".to_owned()).spawn(run);
         Ok(Keeping { thread: thread.context("cannot start a thread")?, signals })
-    }
-}
-
-impl Venues {
-    /// As `[feed]` of the configuration has it.
-    pub(super) fn configured(settings: &FeedSettings) -> Venues {
-        let mut venues: Vec<String> = Vec::new();
-        for (venue, _) in settings.sources.iter().filter_map(|it| it.split_once(':')) {
-            if !venues.iter().any(|it| it == venue) {
-                venues.push(venue.to_owned());
-            }
-        }
-        Venues {
-            venues,
-            symbols: settings.sources.clone(),
-            ws_url: settings.ws_urls.clone(),
-            rest_url: settings.rest_urls.clone(),
-            proxy: settings.proxy.clone(),
-            certificates: settings.certificates.clone(),
-            snapshot_levels: None,
-            levels_max: Some(settings.levels_max),
-            bitget_version: None,
-            bitget_channel: None,
-            seconds: None,
-            refresh_ns: 0,
-            is_traded: false,
-        }
     }
 }
 

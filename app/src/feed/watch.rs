@@ -13,7 +13,8 @@ use feed::shell::{Failure, Listener};
 use marketdata::Feeds;
 use protocol::{FeedEvent, MILLISECOND_NS, Stamp};
 
-use super::{Venues, table};
+use super::table;
+use super::venues::{Venues, run};
 
 /// Notes that the table keeps below itself.
 const NOTES_MAX: usize = 6;
@@ -68,7 +69,7 @@ pub fn watch(args: &Watch, signals: &Signals) -> Result<()> {
     let notes = VecDeque::new();
     let watching = Watching { form, every_ns, shown_ns: now_ns(), feeds: Feeds::new(), notes, log };
     let screen = Screen::enter(form)?;
-    let ended = super::run(&args.venues, watching, signals);
+    let ended = run(&args.venues, watching, signals);
     drop(screen);
     let watching = ended?;
     // The last state stays on the terminal.

@@ -19,7 +19,9 @@ use super::edge::{Edge, Joined, gateway_options};
 use super::link::{NodeLink, SlotLink};
 use super::port::Port;
 use super::porter::DURABILITIES;
-use super::{Start, demo, host, remove_ready_file, views, write_ready_file};
+use super::ready_file::{remove_ready_file, write_ready_file};
+use super::start::Start;
+use super::{demo, host, views};
 use crate::cli;
 
 /// How often it looks at signals, at the node and at the files that they share.

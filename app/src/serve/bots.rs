@@ -10,8 +10,9 @@ use clients::bots::{BotOptions, BotSymbol, Rates};
 use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
 
+use super::demo;
 use super::sources::is_mirrored;
-use super::{demo, joined, runtime, spawn};
+use super::threads::{joined, runtime, spawn};
 use crate::config::{Config, Instrument};
 
 /// Requests a second of each bot: some 200 changes of the books together.

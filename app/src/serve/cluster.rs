@@ -14,7 +14,8 @@ use node::venue::VenueState;
 use node::{Links, NodeFile, NodeHandle, NodeOptions, View, venue};
 use protocol::{Bytes, Command, KeyKind, RollingHash};
 
-use super::{Start, views};
+use super::start::Start;
+use super::views;
 use crate::config::plan;
 
 /// A planned end waits so long for another node to lead.

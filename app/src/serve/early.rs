@@ -14,8 +14,10 @@ use node::seal::Sealer;
 use node::venue::VenueState;
 
 use super::edge::gateway_options;
+use super::host;
+use super::start::Start;
+use super::threads::{joined, spawn};
 use super::views::{Rebuild, catch_up};
-use super::{Start, host, joined, spawn};
 
 /// A thread that rebuilds views; it is stopped when this is dropped.
 pub(super) struct EarlyViews {

@@ -23,7 +23,8 @@ use ring::rand::{SecureRandom, SystemRandom};
 use store::{CursorKind, Disk};
 
 use super::link::{NodeLink, now};
-use super::{Start, publishing};
+use super::publishing;
+use super::start::Start;
 
 /// The host of a gateway whose node runs. `times`: none if latency is not measured. `fanout`: none if no
 /// events go to other machines.

@@ -13,7 +13,7 @@ use protocol::event::BookChanged;
 use protocol::{Event, LevelQuantity, Side};
 
 use super::sources::Sources;
-use super::{joined, spawn};
+use super::threads::{joined, spawn};
 use crate::feed::mirroring::Following;
 
 const SLOT: u8 = *GUEST_SLOTS.end() + 1;

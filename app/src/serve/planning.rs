@@ -8,7 +8,8 @@ use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::{Command, KeyKind};
 
-use super::{Start, demo};
+use super::demo;
+use super::start::Start;
 use crate::config::plan;
 use crate::markets::instruments;
 

@@ -6,7 +6,8 @@ use anyhow::{Context, Result, bail};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use super::{Start, joined, runtime, spawn};
+use super::start::Start;
+use super::threads::{joined, runtime, spawn};
 
 /// Answers that the exchange is starting, as long as it is. Dropped, it answers no more.
 pub(super) struct Port {

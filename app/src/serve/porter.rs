@@ -9,7 +9,7 @@ use bus::{Bus, Guest, Wills};
 use node::NodeHandle;
 use store::runtime::{Board, Notice, Watch};
 
-use super::Start;
+use super::start::Start;
 use crate::config::Durability;
 
 /// As the board numbers them.

@@ -1,0 +1,25 @@
+//! The file that `--ready-file` names: it exists while the process serves.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use anyhow::{Context, Result};
+
+use crate::cli;
+
+/// Whoever waits for it must not find the one of a process that has gone.
+pub(super) fn remove_ready_file(args: &cli::Serve) {
+    let _ = args.ready_file.as_ref().map(fs::remove_file);
+}
+
+pub(super) fn write_ready_file(args: &cli::Serve, address: Option<SocketAddr>) -> Result<()> {
+    let Some(path) = &args.ready_file else { return Ok(()) };
+    let pid = std::process::id();
+    let addresses = address.map(|it| format!(",\"http\":\"http://{it}\",\"ws\":\"ws://{it}\""));
+    let text = format!("{{\"pid\":{pid}{}}}\n", addresses.unwrap_or_default());
+    let scratch: PathBuf = path.with_extension(format!("{pid}.new"));
+    fs::write(&scratch, text)
+        .and_then(|()| fs::rename(&scratch, path))
+        .with_context(|| format!("cannot write the ready file {}", path.display()))
+}

@@ -1,0 +1,114 @@
+//! The arguments and the configuration with which a serving process starts.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use bus::Readers;
+use node::Behind;
+use replication::{Clock, RecordedClock, SystemClock};
+use rustix::fs::Access;
+
+use super::ready_file::remove_ready_file;
+use super::sources::Sources;
+use super::views::Rebuild;
+use super::{demo, descriptors, page, publishing};
+use crate::cli;
+use crate::commands::load;
+use crate::config::Config;
+
+/// What was asked for.
+pub(super) struct Start<'a> {
+    pub(super) args: &'a cli::Serve,
+    pub(super) has_gateway: bool,
+    pub(super) config: Config,
+    pub(super) demo: Option<Config>,
+    pub(super) admin_token: Option<String>,
+    pub(super) page_token: Option<String>,
+    /// The log of this node ended before those of the others begin.
+    pub(super) behind: Option<Behind>,
+    /// Its event log is damaged.
+    pub(super) makes_events: bool,
+    /// Where events go on other machines.
+    pub(super) fanout: Option<fanout::Options>,
+    /// Other markets inside.
+    pub(super) sources: Option<Sources>,
+}
+
+impl<'a> Start<'a> {
+    pub(super) fn read(args: &'a cli::Serve, has_gateway: bool) -> Result<Start<'a>> {
+        let mut settings = args.settings.clone();
+        if let Some(listen) = &args.listen {
+            settings.set.push(format!("server.listen={listen}"));
+        }
+        let mut config = load(&settings, None)?;
+        if args.demo && !config.is_given("limits.retention_bytes_max") {
+            config.local.retention_bytes_max = demo::RETENTION_BYTES.into();
+        }
+        ensure!(
+            !args.demo || config.local.cluster.node == 0,
+            "--demo runs one node alone: leave cluster.node out, or take `outcry cluster --demo`"
+        );
+        let mut demo = args.demo.then(demo::configuration).transpose()?;
+        if let Some(demo) = &mut demo {
+            demo.venue.leave_to(&config.venue);
+        }
+        // A process that was killed left its own.
+        remove_ready_file(args);
+        if has_gateway {
+            descriptors::bound_sockets(&mut config.local.gateway);
+        }
+        store::map::end_when_memory_is_gone().context("cannot catch a signal")?;
+        let admin_token = config.local.admin_token.clone();
+        let page_token = page::token(&config, args.demo)?;
+        let fanout = publishing::options(&config.local.fanout)?;
+        let (behind, makes_events) = (None, false);
+        Ok(Start {
+            args,
+            has_gateway,
+            config,
+            demo,
+            admin_token,
+            page_token,
+            behind,
+            makes_events,
+            fanout,
+            sources: None,
+        })
+    }
+
+    pub(super) fn is_alone(&self) -> bool {
+        self.config.local.cluster.node == 0
+    }
+
+    pub(super) fn is_lockstep(&self) -> bool {
+        self.sources.as_ref().is_some_and(|sources| sources.asked.lockstep)
+    }
+
+    pub(super) fn clock(&self) -> Box<dyn Clock> {
+        let machine = SystemClock::default();
+        match self.sources.as_ref().and_then(|sources| sources.recorded_from) {
+            Some(from) => Box::new(RecordedClock { machine, from: from.0 }),
+            None => Box::new(machine),
+        }
+    }
+
+    pub(super) fn rebuild<'r>(&'r self, readers: &'r Readers) -> Rebuild<'r> {
+        let replay_bytes_max = self.config.local.replay_bytes_max;
+        Rebuild { data: self.data(), readers, replay_bytes_max, prefers_kept: false }
+    }
+
+    pub(super) fn data(&self) -> &Path {
+        &self.config.local.data_directory
+    }
+
+    /// Says what to do when the data folder cannot be written, or the one in which it would be made.
+    pub(super) fn check_data(&self) -> Result<()> {
+        let data = std::path::absolute(self.data()).context("there is no working directory")?;
+        let there = data.ancestors().find(|it| it.exists()).unwrap_or(&data);
+        let may_write = rustix::fs::access(there, Access::WRITE_OK);
+        may_write.with_context(|| {
+            let there = there.display();
+            format!("cannot write into {there}; choose another data folder with --data")
+        })
+    }
+}
