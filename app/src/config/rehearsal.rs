@@ -20,7 +20,7 @@ impl Plan {
         let mut apply = |command: &Command| {
             events.clear();
             let (sequence, stamp) = (engine.last_sequence().next(), engine.now());
-            engine.apply(&Sequenced { sequence, stamp, command }, &mut events);
+            engine.apply_to_vec(&Sequenced { sequence, stamp, command }, &mut events);
             events.iter().find_map(Outcome::of)
         };
         if let Some(genesis) = self.genesis(0) {

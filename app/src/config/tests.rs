@@ -94,7 +94,7 @@ impl Exchange {
         self.sequence += 1;
         let mut events: Vec<Event> = Vec::new();
         let (sequence, stamp) = (Sequence(self.sequence), Stamp(self.sequence));
-        self.engine.apply(&Sequenced { sequence, stamp, command }, &mut events);
+        self.engine.apply_to_vec(&Sequenced { sequence, stamp, command }, &mut events);
         for event in &events {
             assert!(!matches!(event, Event::CommandRefused(_)), "{command:?}: {event:?}");
             self.state.apply(event);

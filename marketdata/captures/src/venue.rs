@@ -357,7 +357,7 @@ impl Venue {
         self.commands += 1;
         self.events.clear();
         let input = Sequenced { sequence: self.sequence, stamp: self.stamp, command: &command };
-        self.engine.apply(&input, &mut self.events);
+        self.engine.apply_to_vec(&input, &mut self.events);
         let events = std::mem::take(&mut self.events);
         for event in &events {
             self.absorb(event, &command);

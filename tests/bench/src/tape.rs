@@ -84,7 +84,7 @@ impl Stage {
         self.sequence = self.sequence.next();
         let mut events: Vec<Event> = Vec::new();
         let sequence = self.sequence;
-        self.engine.apply(&Sequenced { sequence, stamp, command: &command }, &mut events);
+        self.engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut events);
         events.iter().for_each(&mut see);
         Taped { slot: step.slot, command }
     }

@@ -32,7 +32,7 @@ fn collect() -> Samples {
         let (stamp, command) = slots.place(&log.next());
         let mut happened: Vec<Event> = Vec::new();
         let sequence = Sequence(sequence);
-        engine.apply(&Sequenced { sequence, stamp, command: &command }, &mut happened);
+        engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut happened);
         happened.iter().for_each(|event| log.observe(event));
         commands.entry(command.kind()).or_insert(command);
         for event in happened {

@@ -266,8 +266,8 @@ mod snapshots {
                 let (stamp, command) = slots.place(&log.next());
                 let input = Sequenced { sequence, stamp, command: &command };
                 let (mut events, mut of_loaded) = (Vec::new(), Vec::new());
-                engine.apply(&input, &mut events);
-                loaded.apply(&input, &mut of_loaded);
+                engine.apply_to_vec(&input, &mut events);
+                loaded.apply_to_vec(&input, &mut of_loaded);
                 assert_eq!(events, of_loaded, "seed {seed}, sequence {count}");
                 events.iter().for_each(|event| log.observe(event));
                 // At places that no period of the log falls in with.

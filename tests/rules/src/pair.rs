@@ -68,7 +68,7 @@ impl Pair {
         self.sequence = self.sequence.next();
         let sequence = self.sequence;
         let mut events = Vec::new();
-        self.engine.apply(&Sequenced { sequence, stamp, command }, &mut events);
+        self.engine.apply_to_vec(&Sequenced { sequence, stamp, command }, &mut events);
         let expected = self.model.apply(sequence, stamp, command);
         let same = events.len() == expected.len()
             && events.iter().zip(&expected).all(|(engine, model)| is_same(engine, model));

@@ -19,7 +19,7 @@ impl Simulation {
         self.sequence = self.sequence.next();
         let mut events = Vec::new();
         let sequence = self.sequence;
-        self.engine.apply(&Sequenced { sequence, stamp, command: &command }, &mut events);
+        self.engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut events);
         events
     }
 }

@@ -76,7 +76,7 @@ fn a_large_state_is_hashed_as_often_as_a_small_one() {
     let mut apply = |command: &Command| {
         let mut events = Vec::new();
         let sequence = engine.last_sequence().next();
-        engine.apply(&Sequenced { sequence, stamp: Stamp(1), command }, &mut events);
+        engine.apply_to_vec(&Sequenced { sequence, stamp: Stamp(1), command }, &mut events);
         let refused = |event: &Event| matches!(event, Event::CommandRefused(_));
         assert!(!events.iter().any(refused), "{command:?}: {events:?}");
         let is_hash = |event: &Event| matches!(event, Event::StateHashed(_));

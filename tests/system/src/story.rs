@@ -64,7 +64,7 @@ impl Run {
     fn apply(&mut self, stamp: Stamp, command: &Command) -> Vec<Event> {
         let sequence = self.engine.last_sequence().next();
         let (mut events, mut bytes) = (Vec::<Event>::new(), Vec::new());
-        self.engine.apply(&Sequenced { sequence, stamp, command }, &mut events);
+        self.engine.apply_to_vec(&Sequenced { sequence, stamp, command }, &mut events);
         events.iter().for_each(|event| event.encode(&mut bytes));
         self.hash.add(&bytes);
         events

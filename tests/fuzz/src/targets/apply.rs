@@ -139,7 +139,7 @@ impl Exchange {
         self.now = stamp;
         let input = Sequenced { sequence: self.sequence, stamp, command };
         let mut events = Vec::new();
-        self.engine.apply(&input, &mut events);
+        self.engine.apply_to_vec(&input, &mut events);
         if let Some(twin) = &mut self.twin {
             let mut others = Vec::new();
             twin.apply(&input, &mut others);

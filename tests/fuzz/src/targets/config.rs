@@ -141,7 +141,7 @@ fn start(planned: &Plan) -> VenueState {
     for (command, sequence) in beginning.chain(numbered).zip(1..) {
         let mut events: Vec<Event> = Vec::new();
         let (sequence, stamp) = (Sequence(sequence), Stamp(sequence));
-        engine.apply(&Sequenced { sequence, stamp, command: &command }, &mut events);
+        engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut events);
         for event in &events {
             let is_refusal = matches!(event, Event::CommandRefused(_));
             assert!(!is_refusal, "planned and refused: {command:?}: {event:?}");

@@ -100,7 +100,8 @@ impl Exchange {
     fn apply(&mut self, command: Command) {
         let (_, command) = self.slots.place(&story::Step::new(command));
         let (sequence, mut events) = (self.engine.last_sequence().next(), Vec::new());
-        self.engine.apply(&Sequenced { sequence, stamp: self.now, command: &command }, &mut events);
+        self.engine
+            .apply_to_vec(&Sequenced { sequence, stamp: self.now, command: &command }, &mut events);
         if let Command::DefineInstrument(_) | Command::DefineAccount(_) = command {
             events.iter().for_each(|event| self.language.observe(event));
             events.iter().for_each(|event| drop(self.story.line(event)));

@@ -126,7 +126,7 @@ impl Search {
     fn apply(&mut self, input: &Sequenced<'_>) {
         let locked = self.locked_before(input.command);
         self.events.clear();
-        self.engine.apply(input, &mut self.events);
+        self.engine.apply_to_vec(input, &mut self.events);
         for event in &self.events {
             self.facts.see(event, input.stamp);
         }

@@ -47,7 +47,7 @@ impl Teller {
     ) -> Result<()> {
         out.write_all(self.ask(input).as_bytes())?;
         let mut events = Vec::new();
-        engine.apply(input, &mut events);
+        engine.apply_to_vec(input, &mut events);
         hash.add_all(&events);
         for event in &events {
             out.write_all(self.tell(event).as_bytes())?;

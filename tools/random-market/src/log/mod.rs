@@ -55,7 +55,7 @@ impl RandomLog {
         let mut events: Vec<Event> = Vec::new();
         for sequence in (1..=commands).map(Sequence) {
             let (stamp, command) = slots.place(&self.next());
-            engine.apply(&Sequenced { sequence, stamp, command: &command }, &mut events);
+            engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut events);
             events.iter().for_each(|event| self.observe(event));
             see(sequence, stamp, &events);
             events.clear();

@@ -34,7 +34,7 @@ fn books(data: &Path, is_meant: impl Fn(&Command) -> bool) -> BTreeMap<u64, Book
         for view in Records::new(frame.payload) {
             let command = &Command::decode(&view.unwrap()).unwrap();
             let (sequence, stamp) = (engine.last_sequence().next(), Stamp(frame.header.stamp));
-            engine.apply(&Sequenced { sequence, stamp, command }, &mut Vec::<Event>::new());
+            engine.apply_to_vec(&Sequenced { sequence, stamp, command }, &mut Vec::<Event>::new());
             let instrument = engine.instrument_named(&Text::new("BTCUSDT").unwrap());
             if let Some(book) =
                 instrument.and_then(|it| engine.order_book(it)).filter(|_| is_meant(command))
