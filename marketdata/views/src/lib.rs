@@ -1,4 +1,4 @@
-//! Views of events that anybody may see: depth, trades, candles, tickers; of other venues, their
+//! The views of the market-data publisher: depth, trades, candles, tickers; of other venues, their
 //! books ([`Feeds`]) and what is made of books: imbalance and the consolidated book.
 //!
 //! [`Market`] follows the event log: [`Market::apply`] takes one event with the stamp of its

@@ -8,7 +8,7 @@ use std::process::{Child, Command, Stdio};
 use crate::Result;
 
 const VALGRIND: &str = "valgrind";
-/// The function of `operations` that is on the clock, as callgrind finds it.
+/// The function of `workload` that is on the clock, as callgrind finds it.
 const COUNTED: &str = "*on_the_clock*";
 
 /// Can anything be counted here?

@@ -1,4 +1,4 @@
-//! Deterministic operations, as `operations` describes their file: the same bytes on every machine.
+//! Deterministic operations, as the crate `workload` describes their file: the same bytes on every machine.
 
 use std::collections::HashMap;
 
