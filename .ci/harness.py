@@ -117,7 +117,7 @@ def uv(*arguments: str | Path) -> None:
 def python_packages(*requirements: str) -> Path:
     """The `bin` folder of a virtual environment with these packages. Some need a newer Python than ours."""
     of_pyenv = sorted(Path.home().glob(".pyenv/versions/3.1[23]*/bin/python3"))
-    pythons = [sys.executable, *map(str, of_pyenv[:1] or ["3.12"])]
+    pythons = [sys.executable, str(of_pyenv[0]) if of_pyenv else "3.12"]
 
     def fill(folder: Path) -> None:
         for python in pythons:

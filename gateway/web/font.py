@@ -4,7 +4,8 @@ ask for them.
 
     pip install fonttools brotli
     npm install @fontsource-variable/inter
-    gateway/web/font.py node_modules/@fontsource-variable/inter/files/inter-latin-wght-normal.woff2 gateway/web/inter.woff2
+    gateway/web/font.py node_modules/@fontsource-variable/inter/files/inter-latin-wght-normal.woff2 \
+        gateway/web/inter.woff2
 """
 
 import sys

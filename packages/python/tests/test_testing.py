@@ -1,6 +1,5 @@
 """What `outcry.testing` promises, against a real exchange."""
 
-import time
 from decimal import Decimal
 
 import pytest
