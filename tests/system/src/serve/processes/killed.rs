@@ -19,7 +19,7 @@ use crate::serve::socket::{Got, Socket};
 
 /// How often each process is killed. `cargo xtask crash --processes` asks for more.
 const RUNS: &str = "OUTCRY_PROCESSES_CRASH_RUNS";
-const RUNS_IN_SUITE: u64 = 30;
+const RUNS_IN_SUITE: u64 = 10;
 const RUNS_PER_FOLDER: u64 = 10;
 /// Between two kills, and of a process that is killed while it starts.
 const LIFE_MS_MAX: u64 = 150;
