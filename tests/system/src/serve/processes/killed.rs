@@ -19,7 +19,7 @@ use crate::serve::socket::{Got, Socket};
 
 /// How often each process is killed. `cargo xtask crash --processes` asks for more.
 const RUNS: &str = "OUTCRY_PROCESSES_CRASH_RUNS";
-const RUNS_IN_SUITE: u64 = 10;
+const RUNS_IN_SUITE: u64 = 12;
 const RUNS_PER_FOLDER: u64 = 10;
 /// Between two kills, and of a process that is killed while it starts.
 const LIFE_MS_MAX: u64 = 150;
@@ -35,10 +35,12 @@ fn nothing_is_lost_or_executed_twice_whichever_process_is_killed() {
     let runs = std::env::var(RUNS).map_or(RUNS_IN_SUITE, |runs| runs.parse().unwrap());
     let seed = test_support::seed();
     let (mut random, mut answers, mut diffs) = (Random::new(seed), 0, 0);
+    // A short run has a folder of each durability too.
+    let per_folder = RUNS_PER_FOLDER.min(runs.div_ceil(3));
     for (done, durability) in
-        (0..runs).step_by(RUNS_PER_FOLDER as usize).zip(["async", "memory", "sync"].iter().cycle())
+        (0..runs).step_by(per_folder as usize).zip(["async", "memory", "sync"].iter().cycle())
     {
-        let (folder, here) = (tempfile::tempdir().unwrap(), RUNS_PER_FOLDER.min(runs - done));
+        let (folder, here) = (tempfile::tempdir().unwrap(), per_folder.min(runs - done));
         let setting = Setting::quiet(folder.path(), "").set("log.durability", durability);
         // A gateway begins with the newest snapshot of the views.
         let setting = setting.set("history.replay_bytes_max", "1048576");
