@@ -362,6 +362,13 @@ pub struct Load {
     /// Connections, each logged on with an account of its own
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
     pub connections: u16,
+    /// Write each order on its own, as most bots do, instead of all that are due in one write
+    #[arg(long)]
+    pub spread: bool,
+    /// Send no more while this many orders await their response
+    #[arg(long, value_name = "N", default_value_t = clients::load::IN_FLIGHT_MAX as u32)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=1 << 20))]
+    pub in_flight: u32,
     /// Symbols; none: all there are, at most four
     #[arg(long, value_name = "SYMBOL")]
     pub symbol: Vec<String>,

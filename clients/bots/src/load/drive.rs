@@ -251,26 +251,35 @@ impl Drive {
         if self.next < due {
             let timestamp_ms = unix_ms();
             self.turns = self.turns.wrapping_add(1);
-            while self.next < due && self.send(timestamp_ms) {}
+            while self.next < due {
+                let turn = if self.options.spread { self.next as usize } else { self.turns };
+                let index = turn % self.connections.len();
+                if !self.send(index, timestamp_ms) {
+                    break;
+                }
+                if self.options.spread {
+                    self.flush(index)?;
+                }
+            }
         }
-        for (index, connection) in self.connections.iter_mut().enumerate() {
-            let flushed = connection.flush();
-            flushed.map_err(|error| LoadError::Session { connection: index, error })?;
-        }
-        Ok(())
+        (0..self.connections.len()).try_for_each(|index| self.flush(index))
     }
 
-    /// Puts the next order into its connection's buffer; `false` when there is no room for it.
+    fn flush(&mut self, index: usize) -> Result<(), LoadError> {
+        let flushed = self.connections[index].flush();
+        flushed.map_err(|error| LoadError::Session { connection: index, error })
+    }
+
+    /// Puts the next order into a connection's buffer; `false` when there is no room for it.
     #[inline]
-    fn send(&mut self, timestamp_ms: u64) -> bool {
+    fn send(&mut self, index: usize, timestamp_ms: u64) -> bool {
         let number = self.next;
-        let turn = if self.options.spread { number as usize } else { self.turns };
-        let index = turn % self.connections.len();
+        let is_at_limit = self.receiver.in_flight >= self.options.in_flight_max as u64;
         let connection = &mut self.connections[index];
         let slots = &mut self.receiver.slots;
         let place = number as usize & (slots.len() - 1);
         let slot = &mut slots[place];
-        if slot.number != FREE || connection.out.len() >= UNWRITTEN_MAX {
+        if is_at_limit || slot.number != FREE || connection.out.len() >= UNWRITTEN_MAX {
             return false;
         }
         let start = begin_frame(&mut connection.out);
@@ -314,10 +323,7 @@ impl Drive {
     fn drain(&mut self) -> Result<(), LoadError> {
         let deadline = Instant::now() + DRAIN;
         while self.receiver.in_flight > 0 && Instant::now() < deadline {
-            for (index, connection) in self.connections.iter_mut().enumerate() {
-                let flushed = connection.flush();
-                flushed.map_err(|error| LoadError::Session { connection: index, error })?;
-            }
+            (0..self.connections.len()).try_for_each(|index| self.flush(index))?;
             self.receive()?;
             self.sleep();
         }

@@ -31,15 +31,15 @@ pub struct LoadOptions {
     pub warm_up: Duration,
     pub mix: Mix,
     pub seed: u64,
-    /// Orders sent and not answered, rounded up to a power of two. At the limit nothing is sent;
-    /// what is due waits and its latency counts on.
+    /// Orders sent and not answered. At the limit nothing is sent; what is due
+    /// waits and its latency counts on.
     pub in_flight_max: usize,
     /// Open orders per account and symbol.
     pub open_orders_max: usize,
     /// Sleep between two looks at the sockets; zero spins. Part of every latency.
     pub poll: Duration,
-    /// Order `k` goes through connection `k mod connections`. Else all that is due at one
-    /// wake-up goes through one connection, in turn: one write per wake-up.
+    /// Order `k` goes through connection `k mod connections`, in a write of its own. Else all that is
+    /// due at one wake-up goes through one connection, in turn: one write per wake-up.
     pub spread: bool,
     /// Appends a line per answer to this file before it counts as answered:
     /// `connection id kind symbol orderId clientOrderId status executedQty`, `-` for what is not

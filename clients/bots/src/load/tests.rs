@@ -52,6 +52,21 @@ fn every_order_is_sent_once_and_answered() {
 }
 
 #[test]
+fn no_more_orders_are_in_flight_than_allowed() {
+    let venue = FakeVenue::start();
+    // Far more is due at each wake-up than may be sent.
+    let (rate, duration) = (10_000_000, Duration::from_secs(600));
+    let options = LoadOptions { rate, duration, in_flight_max: 3, ..options(&venue) };
+    let stop = never();
+    let look = |progress: &super::Progress| {
+        assert!(progress.in_flight <= 3, "{progress:?}");
+        stop.store(true, Ordering::Relaxed);
+    };
+    let report = run(options, look, &stop).unwrap();
+    assert!(report.sent >= 3 && report.never_sent > 0 && report.unanswered == 0, "{report}");
+}
+
+#[test]
 fn a_stop_ends_the_sending_and_the_answers_are_still_read() {
     let venue = FakeVenue::start();
     let options = LoadOptions { duration: Duration::from_secs(600), ..options(&venue) };
