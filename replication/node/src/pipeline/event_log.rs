@@ -4,9 +4,6 @@
 
 use std::hint::cold_path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
-use std::time::Duration;
 
 use engine::EventSink;
 use protocol::record::{encode_into, encoded_length};
@@ -17,6 +14,7 @@ use store::{
     CursorKind, Cursors, Error, FrameFlags, FrameKind, FrameMeta, Reader, Storage, Syncer, Writer,
 };
 
+use super::background_sync::{self, BackgroundSync};
 use crate::recovery::comparison::{Comparison, Divergence};
 
 /// A batch is written when it is this long, even when more is to be applied.
@@ -26,10 +24,7 @@ const BATCH_BYTES_MAX: usize = 64 << 10;
 /// those of one command are too few for the hash to get going.
 const HASHED_BYTES: usize = 8 << 10;
 
-/// The log is derived and no commit waits for it, but each full segment stays open until it is
-/// synced, and the next snapshot has to wait for all of them: a thread syncs now and then …
-const SYNC_PERIOD: Duration = Duration::from_secs(1);
-/// … and with more than these the writer does it itself.
+/// With more unsynced segments than these, the background sync is too slow and the writer syncs by itself.
 const UNSYNCED_SEGMENTS_MAX: usize = 64;
 
 /// **Invariants:** `hash` covers the first `hashed` bytes of the open frame and every event before it;
@@ -51,7 +46,7 @@ pub struct EventLog {
     sequence: u64,
     stamp: u64,
     completed: u64,
-    syncing: Option<SyncThread>,
+    syncing: Option<BackgroundSync>,
 }
 
 impl EventLog {
@@ -74,7 +69,9 @@ impl EventLog {
 
     /// Syncs on a thread of its own from here on.
     pub(crate) fn sync_now_and_then(&mut self) -> std::io::Result<()> {
-        self.syncing = Some(SyncThread::start(self.writer.syncer())?);
+        let syncer = self.writer.syncer();
+        let sync = move || syncer.sync().is_ok();
+        self.syncing = Some(BackgroundSync::start(self.position(), background_sync::PERIOD, sync)?);
         Ok(())
     }
 
@@ -189,6 +186,9 @@ impl EventLog {
             self.writer.write()?;
             note(self.writer.tail().sequence);
             self.publish_tail(cursors);
+            if let Some(syncing) = &mut self.syncing {
+                syncing.written(self.writer.tail().position);
+            }
             if self.writer.unsynced_segments() > UNSYNCED_SEGMENTS_MAX {
                 self.writer.sync()?;
             }
@@ -259,36 +259,5 @@ impl EventSink for EventLog {
     #[inline(always)]
     fn count(&self) -> u32 {
         self.count
-    }
-}
-
-/// Syncs the event log until it is dropped. A failure stops the writer, which tells.
-struct SyncThread {
-    over: Arc<AtomicBool>,
-    thread: Option<JoinHandle<()>>,
-}
-
-impl SyncThread {
-    fn start(syncer: Syncer) -> std::io::Result<SyncThread> {
-        let over = Arc::new(AtomicBool::new(false));
-        let is_over = Arc::clone(&over);
-        let run = move || {
-            while !is_over.load(Ordering::Acquire) && syncer.sync().is_ok() {
-                thread::park_timeout(SYNC_PERIOD);
-            }
-        };
-        let thread = thread::Builder::new().name("sync events".to_owned()).spawn(run)?;
-        Ok(SyncThread { over, thread: Some(thread) })
-    }
-}
-
-impl Drop for SyncThread {
-    fn drop(&mut self) {
-        self.over.store(true, Ordering::Release);
-        if let Some(thread) = self.thread.take() {
-            thread.thread().unpark();
-            // A panic there was printed by its own hook; there is nothing to add.
-            let _ = thread.join();
-        }
     }
 }

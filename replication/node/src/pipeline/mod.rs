@@ -3,11 +3,12 @@
 //! | files | purpose |
 //! |---|---|
 //! | `ingest`, `guest_rings`, `executed` | the first stage: from the producers' rings to the command log |
-//! | `apply`, `frames`, `event_log`, `hashing` | the second stage: from the command log through the engine to the event log |
+//! | `apply`, `frames`, `event_log`, `hashing`, `background_sync` | the second stage: from the command log through the engine to the event log |
 //! | `threads`, `stage`, `fused`, `idle` | thread layout and wait strategies |
 //! | `disk_full`, `times` | used by both stages: stalling on a full disk, latency timestamps |
 
 pub(crate) mod apply;
+mod background_sync;
 mod disk_full;
 pub(crate) mod event_log;
 pub(crate) mod executed;

@@ -1,0 +1,83 @@
+//! The thread that syncs the event log.
+//!
+//! No commit waits for that log. But each full segment stays open until it is synced, and the next snapshot waits
+//! for all of them. The log is synced in small steps, because flushing a whole second of a busy exchange at once
+//! stalls a small machine for tens of milliseconds.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+/// A sync follows each time that so much was written.
+const STEP_BYTES: u64 = 2 << 20;
+/// A quiet log is synced this often.
+pub(super) const PERIOD: Duration = Duration::from_secs(1);
+
+/// Syncs until it is dropped.
+pub(super) struct BackgroundSync {
+    is_stopped: Arc<AtomicBool>,
+    thread: Option<JoinHandle<()>>,
+    /// The log's position when the thread was last woken.
+    woken_at: u64,
+}
+
+impl BackgroundSync {
+    /// `sync` returns false when it failed. That ends the thread; the log's writer reports the failure.
+    pub(super) fn start(
+        position: u64,
+        period: Duration,
+        sync: impl Fn() -> bool + Send + 'static,
+    ) -> io::Result<BackgroundSync> {
+        let is_stopped = Arc::new(AtomicBool::new(false));
+        let stopped = Arc::clone(&is_stopped);
+        let run = move || {
+            while !stopped.load(Ordering::Acquire) && sync() {
+                thread::park_timeout(period);
+            }
+        };
+        let thread = thread::Builder::new().name("sync events".to_owned()).spawn(run)?;
+        Ok(BackgroundSync { is_stopped, thread: Some(thread), woken_at: position })
+    }
+
+    /// The log is written up to this position.
+    pub(super) fn written(&mut self, position: u64) {
+        if position.abs_diff(self.woken_at) >= STEP_BYTES {
+            self.woken_at = position;
+            self.thread.iter().for_each(|it| it.thread().unpark());
+        }
+    }
+}
+
+impl Drop for BackgroundSync {
+    fn drop(&mut self) {
+        self.is_stopped.store(true, Ordering::Release);
+        if let Some(thread) = self.thread.take() {
+            thread.thread().unpark();
+            // A panic there was printed by its own hook; there is nothing to add.
+            let _ = thread.join();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::channel;
+
+    use super::*;
+
+    #[test]
+    fn each_step_of_the_log_is_synced_without_waiting_for_the_period() {
+        let (sender, synced) = channel();
+        let (period, timeout) = (Duration::from_secs(86_400), Duration::from_secs(60));
+        let mut sync = BackgroundSync::start(7, period, move || sender.send(()).is_ok()).unwrap();
+        synced.recv_timeout(timeout).unwrap();
+        for step in 1..=3 {
+            sync.written(7 + step * STEP_BYTES - 1);
+            assert_eq!(sync.woken_at, 7 + (step - 1) * STEP_BYTES);
+            sync.written(7 + step * STEP_BYTES);
+            synced.recv_timeout(timeout).unwrap();
+        }
+    }
+}
