@@ -75,6 +75,7 @@ pub mod snapshot;
 pub mod spare;
 pub mod storage;
 pub mod times;
+mod unmap;
 pub mod writer;
 
 pub use durable::{ClusterFacts, Durable, DurableFacts, Members};

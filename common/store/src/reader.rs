@@ -14,6 +14,7 @@ use crate::map::Map;
 use crate::segment::{self, LogKind, Opened, SEGMENT_HEADER_LENGTH, SegmentHeader, Tail};
 use crate::segment::{check_header, list};
 use crate::storage::Storage;
+use crate::unmap;
 
 /// Where a reader begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -369,7 +370,10 @@ impl Reader {
         let size = usize::try_from(header.segment_bytes).unwrap_or(0).min(map.length());
         let (verify, offset) = (self.verify, SEGMENT_HEADER_LENGTH);
         self.tail = header.tail();
-        self.segment = Some(Mapped { map, path, header, size, verify, offset, last: None });
+        let entered = Mapped { map, path, header, size, verify, offset, last: None };
+        if let Some(left) = self.segment.replace(entered) {
+            unmap::release(left.map);
+        }
         Ok(())
     }
 
