@@ -25,6 +25,8 @@ use crate::source::SourceBook;
 /// So long it sleeps at most, while it waits for the node and while it does not.
 const WAIT: Duration = Duration::from_millis(1);
 pub(crate) const IDLE: Duration = Duration::from_millis(20);
+/// The commands of one batch at full speed: few enough for the sender to execute them itself.
+const BATCH_COMMANDS: u64 = 32;
 
 /// Says whether the node is still worth waiting for.
 type MayWait = Box<dyn Fn() -> Result<()> + Send>;
@@ -35,6 +37,10 @@ pub struct Mirrors {
     /// Ticks too.
     sent: u64,
     is_interrupted: bool,
+    /// Nobody waits for a single update, so several are executed together.
+    pub(crate) is_batching: bool,
+    /// The value of `sent` at the last delivery.
+    delivered: u64,
     known: Known,
 }
 
@@ -101,7 +107,15 @@ impl Mirrors {
             refused: BTreeMap::new(),
         };
         before.iter().for_each(|event| known.see(event, false));
-        let mut mirrors = Mirrors { slot, may_wait, sent: 0, is_interrupted: false, known };
+        let mut mirrors = Mirrors {
+            slot,
+            may_wait,
+            sent: 0,
+            is_interrupted: false,
+            is_batching: false,
+            delivered: 0,
+            known,
+        };
         mirrors.poll()?;
         mirrors.known.incomplete.clear();
         Ok(mirrors)
@@ -115,7 +129,7 @@ impl Mirrors {
         self.sent
     }
 
-    /// An update goes on its way at once; a withdrawal may lie until [`Mirrors::wake`].
+    /// An update is delivered at once unless updates are batched. A withdrawal may wait for [`Mirrors::wake`].
     pub(crate) fn follow(&mut self, step: &Step, received: Instant) -> Result<()> {
         let mirror = self.known.mirrors.get_mut(step.listing).context("a step of no listing")?;
         step.changes.iter().for_each(|change| mirror.book.apply(change));
@@ -141,7 +155,8 @@ impl Mirrors {
         UpdateMirror::parts(instrument, scope, &changes).try_for_each(|it| self.send(it.into()))?;
         let (number, sent) = (self.slot.sent(), Instant::now());
         // The book is not kept waiting for what only the gauge needs.
-        let published = self.slot.deliver().then(|| self.known.board.published(sent));
+        let is_due = !self.is_batching || self.sent - self.delivered >= BATCH_COMMANDS;
+        let published = (is_due && self.deliver()).then(|| self.known.board.published(sent));
         let book = &self.known.mirrors[listing].book;
         let top = (scope != UpdateScope::Trades).then(|| Top::of(book, depth, update));
         self.known.flights.push_back(Flight { number, listing, received, sent, published, top });
@@ -211,12 +226,21 @@ impl Mirrors {
         }
     }
 
+    /// True: the commands were executed on this thread.
+    fn deliver(&mut self) -> bool {
+        self.delivered = self.sent;
+        self.slot.deliver()
+    }
+
     pub(crate) fn wake(&mut self) {
         self.slot.wake();
     }
 
     /// Waits until all that was sent is executed, and the gateway has seen it.
     pub(crate) fn drain(&mut self) -> Result<()> {
+        if self.is_batching {
+            self.deliver();
+        }
         while !self.poll()? {
             self.wait()?;
         }

@@ -89,6 +89,7 @@ impl Player {
             return self.rest(IDLE);
         };
         let (time, until) = (self.next_stop(run), run.until);
+        self.mirrors.is_batching = run.speed == Speed::MAX;
         if let Some(early) = run.early(time) {
             return self.rest(early.min(IDLE));
         }

@@ -97,6 +97,23 @@ fn a_bot_in_lockstep_writes_the_same_log_twice() {
     assert_ne!(first, run_bot("2"));
 }
 
+/// At full speed updates are executed in batches, at any other speed one by one.
+#[test]
+fn full_speed_gives_the_same_market_as_a_slower_one() {
+    let [batched, single] = [json!("max"), json!(100_000)].map(|speed| {
+        let folder = tempfile::tempdir().unwrap();
+        let server = market(folder.path(), &["--lockstep", "--seed", "1"]).start();
+        buy(&server, "100", START).ok();
+        clock(&server, &json!({"action": "run", "for": 59_700, "speed": speed}));
+        let said = fidelity(&server);
+        let fills = signed(&server, ("GET", "myTrades"), &[], time(&server)).ok();
+        let trades = get(&server, "/api/v3/trades?symbol=BTCUSDT");
+        assert_eq!((rows(&fills).len(), rows(&trades).len()), (1, 59));
+        [fills, trades, depth(&server), said["updates"].clone(), said["equalUpdates"].clone()]
+    });
+    assert_eq!(batched, single);
+}
+
 #[test]
 fn requests_are_checked_against_the_recorded_clock_unless_bots_keep_their_own() {
     for (flags, status) in [(&["--lockstep"][..], 400), (&["--lockstep", "--own-clock"], 200)] {
