@@ -38,6 +38,8 @@ use super::{clock, console, listen_keys};
 
 /// With this much to write a turn ends.
 const BATCH_BYTES: usize = 1 << 20;
+/// Under load, fewer requests than these wait for those of the other connections that are ready.
+const OWN_BATCH_MIN: usize = 4;
 /// So many requests of one connection may always wait for their answers, however many others do.
 const UNANSWERED_EACH: usize = 8;
 /// What opening a connection costs (web-socket-api.md).
@@ -118,7 +120,7 @@ fn read(
     began: Instant,
 ) -> Result<Heard, Ended> {
     let mut desk = gateway.desk();
-    let mut heard = Heard::Some;
+    let (mut heard, mut requests) = (Heard::Some, 0);
     while heard == Heard::Some {
         if !session.write_on(&desk) {
             break;
@@ -128,7 +130,10 @@ fn read(
             break;
         }
         match codec.next_message() {
-            Ok(Some(Message::Text(text))) => session.run(&mut desk, text, life.came),
+            Ok(Some(Message::Text(text))) => {
+                requests += 1;
+                session.run(&mut desk, text, life.came);
+            }
             Ok(Some(Message::Pong(payload))) => {
                 if !life.pong(payload, began) {
                     return Err(Some(Close::WrongPong));
@@ -148,6 +153,11 @@ fn read(
         if began.elapsed() > TURN || session.outbox.waiting_bytes() > BATCH_BYTES {
             break;
         }
+    }
+    let is_under_load = session.conduct.record_requests(session.opened.connection, requests, began);
+    if is_under_load && heard == Heard::All && requests < OWN_BATCH_MIN {
+        gateway.leave_for_batch(desk);
+        return Ok(heard);
     }
     desk.link.deliver();
     // What is published already is answered in the same turn.

@@ -56,7 +56,16 @@ impl Gateway {
     /// The desk; what is done with it must be short and must not wait.
     #[inline]
     pub fn desk(&self) -> AtDesk<'_> {
-        AtDesk(self.desk.lock().unwrap_or_else(PoisonError::into_inner))
+        AtDesk { guard: self.desk.lock().unwrap_or_else(PoisonError::into_inner), delivers: true }
+    }
+
+    /// Releases the lock without delivering the commands that were sent under it. The task that reads the event
+    /// log delivers them, after all connections that are ready now have added theirs.
+    #[inline]
+    pub fn leave_for_batch(&self, mut desk: AtDesk<'_>) {
+        desk.delivers = false;
+        drop(desk);
+        self.alarm.ring();
     }
 
     /// What waits to be written to one connection.
@@ -82,28 +91,33 @@ impl Gateway {
 }
 
 /// Somebody works at the desk. The commands that he sends go on their way when he leaves, all at once.
-pub struct AtDesk<'a>(MutexGuard<'a, Desk>);
+pub struct AtDesk<'a> {
+    guard: MutexGuard<'a, Desk>,
+    delivers: bool,
+}
 
 impl Deref for AtDesk<'_> {
     type Target = Desk;
 
     #[inline]
     fn deref(&self) -> &Desk {
-        &self.0
+        &self.guard
     }
 }
 
 impl DerefMut for AtDesk<'_> {
     #[inline]
     fn deref_mut(&mut self) -> &mut Desk {
-        &mut self.0
+        &mut self.guard
     }
 }
 
 impl Drop for AtDesk<'_> {
     #[inline]
     fn drop(&mut self) {
-        self.0.link.deliver();
+        if self.delivers {
+            self.guard.link.deliver();
+        }
     }
 }
 

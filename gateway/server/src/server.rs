@@ -209,6 +209,8 @@ async fn pump(gateway: Arc<Gateway>) -> Broken {
     loop {
         let pumped = {
             let mut desk = gateway.desk();
+            // The commands that connections have left for one batch.
+            desk.link.deliver();
             desk.sweep();
             desk.pump().map(|has_folded| has_folded || desk.link.lingers())
         };

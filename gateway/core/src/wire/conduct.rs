@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use crate::error::ApiError;
 use crate::latency::{Latency, Measured};
+use crate::wire::load::LoadMeter;
 use crate::wire::outbox::Close;
 use crate::wire::pool::{Pool, Share};
 
@@ -33,6 +34,7 @@ const REST_BYTES: usize = 1024;
 #[derive(Debug)]
 pub struct Turns {
     one: Semaphore,
+    load: Mutex<LoadMeter>,
     pub unread: Arc<Pool>,
     pub visits: Arc<Visits>,
     pub latency: Arc<Latency>,
@@ -82,7 +84,13 @@ impl Turns {
     /// `latency` is told when answers are written.
     pub fn measured_by(latency: Arc<Latency>) -> Turns {
         let unread = Pool::new(UNREAD_BYTES_MAX, UNREAD_BYTES_EACH);
-        Turns { one: Semaphore::new(1), unread, visits: Arc::default(), latency }
+        Turns {
+            one: Semaphore::new(1),
+            load: Mutex::default(),
+            unread,
+            visits: Arc::default(),
+            latency,
+        }
     }
 }
 
@@ -198,6 +206,13 @@ impl Conduct {
     #[inline]
     pub fn is_long(&self, now: Instant) -> bool {
         self.state().busy_since.is_some_and(|since| now.duration_since(since) > TURN)
+    }
+
+    /// So many requests of this connection were run at once. Returns whether the gateway is under load.
+    #[inline]
+    pub fn record_requests(&self, connection: u64, requests: usize, now: Instant) -> bool {
+        let mut load = self.turns.load.lock().unwrap_or_else(PoisonError::into_inner);
+        load.record(connection, requests, now).is_some()
     }
 
     /// A new turn begins.

@@ -4,6 +4,7 @@
 pub mod conduct;
 pub mod http;
 pub mod listener;
+mod load;
 pub mod origin;
 pub mod outbox;
 pub mod pool;
