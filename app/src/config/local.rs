@@ -2,6 +2,7 @@
 
 mod forms;
 mod layers;
+mod setting;
 mod values;
 
 use std::time::Duration;
@@ -12,65 +13,11 @@ pub use forms::{
 };
 pub(crate) use layers::Layers;
 use node::Archive;
+pub use setting::Setting;
 use values::*;
 
 /// Belongs to the venue, and stands here for its name's sake.
 pub(crate) const IDEMPOTENCY_WINDOW: &str = "server.idempotency_window_s";
-
-/// One local setting: its key in the file and on the command line, and all that is said about it.
-pub struct Setting {
-    pub key: &'static str,
-    pub default: &'static str,
-    /// What it may be, with its unit.
-    pub allowed: &'static str,
-    pub about: &'static str,
-    put: fn(&mut Local, &str) -> Option<()>,
-}
-
-impl Setting {
-    /// `log.durability` → `OUTCRY_LOG_DURABILITY`.
-    pub fn variable(&self) -> String {
-        format!("OUTCRY_{}", self.key.replace('.', "_").to_uppercase())
-    }
-
-    fn section(&self) -> &'static str {
-        self.key.split('.').next().unwrap_or_default()
-    }
-
-    fn name(&self) -> &'static str {
-        self.key.split('.').next_back().unwrap_or_default()
-    }
-
-    /// Must nobody see what it is?
-    fn is_secret(&self, text: &str) -> bool {
-        match self.key {
-            // They may have a password in them.
-            "feed.proxy" | "fanout.url" | "report.url" => text.contains('@'),
-            "admin.token" | "admin.page_token" => !text.is_empty(),
-            _ => false,
-        }
-    }
-
-    /// As TOML, for `config show`.
-    fn shown(&self, text: &str) -> String {
-        let plain = matches!(text, "true" | "false")
-            || !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        match (self.key, plain) {
-            ("threads.cores", _) => format!("[{text}]"),
-            (
-                "server.origins" | "cluster.nodes" | "cluster.addresses" | "feed.sources"
-                | "feed.ws_urls" | "feed.rest_urls" | "fanout.topics",
-                _,
-            ) => {
-                let items: Vec<_> = items(text).map(gateway_core::exchange_info::quoted).collect();
-                format!("[{}]", items.join(", "))
-            }
-            _ if self.is_secret(text) => gateway_core::exchange_info::quoted("***"),
-            (_, true) => text.to_string(),
-            (_, false) => gateway_core::exchange_info::quoted(text),
-        }
-    }
-}
 
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
