@@ -149,6 +149,17 @@ pub const SETTINGS: &[Setting] = &[
         },
     },
     Setting {
+        key: "server.event_hold_us",
+        default: "1000",
+        allowed: "0 to 1000 microseconds; 0: off",
+        about: "Under load, a user data event on the WebSocket API waits at most this long, so that it \
+                shares a write with the next response. A lone client never waits.",
+        put: |local, text| {
+            local.gateway.event_hold = Duration::from_micros(whole(text, 0, 1_000)?);
+            Some(())
+        },
+    },
+    Setting {
         key: "server.ping_interval_ms",
         default: "20000",
         allowed: "10 to 3600000 milliseconds",

@@ -70,7 +70,7 @@ impl Listener {
                 let mut digits = itoa::Buffer::new();
                 let id = digits.format(*id).as_bytes();
                 let parts: [&[u8]; 5] = [b"{\"subscriptionId\":", id, b",\"event\":", event, b"}"];
-                self.outbox.push(&parts);
+                self.outbox.push_event(&parts);
             }
         }
     }

@@ -9,6 +9,7 @@ use tokio::sync::watch;
 use crate::desk::{Alarm, Desk, Host};
 use crate::options::Options;
 use crate::wire::conduct::Turns;
+use crate::wire::hold::HoldTimer;
 use crate::wire::outbox::{Outbox, UNSENT_BYTES_EACH, UNSENT_BYTES_MAX};
 use crate::wire::pool::Pool;
 
@@ -38,7 +39,7 @@ impl Gateway {
         stopping: watch::Receiver<bool>,
     ) -> Gateway {
         let options = desk.options.clone();
-        let turns = Turns::measured_by(Arc::clone(&desk.latency));
+        let turns = Turns::new(Arc::clone(&desk.latency), HoldTimer::new(options.event_hold));
         Gateway {
             desk: Mutex::new(desk),
             options,

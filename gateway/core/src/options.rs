@@ -46,6 +46,8 @@ pub struct Options {
     pub unanswered_max: usize,
     /// A socket on which nothing is read or written for so long is closed.
     pub idle_timeout: Duration,
+    /// Under load, a user data event waits at most this long for the next response; zero switches it off.
+    pub event_hold: Duration,
     pub ping_interval: Duration,
     pub pong_timeout: Duration,
     pub connection_age_max: Duration,
@@ -110,6 +112,7 @@ impl Default for Options {
             pending_max: 65_536,
             unanswered_max: 128,
             idle_timeout: Duration::from_secs(75),
+            event_hold: Duration::from_millis(1),
             ping_interval: Duration::from_secs(20),
             pong_timeout: Duration::from_secs(60),
             connection_age_max: Duration::from_secs(24 * 3600),

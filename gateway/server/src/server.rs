@@ -61,6 +61,12 @@ pub async fn serve(gateway: Arc<Gateway>, listener: TcpListener) -> Result<(), B
     if gateway.turns.latency.is_on() {
         tokio::spawn(count_latency(Arc::clone(&gateway)));
     }
+    let turns = Arc::clone(&gateway.turns);
+    tokio::spawn(async move {
+        if let Some(timer) = &turns.hold {
+            timer.run().await;
+        }
+    });
     let app = routes(Arc::clone(&gateway));
     let port = Port::new(listener, &gateway.options, &gateway.turns);
     let (stopping, leavers) = (gateway.stopping.clone(), port.leavers());

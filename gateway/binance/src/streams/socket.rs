@@ -234,11 +234,11 @@ mod tests {
         client_frame(first, payload, [7, 0, 200, 1])
     }
 
-    fn outbox() -> Outbox {
-        Outbox::new(OutboxLimits { messages_max: 4, bytes_max: 1_000 })
+    fn outbox() -> Arc<Outbox> {
+        Arc::new(Outbox::new(OutboxLimits { messages_max: 4, bytes_max: 1_000 }))
     }
 
-    async fn run(options: &Options, outbox: &Outbox, peer: &mut Peer) -> Ended {
+    async fn run(options: &Options, outbox: &Arc<Outbox>, peer: &mut Peer) -> Ended {
         let mut socket = Socket::new(peer, Codec::new(options.request_bytes_max, 2_048));
         let mut listener =
             Listener::new(options, outbox, |text: &str| outbox.push(&[text.as_bytes()]));

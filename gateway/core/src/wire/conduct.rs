@@ -10,8 +10,9 @@ use tokio::time::Instant;
 
 use crate::error::ApiError;
 use crate::latency::{Latency, Measured};
+use crate::wire::hold::HoldTimer;
 use crate::wire::load::LoadMeter;
-use crate::wire::outbox::Close;
+use crate::wire::outbox::{Close, Outbox};
 use crate::wire::pool::{Pool, Share};
 
 /// So long a connection works at a time. One request may take longer.
@@ -35,6 +36,8 @@ const REST_BYTES: usize = 1024;
 pub struct Turns {
     one: Semaphore,
     load: Mutex<LoadMeter>,
+    /// None: no event is held.
+    pub hold: Option<HoldTimer>,
     pub unread: Arc<Pool>,
     pub visits: Arc<Visits>,
     pub latency: Arc<Latency>,
@@ -76,17 +79,18 @@ impl Drop for Visit {
 
 impl Default for Turns {
     fn default() -> Turns {
-        Turns::measured_by(Arc::default())
+        Turns::new(Arc::default(), None)
     }
 }
 
 impl Turns {
     /// `latency` is told when answers are written.
-    pub fn measured_by(latency: Arc<Latency>) -> Turns {
+    pub fn new(latency: Arc<Latency>, hold: Option<HoldTimer>) -> Turns {
         let unread = Pool::new(UNREAD_BYTES_MAX, UNREAD_BYTES_EACH);
         Turns {
             one: Semaphore::new(1),
             load: Mutex::default(),
+            hold,
             unread,
             visits: Arc::default(),
             latency,
@@ -139,6 +143,8 @@ struct State {
     vain_since: Instant,
     /// Of the request whose answer is being written.
     measured: Option<Measured>,
+    /// It sent a request under load, which lasts until then. So another response is likely to follow soon.
+    may_hold_until: Option<Instant>,
 }
 
 /// One connection's conduct.
@@ -163,7 +169,14 @@ impl Conduct {
 
     fn at(stage: Stage, turns: &Arc<Turns>, whole_after: Duration) -> Conduct {
         let (vain, vain_since) = (0, Instant::now());
-        let state = State { stage, busy_since: None, vain, vain_since, measured: None };
+        let state = State {
+            stage,
+            busy_since: None,
+            vain,
+            vain_since,
+            measured: None,
+            may_hold_until: None,
+        };
         Conduct {
             unread: turns.unread.share(),
             turns: Arc::clone(turns),
@@ -212,7 +225,17 @@ impl Conduct {
     #[inline]
     pub fn record_requests(&self, connection: u64, requests: usize, now: Instant) -> bool {
         let mut load = self.turns.load.lock().unwrap_or_else(PoisonError::into_inner);
-        load.record(connection, requests, now).is_some()
+        let load_ends = load.record(connection, requests, now);
+        self.state().may_hold_until = load_ends;
+        load_ends.is_some()
+    }
+
+    /// True: the events in the outbox wait for the next response, so there is nothing to write now.
+    #[inline]
+    pub(super) fn hold(&self, outbox: &Arc<Outbox>, now: Instant) -> bool {
+        let Some(timer) = &self.turns.hold else { return false };
+        let may_hold = self.state().may_hold_until.is_some_and(|until| now < until);
+        may_hold && timer.hold(outbox, now)
     }
 
     /// A new turn begins.

@@ -2,6 +2,7 @@
 //! written. Knows no request and no order.
 
 pub mod conduct;
+pub mod hold;
 pub mod http;
 pub mod listener;
 mod load;

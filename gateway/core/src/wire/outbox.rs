@@ -6,6 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 
+use tokio::time::Instant;
+
 use crate::latency::{Latency, Measured};
 use crate::options::OutboxLimits;
 use crate::wire::pool::{Pool, Share};
@@ -68,6 +70,17 @@ pub const UNSENT_BYTES_EACH: usize = 64 * 1024;
 /// What a message that others get, too, takes of one connection.
 pub const SHARED_BYTES: usize = 64;
 
+/// More than this fills a write by itself, and is not held for a response.
+const HELD_BYTES_MAX: usize = 32 * 1024;
+
+/// The result of [`Outbox::hold`].
+pub(super) enum Hold {
+    Began,
+    Continued,
+    /// Nothing waits, or something that must be written now.
+    Refused,
+}
+
 #[derive(Debug, Default)]
 struct Queue {
     /// Messages for this connection alone, as frames; how many there are.
@@ -86,6 +99,10 @@ struct Queue {
     /// Requests whose way ends when the message of this number is written.
     measured: Vec<(u64, Measured)>,
     close: Option<Close>,
+    /// Something waits that may not be held.
+    is_urgent: bool,
+    /// The events that wait are held until then, unless something urgent comes.
+    held_until: Option<Instant>,
     /// Whoever waits for something to write.
     waker: Option<Waker>,
 }
@@ -112,6 +129,12 @@ impl Queue {
     #[inline]
     fn is_empty(&self) -> bool {
         self.frames.is_empty() && self.shared.is_empty()
+    }
+
+    /// Should the connection write, or close?
+    #[inline]
+    fn is_ready(&self) -> bool {
+        self.close.is_some() || !self.is_empty() && (self.is_urgent || self.held_until.is_none())
     }
 
     #[inline]
@@ -186,7 +209,7 @@ impl Unanswered {
     /// `measured`: the request's way, which ends when the answer is written.
     #[inline]
     pub fn answer(self, message: &[u8], measured: Option<Measured>) {
-        self.0.push_measured(&[message], measured);
+        self.0.push_own(&[message], measured, true);
     }
 }
 
@@ -216,11 +239,17 @@ impl Outbox {
     /// A message for this connection alone, made of these parts.
     #[inline]
     pub fn push(&self, parts: &[&[u8]]) {
-        self.push_measured(parts, None);
+        self.push_own(parts, None, true);
     }
 
-    fn push_measured(&self, parts: &[&[u8]], measured: Option<Measured>) {
-        self.add(|queue| {
+    /// The same for a message that responds to no request. Under load it may be [held](super::hold).
+    #[inline]
+    pub fn push_event(&self, parts: &[&[u8]]) {
+        self.push_own(parts, None, false);
+    }
+
+    fn push_own(&self, parts: &[&[u8]], measured: Option<Measured>, is_urgent: bool) {
+        self.add(is_urgent, |queue| {
             match queue.shared.is_empty() {
                 true => {
                     push_text(&mut queue.frames, parts);
@@ -244,10 +273,10 @@ impl Outbox {
     /// A message that others get, too.
     #[inline]
     pub fn push_shared(&self, message: &Arc<str>) {
-        self.add(|queue| queue.push_shared(Arc::clone(message), SHARED_BYTES));
+        self.add(true, |queue| queue.push_shared(Arc::clone(message), SHARED_BYTES));
     }
 
-    fn add(&self, push: impl FnOnce(&mut Queue)) {
+    fn add(&self, is_urgent: bool, push: impl FnOnce(&mut Queue)) {
         let mut queue = self.lock();
         if queue.close.is_some() {
             return;
@@ -259,6 +288,33 @@ impl Outbox {
             queue.close = Some(Close::TooSlow);
             let _ = self.share.set(queue.own_bytes());
         }
+        queue.is_urgent |= is_urgent || queue.bytes() > HELD_BYTES_MAX;
+        if queue.is_ready() {
+            wake(queue);
+        }
+    }
+
+    /// Keeps [`Outbox::ready`] from completing for the events that wait, until something urgent comes or
+    /// [`Outbox::end_hold`] is called.
+    pub(super) fn hold(&self, deadline: Instant) -> Hold {
+        let mut queue = self.lock();
+        if queue.is_urgent || queue.is_empty() || queue.close.is_some() {
+            return Hold::Refused;
+        }
+        if queue.held_until.is_some() {
+            return Hold::Continued;
+        }
+        queue.held_until = Some(deadline);
+        Hold::Began
+    }
+
+    pub(super) fn is_held_until(&self, deadline: Instant) -> bool {
+        self.lock().held_until == Some(deadline)
+    }
+
+    pub(super) fn end_hold(&self) {
+        let mut queue = self.lock();
+        queue.is_urgent = true;
         wake(queue);
     }
 
@@ -276,6 +332,7 @@ impl Outbox {
         }
         queue.taken += std::mem::take(&mut queue.frames_count) as u64;
         queue.take_shared(into);
+        (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
         let _ = self.share.set(queue.own_bytes());
         queue.close
     }
@@ -324,9 +381,9 @@ impl Outbox {
         (frames, shared, queue.close)
     }
 
-    /// Completes when something waits, or the connection is to be closed.
+    /// Completes when something waits that is not held, or the connection is to be closed.
     pub async fn ready(&self) {
-        self.until(|queue| !queue.is_empty() || queue.close.is_some()).await;
+        self.until(Queue::is_ready).await;
     }
 
     /// Completes when the connection is to be closed.

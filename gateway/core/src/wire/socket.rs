@@ -2,6 +2,7 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -40,7 +41,7 @@ pub enum Heard {
 /// that the connection is over.
 pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
     socket: &mut Socket<S>,
-    outbox: &Outbox,
+    outbox: &Arc<Outbox>,
     options: &Options,
     conduct: &Conduct,
     mut read: impl FnMut(&mut Codec, &mut Life, Instant) -> Result<Heard, Ended>,
@@ -96,15 +97,17 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
         if life.next() < alarm.deadline() || now >= alarm.deadline() {
             alarm.as_mut().reset(life.next());
         }
-        let close = outbox.take(&mut socket.codec.out);
-        if close.is_some() {
-            return close;
-        }
-        if !write(socket, outbox, life.patience()).await {
-            return None;
-        }
-        if conduct.latency().is_on() && socket.codec.out.is_empty() {
-            outbox.written(conduct.latency());
+        if !socket.codec.out.is_empty() || !conduct.hold(outbox, now) {
+            let close = outbox.take(&mut socket.codec.out);
+            if close.is_some() {
+                return close;
+            }
+            if !write(socket, outbox, life.patience()).await {
+                return None;
+            }
+            if conduct.latency().is_on() && socket.codec.out.is_empty() {
+                outbox.written(conduct.latency());
+            }
         }
         // Others have their turn, however much this one sends.
         match heard {
