@@ -85,19 +85,45 @@ impl Server {
 
     /// The same with settings of its own, `KEY=VALUE`.
     pub(crate) fn start_with(command: &str, durability: &str, settings: &[&str]) -> Result<Server> {
+        Server::launch(None, command, durability, settings)
+    }
+
+    /// The same, of another build of `outcry` if one is named.
+    pub(crate) fn launch(
+        program: Option<&Path>,
+        command: &str,
+        durability: &str,
+        settings: &[&str],
+    ) -> Result<Server> {
         let folders = Folders::new(None)?;
         let (folder, runtime) = (folders.data.path(), folders.shared_memory.path());
         let place = format!("[data]\nruntime_directory = {runtime:?}\n");
         fs::write(folder.join("bench.toml"), place + &configuration())?;
         let ready = folder.join("ready");
-        let child = Command::new(std::env::current_exe()?)
-            .args([command, "--durability", durability])
-            .arg("--folder")
-            .arg(folder)
+        let mut start =
+            Command::new(program.map_or_else(std::env::current_exe, |it| Ok(it.into()))?);
+        match program {
+            None => start.args([command, "--durability", durability]).arg("--folder").arg(folder),
+            Some(_) => {
+                start.args([command, "--listen", "127.0.0.1:0", "--seed", "1"]);
+                start
+                    .arg("--config")
+                    .arg(folder.join("bench.toml"))
+                    .arg("--data")
+                    .arg(folder.join("data"));
+                start
+                    .arg("--ready-file")
+                    .arg(&ready)
+                    .arg("--set")
+                    .arg(format!("log.durability={durability}"))
+            }
+        };
+        let child = start
             .args(settings.iter().flat_map(|setting| ["--set", setting]))
             .stdout(Stdio::null())
             .stderr(Stdio::null())
-            .spawn()?;
+            .spawn()
+            .map_err(|error| format!("cannot start {program:?}: {error}"))?;
         let mut server = Server { child, _folders: folders, venue: Venue::new("", "", TOKEN) };
         let began = Instant::now();
         let address = loop {
@@ -126,6 +152,21 @@ impl Server {
         let ticks: u64 =
             fields.split_whitespace().skip(11).take(2).flat_map(str::parse::<u64>).sum();
         Duration::from_millis(ticks * 10)
+    }
+
+    /// CPU time so far of the threads with this name, or of all that still run.
+    pub(crate) fn cpu_of_threads(&self, name: Option<&str>) -> Result<Duration> {
+        let mut sum = Duration::ZERO;
+        for thread in fs::read_dir(format!("/proc/{}/task", self.child.id()))? {
+            let thread = thread?.path();
+            // A thread may end at any moment.
+            let read = |file: &str| fs::read_to_string(thread.join(file)).unwrap_or_default();
+            if name.is_none_or(|name| read("comm").trim_end() == name) {
+                let ran_ns = read("schedstat").split(' ').next().and_then(|it| it.parse().ok());
+                sum += Duration::from_nanos(ran_ns.unwrap_or(0));
+            }
+        }
+        Ok(sum)
     }
 
     pub(crate) fn ws(&self) -> &str {

@@ -5,6 +5,7 @@
 
 pub mod book;
 pub mod cluster_bench;
+pub mod comparison;
 pub mod contest;
 pub mod engine_bench;
 pub mod feed_bench;

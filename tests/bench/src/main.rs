@@ -7,8 +7,8 @@ use std::process::ExitCode;
 use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
-    Result, cluster_bench, engine_bench, feed_bench, measuring_bench, mirror_bench, pipeline_bench,
-    report_bench, restart_bench, site,
+    Result, cluster_bench, comparison, engine_bench, feed_bench, measuring_bench, mirror_bench,
+    pipeline_bench, report_bench, restart_bench, site,
 };
 use clap::{Parser, ValueEnum};
 use node::Waiting;
@@ -50,7 +50,7 @@ enum Arguments {
         /// Only these parts
         #[arg(long = "part", value_enum, default_values_t = Part::value_variants().to_vec())]
         parts: Vec<Part>,
-        /// Rounds of the latency part
+        /// Rounds of the latency part, or of a comparison
         #[arg(long, default_value_t = 5)]
         rounds: usize,
         /// Orders of one round
@@ -64,6 +64,8 @@ enum Arguments {
         seconds: u64,
         #[arg(long, default_value_t = 1_000)]
         subscribers: usize,
+        #[command(flatten)]
+        comparison: comparison::Arguments,
     },
     /// What it costs to measure latency
     Measuring(measuring_bench::Arguments),
@@ -182,7 +184,10 @@ fn run(arguments: Arguments) -> Result<()> {
             };
             pipeline_bench::run(&options, tell)
         }
-        Arguments::Gateway { parts, rounds, orders, rates, seconds, subscribers } => {
+        Arguments::Gateway { rounds, comparison, .. } if comparison.against.is_some() => {
+            comparison::run(&comparison, rounds, tell)
+        }
+        Arguments::Gateway { parts, rounds, orders, rates, seconds, subscribers, .. } => {
             let options =
                 gateway_bench::Options { parts, rounds, orders, rates, seconds, subscribers };
             gateway_bench::run(&options, tell)

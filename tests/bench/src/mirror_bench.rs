@@ -61,6 +61,18 @@ pub fn run(arguments: &Arguments, tell: &mut dyn FnMut(&str)) -> Result<()> {
     delays(arguments, &played, tell)
 }
 
+/// Messages a second of the default recording at full speed, in one run of this build of `outcry`.
+pub(crate) fn full_speed(program: Option<PathBuf>) -> Result<u64> {
+    let file = test_support::recordings_folder().join(RECORDING);
+    let played = ["--market", file.to_str().ok_or("the name is no text")?, "--lockstep"];
+    let arguments = Arguments { recording: None, rounds: 1, seconds: 1, set: Vec::new(), program };
+    let (exchange, began) = (Exchange::start(&arguments, &played)?, Instant::now());
+    let messages = exchange.run_for(DAY_MS, "max")?;
+    let took_us = began.elapsed().as_micros() as u64;
+    exchange.fidelity()?;
+    Ok(messages * 1_000_000 / took_us.max(1))
+}
+
 /// Of the recording itself, and of a second exchange that mirrors the first over a WebSocket.
 fn delays(arguments: &Arguments, played: &[&str], tell: &mut dyn FnMut(&str)) -> Result<()> {
     tell(&row("receipt to book at 1x, us", ["p50", "p90", "p99"]));
