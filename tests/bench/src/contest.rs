@@ -11,7 +11,7 @@ use workload::{
 
 use crate::book::Book;
 use crate::figures::{Figures, grouped};
-use crate::machine::{Load, is_crowded};
+use crate::machine::Load;
 use crate::path::{self, OneThread};
 use crate::pipeline_bench::name as name_of;
 use crate::workload::{FULL_SIZE, Mix, Workload};
@@ -153,7 +153,7 @@ impl Contest<'_> {
         }
         tell(&format!("  {expected}: all but those marked, in all rounds"));
         tell(&standing.goals(self.mix));
-        let verdict = self.verdict(standing.naive, of_others);
+        let verdict = verdict(&rows, of_others);
         tell(&format!("  {verdict}"));
         Ok(json::object(&[
             ("mix", json::text(self.mix.name())),
@@ -233,6 +233,9 @@ impl Contest<'_> {
         if contestant.once {
             line += "  (one round)";
         }
+        if let Some(spread) = figures.spread() {
+            line += &format!("  (spread {:.0} %)", spread * 100.0);
+        }
         if *outcome != expected {
             line += &format!("  (other trades: {outcome})");
         }
@@ -257,22 +260,19 @@ impl Contest<'_> {
         };
         self.contestants.iter().zip(rows).map(row).collect()
     }
+}
 
-    /// Can the times be trusted?
-    fn verdict(&self, naive: f64, of_others: Option<f64>) -> String {
-        let share =
-            of_others.map_or("an unknown part".to_owned(), |it| format!("{:.0} %", it * 100.0));
-        let mut why = format!("others took {share} of the CPU");
-        let least = self.mix.naive_per_second_min();
-        let is_slow = self.operations == FULL_SIZE && naive < least;
-        if is_slow {
-            why += &format!(", the naive book stayed below {}/s", grouped(least as u64));
-        }
-        match is_slow || is_crowded(of_others) {
-            true => format!("VOID, the machine was too busy to trust these times: {why}"),
-            false => format!("the machine was ours: {why}"),
-        }
-    }
+/// The evidence of how far the times can be trusted.
+fn verdict(rows: &[Row], of_others: Option<f64>) -> String {
+    let percent = |share: f64| format!("{:.0} %", share * 100.0);
+    let widest = rows.iter().filter_map(|row| row.figures.spread()).reduce(f64::max);
+    let rounds = widest.map_or("one round shows no spread".to_owned(), |it| {
+        format!("the rounds of one contestant are up to {} of their median apart", percent(it))
+    });
+    format!(
+        "{rounds}; others took {} of the CPU",
+        of_others.map_or("an unknown part".to_owned(), percent)
+    )
 }
 
 /// Operations a second of those that others are compared with; 0 where there is none.
@@ -338,19 +338,12 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_machine_makes_a_run_void() {
-        let contest =
-            Contest { mix: Mix::A, operations: FULL_SIZE, rounds: 1, counted: 0, contestants: &[] };
-        for (naive, of_others, is_void) in [
-            (8e6, Some(0.01), false),
-            (8e6, None, false),
-            (8e6, Some(0.5), true),
-            (6e6, Some(0.01), true),
-        ] {
-            let verdict = contest.verdict(naive, of_others);
-            assert_eq!(verdict.starts_with("VOID"), is_void, "{verdict}");
-        }
-        let short = Contest { operations: 1_000, ..contest };
-        assert!(!short.verdict(1e6, Some(0.0)).starts_with("VOID"));
+    fn the_verdict_reports_the_spread_of_the_rounds() {
+        let mut row = Row::default();
+        row.figures.add_rate(100.0);
+        assert!(verdict(&[row.clone()], None).starts_with("one round"));
+        [90.0, 115.0].into_iter().for_each(|rate| row.figures.add_rate(rate));
+        let text = verdict(&[row], Some(0.5));
+        assert!(text.contains("up to 25 % of") && text.contains("others took 50 %"), "{text}");
     }
 }

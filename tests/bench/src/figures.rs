@@ -44,6 +44,13 @@ impl Figures {
         sorted.get(sorted.len() / 2).copied().unwrap_or(0.0)
     }
 
+    /// The fastest round less the slowest, as a share of the median. None without two rounds.
+    pub fn spread(&self) -> Option<f64> {
+        let rounds = || self.per_second.iter().copied();
+        let range = rounds().reduce(f64::max)? - rounds().reduce(f64::min)?;
+        (self.per_second.len() > 1).then(|| range / self.per_second())
+    }
+
     /// All rounds.
     pub fn as_json(&self) -> Vec<(&'static str, String)> {
         let [p50, p99, p999, p9999] = self.quantiles.each_ref().map(json::list);

@@ -53,9 +53,6 @@ pub fn facts() -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Above this share of all cores, others make figures worthless.
-const OTHERS_MAX: f64 = 0.1;
-
 /// CPU time of the whole machine and of this process, from one moment on.
 pub struct Load {
     machine: Option<Ticks>,
@@ -73,11 +70,6 @@ impl Load {
         let ours = (ours.user_us + ours.system_us) / US_PER_TICK;
         Some(others(self.machine?, Ticks::now()?, ours))
     }
-}
-
-/// Was the machine too busy to trust what was measured?
-pub fn is_crowded(of_others: Option<f64>) -> bool {
-    of_others.is_some_and(|share| share > OTHERS_MAX)
 }
 
 /// 100 a second, as `/proc/self/stat` has them.
@@ -121,7 +113,6 @@ mod tests {
         assert_eq!((before, after), (Ticks { busy: 10, idle: 100 }, Ticks { busy: 70, idle: 145 }));
         let share = others(before, after, 39);
         assert_eq!(share, 0.2);
-        assert!(is_crowded(Some(share)) && !is_crowded(Some(0.05)) && !is_crowded(None));
         assert_eq!(Ticks::parse("intr 5"), None);
     }
 }

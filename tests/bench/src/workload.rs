@@ -51,15 +51,6 @@ impl Mix {
             Mix::C => 1.5,
         }
     }
-
-    /// What a machine that is not busy with other things gives the naive book.
-    pub fn naive_per_second_min(self) -> f64 {
-        match self {
-            Mix::A => 7e6,
-            Mix::B => 10e6,
-            Mix::C => 3e6,
-        }
-    }
 }
 
 /// A prefill, and the operations that count.
