@@ -160,8 +160,8 @@ impl Queue {
     }
 
     /// Copies shared messages until the piece is full; the last may be cut.
-    fn take_shared(&mut self, into: &mut Vec<u8>) {
-        while into.len() < PIECE_BYTES
+    fn take_shared(&mut self, into: &mut Vec<u8>, piece_bytes: usize) {
+        while into.len() < piece_bytes
             && let Some(Waiting { text: message, own }) = self.shared.front()
         {
             if self.begun == 0 {
@@ -169,7 +169,7 @@ impl Queue {
             }
             let rest = message.as_bytes().get(self.begun..).unwrap_or_default();
             // At least a byte, so that it counts as begun.
-            let room = PIECE_BYTES.saturating_sub(into.len()).max(1);
+            let room = piece_bytes.saturating_sub(into.len()).max(1);
             let part = rest.get(..room).unwrap_or(rest);
             into.extend_from_slice(part);
             self.begun += part.len();
@@ -331,10 +331,20 @@ impl Outbox {
             false => into.append(&mut queue.frames),
         }
         queue.taken += std::mem::take(&mut queue.frames_count) as u64;
-        queue.take_shared(into);
+        queue.take_shared(into, PIECE_BYTES);
         (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
         let _ = self.share.set(queue.own_bytes());
         queue.close
+    }
+
+    /// Takes the rest of a message of which only a part was taken. No other frame may come before it.
+    pub(super) fn take_rest_of_message(&self, into: &mut Vec<u8>) {
+        let mut queue = self.lock();
+        let begun = queue.shared.front().filter(|_| queue.begun > 0);
+        if let Some(rest) = begun.map(|message| message.text.len() - queue.begun) {
+            queue.take_shared(into, into.len() + rest);
+            let _ = self.share.set(queue.own_bytes());
+        }
     }
 
     /// What was taken has been written: so end the ways of requests that it answers.

@@ -76,23 +76,24 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
         if has_come {
             life.came = now;
         }
-        if now >= life.next() {
-            match life.look(now) {
-                Ok(ping) => {
-                    ping.iter().for_each(|it| push_ping(&mut socket.codec.out, it.as_bytes()))
+        let mut read_on = || {
+            if now >= life.next() {
+                let ping = life.look(now).map_err(Some)?;
+                ping.iter().for_each(|it| push_ping(&mut socket.codec.out, it.as_bytes()));
+            }
+            if heard == Heard::Some {
+                heard = read(&mut socket.codec, &mut life, now)?;
+                if !conduct.holds(socket.codec.unread()) {
+                    return Err(Some(Close::NoRoom));
                 }
-                Err(close) => return Some(close),
+                life.left(&socket.codec, heard, now);
             }
-        }
-        if heard == Heard::Some {
-            heard = match read(&mut socket.codec, &mut life, now) {
-                Ok(heard) => heard,
-                Err(ended) => return ended,
-            };
-            if !conduct.holds(socket.codec.unread()) {
-                return Some(Close::NoRoom);
-            }
-            life.left(&socket.codec, heard, now);
+            Ok(())
+        };
+        let outcome = read_on();
+        put_in_order(&mut socket.codec.out, outbox);
+        if let Err(ended) = outcome {
+            return ended;
         }
         if life.next() < alarm.deadline() || now >= alarm.deadline() {
             alarm.as_mut().reset(life.next());
@@ -105,7 +106,11 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
             if !write(socket, outbox, life.patience()).await {
                 return None;
             }
-            if conduct.latency().is_on() && socket.codec.out.is_empty() {
+            if !socket.codec.out.is_empty() {
+                // The outbox was closed during the write.
+                return outbox.take(&mut socket.codec.out);
+            }
+            if conduct.latency().is_on() {
                 outbox.written(conduct.latency());
             }
         }
@@ -114,6 +119,16 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
             Heard::Some => conduct.pause().await,
             Heard::All | Heard::Enough => conduct.give_way().await,
         }
+    }
+}
+
+/// `out` has the pings and pongs of this turn. They must not land inside a message that is partly written.
+#[inline]
+fn put_in_order(out: &mut Vec<u8>, outbox: &Outbox) {
+    if !out.is_empty() {
+        let control_frames = std::mem::take(out);
+        outbox.take_rest_of_message(out);
+        out.extend(control_frames);
     }
 }
 
@@ -300,7 +315,43 @@ impl Pulse {
 mod tests {
     use std::cell::RefCell;
 
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
+
     use super::*;
+    use crate::testing::wire::{client_frame, conduct, frames_of};
+    use crate::wire::websocket::codec::opcode;
+
+    #[tokio::test]
+    async fn a_pong_never_lands_inside_a_long_message() {
+        let (options, long) = (Options::default(), Arc::from("x".repeat(200_000)));
+        let outbox = Arc::new(Outbox::new(options.outbox));
+        outbox.push_shared(&long);
+        let (ours, mut theirs) = duplex(1_024);
+        let server = async {
+            let mut socket = Socket::new(ours, Codec::new(1_024, 1_024));
+            let read = |codec: &mut Codec, _: &mut Life, _| {
+                while codec.next_message().unwrap().is_some() {}
+                Ok(Heard::All)
+            };
+            converse(&mut socket, &outbox, &options, &conduct(), read).await
+        };
+        let client = async {
+            // The message with its header, and an empty pong.
+            let mut bytes = vec![0; 10 + long.len() + 2];
+            theirs.read_exact(&mut bytes[..10]).await.unwrap();
+            theirs.write_all(&client_frame(0x80 | opcode::PING, b"", [1; 4])).await.unwrap();
+            theirs.read_exact(&mut bytes[10..]).await.unwrap();
+            bytes
+        };
+        let bytes = tokio::select! {
+            ended = server => panic!("{ended:?}"),
+            bytes = client => bytes,
+        };
+        assert!(
+            frames_of(&bytes)
+                == [(opcode::TEXT, long.as_bytes().to_vec()), (opcode::PONG, Vec::new())]
+        );
+    }
 
     #[test]
     fn only_the_payload_of_a_ping_is_its_pong() {

@@ -21,8 +21,8 @@ pub(crate) mod opcode {
     pub(crate) const TEXT: u8 = 1;
     pub(super) const BINARY: u8 = 2;
     pub(super) const CLOSE: u8 = 8;
-    pub(super) const PING: u8 = 9;
-    pub(super) const PONG: u8 = 10;
+    pub(crate) const PING: u8 = 9;
+    pub(crate) const PONG: u8 = 10;
 }
 
 /// What a client sent.
