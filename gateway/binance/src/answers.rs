@@ -4,6 +4,7 @@
 mod tests;
 
 use gateway_core::error::ApiError;
+use gateway_core::facts::FillFacts;
 use gateway_core::json::{Json, TimeUnit};
 use protocol::event::{OrderClosed, OrderFilled};
 use protocol::instrument::Symbol;
@@ -102,12 +103,9 @@ impl Facts<'_> {
     }
 
     fn new_order(&self, json: &mut Json, order: &Order, response: ResponseKind) {
-        let fills: Vec<OrderFilled> = match response {
-            ResponseKind::Full => self.fills(order.id).copied().collect(),
-            _ => Vec::new(),
-        };
+        let fills = self.shown_fills(order, response);
         let symbol = self.inline_symbol(order.instrument);
-        executions::new_order(json, symbol, order, response, &fills, self.market);
+        executions::new_order(json, symbol, order, response, &fills);
         if response == ResponseKind::Full {
             self.prevented(json, order);
         }
@@ -128,6 +126,16 @@ impl Facts<'_> {
                 }
             });
         }))
+    }
+
+    /// The fills that a response of this kind lists.
+    fn shown_fills(&self, order: &Order, response: ResponseKind) -> Vec<FillFacts> {
+        match response {
+            ResponseKind::Full => {
+                self.fills(order.id).map(|it| FillFacts::of(it, self.market)).collect()
+            }
+            ResponseKind::Ack | ResponseKind::Result => Vec::new(),
+        }
     }
 
     fn fills(&self, order: OrderId) -> impl Iterator<Item = &OrderFilled> {

@@ -5,16 +5,16 @@ mod lists;
 
 pub(crate) use lists::{ListStatus, amended_list, list_status, order_list};
 
+use gateway_core::facts::{BalanceFacts, FillFacts};
 use gateway_core::json::Json;
-use marketdata::{Instrument, Market};
 use protocol::command::ClientOrderId;
-use protocol::event::{MatchPrevented, OrderFilled};
-use protocol::instrument::{AssetName, Symbol};
+use protocol::event::MatchPrevented;
+use protocol::instrument::Symbol;
 use protocol::{
     Amount, CloseReason, ExecutionId, OrderListId, RejectReason, Stamp, StpMode, notional,
 };
 
-use accounts::{Account, Fill, Order};
+use accounts::{Fill, Order};
 
 /// The list that an order is of; -1 for none.
 #[inline(always)]
@@ -72,8 +72,7 @@ pub(crate) fn new_order(
     symbol: &Symbol,
     order: &Order,
     kind: ResponseKind,
-    fills: &[OrderFilled],
-    market: &Market,
+    fills: &[FillFacts],
 ) {
     json.inline_field("symbol", symbol);
     json.number_field("orderId", order.id.0);
@@ -89,13 +88,12 @@ pub(crate) fn new_order(
     conditional(json, order);
     if kind == ResponseKind::Full {
         json.array_field("fills", |json| {
-            for fill in fills {
+            for FillFacts { fill, commission_asset } in fills {
                 json.object(|json| {
                     json.decimal_field("price", fill.price);
                     json.decimal_field("qty", fill.quantity);
                     json.decimal_field("commission", fill.commission);
-                    let asset = market.asset(fill.commission_asset);
-                    json.inline_field("commissionAsset", asset.unwrap_or(&AssetName::EMPTY));
+                    json.inline_field("commissionAsset", commission_asset);
                     json.number_field("tradeId", fill.trade.0);
                 });
             }
@@ -278,7 +276,7 @@ pub(crate) struct Execution<'a> {
     pub client_order_id: &'a ClientOrderId,
     /// `C`: the order's own id where `c` is another's.
     pub original_client_order_id: &'a ClientOrderId,
-    pub fill: Option<&'a OrderFilled>,
+    pub fill: Option<&'a FillFacts>,
     pub prevention: Option<&'a MatchPrevented>,
     pub stamp: Stamp,
 }
@@ -288,23 +286,19 @@ impl Execution<'_> {
     /// (market_orders_faq.md).
     fn is_taker(&self) -> bool {
         let id = self.order.id;
-        self.fill.is_some_and(|fill| !fill.is_maker)
+        self.fill.is_some_and(|it| !it.fill.is_maker)
             || self.prevention.is_some_and(|prevention| prevention.taker_order == id)
     }
 }
 
 /// `executionReport`.
-pub(crate) fn execution(
-    json: &mut Json,
-    report: &Execution<'_>,
-    instrument: &Instrument,
-    market: &Market,
-) {
-    let Execution { order, fill, stamp, .. } = *report;
+pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol) {
+    let Execution { order, stamp, .. } = *report;
+    let fill = report.fill.map(|it| &it.fill);
     let reject_reason = if report.kind == "REJECTED" { reject_reason(order) } else { "NONE" };
     json.word_field("e", "executionReport");
     json.time_field("E", stamp);
-    json.inline_field("s", &instrument.definition.symbol);
+    json.inline_field("s", symbol);
     json.inline_field("c", report.client_order_id);
     json.term_field("S", order.side);
     json.term_field("o", order.kind);
@@ -322,11 +316,10 @@ pub(crate) fn execution(
     json.decimal_field("l", fill.map_or(protocol::Quantity::ZERO, |fill| fill.quantity));
     json.decimal_field("z", order.executed);
     json.decimal_field("L", fill.map_or(protocol::Price::ZERO, |fill| fill.price));
-    match fill {
-        Some(fill) => {
+    match report.fill {
+        Some(FillFacts { fill, commission_asset }) => {
             json.decimal_field("n", fill.commission);
-            let asset = market.asset(fill.commission_asset);
-            json.inline_field("N", asset.unwrap_or(&AssetName::EMPTY));
+            json.inline_field("N", commission_asset);
         }
         None => {
             json.word_field("n", "0");
@@ -368,19 +361,14 @@ pub(crate) fn execution(
         json.number_field("J", order.strategy_type);
     }
     if let Some(prevention) = report.prevention {
-        prevented_fields(json, order, prevention, instrument);
+        prevented_fields(json, order, prevention, symbol);
     }
     if let Some(reason) = expiry_reason(order) {
         json.text_field("eR", reason);
     }
 }
 
-fn prevented_fields(
-    json: &mut Json,
-    order: &Order,
-    prevention: &MatchPrevented,
-    instrument: &Instrument,
-) {
+fn prevented_fields(json: &mut Json, order: &Order, prevention: &MatchPrevented, symbol: &Symbol) {
     let is_maker = prevention.maker_order == order.id;
     let (last, counter) = match is_maker {
         true => (prevention.maker_prevented, prevention.taker_order),
@@ -390,7 +378,7 @@ fn prevented_fields(
     json.decimal_field("B", last);
     json.number_field("u", group_of(prevention));
     json.number_field("U", counter.0);
-    json.inline_field("Cs", &instrument.definition.symbol);
+    json.inline_field("Cs", symbol);
     json.decimal_field("pl", last);
     json.decimal_field("pL", prevention.price);
     json.decimal_field("pY", notional(prevention.price, last));
@@ -415,19 +403,17 @@ pub(crate) const fn group_of(prevention: &MatchPrevented) -> i64 {
 /// `outboundAccountPosition` over some of an account's assets.
 pub(crate) fn account_position(
     json: &mut Json,
-    account: &Account,
-    assets: &[protocol::AssetId],
     stamp: Stamp,
-    market: &Market,
+    updated: Stamp,
+    balances: impl Iterator<Item = BalanceFacts>,
 ) {
     json.word_field("e", "outboundAccountPosition");
     json.time_field("E", stamp);
-    json.time_field("u", account.updated);
+    json.time_field("u", updated);
     json.array_field("B", |json| {
-        for asset in assets {
-            let balance = account.balances.get(asset).copied().unwrap_or_default();
+        for BalanceFacts { asset, balance } in balances {
             json.object(|json| {
-                json.inline_field("a", market.asset(*asset).unwrap_or(&AssetName::EMPTY));
+                json.inline_field("a", &asset);
                 json.decimal_field("f", balance.free);
                 json.decimal_field("l", balance.locked);
             });

@@ -11,6 +11,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
+use gateway_core::facts::{BalanceFacts, FillFacts};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{Figures, report};
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -434,8 +435,9 @@ impl Users {
             assets.extend(of_account.iter().map(|it| it.1));
             let event = "outboundAccountPosition";
             let about = About { event, assets: &assets, ..About::default() };
+            let balances = || assets.iter().map(|asset| BalanceFacts::of(account, *asset, market));
             self.send(account.id, about, |json| {
-                executions::account_position(json, account, &assets, stamp, market);
+                executions::account_position(json, stamp, account.updated, balances());
             });
         }
         touched.clear();
@@ -481,7 +483,7 @@ impl<'a> Report<'a> {
             ..About::default()
         };
         users.send(order.account, about, |json| {
-            executions::execution(json, execution, instrument, self.market);
+            executions::execution(json, execution, &instrument.definition.symbol);
         });
     }
 
@@ -492,7 +494,10 @@ impl<'a> Report<'a> {
 
     fn fill(&self, users: &Users, fill: &OrderFilled) {
         let Some(order) = self.order() else { return };
-        self.write(users, &Execution { fill: Some(fill), ..self.of(order) });
+        self.write(
+            users,
+            &Execution { fill: Some(&FillFacts::of(fill, self.market)), ..self.of(order) },
+        );
     }
 
     fn replaced(&self, users: &Users, original_client_order_id: &ClientOrderId) {

@@ -11,6 +11,7 @@ pub mod calendar;
 pub mod desk;
 pub mod error;
 pub mod exchange_info;
+pub mod facts;
 pub mod gateway;
 pub mod json;
 pub mod latency;
