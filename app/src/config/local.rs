@@ -160,6 +160,17 @@ pub const SETTINGS: &[Setting] = &[
         },
     },
     Setting {
+        key: "server.assume_load",
+        default: "false",
+        allowed: "true, false",
+        about: "The gateway always works as it does under load: it batches orders, holds events and \
+                uses its writer threads. That makes a lone client slower; it is for tests.",
+        put: |local, text| {
+            one_of(text, &[("true", true), ("false", false)])
+                .map(|is_on| local.gateway.assumes_load = is_on)
+        },
+    },
+    Setting {
         key: "server.ping_interval_ms",
         default: "20000",
         allowed: "10 to 3600000 milliseconds",
@@ -349,6 +360,15 @@ pub const SETTINGS: &[Setting] = &[
                 &[("auto", Fused::Auto), ("true", Fused::Always), ("false", Fused::Never)];
             one_of(text, WORDS).map(|word| local.fused = word)
         },
+    },
+    Setting {
+        key: "threads.writers",
+        default: "auto",
+        allowed: "auto, 0 to 64",
+        about: "Threads that encode messages and write them to sockets: always for market streams, \
+                and for the WebSocket API under load. `auto` takes one for every four cores, at \
+                least one and at most four, and none on a single core.",
+        put: |local, text| writers(text).map(|count| local.gateway.writers = count),
     },
     Setting {
         key: "threads.strict_pinning",

@@ -4,7 +4,7 @@
 mod tests;
 
 use gateway_core::error::ApiError;
-use gateway_core::facts::FillFacts;
+use gateway_core::facts::{FillFacts, OrderFacts};
 use gateway_core::json::{Json, TimeUnit};
 use protocol::event::{OrderClosed, OrderFilled};
 use protocol::instrument::Symbol;
@@ -12,6 +12,7 @@ use protocol::{
     AccountId, CommandPart, Event, InstrumentId, OrderId, OrderKind, RejectReason, Sequence,
 };
 
+use super::deferred::OrderResult;
 use super::executions::{self, ResponseKind};
 use super::expect::Expect;
 use super::ids::cancel_id;
@@ -64,6 +65,32 @@ impl Facts<'_> {
                 self.check(CommandPart::Whole, Refused::Amend)?;
                 self.amended()
             }
+        }
+    }
+
+    /// The same as plain facts, if the request placed or canceled one order and nothing unusual happened.
+    pub(crate) fn order_result(&self, expect: &Expect) -> Option<OrderResult> {
+        let is_unusual = |event: &Event| {
+            matches!(
+                event,
+                Event::CommandRefused(_) | Event::MatchPrevented(_) | Event::OrderListDone(_)
+            )
+        };
+        let facts = |order: &Order| OrderFacts {
+            symbol: *self.inline_symbol(order.instrument),
+            order: order.clone(),
+        };
+        match *expect {
+            _ if self.events.iter().any(is_unusual) => None,
+            Expect::Place { response, .. } => {
+                let order = self.accounts.order(self.accepted().next()?)?;
+                Some(OrderResult::Placed(facts(order), response, self.shown_fills(order, response)))
+            }
+            Expect::Cancel => {
+                let (closed, order) = self.closed().next()?;
+                Some(OrderResult::Canceled(facts(order), cancel_id(closed, self.sequence)))
+            }
+            _ => None,
         }
     }
 

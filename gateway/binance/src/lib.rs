@@ -12,6 +12,7 @@ mod api;
 mod clock;
 mod console;
 mod credentials;
+mod deferred;
 #[cfg(test)]
 mod document;
 pub mod endpoint;

@@ -19,6 +19,7 @@ use gateway_core::wire::outbox::{Close, Outbox, Unanswered};
 use gateway_core::wire::socket::{Ended, Heard, Life, converse, farewell};
 use gateway_core::wire::websocket::ClientSocket;
 use gateway_core::wire::websocket::codec::{Codec, Message, Unreadable};
+use gateway_core::wire::writers::Traffic;
 use protocol::{ApiKey, Stamp};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -95,7 +96,8 @@ pub async fn serve(
         .insert(opened.connection, Arc::clone(&outbox));
     let read =
         |codec: &mut Codec, life: &mut Life, now| read(&gateway, codec, &mut session, life, now);
-    let ended = converse(&mut socket, &outbox, &gateway.options, conduct, read).await;
+    let ended =
+        converse(&mut socket, &outbox, &gateway.options, conduct, Traffic::Requests, read).await;
     // At once: a farewell takes its time.
     {
         let mut desk = gateway.desk();

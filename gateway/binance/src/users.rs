@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
-use gateway_core::facts::{BalanceFacts, FillFacts};
+use gateway_core::facts::{BalanceFacts, Encode, FillFacts};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{Figures, report};
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -24,6 +24,7 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 
+use super::deferred::{AccountPosition, ExecutionReport, Subscription};
 use super::executions::{self, Execution, ListStatus};
 use super::ids::cancel_id;
 use super::streams::combined_parts;
@@ -244,18 +245,38 @@ impl Users {
     /// Sends an event to everybody who listens to the account and wants to hear it, encoded once per
     /// unit.
     fn send(&self, account: AccountId, about: About<'_>, write: impl Fn(&mut Json)) {
+        self.send_or_defer(account, about, write, |_| None);
+    }
+
+    /// The same. A connection that has a writer thread gets the event as `facts` instead, if there are any.
+    fn send_or_defer(
+        &self,
+        account: AccountId,
+        about: About<'_>,
+        write: impl Fn(&mut Json),
+        facts: impl Fn(Subscription) -> Option<Box<dyn Encode>>,
+    ) {
         let Some(listeners) = self.listeners.get(&account) else { return };
         for unit in [TimeUnit::Millisecond, TimeUnit::Microsecond] {
-            let wants = |it: &&Listener| it.unit == unit && it.filter.lets_pass(&about);
-            let mut of_unit = listeners.iter().filter(wants).peekable();
-            if of_unit.peek().is_none() {
-                continue;
+            let mut encoded = None;
+            for listener in
+                listeners.iter().filter(|it| it.unit == unit && it.filter.lets_pass(&about))
+            {
+                if let Wrap::Subscription(id) = listener.wrap
+                    && listener.outbox.prefers_deferred()
+                    && let Some(event) = facts(Subscription { id, unit })
+                {
+                    listener.outbox.defer_event(event);
+                    continue;
+                }
+                let json = encoded.get_or_insert_with(|| {
+                    let mut json = self.scratch.borrow_mut();
+                    json.begin_anew(unit);
+                    json.object(&write);
+                    json
+                });
+                listener.send(json.bytes());
             }
-            let mut json = self.scratch.borrow_mut();
-            json.begin_anew(unit);
-            json.object(&write);
-            let event = json.bytes();
-            of_unit.for_each(|listener| listener.send(event));
         }
     }
 
@@ -435,9 +456,14 @@ impl Users {
             assets.extend(of_account.iter().map(|it| it.1));
             let event = "outboundAccountPosition";
             let about = About { event, assets: &assets, ..About::default() };
-            let balances = || assets.iter().map(|asset| BalanceFacts::of(account, *asset, market));
-            self.send(account.id, about, |json| {
-                executions::account_position(json, stamp, account.updated, balances());
+            let balance = |asset: &AssetId| BalanceFacts::of(account, *asset, market);
+            let updated = account.updated;
+            let write = |json: &mut Json| {
+                executions::account_position(json, stamp, updated, assets.iter().map(balance))
+            };
+            self.send_or_defer(account.id, about, write, |to| {
+                let balances = assets.as_array()?.each_ref().map(balance);
+                Some(Box::new(AccountPosition { to, stamp, updated, balances }))
             });
         }
         touched.clear();
@@ -482,8 +508,10 @@ impl<'a> Report<'a> {
             execution: Some(execution.kind),
             ..About::default()
         };
-        users.send(order.account, about, |json| {
-            executions::execution(json, execution, &instrument.definition.symbol);
+        let symbol = &instrument.definition.symbol;
+        let write = |json: &mut Json| executions::execution(json, execution, symbol);
+        users.send_or_defer(order.account, about, write, |to| {
+            ExecutionReport::of(to, execution, *symbol)
         });
     }
 

@@ -7,6 +7,7 @@ use gateway_core::json::TimeUnit;
 use protocol::{AccountId, Event, Stamp};
 
 use super::answers::Facts;
+use super::deferred::OrderResponse;
 use super::expect::Expect;
 use super::reply::{Answer, Reply};
 
@@ -30,7 +31,15 @@ impl Question for Waiting {
         let Views { market, accounts, limits, refusals, .. } = views;
         let Waiting { reply, expect, asked, unit, account, client, since } = *self;
         let (now, sequence) = (command.stamp, command.sequence);
-        let result = Facts { events, accounts, market, unit, sequence }.answer(&expect);
+        let facts = Facts { events, accounts, market, unit, sequence };
+        let deferred = match &reply {
+            Reply::Socket { outbox, .. } if outbox.prefers_deferred() => {
+                facts.order_result(&expect)
+            }
+            _ => None,
+        };
+        // A deferred result is a success, and is encoded later.
+        let result = if deferred.is_some() { Ok(String::new()) } else { facts.answer(&expect) };
         if let Err(error) = &result {
             let symbol = market.instrument(asked.instrument()).map(|it| it.symbol());
             let check = events.iter().find_map(|event| match event {
@@ -64,7 +73,14 @@ impl Question for Waiting {
                 used.weights = limits.usage.used(&limits.rules, client, now);
             }
         }
-        reply.send_measured(Answer { result, used }, measured);
+        match (reply, deferred) {
+            (Reply::Socket { outbox, id, with_limits }, Some(result)) => {
+                let response =
+                    OrderResponse { id, unit, result, used: with_limits.then_some(used) };
+                outbox.defer_response(Box::new(response), measured);
+            }
+            (reply, _) => reply.send_measured(Answer { result, used }, measured),
+        }
     }
 
     fn fail(self: Box<Self>, why: Failure) {

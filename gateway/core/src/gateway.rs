@@ -9,9 +9,9 @@ use tokio::sync::watch;
 use crate::desk::{Alarm, Desk, Host};
 use crate::options::Options;
 use crate::wire::conduct::Turns;
-use crate::wire::hold::HoldTimer;
 use crate::wire::outbox::{Outbox, UNSENT_BYTES_EACH, UNSENT_BYTES_MAX};
 use crate::wire::pool::Pool;
+use crate::wire::writers::Writers;
 
 /// A gateway: its desk behind one lock, and what needs none.
 pub struct Gateway {
@@ -39,7 +39,7 @@ impl Gateway {
         stopping: watch::Receiver<bool>,
     ) -> Gateway {
         let options = desk.options.clone();
-        let turns = Turns::new(Arc::clone(&desk.latency), HoldTimer::new(options.event_hold));
+        let turns = Turns::new(Arc::clone(&desk.latency), &options);
         Gateway {
             desk: Mutex::new(desk),
             options,
@@ -57,7 +57,10 @@ impl Gateway {
     /// The desk; what is done with it must be short and must not wait.
     #[inline]
     pub fn desk(&self) -> AtDesk<'_> {
-        AtDesk { guard: self.desk.lock().unwrap_or_else(PoisonError::into_inner), delivers: true }
+        let guard = self.desk.lock().unwrap_or_else(PoisonError::into_inner);
+        let writers = self.turns.writers.as_deref();
+        writers.into_iter().for_each(Writers::begin_batch);
+        AtDesk { guard, delivers: true, writers }
     }
 
     /// Releases the lock without delivering the commands that were sent under it. The task that reads the event
@@ -95,6 +98,7 @@ impl Gateway {
 pub struct AtDesk<'a> {
     guard: MutexGuard<'a, Desk>,
     delivers: bool,
+    writers: Option<&'a Writers>,
 }
 
 impl Deref for AtDesk<'_> {
@@ -116,6 +120,7 @@ impl DerefMut for AtDesk<'_> {
 impl Drop for AtDesk<'_> {
     #[inline]
     fn drop(&mut self) {
+        self.writers.into_iter().for_each(Writers::end_batch);
         if self.delivers {
             self.guard.link.deliver();
         }

@@ -48,6 +48,10 @@ pub struct Options {
     pub idle_timeout: Duration,
     /// Under load, a user data event waits at most this long for the next response; zero switches it off.
     pub event_hold: Duration,
+    /// Threads that encode and write messages; 0: the core thread does.
+    pub writers: usize,
+    /// The gateway works as under load all the time.
+    pub assumes_load: bool,
     pub ping_interval: Duration,
     pub pong_timeout: Duration,
     pub connection_age_max: Duration,
@@ -113,6 +117,8 @@ impl Default for Options {
             unanswered_max: 128,
             idle_timeout: Duration::from_secs(75),
             event_hold: Duration::from_millis(1),
+            writers: 0,
+            assumes_load: false,
             ping_interval: Duration::from_secs(20),
             pong_timeout: Duration::from_secs(60),
             connection_age_max: Duration::from_secs(24 * 3600),

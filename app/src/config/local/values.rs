@@ -28,6 +28,16 @@ pub(super) fn whole(text: &str, min: u64, max: u64) -> Option<u64> {
     text.parse().ok().filter(|number| digits && (min..=max).contains(number))
 }
 
+/// The number of writer threads.
+pub(super) fn writers(text: &str) -> Option<usize> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    match text {
+        "auto" if cores == 1 => Some(0),
+        "auto" => Some((cores / 4).clamp(1, 4)),
+        count => usize::try_from(whole(count, 0, 64)?).ok(),
+    }
+}
+
 pub(super) fn cores(text: &str) -> Option<Vec<usize>> {
     if text.is_empty() {
         return Some(Vec::new());

@@ -14,6 +14,7 @@ use gateway_core::wire::outbox::{Close, Outbox};
 use gateway_core::wire::socket::{Ended, Heard, Life, converse, farewell};
 use gateway_core::wire::websocket::ClientSocket;
 use gateway_core::wire::websocket::codec::{Codec, Message, Unreadable};
+use gateway_core::wire::writers::Traffic;
 use protocol::Stamp;
 use tokio::time::Instant;
 
@@ -50,7 +51,8 @@ pub async fn serve(
     let control = |text: &str| answer(&gateway, &connected, &outbox, subscriber.as_ref(), text);
     let mut listener = Listener::new(&gateway.options, &outbox, control);
     let read = |codec: &mut Codec, life: &mut Life, now| listener.read(codec, life, now);
-    let ended = converse(&mut socket, &outbox, &gateway.options, conduct, read).await;
+    let ended =
+        converse(&mut socket, &outbox, &gateway.options, conduct, Traffic::Streams, read).await;
     // From here on nothing is sent to it.
     drop(connected);
     if let Some(subscriber) = subscriber {
@@ -243,7 +245,8 @@ mod tests {
         let mut listener =
             Listener::new(options, outbox, |text: &str| outbox.push(&[text.as_bytes()]));
         let read = |codec: &mut Codec, life: &mut Life, now| listener.read(codec, life, now);
-        let ended = converse(&mut socket, outbox, options, &conduct(), read).await;
+        let ended =
+            converse(&mut socket, outbox, options, &conduct(), Traffic::Streams, read).await;
         if ended != Some(Close::TooSlow) {
             farewell(&mut socket, outbox, ended).await;
         }

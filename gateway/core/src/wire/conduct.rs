@@ -10,10 +10,13 @@ use tokio::time::Instant;
 
 use crate::error::ApiError;
 use crate::latency::{Latency, Measured};
+use crate::options::Options;
 use crate::wire::hold::HoldTimer;
 use crate::wire::load::LoadMeter;
 use crate::wire::outbox::{Close, Outbox};
 use crate::wire::pool::{Pool, Share};
+use crate::wire::send_half::SendHalf;
+use crate::wire::writers::{Delegation, Traffic, Writers};
 
 /// So long a connection works at a time. One request may take longer.
 pub const TURN: Duration = Duration::from_micros(250);
@@ -37,7 +40,9 @@ pub struct Turns {
     one: Semaphore,
     load: Mutex<LoadMeter>,
     /// None: no event is held.
-    pub hold: Option<HoldTimer>,
+    pub hold: Option<Arc<HoldTimer>>,
+    /// None: each connection writes for itself.
+    pub writers: Option<Arc<Writers>>,
     pub unread: Arc<Pool>,
     pub visits: Arc<Visits>,
     pub latency: Arc<Latency>,
@@ -79,18 +84,21 @@ impl Drop for Visit {
 
 impl Default for Turns {
     fn default() -> Turns {
-        Turns::new(Arc::default(), None)
+        Turns::new(Arc::default(), &Options { event_hold: Duration::ZERO, ..Options::default() })
     }
 }
 
 impl Turns {
     /// `latency` is told when answers are written.
-    pub fn new(latency: Arc<Latency>, hold: Option<HoldTimer>) -> Turns {
+    pub fn new(latency: Arc<Latency>, options: &Options) -> Turns {
+        let hold = HoldTimer::new(options.event_hold).map(Arc::new);
+        let writers = Writers::start(options.writers, Arc::clone(&latency), hold.clone());
         let unread = Pool::new(UNREAD_BYTES_MAX, UNREAD_BYTES_EACH);
         Turns {
             one: Semaphore::new(1),
-            load: Mutex::default(),
+            load: Mutex::new(LoadMeter::new(options.assumes_load)),
             hold,
+            writers,
             unread,
             visits: Arc::default(),
             latency,
@@ -144,7 +152,7 @@ struct State {
     /// Of the request whose answer is being written.
     measured: Option<Measured>,
     /// It sent a request under load, which lasts until then. So another response is likely to follow soon.
-    may_hold_until: Option<Instant>,
+    load_ends: Option<Instant>,
 }
 
 /// One connection's conduct.
@@ -154,6 +162,8 @@ pub struct Conduct {
     unread: Share,
     whole_after: Duration,
     state: Mutex<State>,
+    /// None: it is no TCP connection, as in tests.
+    socket: Option<Arc<SendHalf>>,
 }
 
 impl Conduct {
@@ -169,20 +179,24 @@ impl Conduct {
 
     fn at(stage: Stage, turns: &Arc<Turns>, whole_after: Duration) -> Conduct {
         let (vain, vain_since) = (0, Instant::now());
-        let state = State {
-            stage,
-            busy_since: None,
-            vain,
-            vain_since,
-            measured: None,
-            may_hold_until: None,
-        };
+        let state =
+            State { stage, busy_since: None, vain, vain_since, measured: None, load_ends: None };
         Conduct {
             unread: turns.unread.share(),
             turns: Arc::clone(turns),
             whole_after,
             state: Mutex::new(state),
+            socket: None,
         }
+    }
+
+    pub(super) fn with_socket(self, socket: Arc<SendHalf>) -> Conduct {
+        Conduct { socket: Some(socket), ..self }
+    }
+
+    /// None: there is no writer thread for this connection.
+    pub(super) fn delegation(&self, traffic: Traffic, outbox: &Arc<Outbox>) -> Option<Delegation> {
+        Some(Delegation::new(self.turns.writers.as_ref()?, traffic, outbox, self.socket.as_ref()?))
     }
 
     #[inline]
@@ -226,16 +240,20 @@ impl Conduct {
     pub fn record_requests(&self, connection: u64, requests: usize, now: Instant) -> bool {
         let mut load = self.turns.load.lock().unwrap_or_else(PoisonError::into_inner);
         let load_ends = load.record(connection, requests, now);
-        self.state().may_hold_until = load_ends;
+        self.state().load_ends = load_ends;
         load_ends.is_some()
+    }
+
+    /// The end of the load under which this connection sent a request, if it lasts.
+    #[inline]
+    pub(super) fn load_ends(&self, now: Instant) -> Option<Instant> {
+        self.state().load_ends.filter(|end| now < *end)
     }
 
     /// True: the events in the outbox wait for the next response, so there is nothing to write now.
     #[inline]
     pub(super) fn hold(&self, outbox: &Arc<Outbox>, now: Instant) -> bool {
-        let Some(timer) = &self.turns.hold else { return false };
-        let may_hold = self.state().may_hold_until.is_some_and(|until| now < until);
-        may_hold && timer.hold(outbox, now)
+        self.turns.hold.as_ref().is_some_and(|timer| timer.hold(outbox, now))
     }
 
     /// A new turn begins.

@@ -13,7 +13,8 @@ use std::time::Duration;
 
 use axum::serve::Listener;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
+use tokio::net::tcp::OwnedReadHalf;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Sleep, sleep_until, timeout};
 
@@ -21,6 +22,7 @@ use crate::desk::limits::Visitor;
 use crate::options::Options;
 use crate::wire::conduct::{Conduct, Turns, Visit, WHOLE_AFTER_MAX};
 use crate::wire::quotes::RequestLine;
+use crate::wire::send_half::SendHalf;
 
 /// Places above `server.sockets_max`, for `/healthz`, `/readyz` and the admin API alone. They are soon
 /// free again: a request has to be there at once, and its answer is the end.
@@ -71,10 +73,13 @@ impl Port {
             // An answer is small and must not wait for more.
             let _ = stream.set_nodelay(true);
             let Ok(local) = stream.local_addr() else { continue };
-            let conduct = Arc::new(match is_spare {
+            let (stream, send) = stream.into_split();
+            let send = Arc::new(SendHalf::new(send));
+            let conduct = match is_spare {
                 true => Conduct::hasty(&self.turns, SPARE_TIME),
                 false => Conduct::new(&self.turns, self.idle_timeout.min(WHOLE_AFTER_MAX)),
-            });
+            };
+            let conduct = Arc::new(conduct.with_socket(Arc::clone(&send)));
             let idle = Idle::new(self.idle_timeout);
             let patience = if is_spare { SPARE_TIME } else { self.idle_timeout };
             self.accepted += 1;
@@ -83,7 +88,7 @@ impl Port {
             let line = RequestLine::default();
             let (deaf, written, _held) = (None, 0, (place, self.turns.visits.begin()));
             let connection =
-                Connection { stream, patience, line, idle, deaf, written, conduct, _held };
+                Connection { stream, send, patience, line, idle, deaf, written, conduct, _held };
             return (connection, peer);
         }
     }
@@ -157,6 +162,7 @@ impl Idle {
         &mut self,
         context: &mut Context<'_>,
         latest: Option<Instant>,
+        send: &SendHalf,
     ) -> Poll<io::Result<T>> {
         loop {
             let ends = self.moved + self.timeout;
@@ -167,7 +173,9 @@ impl Idle {
             if self.timer.as_mut().poll(context).is_pending() {
                 return Poll::Pending;
             }
-            if ends <= Instant::now() {
+            if let Some(written) = send.written_at().filter(|written| *written > self.moved) {
+                self.moved = written;
+            } else if ends <= Instant::now() {
                 return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
             }
             self.timer.as_mut().reset(ends);
@@ -177,7 +185,8 @@ impl Idle {
 
 /// One accepted connection; its place is free again when it is dropped.
 pub struct Connection {
-    stream: TcpStream,
+    stream: OwnedReadHalf,
+    send: Arc<SendHalf>,
     /// So long it may take to say something.
     patience: Duration,
     line: RequestLine,
@@ -193,7 +202,7 @@ pub struct Connection {
 impl Connection {
     /// Waits for the first bytes, before any room is made for them; false when none came.
     pub async fn has_begun(&self) -> bool {
-        matches!(timeout(self.patience, self.stream.peek(&mut [0])).await, Ok(Ok(1..)))
+        matches!(timeout(self.patience, self.stream.as_ref().peek(&mut [0])).await, Ok(Ok(1..)))
     }
 
     fn watch_write<T>(
@@ -208,6 +217,12 @@ impl Connection {
         }
         let deaf = self.deaf.get_or_insert_with(|| Box::pin(sleep_until(now + DEAF_MAX)));
         deaf.as_mut().poll(context).map(|()| Err(io::ErrorKind::TimedOut.into()))
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.send.close();
     }
 }
 
@@ -227,7 +242,8 @@ impl AsyncRead for Connection {
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
         if polled.is_pending() {
             let latest = self.conduct.paused();
-            return self.idle.wait(context, latest);
+            let Connection { idle, send, .. } = &mut *self;
+            return idle.wait(context, latest, send);
         }
         self.idle.moved = Instant::now();
         let read = buffer.filled_mut().get_mut(before..).unwrap_or_default();
@@ -258,14 +274,13 @@ impl AsyncWrite for Connection {
             context.waker().wake_by_ref();
             return Poll::Pending;
         }
-        let stream = Pin::new(&mut self.stream);
         let is_short = slices.iter().map(|it| it.len()).sum::<usize>() <= WRITTEN_BYTES;
-        let polled = match slices.iter().find(|it| !it.is_empty()) {
+        let polled = self.send.poll(|stream| match slices.iter().find(|it| !it.is_empty()) {
             Some(first) if !is_short => {
                 stream.poll_write(context, first.get(..WRITTEN_BYTES).unwrap_or(first))
             }
             _ => stream.poll_write_vectored(context, slices),
-        };
+        });
         self.written = match polled {
             Poll::Ready(Ok(written)) => self.written + written,
             _ => 0,
@@ -274,18 +289,18 @@ impl AsyncWrite for Connection {
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
+        true
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let flushed = Pin::new(&mut self.stream).poll_flush(context);
+    fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let flushed = self.send.poll(|stream| stream.poll_flush(context));
         if flushed.is_ready() {
             self.conduct.written();
         }
         flushed
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.send.poll(|stream| stream.poll_shutdown(context))
     }
 }

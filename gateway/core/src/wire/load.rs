@@ -1,5 +1,6 @@
 //! Detects that the gateway is under load. It then gives up a little latency for throughput: it executes the
-//! orders of several connections as one batch, and holds events back for the next response.
+//! orders of several connections as one batch, holds events back for the next response, and leaves encoding
+//! and writing to writer threads.
 
 use std::time::Duration;
 
@@ -14,6 +15,8 @@ const BUSY_FOR: Duration = Duration::from_millis(30);
 /// Counts the requests that follow those of another connection. So a lone client is no load, however fast it is.
 #[derive(Debug, Default)]
 pub(super) struct LoadMeter {
+    /// Every request counts as one under load.
+    assumes_load: bool,
     window_ends: Option<Instant>,
     requests: usize,
     last_connection: Option<u64>,
@@ -21,6 +24,10 @@ pub(super) struct LoadMeter {
 }
 
 impl LoadMeter {
+    pub(super) fn new(assumes_load: bool) -> LoadMeter {
+        LoadMeter { assumes_load, ..LoadMeter::default() }
+    }
+
     /// Counts the requests that were read from a connection at once. Returns when the load ends, if there is one.
     pub(super) fn record(
         &mut self,
@@ -28,6 +35,9 @@ impl LoadMeter {
         requests: usize,
         now: Instant,
     ) -> Option<Instant> {
+        if self.assumes_load {
+            return Some(now + BUSY_FOR);
+        }
         if self.window_ends.is_none_or(|end| now >= end) {
             (self.window_ends, self.requests) = (Some(now + WINDOW), 0);
         }

@@ -10,7 +10,9 @@ pub mod origin;
 pub mod outbox;
 pub mod pool;
 mod quotes;
+mod send_half;
 pub mod socket;
 pub mod websocket;
+pub mod writers;
 
 pub use quotes::STAND_IN;

@@ -1,66 +1,25 @@
 //! What waits to be written to one WebSocket connection, with a bound.
 
+mod close;
+#[cfg(test)]
+mod tests;
+
+pub use close::Close;
+
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 
 use tokio::time::Instant;
 
+use crate::facts::Encode;
+use crate::json::Json;
 use crate::latency::{Latency, Measured};
 use crate::options::OutboxLimits;
 use crate::wire::pool::{Pool, Share};
 use crate::wire::websocket::codec::{push_text, push_text_header};
-
-/// Why a connection is closed from this side.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Close {
-    /// It did not read fast enough: its queue was full.
-    TooSlow,
-    /// It sent more messages a second than it may.
-    TooManyMessages,
-    /// No pong came.
-    NoPong,
-    /// A pong repeated no ping.
-    WrongPong,
-    /// It is as old as a connection may get.
-    TooOld,
-    /// Its API key or listen key was deleted or has run out.
-    KeyGone,
-    /// It sent what is not WebSocket, or a message above the bound.
-    Unreadable,
-    /// It began a message and did not end it.
-    Unfinished,
-    /// All connections together had begun more messages than there is room for.
-    NoRoom,
-    /// It sent only what could not be read or was not signed.
-    InVain,
-    /// Whoever asks over it is banned.
-    Banned,
-    /// The exchange stops.
-    ShuttingDown,
-}
-
-impl Close {
-    /// Close code (RFC 6455) and reason.
-    pub const fn frame(self) -> (u16, &'static str) {
-        match self {
-            Close::TooSlow => (1008, "too slow: the queue of messages for you is full"),
-            Close::TooManyMessages => (1008, "Too many requests"),
-            Close::NoPong => (1008, "Pong timeout"),
-            Close::WrongPong => (1008, "Pong payload is of no ping"),
-            Close::TooOld => (1001, "connection is older than 24 hours"),
-            Close::KeyGone => (1008, "the API key or listen key is gone"),
-            Close::Unreadable => (1003, "message cannot be read"),
-            Close::Unfinished => (1008, "a message that was begun did not end in time"),
-            Close::NoRoom => (1013, "too many messages are begun and not ended: try again later"),
-            Close::InVain => (1008, "nothing but requests that cannot be answered"),
-            Close::Banned => (1008, "banned: the answer before says until when"),
-            Close::ShuttingDown => (1001, "server shutdown"),
-        }
-    }
-}
 
 /// So much of what is shared is copied for one write. Also the room that a connection keeps.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -72,6 +31,12 @@ pub const SHARED_BYTES: usize = 64;
 
 /// More than this fills a write by itself, and is not held for a response.
 const HELD_BYTES_MAX: usize = 32 * 1024;
+
+/// A message that is not encoded yet counts as so many bytes: about those of an execution report.
+const DEFERRED_BYTES: usize = 512;
+/// With more than this waiting for a writer thread, the connection's task writes it. That slows the core thread down,
+/// so that a client is never closed as too slow because the writer is.
+const DELEGATED_BYTES_MAX: usize = 256 * 1024;
 
 /// The result of [`Outbox::hold`].
 pub(super) enum Hold {
@@ -86,6 +51,8 @@ struct Queue {
     /// Messages for this connection alone, as frames; how many there are.
     frames: Vec<u8>,
     frames_count: usize,
+    /// Those of them that are not encoded yet, each with its place in `frames`.
+    deferred: Vec<(usize, Box<dyn Encode>)>,
     /// What goes out after them: messages that others get, too, and those that came later.
     shared: VecDeque<Waiting>,
     shared_bytes: usize,
@@ -103,8 +70,23 @@ struct Queue {
     is_urgent: bool,
     /// The events that wait are held until then, unless something urgent comes.
     held_until: Option<Instant>,
-    /// Whoever waits for something to write.
+    /// Wakes the connection's task.
     waker: Option<Waker>,
+    /// None: the task writes.
+    writer: Option<Writer>,
+    /// Something urgent came since the task was last ready.
+    has_response: bool,
+}
+
+/// The [writer thread](super::writers) to which an outbox is delegated.
+#[derive(Debug)]
+struct Writer {
+    waker: Waker,
+    is_woken: bool,
+    /// The socket did not take all, or too much waits. The task must take over.
+    is_stuck: bool,
+    may_hold_until: Option<Instant>,
+    task_awaits_response: bool,
 }
 
 /// A message that waits, and what it takes of this connection's own memory.
@@ -117,24 +99,60 @@ struct Waiting {
 impl Queue {
     #[inline]
     fn bytes(&self) -> usize {
-        self.frames.len() + self.shared_bytes
+        self.frames.len() + DEFERRED_BYTES * self.deferred.len() + self.shared_bytes
     }
 
     /// Memory that is this connection's alone.
     #[inline]
     fn own_bytes(&self) -> usize {
-        self.frames.len() + self.shared_own
+        self.frames.len() + DEFERRED_BYTES * self.deferred.len() + self.shared_own
     }
 
     #[inline]
     fn is_empty(&self) -> bool {
-        self.frames.is_empty() && self.shared.is_empty()
+        self.frames_count == 0 && self.shared.is_empty()
     }
 
-    /// Should the connection write, or close?
+    /// Is there something to write that is not held?
+    #[inline]
+    fn is_due(&self) -> bool {
+        !self.is_empty() && (self.is_urgent || self.held_until.is_none())
+    }
+
+    /// Has the connection's task anything to do?
     #[inline]
     fn is_ready(&self) -> bool {
-        self.close.is_some() || !self.is_empty() && (self.is_urgent || self.held_until.is_none())
+        let Some(writer) = &self.writer else { return self.close.is_some() || self.is_due() };
+        self.close.is_some() || writer.is_stuck || writer.task_awaits_response && self.has_response
+    }
+
+    /// A message for this connection alone, made of these parts.
+    #[inline]
+    fn push_text(&mut self, parts: &[&[u8]]) {
+        if self.shared.is_empty() {
+            push_text(&mut self.frames, parts);
+            self.frames_count += 1;
+        } else {
+            // They are texts.
+            let text = String::from_utf8(parts.concat()).unwrap_or_default();
+            let own = SHARED_BYTES + text.len();
+            self.push_shared(text.into(), own);
+        }
+    }
+
+    /// The way of this request ends when the message that is being added is written.
+    #[inline]
+    fn measure(&mut self, measured: Option<Measured>) {
+        let number = self.added + 1;
+        self.measured.extend(measured.map(|measured| (number, measured)));
+    }
+
+    /// Does more wait than a writer thread may be left with?
+    #[inline]
+    fn is_backlogged(&self, limits: &OutboxLimits) -> bool {
+        let count = self.frames_count + self.shared.len();
+        count > limits.messages_max / 4
+            || self.bytes() > DELEGATED_BYTES_MAX.min(limits.bytes_max / 4)
     }
 
     #[inline]
@@ -153,7 +171,7 @@ impl Queue {
     /// Forgets what waits; a message that was begun must come to its end.
     fn cut(&mut self) {
         (self.frames, self.frames_count) = (Vec::new(), 0);
-        self.measured = Vec::new();
+        (self.measured, self.deferred) = (Vec::new(), Vec::new());
         self.shared.truncate(usize::from(self.begun > 0));
         self.shared_bytes = self.shared.iter().map(|it| it.text.len()).sum();
         self.shared_own = self.shared.iter().map(|it| it.own).sum();
@@ -193,6 +211,8 @@ pub struct Outbox {
     share: Share,
     /// Requests whose answer is still to come.
     unanswered: AtomicUsize,
+    /// It is delegated to a writer thread.
+    prefers_deferred: AtomicBool,
 }
 
 /// A request whose answer goes into an outbox; it counts there as long as this exists.
@@ -211,6 +231,16 @@ impl Unanswered {
     pub fn answer(self, message: &[u8], measured: Option<Measured>) {
         self.0.push_own(&[message], measured, true);
     }
+
+    #[inline]
+    pub fn prefers_deferred(&self) -> bool {
+        self.0.prefers_deferred()
+    }
+
+    /// As [`Unanswered::answer`], with a response that is encoded when it is written.
+    pub fn defer_response(self, message: Box<dyn Encode>, measured: Option<Measured>) {
+        self.0.defer(message, measured, true);
+    }
 }
 
 impl Drop for Unanswered {
@@ -228,7 +258,13 @@ impl Outbox {
 
     /// One of those that share a bound.
     pub fn sharing(limits: OutboxLimits, share: Share) -> Outbox {
-        Outbox { limits, queue: Mutex::default(), share, unanswered: AtomicUsize::new(0) }
+        Outbox {
+            limits,
+            queue: Mutex::default(),
+            share,
+            unanswered: AtomicUsize::new(0),
+            prefers_deferred: AtomicBool::new(false),
+        }
     }
 
     #[inline]
@@ -250,23 +286,28 @@ impl Outbox {
 
     fn push_own(&self, parts: &[&[u8]], measured: Option<Measured>, is_urgent: bool) {
         self.add(is_urgent, |queue| {
-            match queue.shared.is_empty() {
-                true => {
-                    push_text(&mut queue.frames, parts);
-                    queue.frames_count += 1;
-                }
-                // They are texts.
-                false => {
-                    let text = String::from_utf8(parts.concat()).unwrap_or_default();
-                    let own = SHARED_BYTES + text.len();
-                    queue.push_shared(text.into(), own);
-                }
-            }
-            // Its number follows.
-            let number = queue.added + 1;
-            if let Some(measured) = measured {
-                queue.measured.push((number, measured));
-            }
+            queue.push_text(parts);
+            queue.measure(measured);
+        });
+    }
+
+    /// Would a writer thread encode a message? Otherwise it is cheaper to encode it at once.
+    #[inline]
+    pub fn prefers_deferred(&self) -> bool {
+        self.prefers_deferred.load(Ordering::Relaxed)
+    }
+
+    /// As [`Outbox::push_event`], for a message that is encoded when it is written. It would overtake
+    /// [shared](Outbox::push_shared) messages, so a connection gets one kind or the other.
+    pub fn defer_event(&self, message: Box<dyn Encode>) {
+        self.defer(message, None, false);
+    }
+
+    fn defer(&self, message: Box<dyn Encode>, measured: Option<Measured>, is_urgent: bool) {
+        self.add(is_urgent, |queue| {
+            queue.deferred.push((queue.frames.len(), message));
+            queue.frames_count += 1;
+            queue.measure(measured);
         });
     }
 
@@ -289,9 +330,58 @@ impl Outbox {
             let _ = self.share.set(queue.own_bytes());
         }
         queue.is_urgent |= is_urgent || queue.bytes() > HELD_BYTES_MAX;
-        if queue.is_ready() {
-            wake(queue);
+        queue.has_response |= is_urgent;
+        if queue.writer.is_some() && queue.is_backlogged(&self.limits) {
+            queue.writer.iter_mut().for_each(|writer| writer.is_stuck = true);
         }
+        wake(queue);
+    }
+
+    /// The writer with this waker writes from now on. False: the task has to write, or to close.
+    pub(super) fn delegate(
+        &self,
+        waker: &Waker,
+        may_hold_until: Option<Instant>,
+        task_awaits_response: bool,
+    ) -> bool {
+        let mut queue = self.lock();
+        let is_stuck = queue.writer.as_ref().is_some_and(|writer| writer.is_stuck);
+        if is_stuck || queue.close.is_some() || queue.is_backlogged(&self.limits) {
+            return false;
+        }
+        let writer = queue.writer.get_or_insert_with(|| Writer {
+            waker: waker.clone(),
+            is_woken: false,
+            is_stuck: false,
+            may_hold_until,
+            task_awaits_response,
+        });
+        (writer.may_hold_until, writer.task_awaits_response) =
+            (may_hold_until, task_awaits_response);
+        self.prefers_deferred.store(true, Ordering::Relaxed);
+        wake(queue);
+        true
+    }
+
+    pub(super) fn end_delegation(&self) {
+        self.lock().writer = None;
+        self.prefers_deferred.store(false, Ordering::Relaxed);
+    }
+
+    /// None: the writer has nothing to write. Otherwise whether it may hold events.
+    pub(super) fn begin_delegated_write(&self, now: Instant) -> Option<bool> {
+        let mut queue = self.lock();
+        let is_due = queue.is_due();
+        let writer = queue.writer.as_mut()?;
+        writer.is_woken = false;
+        (is_due && !writer.is_stuck).then(|| writer.may_hold_until.is_some_and(|until| now < until))
+    }
+
+    /// `is_whole`: the socket took all that the writer had taken.
+    pub(super) fn end_delegated_write(&self, is_whole: bool) {
+        let mut queue = self.lock();
+        queue.writer.iter_mut().for_each(|writer| writer.is_stuck |= !is_whole);
+        wake(queue);
     }
 
     /// Keeps [`Outbox::ready`] from completing for the events that wait, until something urgent comes or
@@ -322,6 +412,9 @@ impl Outbox {
     /// closed after what waits.
     pub fn take(&self, into: &mut Vec<u8>) -> Option<Close> {
         let mut queue = self.lock();
+        if !queue.deferred.is_empty() {
+            return self.take_and_encode(queue, into);
+        }
         match into.is_empty() {
             true => {
                 // What a burst needed is given back.
@@ -335,6 +428,29 @@ impl Outbox {
         (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
         let _ = self.share.set(queue.own_bytes());
         queue.close
+    }
+
+    /// Encodes without the lock, so that the core thread can go on adding.
+    fn take_and_encode(
+        &self,
+        mut queue: MutexGuard<'_, Queue>,
+        into: &mut Vec<u8>,
+    ) -> Option<Close> {
+        let room = Vec::with_capacity(queue.deferred.len().min(64));
+        let (frames, deferred) =
+            (std::mem::take(&mut queue.frames), std::mem::replace(&mut queue.deferred, room));
+        queue.taken += std::mem::take(&mut queue.frames_count) as u64;
+        (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
+        let _ = self.share.set(queue.own_bytes());
+        let close = queue.close;
+        drop(queue);
+        let (mut scratch, mut copied) = (Json::default(), 0);
+        for (place, message) in deferred {
+            into.extend_from_slice(&frames[std::mem::replace(&mut copied, place)..place]);
+            message.encode(&mut scratch, into);
+        }
+        into.extend_from_slice(&frames[copied..]);
+        close
     }
 
     /// Takes the rest of a message of which only a part was taken. No other frame may come before it.
@@ -391,9 +507,14 @@ impl Outbox {
         (frames, shared, queue.close)
     }
 
-    /// Completes when something waits that is not held, or the connection is to be closed.
+    /// Completes when the connection's task has to write, to read on after a response, or to close.
     pub async fn ready(&self) {
-        self.until(Queue::is_ready).await;
+        self.until(|queue| {
+            let is_ready = queue.is_ready();
+            queue.has_response &= !is_ready;
+            is_ready
+        })
+        .await;
     }
 
     /// Completes when the connection is to be closed.
@@ -401,10 +522,10 @@ impl Outbox {
         self.until(|queue| queue.close.is_some()).await;
     }
 
-    async fn until(&self, is_so: impl Fn(&Queue) -> bool) {
+    async fn until(&self, is_so: impl Fn(&mut Queue) -> bool) {
         poll_fn(|context| {
             let mut queue = self.lock();
-            if is_so(&queue) {
+            if is_so(&mut queue) {
                 return Poll::Ready(());
             }
             queue.waker = Some(context.waker().clone());
@@ -414,71 +535,16 @@ impl Outbox {
     }
 }
 
+/// Wakes the task and the writer, each if it has something to do.
 #[inline]
 fn wake(mut queue: MutexGuard<'_, Queue>) {
-    let waker = queue.waker.take();
+    let task = if queue.is_ready() { queue.waker.take() } else { None };
+    let is_due = queue.is_due();
+    let writer =
+        queue.writer.as_mut().filter(|it| is_due && !it.is_woken && !it.is_stuck).map(|writer| {
+            writer.is_woken = true;
+            writer.waker.clone()
+        });
     drop(queue);
-    waker.into_iter().for_each(Waker::wake);
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::testing::wire::texts_of;
-
-    #[test]
-    fn what_waits_behind_a_shared_message_counts_whole_in_the_sum_of_all() {
-        let outbox = || {
-            let limits = OutboxLimits { messages_max: 9, bytes_max: 1 << 20 };
-            Outbox::sharing(limits, Pool::new(1_000, 0).share())
-        };
-        let (shared, long) = (Arc::from("x".repeat(2_000)), "y".repeat(2_000));
-        let (of_all, own) = (outbox(), outbox());
-        of_all.push_shared(&shared);
-        assert!(!of_all.is_closed());
-        own.push_shared(&Arc::from("x"));
-        own.push(&[long.as_bytes()]);
-        assert!(own.is_closed());
-    }
-
-    fn outbox() -> Outbox {
-        Outbox::new(OutboxLimits { messages_max: 9, bytes_max: 1 << 20 })
-    }
-
-    /// Piece by piece.
-    fn take_all(outbox: &Outbox) -> Vec<u8> {
-        let (mut all, mut piece) = (Vec::new(), Vec::new());
-        loop {
-            outbox.take(&mut piece);
-            assert!(piece.len() <= PIECE_BYTES + 16, "{}", piece.len());
-            if piece.is_empty() {
-                return all;
-            }
-            all.append(&mut piece);
-        }
-    }
-
-    #[test]
-    fn messages_go_out_in_their_order() {
-        let (outbox, long) = (outbox(), Arc::from("x".repeat(3 * PIECE_BYTES)));
-        outbox.push(&[b"own", b" one"]);
-        outbox.push_shared(&long);
-        outbox.push(&[b"later"]);
-        outbox.close(Close::TooOld);
-        outbox.push(&[b"too late"]);
-        let all = take_all(&outbox);
-        assert_eq!(texts_of(&all), ["own one", &long, "later"]);
-    }
-
-    #[test]
-    fn a_message_that_was_begun_is_written_to_its_end() {
-        let (outbox, long) = (outbox(), Arc::from("x".repeat(2 * PIECE_BYTES)));
-        outbox.push_shared(&long);
-        let mut all = Vec::new();
-        assert_eq!(outbox.take(&mut all), None);
-        (0..9).for_each(|_| outbox.push(&[b"more"]));
-        assert!(outbox.is_closed());
-        all.extend(take_all(&outbox));
-        assert_eq!(texts_of(&all), [&*long]);
-    }
+    task.into_iter().chain(writer).for_each(Waker::wake);
 }

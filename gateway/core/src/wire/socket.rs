@@ -14,6 +14,7 @@ use crate::wire::conduct::Conduct;
 use crate::wire::outbox::{Close, Outbox};
 use crate::wire::websocket::Socket;
 use crate::wire::websocket::codec::{Codec, Message, push_close, push_ping};
+use crate::wire::writers::Traffic;
 
 /// How long a connection that is being closed may take to read its last messages, and then to
 /// close from its side.
@@ -44,12 +45,14 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
     outbox: &Arc<Outbox>,
     options: &Options,
     conduct: &Conduct,
+    traffic: Traffic,
     mut read: impl FnMut(&mut Codec, &mut Life, Instant) -> Result<Heard, Ended>,
 ) -> Ended {
     let mut life = Life::new(options, conduct.whole_after(), Instant::now());
     // One timer for the connection's life: a new one for each turn would be set and dropped.
     let mut alarm = pin!(sleep_until(life.next()));
     let mut heard = Heard::All;
+    let mut delegation = conduct.delegation(traffic, outbox);
     loop {
         let mut has_come = false;
         match heard {
@@ -58,7 +61,10 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
                 biased;
                 filled = socket.fill() => match filled {
                     Ok(true) => (heard, has_come) = (Heard::Some, true),
-                    _ => return None,
+                    _ => {
+                        delegation.iter_mut().for_each(|it| drop(it.take_back(outbox)));
+                        return None;
+                    }
                 },
                 () = outbox.ready() => {}
                 () = &mut alarm => {}
@@ -91,14 +97,24 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
             Ok(())
         };
         let outcome = read_on();
-        put_in_order(&mut socket.codec.out, outbox);
+        let (load_ends, out) = (conduct.load_ends(now), &mut socket.codec.out);
+        let is_delegated = outcome.is_ok()
+            && out.is_empty()
+            && delegation
+                .as_mut()
+                .is_some_and(|it| it.delegate(outbox, load_ends, heard == Heard::Enough));
+        if !is_delegated {
+            let unsent = delegation.as_mut().map(|it| it.take_back(outbox));
+            put_in_order(out, unsent.unwrap_or_default(), outbox);
+        }
         if let Err(ended) = outcome {
             return ended;
         }
         if life.next() < alarm.deadline() || now >= alarm.deadline() {
             alarm.as_mut().reset(life.next());
         }
-        if !socket.codec.out.is_empty() || !conduct.hold(outbox, now) {
+        let is_held = || load_ends.is_some() && conduct.hold(outbox, now);
+        if !is_delegated && (!socket.codec.out.is_empty() || !is_held()) {
             let close = outbox.take(&mut socket.codec.out);
             if close.is_some() {
                 return close;
@@ -122,14 +138,14 @@ pub async fn converse<S: AsyncRead + AsyncWrite + Unpin>(
     }
 }
 
-/// `out` has the pings and pongs of this turn. They must not land inside a message that is partly written.
+/// `out` has the pings and pongs of this turn. They go behind what a writer thread has left `unsent`, and must not
+/// land inside a message that is partly written.
 #[inline]
-fn put_in_order(out: &mut Vec<u8>, outbox: &Outbox) {
+fn put_in_order(out: &mut Vec<u8>, mut unsent: Vec<u8>, outbox: &Outbox) {
     if !out.is_empty() {
-        let control_frames = std::mem::take(out);
-        outbox.take_rest_of_message(out);
-        out.extend(control_frames);
+        outbox.take_rest_of_message(&mut unsent);
     }
+    out.splice(..0, unsent);
 }
 
 /// Writes what waits, unless there is a reason to end the connection. False: the client has gone, or
@@ -333,7 +349,7 @@ mod tests {
                 while codec.next_message().unwrap().is_some() {}
                 Ok(Heard::All)
             };
-            converse(&mut socket, &outbox, &options, &conduct(), read).await
+            converse(&mut socket, &outbox, &options, &conduct(), Traffic::Streams, read).await
         };
         let client = async {
             // The message with its header, and an empty pong.

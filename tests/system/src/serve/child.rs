@@ -22,6 +22,8 @@ use signal_hook::consts::SIGTERM;
 
 /// Not `OUTCRY_…`: those are settings of the program.
 const ARGUMENTS: &str = "TESTED_ARGUMENTS";
+/// `KEY=VALUE`, separated by spaces: settings for every server that the tests start.
+const SETTINGS: &str = "TESTED_SETTINGS";
 const SEPARATOR: char = '\n';
 /// How long a start or an end may take before the test gives up.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
@@ -176,6 +178,9 @@ impl Setting {
         let setting =
             Setting { folder: folder.to_owned(), command, name: "", arguments: Vec::new() };
         let setting = setting.with(&["--data", data.to_str().unwrap()]);
+        let everywhere = std::env::var(SETTINGS).unwrap_or_default();
+        let setting =
+            everywhere.split_whitespace().fold(setting, |it, each| it.with(&["--set", each]));
         setting
             .set("data.runtime_directory", shared.to_str().unwrap())
             .set("log.segment_bytes", "4194304")
@@ -216,6 +221,11 @@ impl Setting {
 
     pub(super) fn set(self, key: &str, value: &str) -> Setting {
         self.with(&["--set", &format!("{key}={value}")])
+    }
+
+    /// With batched orders, held events and two writer threads, however light the load is.
+    pub(super) fn assuming_load(self) -> Setting {
+        self.set("server.assume_load", "true").set("threads.writers", "2")
     }
 
     fn ready_file(&self) -> PathBuf {

@@ -79,6 +79,8 @@ fn nothing_acknowledged_is_lost_by_kill_9_under_load() {
         let mut promised = Promised::begin(&setting);
         for _ in 0..RUNS_PER_FOLDER.min(runs - done) {
             let file = folder.path().join(format!("answers-{done}"));
+            let setting =
+                if done % 2 == 0 { setting.clone().assuming_load() } else { setting.clone() };
             promised.live_and_die(&setting, &file, &mut random, done + 1);
             let server = setting.start();
             promised.check(&server, false);

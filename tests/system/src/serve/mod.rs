@@ -41,4 +41,5 @@ mod shutdown;
 mod socket;
 mod sockets;
 mod top;
+mod under_load;
 mod users;

@@ -84,6 +84,17 @@ impl Socket {
         self.read(Instant::now() + patience)
     }
 
+    /// The next message as it was sent, byte for byte.
+    #[track_caller]
+    pub(super) fn next_text(&mut self) -> String {
+        self.inner.get_ref().set_read_timeout(Some(TIMEOUT)).unwrap();
+        loop {
+            if let Message::Text(text) = self.inner.read().unwrap() {
+                return text.to_string();
+            }
+        }
+    }
+
     fn read(&mut self, deadline: Instant) -> Got {
         loop {
             let left = deadline.saturating_duration_since(Instant::now());

@@ -1,7 +1,7 @@
 //! Other markets inside a running exchange.
 
 mod live;
-mod recorded;
+pub(super) mod recorded;
 
 use serde_json::Value;
 

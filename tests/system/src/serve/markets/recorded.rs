@@ -15,7 +15,7 @@ use crate::serve::socket::Socket;
 const START: u64 = 1_723_075_200_000;
 
 /// A minute in Tardis' files. In each second 1 of the 5 at the best bid is sold, and replaced.
-fn market(folder: &Path, more: &[&str]) -> Setting {
+pub(in crate::serve) fn market(folder: &Path, more: &[&str]) -> Setting {
     let head = "exchange,symbol,timestamp,local_timestamp";
     let row =
         |ms: u64, rest: &str| format!("binance,BTCUSDT,{0},{0},{rest}\n", (START + ms) * 1_000);

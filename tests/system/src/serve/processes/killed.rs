@@ -44,6 +44,7 @@ fn nothing_is_lost_or_executed_twice_whichever_process_is_killed() {
         let setting = Setting::quiet(folder.path(), "").set("log.durability", durability);
         // A gateway begins with the newest snapshot of the views.
         let setting = setting.set("history.replay_bytes_max", "1048576");
+        let setting = if *durability == "async" { setting.assuming_load() } else { setting };
         let mut records = Records::default();
         kill_each(&setting, here, &mut records, &mut random);
         (answers, diffs) =

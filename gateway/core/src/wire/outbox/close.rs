@@ -1,0 +1,50 @@
+//! The reasons for which the server closes a WebSocket.
+
+/// Why a connection is closed from this side.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Close {
+    /// It did not read fast enough: its queue was full.
+    TooSlow,
+    /// It sent more messages a second than it may.
+    TooManyMessages,
+    /// No pong came.
+    NoPong,
+    /// A pong repeated no ping.
+    WrongPong,
+    /// It is as old as a connection may get.
+    TooOld,
+    /// Its API key or listen key was deleted or has run out.
+    KeyGone,
+    /// It sent what is not WebSocket, or a message above the bound.
+    Unreadable,
+    /// It began a message and did not end it.
+    Unfinished,
+    /// All connections together had begun more messages than there is room for.
+    NoRoom,
+    /// It sent only what could not be read or was not signed.
+    InVain,
+    /// Whoever asks over it is banned.
+    Banned,
+    /// The exchange stops.
+    ShuttingDown,
+}
+
+impl Close {
+    /// Close code (RFC 6455) and reason.
+    pub const fn frame(self) -> (u16, &'static str) {
+        match self {
+            Close::TooSlow => (1008, "too slow: the queue of messages for you is full"),
+            Close::TooManyMessages => (1008, "Too many requests"),
+            Close::NoPong => (1008, "Pong timeout"),
+            Close::WrongPong => (1008, "Pong payload is of no ping"),
+            Close::TooOld => (1001, "connection is older than 24 hours"),
+            Close::KeyGone => (1008, "the API key or listen key is gone"),
+            Close::Unreadable => (1003, "message cannot be read"),
+            Close::Unfinished => (1008, "a message that was begun did not end in time"),
+            Close::NoRoom => (1013, "too many messages are begun and not ended: try again later"),
+            Close::InVain => (1008, "nothing but requests that cannot be answered"),
+            Close::Banned => (1008, "banned: the answer before says until when"),
+            Close::ShuttingDown => (1001, "server shutdown"),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Tests of the outbox: order, limits, and the hand-over between task and writer.
+
+use super::*;
+use crate::testing::wire::texts_of;
+
+#[test]
+fn what_waits_behind_a_shared_message_counts_whole_in_the_sum_of_all() {
+    let outbox = || {
+        let limits = OutboxLimits { messages_max: 9, bytes_max: 1 << 20 };
+        Outbox::sharing(limits, Pool::new(1_000, 0).share())
+    };
+    let (shared, long) = (Arc::from("x".repeat(2_000)), "y".repeat(2_000));
+    let (of_all, own) = (outbox(), outbox());
+    of_all.push_shared(&shared);
+    assert!(!of_all.is_closed());
+    own.push_shared(&Arc::from("x"));
+    own.push(&[long.as_bytes()]);
+    assert!(own.is_closed());
+}
+
+fn outbox() -> Outbox {
+    Outbox::new(OutboxLimits { messages_max: 9, bytes_max: 1 << 20 })
+}
+
+/// Piece by piece.
+fn take_all(outbox: &Outbox) -> Vec<u8> {
+    let (mut all, mut piece) = (Vec::new(), Vec::new());
+    loop {
+        outbox.take(&mut piece);
+        assert!(piece.len() <= PIECE_BYTES + 16, "{}", piece.len());
+        if piece.is_empty() {
+            return all;
+        }
+        all.append(&mut piece);
+    }
+}
+
+#[test]
+fn messages_go_out_in_their_order() {
+    let (outbox, long) = (outbox(), Arc::from("x".repeat(3 * PIECE_BYTES)));
+    outbox.push(&[b"own", b" one"]);
+    outbox.push_shared(&long);
+    outbox.push(&[b"later"]);
+    outbox.close(Close::TooOld);
+    outbox.push(&[b"too late"]);
+    let all = take_all(&outbox);
+    assert_eq!(texts_of(&all), ["own one", &long, "later"]);
+}
+
+#[derive(Debug)]
+struct Deferred(&'static str);
+
+impl Encode for Deferred {
+    fn encode(&self, _: &mut Json, out: &mut Vec<u8>) {
+        push_text(out, &[self.0.as_bytes()]);
+    }
+}
+
+#[test]
+fn deferred_messages_keep_their_places() {
+    let outbox = outbox();
+    outbox.defer_event(Box::new(Deferred("first")));
+    outbox.push(&[b"second"]);
+    outbox.defer_event(Box::new(Deferred("third")));
+    outbox.push(&[b"fourth"]);
+    outbox.push_shared(&Arc::from("last"));
+    assert_eq!(texts_of(&take_all(&outbox)), ["first", "second", "third", "fourth", "last"]);
+}
+
+#[test]
+fn the_task_takes_over_long_before_a_slow_writer_fills_the_outbox() {
+    use futures_util::FutureExt;
+    let outbox = outbox();
+    assert!(outbox.delegate(Waker::noop(), None, false));
+    (0..2).for_each(|_| outbox.push(&[b"some"]));
+    assert!(outbox.ready().now_or_never().is_none());
+    outbox.push(&[b"more"]);
+    assert!(outbox.ready().now_or_never().is_some());
+    assert!(!outbox.is_closed() && !outbox.delegate(Waker::noop(), None, false));
+}
+
+#[test]
+fn a_message_that_was_begun_is_written_to_its_end() {
+    let (outbox, long) = (outbox(), Arc::from("x".repeat(2 * PIECE_BYTES)));
+    outbox.push_shared(&long);
+    let mut all = Vec::new();
+    assert_eq!(outbox.take(&mut all), None);
+    (0..9).for_each(|_| outbox.push(&[b"more"]));
+    assert!(outbox.is_closed());
+    all.extend(take_all(&outbox));
+    assert_eq!(texts_of(&all), [&*long]);
+}
