@@ -41,6 +41,8 @@ usage: cargo xtask <what>
                                others, side by side
   bench pipeline|cluster|gateway|feed|measuring|report|restart|mirror [...]
                                release benchmarks; further arguments go to the bench
+  bench gateway --against BINARY
+                               this build beside another one, under six loads
   bench operations a|b|c FILE  writes an operation file, for `outcry bench engine --ops`
   crash [--serve | --processes] [--runs N]
                                kills the simulator N times (1000), the server under load (500), or a node
