@@ -151,7 +151,7 @@ impl Drive {
             options.mix,
             options.open_orders_max,
             options.seed,
-            options.recorder.is_some(),
+            options.recorder.as_ref().map(|_| options.run),
         );
         let receiver = Receiver::new(&options)?;
         let start = Instant::now();

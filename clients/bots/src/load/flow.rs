@@ -129,7 +129,7 @@ pub(super) struct Flow {
     requests: Vec<Requests>,
     accounts: Vec<AccountFlow>,
     open_orders_max: usize,
-    /// Names each order after seed and number, so that one without an answer can be found again.
+    /// Names each order after run and number, so that one without an answer can be found again.
     names: Option<String>,
 }
 
@@ -140,7 +140,7 @@ impl Flow {
         mix: Mix,
         open_orders_max: usize,
         seed: u64,
-        is_named: bool,
+        run: Option<u64>,
     ) -> Flow {
         let account = || AccountFlow {
             open: symbols.iter().map(|_| OpenOrders::default()).collect(),
@@ -153,7 +153,7 @@ impl Flow {
             requests: symbols.iter().map(Requests::new).collect(),
             accounts: (0..accounts).map(|_| account()).collect(),
             open_orders_max,
-            names: is_named.then(|| format!("load-{seed}-")),
+            names: run.map(|run| format!("load-{run}-")),
         }
     }
 
@@ -368,7 +368,7 @@ mod tests {
     }
 
     fn flow(seed: u64) -> Flow {
-        Flow::new(&symbols(), 2, Mix::default(), 30, seed, true)
+        Flow::new(&symbols(), 2, Mix::default(), 30, seed, Some(seed))
     }
 
     fn next(flow: &mut Flow, account: usize, number: u64) -> (Written, Value) {

@@ -31,6 +31,8 @@ pub struct LoadOptions {
     pub warm_up: Duration,
     pub mix: Mix,
     pub seed: u64,
+    /// A part of each client order id, so that two runs with one seed name different orders.
+    pub run: u64,
     /// Orders sent and not answered. At the limit nothing is sent; what is due
     /// waits and its latency counts on.
     pub in_flight_max: usize,
@@ -44,7 +46,7 @@ pub struct LoadOptions {
     /// Appends a line per answer to this file before it counts as answered:
     /// `connection id kind symbol orderId clientOrderId status executedQty`, `-` for what is not
     /// there, the error code as the status of a refusal. Kinds: rest, cancel, trade.
-    /// `clientOrderId` is the order's own, `load-<seed>-<id>`: another seed names other orders.
+    /// `clientOrderId` is the order's own, `load-<run>-<id>`.
     pub recorder: Option<PathBuf>,
     /// A lost connection ends the run and is no error.
     pub tolerate_disconnect: bool,
@@ -69,6 +71,7 @@ impl LoadOptions {
             warm_up: Duration::from_secs(2),
             mix: Mix::default(),
             seed: 1,
+            run: 1,
             in_flight_max: IN_FLIGHT_MAX,
             open_orders_max: OPEN_ORDERS_MAX,
             poll: POLL,
