@@ -78,6 +78,13 @@ mod tests {
     use super::*;
 
     #[test]
+    fn ci_runs_the_test_command_of_the_readme() {
+        let read = |name| fs::read_to_string(crate::cargo::root().join(name)).unwrap();
+        assert!(read("README.md").contains("\ncargo xtask test "));
+        assert!(read(".ci/run").contains("\nstep \"tests\" cargo xtask test\n"));
+    }
+
+    #[test]
     fn each_skip_is_named_once() {
         assert_eq!(skipped("promtool\nDocker\npromtool\n"), "Docker, promtool");
         assert_eq!(skipped(""), "nothing");
