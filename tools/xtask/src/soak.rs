@@ -35,6 +35,8 @@ const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPO
 const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
 const RAFT: Selection = Selection { package: "replication", filter: "no_answer_is_lost" };
 const RAFT_SEEDS: u64 = 5_000;
+/// A shorter run of the books compares too little, and fails for that.
+const SECONDS_MIN: u64 = 12;
 const FUZZ_SECONDS: u64 = 60;
 
 /// Every long run in turn, each for `percent` of its usual length. `commands` sets that of the model's run.
@@ -45,10 +47,11 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
     let seeds = format!("{seed}..{}", seed.saturating_add(scaled(RAFT_SEEDS)));
     println!("── the Raft simulation: OUTCRY_SOAK_SEEDS={seeds}");
     RAFT.run(root, "release", &[("OUTCRY_SOAK_SEEDS", &seeds)])?;
-    for run in
-        [SIMULATOR_KILLS, SERVER_KILLS, PROCESS_KILLS, REPORT_KILLS, FANOUT_KILLS, DEPTH, FEED]
-    {
+    for run in [SIMULATOR_KILLS, SERVER_KILLS, PROCESS_KILLS, REPORT_KILLS, FANOUT_KILLS] {
         run.run_with(root, scaled(run.default_count), seed)?;
+    }
+    for run in [DEPTH, FEED] {
+        run.run_with(root, scaled(run.default_count).max(SECONDS_MIN), seed)?;
     }
     fuzz(root, scaled(FUZZ_SECONDS), seed)
 }
