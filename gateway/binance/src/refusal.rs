@@ -1,4 +1,4 @@
-//! What the engine refuses, in Binance's words.
+//! Maps the engine's reject reasons to Binance's error codes and messages.
 
 use gateway_core::error::ApiError;
 use protocol::{OrderKind, RejectReason};

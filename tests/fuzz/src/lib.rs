@@ -1,4 +1,4 @@
-//! What an attacker or a broken disk might hand us, thrown at every reader of foreign bytes.
+//! Fuzz targets for every parser of untrusted or damaged input.
 //!
 //! Each target is a plain function of bytes that panics when something is wrong; an outside fuzzer
 //! may call it as well. [`campaign`] makes inputs from a seed by mutation, and keeps those that

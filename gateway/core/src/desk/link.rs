@@ -1,4 +1,4 @@
-//! What the gateway needs of the node's logs: traits that `app` fills.
+//! The traits through which the gateway reaches the node's logs. `app` implements them.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering, fence};

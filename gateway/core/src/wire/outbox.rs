@@ -1,4 +1,4 @@
-//! What waits to be written to one WebSocket connection, with a bound.
+//! The bounded send queue of one WebSocket connection.
 
 mod close;
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What a drill comes to: a row for each kind of fault, and the forms in which it is told.
+//! The report of a drill: a row for each kind of fault, and its output formats.
 
 mod html;
 mod json;
