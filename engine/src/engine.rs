@@ -374,6 +374,9 @@ impl Engine {
             Command::SetSyntheticHistory(set) => self.set_synthetic_history(set, out),
             Command::PlayTrades(play) => self.play_trades(play, out),
             Command::SkipTradeIds(skip) => self.skip_trade_ids(skip, out),
+            Command::ModifyOrder(_) | Command::UpdateFixSession(_) => {
+                Err(RejectReason::UnknownRules)
+            }
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::MoveClock(moved) => {

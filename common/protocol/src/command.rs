@@ -1,6 +1,7 @@
 //! Commands: the requests that the engine executes. They carry every input that `apply` uses.
 
 pub use crate::envelope::{Envelope, Origin};
+use crate::fix_session::UpdateFixSession;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistory};
 use crate::mirror::{MoveClock, SetMirror, UpdateMirror, WithdrawMirror};
@@ -461,6 +462,25 @@ record! { 0x0126, length 62,
     }
 }
 
+record! { 0x012b, length 136,
+    /// Gives an open order a new client order id, price and total quantity; it keeps its order id. It also keeps
+    /// its priority, unless the price changes or the quantity grows.
+    pub struct ModifyOrder {
+        pub envelope: Envelope,
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        /// `NONE`: found by `client_order_id` alone.
+        pub order: OrderId,
+        /// Empty: not checked.
+        pub client_order_id: ClientOrderId,
+        pub new_client_order_id: ClientOrderId,
+        /// 0 for an order that has no limit price.
+        pub price: Price,
+        /// The new total quantity, including what is already executed.
+        pub quantity: Quantity,
+    }
+}
+
 record! { 0x0127, length 131,
     pub struct NewOrderWithTerms {
         pub envelope: Envelope,
@@ -626,104 +646,37 @@ record_sum! {
         SetSyntheticHistory,
         PlayTrades in boxed,
         SkipTradeIds,
+        ModifyOrder,
+        UpdateFixSession in boxed,
     }
 }
 
+/// Implements the accessors of the envelope, which every command has.
+macro_rules! envelope_accessors {
+    ($($kind:ident)*) => {
+        impl Command {
+            pub fn envelope(&self) -> &Envelope {
+                match self { $(Command::$kind(command) => &command.envelope,)* }
+            }
+
+            pub fn envelope_mut(&mut self) -> &mut Envelope {
+                match self { $(Command::$kind(command) => &mut command.envelope,)* }
+            }
+        }
+    };
+}
+
+envelope_accessors! {
+    Genesis SetRules Tick GatewayJoined DefineInstrument SetInstrumentStatus DefineAccount AddKey
+    RemoveKey SetFees SetRateLimit SetVenueLimits Transfer NewOrder CancelOrder CancelNamedOrder
+    CancelAllOrders CancelReplace AmendOrder ReplaceOrder SetRiskLimits SetKillSwitch
+    SetTradingRules SetCalendar NewOrderWithTerms NewOrderList CancelOrderList MassCancel
+    SetIdempotencyWindow SetMirror UpdateMirror WithdrawMirror MoveClock RecordConfiguration
+    AcknowledgeKeys SkipCommand SkippedCommand SetBnbBurn DelistInstrument SetSyntheticHistory
+    PlayTrades SkipTradeIds ModifyOrder UpdateFixSession
+}
+
 impl Command {
-    pub fn envelope(&self) -> &Envelope {
-        match self {
-            Command::Genesis(command) => &command.envelope,
-            Command::SetRules(command) => &command.envelope,
-            Command::Tick(command) => &command.envelope,
-            Command::GatewayJoined(command) => &command.envelope,
-            Command::DefineInstrument(command) => &command.envelope,
-            Command::SetInstrumentStatus(command) => &command.envelope,
-            Command::DefineAccount(command) => &command.envelope,
-            Command::AddKey(command) => &command.envelope,
-            Command::RemoveKey(command) => &command.envelope,
-            Command::SetFees(command) => &command.envelope,
-            Command::SetRateLimit(command) => &command.envelope,
-            Command::SetVenueLimits(command) => &command.envelope,
-            Command::Transfer(command) => &command.envelope,
-            Command::NewOrder(command) => &command.envelope,
-            Command::CancelOrder(command) => &command.envelope,
-            Command::CancelNamedOrder(command) => &command.envelope,
-            Command::CancelAllOrders(command) => &command.envelope,
-            Command::CancelReplace(command) => &command.envelope,
-            Command::AmendOrder(command) => &command.envelope,
-            Command::ReplaceOrder(command) => &command.envelope,
-            Command::SetRiskLimits(command) => &command.envelope,
-            Command::SetKillSwitch(command) => &command.envelope,
-            Command::SetTradingRules(command) => &command.envelope,
-            Command::SetCalendar(command) => &command.envelope,
-            Command::NewOrderWithTerms(command) => &command.envelope,
-            Command::NewOrderList(command) => &command.envelope,
-            Command::CancelOrderList(command) => &command.envelope,
-            Command::MassCancel(command) => &command.envelope,
-            Command::SetIdempotencyWindow(command) => &command.envelope,
-            Command::SetMirror(command) => &command.envelope,
-            Command::UpdateMirror(command) => &command.envelope,
-            Command::WithdrawMirror(command) => &command.envelope,
-            Command::MoveClock(command) => &command.envelope,
-            Command::RecordConfiguration(command) => &command.envelope,
-            Command::AcknowledgeKeys(command) => &command.envelope,
-            Command::SkipCommand(command) => &command.envelope,
-            Command::SkippedCommand(command) => &command.envelope,
-            Command::SetBnbBurn(command) => &command.envelope,
-            Command::DelistInstrument(command) => &command.envelope,
-            Command::SetSyntheticHistory(command) => &command.envelope,
-            Command::PlayTrades(command) => &command.envelope,
-            Command::SkipTradeIds(command) => &command.envelope,
-        }
-    }
-
-    pub fn envelope_mut(&mut self) -> &mut Envelope {
-        match self {
-            Command::Genesis(command) => &mut command.envelope,
-            Command::SetRules(command) => &mut command.envelope,
-            Command::Tick(command) => &mut command.envelope,
-            Command::GatewayJoined(command) => &mut command.envelope,
-            Command::DefineInstrument(command) => &mut command.envelope,
-            Command::SetInstrumentStatus(command) => &mut command.envelope,
-            Command::DefineAccount(command) => &mut command.envelope,
-            Command::AddKey(command) => &mut command.envelope,
-            Command::RemoveKey(command) => &mut command.envelope,
-            Command::SetFees(command) => &mut command.envelope,
-            Command::SetRateLimit(command) => &mut command.envelope,
-            Command::SetVenueLimits(command) => &mut command.envelope,
-            Command::Transfer(command) => &mut command.envelope,
-            Command::NewOrder(command) => &mut command.envelope,
-            Command::CancelOrder(command) => &mut command.envelope,
-            Command::CancelNamedOrder(command) => &mut command.envelope,
-            Command::CancelAllOrders(command) => &mut command.envelope,
-            Command::CancelReplace(command) => &mut command.envelope,
-            Command::AmendOrder(command) => &mut command.envelope,
-            Command::ReplaceOrder(command) => &mut command.envelope,
-            Command::SetRiskLimits(command) => &mut command.envelope,
-            Command::SetKillSwitch(command) => &mut command.envelope,
-            Command::SetTradingRules(command) => &mut command.envelope,
-            Command::SetCalendar(command) => &mut command.envelope,
-            Command::NewOrderWithTerms(command) => &mut command.envelope,
-            Command::NewOrderList(command) => &mut command.envelope,
-            Command::CancelOrderList(command) => &mut command.envelope,
-            Command::MassCancel(command) => &mut command.envelope,
-            Command::SetIdempotencyWindow(command) => &mut command.envelope,
-            Command::SetMirror(command) => &mut command.envelope,
-            Command::UpdateMirror(command) => &mut command.envelope,
-            Command::WithdrawMirror(command) => &mut command.envelope,
-            Command::MoveClock(command) => &mut command.envelope,
-            Command::RecordConfiguration(command) => &mut command.envelope,
-            Command::AcknowledgeKeys(command) => &mut command.envelope,
-            Command::SkipCommand(command) => &mut command.envelope,
-            Command::SkippedCommand(command) => &mut command.envelope,
-            Command::SetBnbBurn(command) => &mut command.envelope,
-            Command::DelistInstrument(command) => &mut command.envelope,
-            Command::SetSyntheticHistory(command) => &mut command.envelope,
-            Command::PlayTrades(command) => &mut command.envelope,
-            Command::SkipTradeIds(command) => &mut command.envelope,
-        }
-    }
-
     /// Does the command place, change or cancel an order?
     pub const fn is_order(&self) -> bool {
         matches!(
@@ -735,6 +688,7 @@ impl Command {
                 | Command::CancelReplace(_)
                 | Command::AmendOrder(_)
                 | Command::ReplaceOrder(_)
+                | Command::ModifyOrder(_)
                 | Command::NewOrderWithTerms(_)
                 | Command::NewOrderList(_)
                 | Command::CancelOrderList(_)
@@ -754,6 +708,10 @@ impl Command {
             Command::CancelAllOrders(command) => command.account,
             Command::CancelOrderList(command) => command.account,
             Command::AmendOrder(command) => command.account,
+            Command::ModifyOrder(command) => command.account,
+            Command::MassCancel(MassCancel { account, cause: MassCancelCause::Client, .. }) => {
+                *account
+            }
             _ => AccountId::NONE,
         }
     }

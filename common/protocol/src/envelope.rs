@@ -19,6 +19,7 @@ part! {
     /// Metadata that every command carries and every response returns unchanged.
     pub struct Envelope {
         pub origin: Origin,
+        /// With `request`, identifies the request at its producer. See [`crate::fix_session`] for FIX.
         pub session: u32,
         pub request: u32,
         /// A numbered command is rejected once stored time is past this. Before rules version 4 that applies

@@ -2,6 +2,7 @@
 //! reimplement a rule or keep a counter. docs/internals/rules.md lists the events of each command in order.
 
 use crate::command::*;
+use crate::fix_session::FixSessionUpdated;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, SyntheticHistory};
 use crate::mirror::{ClockMoved, ImpactChanged, MirrorSet, MirrorWithdrawn, OrderRequeued};
@@ -545,6 +546,17 @@ record! { 0x0265, length 101,
     }
 }
 
+record! { 0x0244, length 90,
+    /// The order has a new client order id. Its `OrderReplaced` follows.
+    pub struct OrderRenamed {
+        pub order: OrderId,
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub client_order_id: ClientOrderId,
+        pub client_order_id_before: ClientOrderId,
+    }
+}
+
 record_sum! {
     /// One event. Rare, large kinds are boxed.
     pub enum Event: EventRecord, schemas EVENT_SCHEMA {
@@ -605,6 +617,8 @@ record_sum! {
         SourceTraded,
         SyntheticBookSet,
         TradeIdsSkipped,
+        OrderRenamed,
+        FixSessionUpdated in boxed,
     }
 }
 

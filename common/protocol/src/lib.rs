@@ -15,6 +15,7 @@ pub mod date;
 mod envelope;
 pub mod event;
 pub mod feed;
+pub mod fix_session;
 pub mod hash;
 pub mod hex;
 pub mod ids;

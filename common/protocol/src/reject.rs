@@ -103,5 +103,8 @@ words! {
         // Version 4 (docs/internals/rules.md §16).
         + KeysChanged = "an API key of the account has changed since the request was checked",
         + Skipped = "an operator has skipped the command",
+        // Version 7 (docs/internals/rules.md §19).
+        + NotLoggedOn = "the connection does not own a FIX session",
+        + QuantityNotAboveExecuted = "the new quantity is not above what is already executed",
     }
 }

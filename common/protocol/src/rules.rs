@@ -12,6 +12,10 @@ pub const RULES_BNB: u32 = 5;
 /// (docs/internals/rules.md §18).
 pub const RULES_SYNTHETIC_BOOK: u32 = 6;
 
+/// From this version on, there are standard FIX sessions, and a client can modify an order
+/// (docs/internals/rules.md §19).
+pub const RULES_FIX: u32 = 7;
+
 /// The asset in which commission can be paid at a discount.
 pub const DISCOUNT_ASSET: &str = "BNB";
 

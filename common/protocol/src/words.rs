@@ -278,6 +278,8 @@ words! {
         /// Cancel on disconnect: the owner's session ended.
         Disconnect = "disconnect",
         Administrator = "administrator",
+        + /// The account's own request. From rules version 7 on.
+        Client = "client",
     }
 }
 

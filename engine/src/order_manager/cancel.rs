@@ -135,6 +135,7 @@ impl Engine {
         let mut orders: Vec<OrderId> = open.filter(is_meant).map(|order| order.id).collect();
         orders.sort_unstable();
         let (status, reason) = match cause {
+            MassCancelCause::Client => (OrderStatus::Canceled, CloseReason::Requested),
             MassCancelCause::Disconnect => (OrderStatus::Canceled, CloseReason::Disconnected),
             MassCancelCause::Administrator => (OrderStatus::Expired, CloseReason::Exchange),
         };

@@ -26,7 +26,10 @@ pub(super) fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiE
     match reason {
         R::DeadlinePassed => ApiError::outside_window(),
         // Not executed: another gateway took over the slot while the request was in flight.
-        R::NumberGap | R::StaleIncarnation | R::NoGenesis => ApiError::busy(),
+        R::NumberGap | R::StaleIncarnation | R::NoGenesis | R::NotLoggedOn => ApiError::busy(),
+        R::QuantityNotAboveExecuted => {
+            ApiError::new(-2038, "The new quantity must be above the executed quantity.")
+        }
         // If it was this request's key that changed, the retry reports that.
         R::KeysChanged => ApiError::new(
             -1008,

@@ -370,6 +370,9 @@ impl Model {
             Command::CancelReplace(command) => self.cancel_replace(command),
             Command::AmendOrder(command) => self.amend_order(command),
             Command::ReplaceOrder(command) => self.replace_order(command),
+            Command::ModifyOrder(_) | Command::UpdateFixSession(_) => {
+                Err(RejectReason::UnknownRules)
+            }
             Command::CancelOrderList(command) => self.cancel_order_list(command),
             Command::MassCancel(command) => self.mass_cancel(command),
             Command::SetIdempotencyWindow(command) => self.set_idempotency_window(command),

@@ -150,6 +150,7 @@ impl CommandFormatter<'_> {
                     write!(out, " {}", self.symbol(it.instrument))?;
                 }
                 match it.cause {
+                    MassCancelCause::Client => write!(out, " client"),
                     MassCancelCause::Administrator => Ok(()),
                     MassCancelCause::Disconnect => out.write_str(" disconnect"),
                 }

@@ -107,6 +107,7 @@ impl Model {
             .map(|it| it.id)
             .collect();
         let (status, reason) = match cause {
+            MassCancelCause::Client => (OrderStatus::Canceled, CloseReason::Requested),
             MassCancelCause::Disconnect => (OrderStatus::Canceled, CloseReason::Disconnected),
             MassCancelCause::Administrator => (OrderStatus::Expired, CloseReason::Exchange),
         };
