@@ -1,4 +1,4 @@
-//! The bounded send queue of one WebSocket connection.
+//! The bounded send queue of one WebSocket or FIX connection.
 
 mod close;
 #[cfg(test)]
@@ -239,6 +239,12 @@ impl PendingResponse {
         self.0.push_own(&[message], measured, true);
     }
 
+    /// Like [`PendingResponse::respond`], for a response that `write` appends as [`Outbox::push_framed`] describes.
+    #[inline]
+    pub fn respond_framed(self, measured: Option<RequestTiming>, write: impl FnOnce(&mut Vec<u8>)) {
+        self.0.push_framed(true, measured, write);
+    }
+
     #[inline]
     pub fn prefers_deferred(&self) -> bool {
         self.0.prefers_deferred()
@@ -294,6 +300,23 @@ impl Outbox {
     fn push_own(&self, parts: &[&[u8]], measured: Option<RequestTiming>, is_urgent: bool) {
         self.add(is_urgent, |queue| {
             queue.push_text(parts);
+            queue.measure(measured);
+        });
+    }
+
+    /// Queues one message that `write` appends exactly as it goes on the wire: a binary WebSocket frame, or a FIX
+    /// message. A message that is not urgent may be [held](super::hold). It would overtake
+    /// [shared](Outbox::push_shared) messages, so a connection gets one kind or the other.
+    #[inline]
+    pub fn push_framed(
+        &self,
+        is_urgent: bool,
+        measured: Option<RequestTiming>,
+        write: impl FnOnce(&mut Vec<u8>),
+    ) {
+        self.add(is_urgent, |queue| {
+            write(&mut queue.frames);
+            queue.frames_count += 1;
             queue.measure(measured);
         });
     }

@@ -308,6 +308,12 @@ pub fn push_text(out: &mut Vec<u8>, parts: &[&[u8]]) {
     push_frame(out, opcode::TEXT, parts);
 }
 
+/// Appends a binary message that is made of these parts.
+#[inline]
+pub fn push_binary(out: &mut Vec<u8>, parts: &[&[u8]]) {
+    push_frame(out, opcode::BINARY, parts);
+}
+
 /// Begins a text message of this length; the text follows.
 #[inline]
 pub fn push_text_header(out: &mut Vec<u8>, length: usize) {
