@@ -1,0 +1,25 @@
+//! The FIX tag-value encoding, without I/O and without a dictionary.
+//!
+//! [`frame::next`] finds a message in received bytes, and [`Message`] reads its fields. [`Fields`] writes a body,
+//! and [`Header::write`] makes a complete message of it.
+#![deny(clippy::float_arithmetic)]
+
+pub mod frame;
+mod message;
+pub mod msg_type;
+mod reject;
+pub mod tag;
+#[cfg(test)]
+mod tests;
+pub mod time;
+mod write;
+
+pub use message::{Field, Message, parse_number, shown};
+pub use reject::{Reject, RejectReason};
+pub use write::{Decimal, Fields, Header};
+
+/// The field separator.
+pub const SOH: u8 = 1;
+
+/// The only version that is supported.
+pub const BEGIN_STRING: &str = "FIX.4.4";

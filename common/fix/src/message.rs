@@ -1,0 +1,143 @@
+//! The fields of a received message.
+
+use protocol::Stamp;
+
+use crate::{Reject, RejectReason, SOH, tag, time};
+
+/// A tag and its value, which is not empty.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Field<'a> {
+    pub tag: u32,
+    pub value: &'a [u8],
+}
+
+/// The fields of a message in the order received, including header and trailer.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Message<'a> {
+    pub fields: Vec<Field<'a>>,
+    /// The first malformed field. It is not in `fields`, but those after it are, so that a Reject can name the
+    /// message.
+    pub error: Option<Reject>,
+}
+
+/// Enough for an order, so that parsing allocates once.
+const FIELDS_EXPECTED: usize = 24;
+
+/// Returns the tag of the data field whose length this tag gives. Such a value may contain separators.
+const fn data_tag(length_tag: u32) -> Option<u32> {
+    match length_tag {
+        93 => Some(89),
+        90 | 95 | 212 | 348 | 350 | 352 | 354 | 356 | 358 | 360 | 362 | 364 | 445 | 618 | 621 => {
+            Some(length_tag + 1)
+        }
+        _ => None,
+    }
+}
+
+impl<'a> Message<'a> {
+    /// Splits a complete message, or only a body, into its fields.
+    pub fn parse(bytes: &'a [u8]) -> Message<'a> {
+        let mut message = Message { fields: Vec::with_capacity(FIELDS_EXPECTED), error: None };
+        let mut rest = bytes;
+        while !rest.is_empty() {
+            let mut end = rest.iter().position(|it| *it == SOH).unwrap_or(rest.len());
+            match message.field(rest, &mut end) {
+                Ok(field) => message.fields.push(field),
+                Err(error) => drop(message.error.get_or_insert(error)),
+            }
+            rest = rest.get(end + 1..).unwrap_or_default();
+        }
+        message
+    }
+
+    /// Reads the field at the start of `rest`. `end` is the first separator; a data field moves it.
+    #[inline]
+    fn field(&self, rest: &'a [u8], end: &mut usize) -> Result<Field<'a>, Reject> {
+        let equals = rest[..*end].iter().position(|it| *it == b'=');
+        let tag = equals.and_then(|at| u32::try_from(parse_number(&rest[..at])?).ok());
+        let (Some(equals), Some(tag @ 1..)) = (equals, tag) else {
+            let text = "A field does not begin with a tag number.".into();
+            return Err(Reject { tag: None, reason: RejectReason::InvalidTagNumber, text });
+        };
+        if let Some(length) = self.fields.last().filter(|it| data_tag(it.tag) == Some(tag)) {
+            let data_end = parse_number(length.value)
+                .and_then(|it| usize::try_from(it).ok()?.checked_add(equals + 1))
+                .filter(|it| rest.get(*it) == Some(&SOH));
+            *end = data_end
+                .ok_or_else(|| Reject::value(length.tag, &format!("the length of tag {tag}")))?;
+        }
+        match &rest[equals + 1..*end] {
+            [] => {
+                let text = format!("Tag {tag} has no value.");
+                Err(Reject::new(tag, RejectReason::TagWithoutValue, text))
+            }
+            value => Ok(Field { tag, value }),
+        }
+    }
+
+    /// Returns MsgType; empty if it is missing or not text.
+    pub fn msg_type(&self) -> &'a str {
+        self.text(tag::MSG_TYPE).ok().flatten().unwrap_or("")
+    }
+
+    /// Returns the first value of a tag.
+    #[inline]
+    pub fn get(&self, tag: u32) -> Option<&'a [u8]> {
+        self.fields.iter().find(|it| it.tag == tag).map(|it| it.value)
+    }
+
+    /// Returns every value of a tag.
+    pub fn all(&self, tag: u32) -> impl Iterator<Item = &'a [u8]> {
+        self.fields.iter().filter(move |it| it.tag == tag).map(|it| it.value)
+    }
+
+    #[inline]
+    pub fn text(&self, tag: u32) -> Result<Option<&'a str>, Reject> {
+        self.read(tag, "UTF-8 text", |it| str::from_utf8(it).ok())
+    }
+
+    #[inline]
+    pub fn required(&self, tag: u32) -> Result<&'a str, Reject> {
+        self.text(tag)?.ok_or_else(|| Reject::missing(tag))
+    }
+
+    #[inline]
+    pub fn number(&self, tag: u32) -> Result<Option<u64>, Reject> {
+        self.read(tag, "a whole number without a sign", parse_number)
+    }
+
+    #[inline]
+    pub fn flag(&self, tag: u32) -> Result<Option<bool>, Reject> {
+        self.read(tag, "Y or N", |it| matches!(it, b"Y" | b"N").then_some(it == b"Y"))
+    }
+
+    #[inline]
+    pub fn time(&self, tag: u32) -> Result<Option<Stamp>, Reject> {
+        self.read(tag, "a UTC time such as 20260131-12:00:00.000", time::parse)
+    }
+
+    #[inline]
+    fn read<T>(
+        &self,
+        tag: u32,
+        expected: &str,
+        parse: impl FnOnce(&'a [u8]) -> Option<T>,
+    ) -> Result<Option<T>, Reject> {
+        self.get(tag).map(|it| parse(it).ok_or_else(|| Reject::format(tag, expected))).transpose()
+    }
+}
+
+/// Parses digits, which may begin with zeros.
+#[inline]
+pub fn parse_number(digits: &[u8]) -> Option<u64> {
+    let add = |sum: u64, digit: &u8| {
+        let digit = digit.is_ascii_digit().then(|| digit - b'0')?;
+        sum.checked_mul(10)?.checked_add(digit.into())
+    };
+    digits.iter().try_fold(0, add).filter(|_| !digits.is_empty())
+}
+
+/// Returns a message as text for people, with `|` for the separator.
+pub fn shown(message: &[u8]) -> String {
+    String::from_utf8_lossy(message).replace(char::from(SOH), "|")
+}

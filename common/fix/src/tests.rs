@@ -1,0 +1,114 @@
+use protocol::{Amount, Price, Stamp};
+
+use crate::frame::{self, FrameError};
+use crate::time::{self, Precision};
+use crate::{Fields, Header, Message, RejectReason, shown, tag};
+
+const NOON: Stamp = Stamp(1_769_860_800_123_456_789);
+
+fn message(body: impl FnOnce(&mut Fields<'_>)) -> Vec<u8> {
+    let header = Header {
+        msg_type: "D",
+        sender_comp_id: "BOT",
+        target_comp_id: "SPOT",
+        msg_seq_num: 7,
+        sending_time: NOON,
+        precision: Precision::Milliseconds,
+        orig_sending_time: None,
+    };
+    let mut out = b"earlier".to_vec();
+    header.write(&mut out, body);
+    out.split_off(7)
+}
+
+fn bytes(text: &str) -> Vec<u8> {
+    text.replace('|', "\x01").into_bytes()
+}
+
+#[test]
+fn a_message_of_any_length_is_complete_only_with_its_last_byte() {
+    for length in [0, 1, 40, 500, 2_000, 20_000] {
+        let written = message(|it| _ = it.text(tag::TEXT, "x".repeat(length)));
+        for cut in (0..written.len().min(100)).chain([written.len() - 1]) {
+            assert_eq!(frame::next(&written[..cut], 30_000), Ok(None));
+        }
+        assert_eq!(frame::next(&written.repeat(2), 30_000), Ok(Some(written.len())));
+    }
+}
+
+#[test]
+fn the_header_and_the_trailer_are_as_the_standard_has_them() {
+    let body = "8=FIX.4.4|9=50|35=D|49=BOT|56=SPOT|34=7|52=20260131-12:00:00.123|";
+    let sum = bytes(body).iter().map(|it| u32::from(*it)).sum::<u32>() % 256;
+    assert_eq!(shown(&message(|_| {})), format!("{body}10={sum:03}|"));
+}
+
+#[test]
+fn wrong_framing_is_named_and_the_next_message_is_found() {
+    let good = message(|_| {});
+    for (bad, error) in [
+        ("8=FIX.4.2|9=5|35=0|10=000|", FrameError::BeginString),
+        ("8=FIX.4.4|9=|35=0|10=000|", FrameError::BodyLength),
+        ("8=FIX.4.4|9=-5|35=0|10=000|", FrameError::BodyLength),
+        ("8=FIX.4.4|9=00000000005|35=0|10=000|", FrameError::BodyLength),
+        ("8=FIX.4.4|9=4|35=0|10=000|", FrameError::BodyLength),
+        ("8=FIX.4.4|9=9|35=0|10=000|", FrameError::BodyLength),
+        ("8=FIX.4.4|9=101|", FrameError::TooLong),
+        ("8=FIX.4.4|9=5|35=0|10=000|", FrameError::CheckSum { length: 26 }),
+    ] {
+        let stream = [bytes(bad), good.clone()].concat();
+        assert_eq!(frame::next(&stream, 100), Err(error), "{bad}");
+        assert_eq!(frame::garbled_length(&stream), bad.len(), "{bad}");
+    }
+}
+
+#[test]
+fn text_cannot_add_a_field_and_data_keeps_its_separators() {
+    let written = message(|it| _ = it.text(tag::TEXT, "a\x0154=1").data(95, b"b\x0155=2"));
+    let read = Message::parse(&written);
+    assert_eq!((read.get(54), read.get(55), &read.error), (None, None, &None));
+    assert_eq!((read.required(tag::TEXT), read.get(96)), (Ok("a 54=1"), Some(&b"b\x0155=2"[..])));
+}
+
+#[test]
+fn a_malformed_field_is_reported_and_later_fields_are_read() {
+    for (bad, tag, reason) in [
+        ("x=1", None, RejectReason::InvalidTagNumber),
+        ("0=1", None, RejectReason::InvalidTagNumber),
+        ("99999999999=1", None, RejectReason::InvalidTagNumber),
+        ("54", None, RejectReason::InvalidTagNumber),
+        ("54=", Some(54), RejectReason::TagWithoutValue),
+        ("95=18446744073709551615|96=a", Some(95), RejectReason::ValueIsIncorrect),
+    ] {
+        let body = bytes(&format!("{bad}|34=3|"));
+        let read = Message::parse(&body);
+        assert_eq!(read.number(tag::MSG_SEQ_NUM), Ok(Some(3)));
+        assert_eq!(read.error.map(|it| (it.tag, it.reason)), Some((tag, reason)), "{bad}");
+    }
+}
+
+#[test]
+fn decimals_have_eight_places() {
+    let mut out = Vec::new();
+    Fields(&mut out)
+        .decimal(6, Price::ZERO)
+        .decimal(44, Price(1_200_000_050))
+        .decimal(137, Amount(-1))
+        .decimal(25017, Amount(10i128.pow(30) + 7));
+    let expected =
+        "6=0.00000000|44=12.00000050|137=-0.00000001|25017=10000000000000000000000.00000007|";
+    assert_eq!(shown(&out), expected);
+}
+
+#[test]
+fn times_are_read_with_any_precision() {
+    let mut out = Vec::new();
+    time::write(NOON, Precision::Microseconds, &mut out);
+    assert_eq!(out, b"20260131-12:00:00.123456");
+    assert_eq!(time::parse(b"20260131-12:00:00.123456789012"), Some(NOON));
+    assert_eq!(time::parse(b"20260131-12:00:00"), Some(Stamp(NOON.0 - 123_456_789)));
+    for bad in ["20260230-12:00:00", "20260131-24:00:00", "20260131-12:00:00.", "99991231-00:00:00"]
+    {
+        assert_eq!(time::parse(bad.as_bytes()), None, "{bad}");
+    }
+}

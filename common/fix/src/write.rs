@@ -1,0 +1,192 @@
+//! Writing of fields and of complete messages.
+
+use protocol::{Amount, LevelQuantity, Price, Quantity, SCALE, Stamp};
+
+use crate::frame::{PREFIX, checksum};
+use crate::time::{self, Precision};
+use crate::{SOH, tag};
+
+/// A number in units of 10^-8.
+pub trait Decimal: Copy {
+    fn amount(self) -> Amount;
+}
+
+impl Decimal for Amount {
+    fn amount(self) -> Amount {
+        self
+    }
+}
+
+impl Decimal for Price {
+    fn amount(self) -> Amount {
+        Amount(self.0.into())
+    }
+}
+
+impl Decimal for Quantity {
+    fn amount(self) -> Amount {
+        self.into()
+    }
+}
+
+impl Decimal for LevelQuantity {
+    fn amount(self) -> Amount {
+        self.into()
+    }
+}
+
+/// Appends fields to a buffer.
+#[derive(Debug)]
+pub struct Fields<'a>(pub &'a mut Vec<u8>);
+
+impl Fields<'_> {
+    #[inline(always)]
+    fn field(&mut self, tag: u32, value: impl FnOnce(&mut Vec<u8>)) -> &mut Self {
+        match tag {
+            0..10 => self.0.extend_from_slice(&[b'0' + tag as u8, b'=']),
+            10..100 => self.0.extend_from_slice(&[digit(tag / 10), digit(tag), b'=']),
+            100..1_000 => {
+                self.0.extend_from_slice(&[digit(tag / 100), digit(tag / 10), digit(tag), b'=']);
+            }
+            _ => {
+                integer(tag, self.0);
+                self.0.push(b'=');
+            }
+        }
+        value(self.0);
+        self.0.push(SOH);
+        self
+    }
+
+    /// Writes text. A separator in it becomes a space, so that it cannot add a field. FIX has no empty values, so
+    /// empty text writes nothing.
+    #[inline]
+    pub fn text(&mut self, tag: u32, text: impl AsRef<[u8]>) -> &mut Self {
+        match text.as_ref() {
+            [] => self,
+            text => self.field(tag, |out| {
+                out.extend(text.iter().map(|it| if *it == SOH { b' ' } else { *it }));
+            }),
+        }
+    }
+
+    /// Writes a value of one character, such as that of an enum.
+    #[inline(always)]
+    pub fn char(&mut self, tag: u32, value: u8) -> &mut Self {
+        self.field(tag, |out| out.push(if value == SOH { b' ' } else { value }))
+    }
+
+    #[inline(always)]
+    pub fn flag(&mut self, tag: u32, value: bool) -> &mut Self {
+        self.char(tag, if value { b'Y' } else { b'N' })
+    }
+
+    #[inline]
+    pub fn number(&mut self, tag: u32, value: impl itoa::Integer) -> &mut Self {
+        self.field(tag, |out| integer(value, out))
+    }
+
+    /// Writes a price, a quantity or an amount with eight decimals.
+    #[inline]
+    pub fn decimal(&mut self, tag: u32, value: impl Decimal) -> &mut Self {
+        self.field(tag, |out| decimal(value.amount(), out))
+    }
+
+    #[inline]
+    pub fn time(&mut self, tag: u32, stamp: Stamp, precision: Precision) -> &mut Self {
+        self.field(tag, |out| time::write(stamp, precision, out))
+    }
+
+    /// Writes the length of a data field, and then that field, which has the next tag.
+    pub fn data(&mut self, length_tag: u32, data: &[u8]) -> &mut Self {
+        self.number(length_tag, data.len()).field(length_tag + 1, |out| out.extend_from_slice(data))
+    }
+}
+
+const fn digit(number: u32) -> u8 {
+    b'0' + (number % 10) as u8
+}
+
+#[inline]
+fn integer(value: impl itoa::Integer, out: &mut Vec<u8>) {
+    out.extend_from_slice(itoa::Buffer::new().format(value).as_bytes());
+}
+
+fn decimal(value: Amount, out: &mut Vec<u8>) {
+    if value.0 < 0 {
+        out.push(b'-');
+    }
+    let units = value.0.unsigned_abs();
+    let fraction = match u64::try_from(units) {
+        Ok(0) => return out.extend_from_slice(b"0.00000000"),
+        Ok(units) => {
+            integer(units / SCALE, out);
+            units % SCALE
+        }
+        Err(_) => {
+            integer(units / u128::from(SCALE), out);
+            (units % u128::from(SCALE)) as u64
+        }
+    };
+    // The leading 1 keeps the zeros, and becomes the point.
+    let point = out.len();
+    integer((SCALE + fraction) as u32, out);
+    out[point] = b'.';
+}
+
+/// The header of a message that is sent.
+#[derive(Debug, Clone, Copy)]
+pub struct Header<'a> {
+    pub msg_type: &'a str,
+    pub sender_comp_id: &'a str,
+    pub target_comp_id: &'a str,
+    pub msg_seq_num: u32,
+    pub sending_time: Stamp,
+    pub precision: Precision,
+    /// OrigSendingTime. With it, the message has PossDupFlag.
+    pub orig_sending_time: Option<Stamp>,
+}
+
+/// Most bodies have a length of three digits. Others are moved once they are written.
+const LENGTH_PLACEHOLDER: &[u8] = b"000";
+
+impl Header<'_> {
+    /// Appends a complete message: this header, the fields that `body` writes, and CheckSum.
+    #[inline]
+    pub fn write(&self, out: &mut Vec<u8>, body: impl FnOnce(&mut Fields<'_>)) {
+        let start = out.len();
+        self.begin(out);
+        body(&mut Fields(out));
+        finish(start, out);
+    }
+
+    fn begin(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(PREFIX);
+        out.extend_from_slice(LENGTH_PLACEHOLDER);
+        out.push(SOH);
+        let mut fields = Fields(out);
+        fields
+            .text(tag::MSG_TYPE, self.msg_type)
+            .text(tag::SENDER_COMP_ID, self.sender_comp_id)
+            .text(tag::TARGET_COMP_ID, self.target_comp_id)
+            .number(tag::MSG_SEQ_NUM, self.msg_seq_num)
+            .time(tag::SENDING_TIME, self.sending_time, self.precision);
+        if let Some(first_sent) = self.orig_sending_time {
+            fields.flag(tag::POSS_DUP_FLAG, true);
+            fields.time(tag::ORIG_SENDING_TIME, first_sent, self.precision);
+        }
+    }
+}
+
+/// Fills in BodyLength and appends CheckSum, for the message that begins at `start`.
+fn finish(start: usize, out: &mut Vec<u8>) {
+    let placeholder = start + PREFIX.len()..start + PREFIX.len() + LENGTH_PLACEHOLDER.len();
+    let mut digits = itoa::Buffer::new();
+    let length = digits.format(out.len() - placeholder.end - 1).as_bytes();
+    match length.len() == placeholder.len() {
+        true => out[placeholder].copy_from_slice(length),
+        false => drop(out.splice(placeholder, length.iter().copied())),
+    }
+    let [a, b, c] = checksum(&out[start..]);
+    out.extend_from_slice(&[b'1', b'0', b'=', a, b, c, SOH]);
+}

@@ -1,0 +1,1 @@
+//! Simple Binary Encoding (SBE) with Binance's schemas, without I/O.

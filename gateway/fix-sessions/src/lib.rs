@@ -1,0 +1,1 @@
+//! Standard FIX 4.4 sessions, without I/O.

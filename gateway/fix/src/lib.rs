@@ -1,0 +1,1 @@
+//! The FIX API of the gateway.
