@@ -1,1 +1,30 @@
-//! Standard FIX 4.4 sessions, without I/O.
+//! Standard FIX 4.4 sessions, without I/O (docs/internals/fix-sessions.md).
+//!
+//! ```text
+//! client → Session → Request → command → log → events → Store → Transmitter → client
+//!             └───── Output → UpdateFixSession ──↗
+//! ```
+//!
+//! [`Store`] is a read model that every node builds from the events. It numbers and keeps each message of each
+//! session. A [`Connection`] has a [`Session`], which checks what arrives, and a transmitter, which sends from
+//! the store.
+#![deny(clippy::float_arithmetic)]
+
+mod connection;
+mod logon;
+mod message;
+mod rejection;
+mod reports;
+mod request;
+mod session;
+mod store;
+mod transmitter;
+
+pub use connection::{Connection, Update};
+pub use logon::{Logon, check_logon_number};
+pub use message::{CompIds, Outgoing, StoredMessage};
+pub use rejection::Rejection;
+pub use request::{Modification, Parameters, Request, RequestIds, RequestKind};
+pub use session::{Clocks, Output, Session};
+pub use store::{ConnectionId, Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};
+pub use transmitter::Transmit;

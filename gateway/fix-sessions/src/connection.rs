@@ -1,0 +1,221 @@
+//! One connection to a session whose numbers are in the log, from its Logon to its end.
+
+use std::time::{Duration, Instant};
+
+use accounts::Order;
+use fix::Message;
+use protocol::fix_session::{FixSessionAction, FixSessionUpdate};
+use protocol::{AccountId, RejectReason, Stamp};
+
+use crate::logon::Logon;
+use crate::message::{CompIds, Outgoing};
+use crate::rejection::Rejection;
+use crate::request::{Request, RequestIds};
+use crate::session::{Clocks, Output, Session};
+use crate::store::{ConnectionId, SESSIONS_PER_ACCOUNT_MAX, Store};
+use crate::transmitter::{Transmit, Transmitter};
+
+#[derive(Debug)]
+enum State {
+    /// The Logon is on its way through the log.
+    LoggingOn {
+        number: u32,
+        heartbeat: Duration,
+        messages_max: Option<u32>,
+    },
+    LoggedOn(Box<(Session, Transmitter)>),
+    Closed {
+        is_replaced: bool,
+    },
+}
+
+/// An update for the log, and the `request` of its envelope.
+pub type Update = (u32, FixSessionUpdate);
+
+/// A connection to a session of the [`Store`].
+///
+/// After each `handle_*` call, send every update of [`Connection::poll_update`] to the log, in order. A request's
+/// command is sent before the next message is handled, and carries [`Connection::received`]. If anything cannot be
+/// sent, or its result is unknown, call [`Connection::close`]: the next Logon finds out from the log what happened.
+#[derive(Debug)]
+pub struct Connection {
+    pub id: ConnectionId,
+    pub account: AccountId,
+    pub comp_ids: CompIds,
+    state: State,
+}
+
+impl Connection {
+    /// Begins a connection whose credentials were checked. Returns it with its first update.
+    ///
+    /// Errors: the text of the Logout that rejects it.
+    pub fn log_on(
+        (id, account, comp_ids): (ConnectionId, AccountId, CompIds),
+        logon: &Logon<'_>,
+        store: &Store,
+        messages_max: Option<u32>,
+    ) -> Result<(Connection, Update), String> {
+        let mut response = logon.response();
+        if store.session(account, &logon.comp_id).is_none() {
+            let connected = store.of_account(account).iter().filter(|it| it.owner.is_some());
+            if connected.count() >= SESSIONS_PER_ACCOUNT_MAX {
+                return Err(format!(
+                    "-1034 The account has {SESSIONS_PER_ACCOUNT_MAX} sessions that are logged on. Log one out."
+                ));
+            }
+            if store.is_incomplete && logon.number > 1 {
+                return Err(
+                    "This node was started without the numbers of earlier sessions. Connect to \
+                            another node, or log on with ResetSeqNumFlag (141)."
+                        .into(),
+                );
+            }
+            // Other nodes may know the session. They must agree on its numbers.
+            if store.is_incomplete {
+                response.action = FixSessionAction::LogonWithReset;
+            }
+        }
+        let Logon { number, heartbeat, .. } = *logon;
+        let state = State::LoggingOn { number, heartbeat, messages_max };
+        let update = (number, response.update(account, comp_ids.client));
+        Ok((Connection { id, account, comp_ids, state }, update))
+    }
+
+    /// The session layer, while the connection is logged on. Messages must wait until then.
+    pub fn session(&mut self) -> Option<&mut Session> {
+        match &mut self.state {
+            State::LoggedOn(it) => Some(&mut it.0),
+            _ => None,
+        }
+    }
+
+    /// The last number that was received in sequence; 0 if it is not logged on.
+    pub fn received(&self) -> u32 {
+        match &self.state {
+            State::LoggedOn(it) => it.0.received(),
+            _ => 0,
+        }
+    }
+
+    pub const fn is_closed(&self) -> bool {
+        matches!(self.state, State::Closed { .. })
+    }
+
+    /// Whether it was closed because a newer connection has logged on to its session.
+    pub const fn is_replaced(&self) -> bool {
+        matches!(self.state, State::Closed { is_replaced: true })
+    }
+
+    /// Handles a message. Returns it if it is a request, which must end with [`Connection::handle_result`] or
+    /// [`Session::end_request`].
+    pub fn handle_message<'a>(
+        &mut self,
+        message: &Message<'a>,
+        clocks: Clocks,
+    ) -> Option<Request<'a>> {
+        let session = self.session()?;
+        let number = session.handle_message(message, clocks)?;
+        let kind = message.msg_type();
+        match Request::parse(message, number) {
+            Ok(Some(request)) => {
+                session.begin_request();
+                return Some(request);
+            }
+            Ok(None) => {
+                let text = "This port supports the message types D, F, G, q, H and AF.";
+                session.send(Outgoing::unsupported(number, kind, text));
+            }
+            Err(reject) => session.send(Outgoing::reject(number, kind, &reject)),
+        }
+        None
+    }
+
+    /// Handles the result of a request: the number of orders that it closed, or its rejection. `order` is the
+    /// result of [`RequestIds::order`], and is needed only for a rejection.
+    pub fn handle_result(
+        &mut self,
+        request: &RequestIds,
+        result: Result<usize, &Rejection>,
+        order: Option<&Order>,
+        now: Stamp,
+    ) {
+        let response = match result {
+            Ok(closed_orders) => request.executed(closed_orders, self.id),
+            Err(rejection) => match rejection.reason {
+                Some(RejectReason::NotLoggedOn | RejectReason::StaleIncarnation) => {
+                    return self.close();
+                }
+                // REST rejects a mass cancel that finds no order.
+                Some(RejectReason::UnknownOrder) if request.is_mass_cancel() => {
+                    request.executed(0, self.id)
+                }
+                _ => Some(request.rejected(rejection, order, self.id, now)),
+            },
+        };
+        if let Some(session) = self.session() {
+            session.end_request(response);
+        }
+    }
+
+    pub fn poll_update(&mut self) -> Option<Update> {
+        let State::LoggedOn(logged_on) = &mut self.state else { return None };
+        let (session, transmitter) = &mut **logged_on;
+        loop {
+            match session.poll_output()? {
+                Output::Resend { first, last } => transmitter.resend(first, last),
+                Output::Send(message) => {
+                    return Some((
+                        session.received(),
+                        message.update(self.account, self.comp_ids.client),
+                    ));
+                }
+            }
+        }
+    }
+
+    /// Passes the messages that are due to `write`, until it returns `false`. It must be called when the account's
+    /// sessions have changed, after [`Connection::poll_update`], and when there is room again.
+    pub fn transmit(
+        &mut self,
+        store: &Store,
+        now: Instant,
+        mut write: impl FnMut(&Transmit<'_>) -> bool,
+    ) {
+        let owned = store.owned_by(self.account, self.id);
+        if let (State::LoggingOn { number, heartbeat, messages_max }, Some(stored)) =
+            (&self.state, owned)
+        {
+            let numbers = (*number, stored.next_inbound);
+            let session = Session::new(self.comp_ids, *heartbeat, numbers, *messages_max, now);
+            let first = stored.owner.map_or(stored.next_outbound, |it| it.first_outbound);
+            self.state = State::LoggedOn(Box::new((session, Transmitter::new(first))));
+        }
+        let State::LoggedOn(logged_on) = &mut self.state else { return };
+        let (session, transmitter) = &mut **logged_on;
+        let Some(stored) = owned else {
+            self.state = State::Closed { is_replaced: true };
+            return;
+        };
+        while let Some(transmit) = transmitter.poll(stored) {
+            session.handle_written(now);
+            if !write(&transmit) {
+                break;
+            }
+        }
+        if transmitter.is_finished() {
+            self.close();
+        }
+    }
+
+    /// Ends the connection without a Logout. It sends nothing more but [`Connection::last_update`].
+    pub fn close(&mut self) {
+        self.state = State::Closed { is_replaced: self.is_replaced() };
+    }
+
+    /// Returns the update that frees the session. It confirms no message, because a response may have been dropped.
+    pub fn last_update(&self) -> Update {
+        let message =
+            Outgoing { action: FixSessionAction::Disconnect, ..Outgoing::new("", |_| {}) };
+        (0, message.update(self.account, self.comp_ids.client))
+    }
+}

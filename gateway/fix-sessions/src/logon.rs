@@ -1,0 +1,89 @@
+//! The Logon of a standard session.
+
+use std::time::Duration;
+
+use fix::{Message, Reject, msg_type, tag};
+use protocol::fix_session::{CompId, FixSessionAction};
+
+use crate::message::Outgoing;
+use crate::session::{Clocks, sequence_number};
+
+/// The longest HeartBtInt, in seconds.
+const HEARTBEAT_S_MAX: u64 = 3_600;
+
+/// A well-formed Logon. Its credentials are not checked yet. It has no `Debug`, because it holds a secret.
+#[derive(Clone, Copy)]
+pub struct Logon<'a> {
+    pub comp_id: CompId,
+    pub number: u32,
+    /// Zero if the session has no heartbeats.
+    pub heartbeat: Duration,
+    pub resets: bool,
+    pub username: &'a str,
+    pub password: &'a [u8],
+    pub cancels_on_disconnect: bool,
+}
+
+impl<'a> Logon<'a> {
+    /// Parses the first message of a connection.
+    pub fn parse(message: &Message<'a>, clocks: Clocks) -> Result<Logon<'a>, Reject> {
+        if let Some(error) = &message.error {
+            return Err(error.clone());
+        }
+        if message.msg_type() != msg_type::LOGON {
+            return Err(Reject::value(tag::MSG_TYPE, "A: the first message is a Logon"));
+        }
+        let comp_id = Some(message.required(tag::SENDER_COMP_ID)?)
+            .filter(|it| it.bytes().all(|it| it == b' ' || it.is_ascii_graphic()))
+            .and_then(|it| CompId::new(it).ok())
+            .ok_or_else(|| Reject::value(tag::SENDER_COMP_ID, "1 to 64 ASCII characters"))?;
+        let number = sequence_number(message, tag::MSG_SEQ_NUM)?;
+        clocks.check_sending_time(message)?;
+        if message.number(tag::ENCRYPT_METHOD)? != Some(0) {
+            return Err(Reject::value(tag::ENCRYPT_METHOD, "0"));
+        }
+        let heartbeat = message.number(tag::HEART_BT_INT)?.filter(|it| *it <= HEARTBEAT_S_MAX);
+        let heartbeat = heartbeat.ok_or_else(|| {
+            Reject::value(tag::HEART_BT_INT, &format!("0 to {HEARTBEAT_S_MAX} seconds"))
+        })?;
+        let resets = message.flag(tag::RESET_SEQ_NUM_FLAG)?.unwrap_or(false);
+        if resets && number != 1 {
+            return Err(Reject::value(tag::MSG_SEQ_NUM, "1 with ResetSeqNumFlag (141)"));
+        }
+        let (Some(username), Some(password)) =
+            (message.text(tag::USERNAME)?, message.get(tag::PASSWORD))
+        else {
+            let text = "Send an HMAC API key in Username (553), and its secret in Password (554).";
+            return Err(Reject { text: text.into(), ..Reject::missing(tag::USERNAME) });
+        };
+        Ok(Logon {
+            comp_id,
+            number,
+            heartbeat: Duration::from_secs(heartbeat),
+            resets,
+            username,
+            password,
+            cancels_on_disconnect: message.flag(tag::CANCEL_ON_DISCONNECT)?.unwrap_or(false),
+        })
+    }
+
+    /// Returns the Logon that confirms this one.
+    pub fn response(&self) -> Outgoing {
+        let response = Outgoing::new(msg_type::LOGON, |fields| {
+            fields.char(tag::ENCRYPT_METHOD, b'0');
+            fields.number(tag::HEART_BT_INT, self.heartbeat.as_secs());
+            if self.resets {
+                fields.flag(tag::RESET_SEQ_NUM_FLAG, true);
+            }
+        });
+        let action =
+            if self.resets { FixSessionAction::LogonWithReset } else { FixSessionAction::Logon };
+        Outgoing { action, ..response }
+    }
+}
+
+/// Checks the number of a Logon in a session whose numbers start at 1 with every connection.
+pub fn check_logon_number(logon: &Logon<'_>) -> Result<(), Reject> {
+    let expected = "1 on the market data port: log on with ResetSeqNumFlag (141)";
+    if logon.number == 1 { Ok(()) } else { Err(Reject::value(tag::MSG_SEQ_NUM, expected)) }
+}

@@ -1,0 +1,140 @@
+//! Messages that a session sends, before and after they have a number.
+
+use std::sync::Arc;
+
+use fix::time::Precision;
+use fix::{Fields, Header, Reject, msg_type, tag};
+use protocol::fix_session::{CompId, FIX_BODY_LENGTH_MAX, FixSessionAction, FixSessionUpdate};
+use protocol::{AccountId, Bytes, Stamp, Text};
+
+/// The longest Text (58), and the longest value of a client that is sent back. With these, every body fits into
+/// [`FIX_BODY_LENGTH_MAX`].
+const TEXT_LENGTH_MAX: usize = 200;
+pub(crate) const ECHO_LENGTH_MAX: usize = 64;
+
+/// A message that has no number yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outgoing {
+    /// `Send`, or a status request that the store responds to.
+    pub action: FixSessionAction,
+    pub msg_type: &'static str,
+    pub body: Vec<u8>,
+    /// The MsgSeqNum of the request whose result it reports, or 0.
+    pub responds_to: u32,
+}
+
+impl Outgoing {
+    pub fn new(msg_type: &'static str, write: impl FnOnce(&mut Fields<'_>)) -> Outgoing {
+        let mut body = Vec::new();
+        write(&mut Fields(&mut body));
+        debug_assert!(body.len() <= FIX_BODY_LENGTH_MAX, "{}", fix::shown(&body));
+        Outgoing { action: FixSessionAction::Send, msg_type, body, responds_to: 0 }
+    }
+
+    pub fn logout(text: &str) -> Outgoing {
+        Outgoing::new(msg_type::LOGOUT, |fields| write_text(fields, text))
+    }
+
+    pub(crate) fn resend_request(begin: u32) -> Outgoing {
+        Outgoing::new(msg_type::RESEND_REQUEST, |fields| {
+            fields.number(tag::BEGIN_SEQ_NO, begin).number(tag::END_SEQ_NO, 0);
+        })
+    }
+
+    /// A session-level Reject of the message with this number and type.
+    pub fn reject(number: u32, rejected_type: &str, reject: &Reject) -> Outgoing {
+        Outgoing::new(msg_type::REJECT, |fields| {
+            fields.number(tag::REF_SEQ_NUM, number);
+            if let Some(tag) = reject.tag.and_then(|it| i32::try_from(it).ok()) {
+                fields.number(tag::REF_TAG_ID, tag);
+            }
+            fields.text(tag::REF_MSG_TYPE, echoed(rejected_type));
+            fields.number(tag::SESSION_REJECT_REASON, reject.reason as u8);
+            write_text(fields, &reject.text);
+        })
+    }
+
+    /// A BusinessMessageReject for a type of message that this port does not support.
+    pub fn unsupported(number: u32, rejected_type: &str, text: &str) -> Outgoing {
+        Outgoing::business_reject(number, rejected_type, b'3', text)
+    }
+
+    /// A BusinessMessageReject with the reason "other".
+    pub fn failed(number: u32, rejected_type: &str, text: &str) -> Outgoing {
+        Outgoing::business_reject(number, rejected_type, b'0', text)
+    }
+
+    fn business_reject(number: u32, rejected_type: &str, reason: u8, text: &str) -> Outgoing {
+        Outgoing::new(msg_type::BUSINESS_MESSAGE_REJECT, |fields| {
+            fields.number(tag::REF_SEQ_NUM, number).text(tag::REF_MSG_TYPE, echoed(rejected_type));
+            write_text(fields.char(tag::BUSINESS_REJECT_REASON, reason), text);
+        })
+    }
+
+    /// Returns the update that sends this message in a session of the log.
+    pub fn update(&self, account: AccountId, comp_id: CompId) -> FixSessionUpdate {
+        FixSessionUpdate {
+            account,
+            comp_id,
+            action: self.action,
+            responds_to: self.responds_to,
+            msg_type: Text::new(self.msg_type).unwrap_or_default(),
+            body: Bytes::new(&self.body).unwrap_or(Bytes::EMPTY),
+        }
+    }
+
+    pub(crate) fn stored(&self, stamp: Stamp) -> StoredMessage {
+        StoredMessage::new(self.msg_type, &self.body, stamp)
+    }
+}
+
+pub(crate) fn write_text(fields: &mut Fields<'_>, text: &str) {
+    fields.text(tag::TEXT, &text[..text.floor_char_boundary(TEXT_LENGTH_MAX)]);
+}
+
+/// Returns the part of a client's value that is sent back.
+pub(crate) fn echoed(value: &str) -> &str {
+    &value[..value.floor_char_boundary(ECHO_LENGTH_MAX)]
+}
+
+/// A message that is kept for resends. The sessions of an account share the body of a report.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredMessage {
+    pub msg_type: Text<2>,
+    pub body: Arc<[u8]>,
+    /// The log time at which it got its number.
+    pub stamp: Stamp,
+}
+
+impl StoredMessage {
+    pub(crate) fn new(msg_type: &str, body: &[u8], stamp: Stamp) -> StoredMessage {
+        StoredMessage {
+            msg_type: Text::new(msg_type).unwrap_or_default(),
+            body: body.into(),
+            stamp,
+        }
+    }
+}
+
+/// The two parties of a session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CompIds {
+    pub exchange: CompId,
+    pub client: CompId,
+}
+
+impl CompIds {
+    /// Returns the header of a message to the client.
+    #[inline]
+    pub fn header<'a>(&'a self, msg_type: &'a str, msg_seq_num: u32, now: Stamp) -> Header<'a> {
+        Header {
+            msg_type,
+            sender_comp_id: self.exchange.as_str(),
+            target_comp_id: self.client.as_str(),
+            msg_seq_num,
+            sending_time: now,
+            precision: Precision::Milliseconds,
+            orig_sending_time: None,
+        }
+    }
+}

@@ -1,0 +1,348 @@
+//! The bodies of execution reports: for the events of an order, and for status requests.
+
+use accounts::{Accounts, Order};
+use fix::time::Precision;
+use fix::{Fields, Message, tag};
+use marketdata::Market;
+use protocol::command::{ClientOrderId, ReplaceOrder};
+use protocol::event::{CommandBegan, OrderFilled};
+use protocol::{
+    AccountId, Amount, CloseReason, Event, ExecutionId, OrderId, OrderKind, OrderStatus, Price,
+    Quantity, Record, SCALE, Side, TimeInForce,
+};
+
+/// Values of ExecType (150).
+pub(crate) mod exec_type {
+    pub(crate) const REPLACED: u8 = b'5';
+    pub(crate) const REJECTED: u8 = b'8';
+    pub(crate) const RESTATED: u8 = b'D';
+    pub(crate) const TRADE: u8 = b'F';
+    pub(crate) const ORDER_STATUS: u8 = b'I';
+}
+
+/// Values of ExecRestatementReason (378).
+const PARTIAL_DECLINE: u8 = b'5';
+const MARKET_OPTION: u8 = b'8';
+
+/// Returns the orders that an event may report on, each with its account.
+#[inline]
+pub(crate) fn orders_of(event: &Event) -> impl Iterator<Item = (AccountId, OrderId)> {
+    let (first, second) = match event {
+        Event::OrderAccepted(it) => (Some((it.request.account, it.order)), None),
+        Event::OrderAcceptedWithTerms(it) => (Some((it.request.account, it.order)), None),
+        Event::OrderActivated(it) => (Some((it.account, it.order)), None),
+        Event::OrderTriggered(it) => (Some((it.account, it.order)), None),
+        Event::OrderFilled(it) => (Some((it.account, it.order)), None),
+        Event::OrderAmended(it) => (Some((it.account, it.order)), None),
+        Event::OrderReplaced(it) => (Some((it.account, it.order)), None),
+        Event::OrderClosed(it) => (Some((it.account, it.order)), None),
+        Event::MatchPrevented(it) => (
+            (!it.taker_prevented.is_zero()).then_some((it.taker_account, it.taker_order)),
+            (!it.maker_prevented.is_zero()).then_some((it.maker_account, it.maker_order)),
+        ),
+        _ => (None, None),
+    };
+    first.into_iter().chain(second)
+}
+
+/// The read models that reports are made from, during one command.
+#[derive(Clone, Copy)]
+pub(crate) struct Reporter<'a> {
+    pub(crate) accounts: &'a Accounts,
+    pub(crate) market: &'a Market,
+    pub(crate) command: &'a CommandBegan,
+}
+
+/// What a report says beyond the state of its order.
+#[derive(Default)]
+struct Change<'a> {
+    execution: ExecutionId,
+    exec_type: u8,
+    /// The ClOrdID of the request, if it is not the order's.
+    request_id: Option<&'a ClientOrderId>,
+    original_id: Option<&'a ClientOrderId>,
+    restatement: Option<u8>,
+    fill: Option<&'a OrderFilled>,
+}
+
+impl Reporter<'_> {
+    /// Writes the report that an event causes for one of [`orders_of`]. Returns `false` if there is none.
+    pub(crate) fn write(
+        &self,
+        event: &Event,
+        order: OrderId,
+        renamed_from: Option<&ClientOrderId>,
+        out: &mut Vec<u8>,
+    ) -> bool {
+        let Some(order) = self.accounts.order(order) else { return false };
+        let of = |execution, exec_type| Change { execution, exec_type, ..Change::default() };
+        let restated = |execution, reason| Change {
+            restatement: Some(reason),
+            ..of(execution, exec_type::RESTATED)
+        };
+        let replaced = |execution, original_id| Change {
+            original_id: Some(original_id),
+            ..of(execution, exec_type::REPLACED)
+        };
+        let status = ord_status(order.status);
+        let change = match event {
+            Event::OrderAccepted(it) => of(it.execution, status),
+            Event::OrderAcceptedWithTerms(it) => of(it.execution, status),
+            Event::OrderActivated(it) => of(it.execution, status),
+            Event::OrderTriggered(it) => restated(it.execution, MARKET_OPTION),
+            Event::OrderFilled(it) => {
+                Change { fill: Some(it), ..of(it.execution, exec_type::TRADE) }
+            }
+            Event::OrderAmended(it) => replaced(it.execution, &it.client_order_id_before),
+            Event::OrderReplaced(it) if self.command.kind == ReplaceOrder::KIND => {
+                restated(it.execution, MARKET_OPTION)
+            }
+            Event::OrderReplaced(it) => {
+                replaced(it.execution, renamed_from.unwrap_or(&order.client_order_id))
+            }
+            Event::OrderClosed(it) if it.cancel_client_order_id.is_empty() => {
+                of(it.execution, status)
+            }
+            Event::OrderClosed(it) => Change {
+                request_id: Some(&it.cancel_client_order_id),
+                original_id: Some(&order.client_order_id),
+                ..of(it.execution, status)
+            },
+            // If the order closes, that report is enough. An order by quote quantity has no quantity to restate.
+            Event::MatchPrevented(it) if order.quote_quantity.is_zero() && !order.is_used_up() => {
+                let is_maker = it.maker_order == order.id;
+                restated(
+                    if is_maker { it.maker_execution } else { it.taker_execution },
+                    PARTIAL_DECLINE,
+                )
+            }
+            _ => return false,
+        };
+        self.report(order, &change, &mut Fields(out));
+        true
+    }
+
+    fn report(&self, order: &Order, change: &Change<'_>, fields: &mut Fields<'_>) {
+        let symbol = self.market.instrument(order.instrument).map(|it| it.symbol());
+        fields.number(tag::ORDER_ID, order.id.0);
+        fields.text(tag::CL_ORD_ID, change.request_id.unwrap_or(&order.client_order_id).as_bytes());
+        if let Some(id) = change.original_id {
+            fields.text(tag::ORIG_CL_ORD_ID, id.as_bytes());
+        }
+        match change.exec_type {
+            exec_type::ORDER_STATUS => _ = fields.char(tag::EXEC_ID, b'0'),
+            _ => write_exec_id(order, change.execution, fields),
+        }
+        fields
+            .char(tag::EXEC_TYPE, change.exec_type)
+            .char(tag::ORD_STATUS, ord_status(order.status));
+        if let Some(reason) = change.restatement {
+            fields.char(tag::EXEC_RESTATEMENT_REASON, reason);
+        }
+        fields.text(tag::SYMBOL, symbol.unwrap_or_default());
+        write_terms(order, fields);
+        if let Some(fill) = change.fill {
+            self.write_fill(fill, fields);
+        }
+        let consumed = order.executed.0.saturating_add(order.prevented.0);
+        let leaves = if order.is_open() { order.quantity.0.saturating_sub(consumed) } else { 0 };
+        // The first fill gives the exact price, which a rounded quote quantity may not.
+        let first_fill = change.fill.filter(|it| it.quantity == order.executed);
+        fields
+            .decimal(tag::LEAVES_QTY, Quantity(leaves))
+            .decimal(tag::CUM_QTY, order.executed)
+            .decimal(tag::AVG_PX, first_fill.map_or_else(|| average_price(order), |it| it.price))
+            .time(tag::TRANSACT_TIME, self.command.stamp, Precision::Milliseconds);
+        if let Some(reason) = order.refusal {
+            fields.text(tag::TEXT, reason.as_str());
+        } else if let Some(reason) = order.close_reason.filter(|it| *it != CloseReason::Requested) {
+            fields.text(tag::TEXT, reason.as_str());
+        }
+    }
+
+    fn write_fill(&self, fill: &OrderFilled, fields: &mut Fields<'_>) {
+        fields
+            .decimal(tag::LAST_QTY, fill.quantity)
+            .decimal(tag::LAST_PX, fill.price)
+            .number(tag::SECONDARY_EXEC_ID, fill.trade.0)
+            .char(tag::LAST_LIQUIDITY_IND, if fill.is_maker { b'1' } else { b'2' })
+            .decimal(tag::COMMISSION, fill.commission)
+            // An absolute amount.
+            .char(tag::COMM_TYPE, b'3');
+        if let Some(asset) = self.market.asset(fill.commission_asset) {
+            fields.text(tag::COMM_CURRENCY, asset.as_bytes());
+        }
+    }
+
+    /// Responds to an OrderStatusRequest with exactly one report.
+    pub(crate) fn order_status(
+        &self,
+        account: AccountId,
+        request: &Message<'_>,
+        send: &mut dyn FnMut(&[u8]),
+    ) {
+        let text = |tag| request.text(tag).ok().flatten();
+        let find = || {
+            let instrument = self.market.by_symbol(text(tag::SYMBOL)?)?.id;
+            match request.number(tag::ORDER_ID).ok().flatten() {
+                Some(id) => self.accounts.find(account, instrument, OrderId(id)),
+                None => {
+                    let name = ClientOrderId::new(text(tag::CL_ORD_ID)?).ok()?;
+                    self.accounts.find_named(account, instrument, &name)
+                }
+            }
+        };
+        let mut body = Vec::new();
+        self.status(find(), request, "Unknown order.", &mut Fields(&mut body));
+        Fields(&mut body).text(tag::ORD_STATUS_REQ_ID, text(tag::ORD_STATUS_REQ_ID).unwrap_or(""));
+        send(&body);
+    }
+
+    /// Responds to an OrderMassStatusRequest with a report for each open order, or with one that there is none.
+    pub(crate) fn mass_status(
+        &self,
+        account: AccountId,
+        request: &Message<'_>,
+        send: &mut dyn FnMut(&[u8]),
+    ) {
+        let symbol = request.text(tag::SYMBOL).ok().flatten();
+        let instrument = symbol.map(|it| self.market.by_symbol(it).map(|it| it.id));
+        let open = self.accounts.account(account).map(|it| it.open()).unwrap_or_default();
+        let orders: Vec<&Order> = open
+            .into_iter()
+            .filter_map(|id| self.accounts.order(id))
+            .filter(|order| instrument.is_none_or(|it| it == Some(order.instrument)))
+            .filter(|order| request.get(tag::SIDE).is_none_or(|it| it == [side(order.side)]))
+            .collect();
+        for index in 0..orders.len().max(1) {
+            let mut body = Vec::new();
+            let mut fields = Fields(&mut body);
+            self.status(orders.get(index).copied(), request, "No open orders.", &mut fields);
+            fields
+                .text(
+                    tag::MASS_STATUS_REQ_ID,
+                    request.get(tag::MASS_STATUS_REQ_ID).unwrap_or_default(),
+                )
+                .number(tag::TOT_NUM_REPORTS, orders.len())
+                .flag(tag::LAST_RPT_REQUESTED, index + 1 >= orders.len());
+            send(&body);
+        }
+    }
+
+    fn status(
+        &self,
+        order: Option<&Order>,
+        request: &Message<'_>,
+        none: &str,
+        fields: &mut Fields<'_>,
+    ) {
+        if let Some(order) = order {
+            let change = Change { exec_type: exec_type::ORDER_STATUS, ..Change::default() };
+            return self.report(order, &change, fields);
+        }
+        fields
+            .text(tag::ORDER_ID, NO_ORDER_ID)
+            .text(tag::CL_ORD_ID, request.get(tag::CL_ORD_ID).unwrap_or_default())
+            .char(tag::EXEC_ID, b'0')
+            .char(tag::EXEC_TYPE, exec_type::ORDER_STATUS)
+            // The order is unknown.
+            .char(tag::ORD_REJ_REASON, b'5')
+            .text(tag::SYMBOL, request.get(tag::SYMBOL).unwrap_or(b"[N/A]"))
+            // 7 is "undisclosed".
+            .text(tag::SIDE, request.get(tag::SIDE).unwrap_or(b"7"));
+        write_rejected_state(fields).text(tag::TEXT, none);
+    }
+}
+
+/// The OrderID of an order that does not exist.
+pub(crate) const NO_ORDER_ID: &str = "NONE";
+
+/// Writes the status and the quantities of an order that does not exist.
+pub(crate) fn write_rejected_state<'f, 'b>(fields: &'f mut Fields<'b>) -> &'f mut Fields<'b> {
+    fields.char(tag::ORD_STATUS, ord_status(OrderStatus::Rejected));
+    fields.char(tag::LEAVES_QTY, b'0').char(tag::CUM_QTY, b'0').char(tag::AVG_PX, b'0')
+}
+
+/// Execution ids count per instrument, so the instrument's id comes first.
+fn write_exec_id(order: &Order, execution: ExecutionId, fields: &mut Fields<'_>) {
+    let mut digits = itoa::Buffer::new();
+    fields.number(tag::EXEC_ID, order.instrument.0);
+    fields.0.pop();
+    fields.0.push(b'-');
+    fields.0.extend_from_slice(digits.format(execution.0).as_bytes());
+    fields.0.push(fix::SOH);
+}
+
+fn write_terms(order: &Order, fields: &mut Fields<'_>) {
+    fields.char(tag::SIDE, side(order.side)).char(tag::ORD_TYPE, ord_type(order.kind));
+    match order.quote_quantity.is_zero() {
+        true => fields.decimal(tag::ORDER_QTY, order.quantity),
+        false => fields.decimal(tag::CASH_ORDER_QTY, order.quote_quantity),
+    };
+    if order.kind.is_limit() {
+        fields.decimal(tag::PRICE, order.price);
+        fields.char(tag::TIME_IN_FORCE, time_in_force(order.time_in_force));
+    }
+    if order.kind == OrderKind::LimitMaker {
+        fields.char(tag::EXEC_INST, PARTICIPATE_DONT_INITIATE);
+    }
+    if !order.stop_price.is_zero() {
+        fields.decimal(tag::STOP_PX, order.stop_price);
+    }
+    if !order.terms.iceberg.is_zero() {
+        fields.decimal(tag::MAX_FLOOR, order.terms.iceberg);
+    }
+}
+
+/// The ExecInst (18) of an order that may only be a maker.
+pub(crate) const PARTICIPATE_DONT_INITIATE: u8 = b'6';
+
+/// Returns the executed quote quantity divided by the executed quantity, rounded to the nearest unit.
+fn average_price(order: &Order) -> Price {
+    let (Amount(quote), quantity) = (order.executed_quote, i128::from(order.executed.0));
+    if quantity == 0 {
+        return Price::ZERO;
+    }
+    let scale = i128::from(SCALE);
+    let average = quote / quantity * scale + (quote % quantity * scale + quantity / 2) / quantity;
+    Price(u64::try_from(average).unwrap_or(u64::MAX))
+}
+
+/// OrdStatus (39). For a new or closed order it is also the ExecType.
+pub(crate) const fn ord_status(status: OrderStatus) -> u8 {
+    match status {
+        OrderStatus::New => b'0',
+        OrderStatus::PartiallyFilled => b'1',
+        OrderStatus::Filled => b'2',
+        OrderStatus::Canceled => b'4',
+        OrderStatus::Rejected => b'8',
+        OrderStatus::PendingNew => b'A',
+        OrderStatus::Expired | OrderStatus::ExpiredInMatch => b'C',
+    }
+}
+
+pub(crate) const fn side(side: Side) -> u8 {
+    match side {
+        Side::Buy => b'1',
+        Side::Sell => b'2',
+    }
+}
+
+/// OrdType (40). FIX 4.4 has no type for a take-profit limit order; it is "market if touched" with a price.
+pub(crate) const fn ord_type(kind: OrderKind) -> u8 {
+    match kind {
+        OrderKind::Market => b'1',
+        OrderKind::Limit | OrderKind::LimitMaker => b'2',
+        OrderKind::StopLoss => b'3',
+        OrderKind::StopLossLimit => b'4',
+        OrderKind::TakeProfit | OrderKind::TakeProfitLimit => b'J',
+    }
+}
+
+const fn time_in_force(time_in_force: TimeInForce) -> u8 {
+    match time_in_force {
+        TimeInForce::Gtc => b'1',
+        TimeInForce::Ioc => b'3',
+        TimeInForce::Fok => b'4',
+    }
+}

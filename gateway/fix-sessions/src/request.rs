@@ -1,0 +1,400 @@
+//! Order requests: their form is checked here, and their values become parameters of the REST endpoints.
+
+use std::borrow::Cow;
+
+use accounts::Order;
+use fix::{Message, Reject, RejectReason, msg_type, tag};
+use protocol::fix_session::FixSessionAction;
+use protocol::{OrderKind, Price, Quantity, SECOND_NS, Side, Text, TimeInForce};
+
+use crate::message::{ECHO_LENGTH_MAX, Outgoing, echoed};
+use crate::rejection::Rejection;
+use crate::reports::{PARTICIPATE_DONT_INITIATE, ord_type};
+
+/// A new order, a change or a mass cancel that is resent later than this is rejected: the market has moved on.
+const RESENT_AGE_S_MAX: u64 = 60;
+
+/// The tags that requests are read from. None is in a repeating group of these messages.
+const READ_TAGS: [u32; 15] = [
+    tag::CL_ORD_ID,
+    tag::EXEC_INST,
+    tag::ORDER_ID,
+    tag::ORDER_QTY,
+    tag::ORD_TYPE,
+    tag::ORIG_CL_ORD_ID,
+    tag::PRICE,
+    tag::SIDE,
+    tag::SYMBOL,
+    tag::TIME_IN_FORCE,
+    tag::STOP_PX,
+    tag::MAX_FLOOR,
+    tag::CASH_ORDER_QTY,
+    tag::MASS_CANCEL_REQUEST_TYPE,
+    tag::MASS_STATUS_REQ_TYPE,
+];
+
+/// Tags that would change how an order trades. Ignoring one would execute another order than the client meant.
+const UNSUPPORTED_TAGS: [(u32, &str); 9] = [
+    (110, "MinQty"),
+    (126, "ExpireTime"),
+    (168, "EffectiveTime"),
+    (210, "MaxShow"),
+    (211, "PegOffsetValue"),
+    (388, "DiscretionInst"),
+    (432, "ExpireDate"),
+    (516, "OrderPercent"),
+    (847, "TargetStrategy"),
+];
+
+/// Names and values of a REST request.
+pub type Parameters<'a> = Vec<(&'static str, Cow<'a, str>)>;
+
+type Echo = Text<ECHO_LENGTH_MAX>;
+
+/// The fields of a request that its response repeats.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RequestIds {
+    /// Its MsgSeqNum.
+    pub number: u32,
+    pub(crate) msg_type: &'static str,
+    pub(crate) client_order_id: Echo,
+    pub(crate) original_id: Echo,
+    pub(crate) order_id: Option<u64>,
+    pub(crate) symbol: Echo,
+    /// Side (54), or MassCancelRequestType (530).
+    pub(crate) code: u8,
+    pub(crate) quantity: Option<Quantity>,
+}
+
+/// What an OrderCancelReplaceRequest repeats of its order, and cannot change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Modification {
+    side: Side,
+    kind: OrderKind,
+    time_in_force: TimeInForce,
+    stop_price: Option<Price>,
+    iceberg: Option<Quantity>,
+}
+
+impl Modification {
+    /// Checks that only the price and the quantity differ from the order.
+    pub fn check(&self, order: &Order) -> Result<(), Rejection> {
+        let is_same = self.side == order.side
+            && ord_type(self.kind) == ord_type(order.kind)
+            && (self.kind != OrderKind::LimitMaker || order.kind == OrderKind::LimitMaker)
+            && (!order.kind.is_limit() || self.time_in_force == order.time_in_force)
+            && self.stop_price.is_none_or(|it| it == order.stop_price)
+            && self.iceberg.is_none_or(|it| it == order.terms.iceberg);
+        let text =
+            "Only Price (44) and OrderQty (38) can change. Cancel the order and send a new one.";
+        if is_same { Ok(()) } else { Err(Rejection::unsupported(text)) }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum RequestKind<'a> {
+    /// Parameters of `order.place`.
+    New(Parameters<'a>),
+    /// Parameters of `order.cancel`.
+    Cancel(Parameters<'a>),
+    /// The same names, and `price` and `quantity`.
+    Modify(Parameters<'a>, Modification),
+    /// `symbol`, or nothing for all symbols; and the side to which the request is limited.
+    MassCancel(Parameters<'a>, Option<Side>),
+    /// A request that the store responds to.
+    Status(Outgoing),
+    /// A well-formed request that is not executed.
+    Rejected(Rejection),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Request<'a> {
+    pub ids: RequestIds,
+    pub kind: RequestKind<'a>,
+}
+
+/// The reason why a request has no parameters.
+enum Invalid {
+    Form(Reject),
+    Value(Rejection),
+}
+
+impl From<Reject> for Invalid {
+    fn from(reject: Reject) -> Invalid {
+        Invalid::Form(reject)
+    }
+}
+
+fn unsupported<T>(text: impl Into<String>) -> Result<T, Invalid> {
+    Err(Invalid::Value(Rejection::unsupported(text)))
+}
+
+impl<'a> Request<'a> {
+    /// Parses an application message with this number. Returns `None` if its type is not an order request.
+    pub fn parse(message: &Message<'a>, number: u32) -> Result<Option<Request<'a>>, Reject> {
+        type Parser<'a> = fn(&Message<'a>) -> Result<RequestKind<'a>, Invalid>;
+        let parsers: [(&'static str, Parser<'a>); 6] = [
+            (msg_type::NEW_ORDER_SINGLE, new_order),
+            (msg_type::ORDER_CANCEL_REQUEST, cancel),
+            (msg_type::ORDER_CANCEL_REPLACE_REQUEST, modify),
+            (msg_type::ORDER_MASS_CANCEL_REQUEST, mass_cancel),
+            (msg_type::ORDER_STATUS_REQUEST, order_status),
+            (msg_type::ORDER_MASS_STATUS_REQUEST, mass_status),
+        ];
+        let kind = message.msg_type();
+        let Some((msg_type, parse)) = parsers.into_iter().find(|it| it.0 == kind) else {
+            return Ok(None);
+        };
+        check_repeats(message)?;
+        let kind = match parse(message) {
+            Ok(kind) => kind,
+            Err(Invalid::Value(rejection)) => RequestKind::Rejected(rejection),
+            Err(Invalid::Form(reject)) => return Err(reject),
+        };
+        let echo =
+            |tag| Ok(Echo::new(echoed(message.text(tag)?.unwrap_or(""))).unwrap_or_default());
+        let code = message.get(tag::MASS_CANCEL_REQUEST_TYPE);
+        let code = code.filter(|_| msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST);
+        let ids = RequestIds {
+            number,
+            msg_type,
+            client_order_id: echo(tag::CL_ORD_ID)?,
+            original_id: echo(tag::ORIG_CL_ORD_ID)?,
+            order_id: order_id(message),
+            symbol: echo(tag::SYMBOL)?,
+            code: code.or(message.get(tag::SIDE)).and_then(<[u8]>::first).copied().unwrap_or(b'7'),
+            quantity: decimal(message, tag::ORDER_QTY)?.and_then(|it| Quantity::parse(&it).ok()),
+        };
+        Ok(Some(Request { ids, kind }))
+    }
+}
+
+fn check_repeats(message: &Message<'_>) -> Result<(), Reject> {
+    let mut seen = 0u32;
+    for field in &message.fields {
+        let Some(index) = READ_TAGS.iter().position(|it| *it == field.tag) else { continue };
+        if seen & 1 << index != 0 {
+            let text = format!("Tag {} appears more than once.", field.tag);
+            return Err(Reject::new(field.tag, RejectReason::TagAppearsMoreThanOnce, text));
+        }
+        seen |= 1 << index;
+    }
+    Ok(())
+}
+
+/// Reads a field of one character. `defined` has the values that FIX 4.4 defines.
+fn code(message: &Message<'_>, tag: u32, defined: &str) -> Result<Option<u8>, Reject> {
+    match message.get(tag) {
+        None => Ok(None),
+        Some([code]) if defined.as_bytes().contains(code) => Ok(Some(*code)),
+        Some(_) => Err(Reject::value(tag, "a value that FIX 4.4 defines for it")),
+    }
+}
+
+fn required_code(message: &Message<'_>, tag: u32, defined: &str) -> Result<u8, Reject> {
+    code(message, tag, defined)?.ok_or_else(|| Reject::missing(tag))
+}
+
+const SIDES: &str = "123456789ABCDEFG";
+
+/// Reads a FIX float, which may begin or end with its point, in the form that REST reads.
+fn decimal<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Cow<'a, str>>, Reject> {
+    let Some(text) = message.text(tag)? else { return Ok(None) };
+    let unsigned = text.strip_prefix('-').unwrap_or(text);
+    let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
+    if whole.len() + fraction.len() == 0
+        || !whole.bytes().chain(fraction.bytes()).all(|it| it.is_ascii_digit())
+    {
+        return Err(Reject::format(tag, "a decimal number"));
+    }
+    Ok(Some(match text.starts_with('.') {
+        true => format!("0{text}").into(),
+        false => text.strip_suffix('.').unwrap_or(text).into(),
+    }))
+}
+
+/// Like [`decimal`], for a field that some engines send as 0 when they mean none.
+fn nonzero<'a>(message: &Message<'a>, tag: u32) -> Result<Option<Cow<'a, str>>, Reject> {
+    Ok(decimal(message, tag)?.filter(|it| it.bytes().any(|it| !matches!(it, b'0' | b'.'))))
+}
+
+/// Reads OrderID. Engines send a placeholder such as `NONE` for an order that is not acknowledged yet.
+fn order_id(message: &Message<'_>) -> Option<u64> {
+    message.number(tag::ORDER_ID).ok().flatten().filter(|it| *it > 0)
+}
+
+fn side(code: u8) -> Result<Side, Invalid> {
+    match code {
+        b'1' => Ok(Side::Buy),
+        b'2' => Ok(Side::Sell),
+        _ => unsupported("Side (54) must be 1 or 2."),
+    }
+}
+
+/// The side, type and time in force of a new order or a change.
+fn order_terms(message: &Message<'_>) -> Result<(Side, OrderKind, TimeInForce), Invalid> {
+    let side = required_code(message, tag::SIDE, SIDES)?;
+    let kind = required_code(message, tag::ORD_TYPE, "123456789ABCDEFGHIJKLMP")?;
+    let time_in_force = code(message, tag::TIME_IN_FORCE, "01234567")?;
+    let side = self::side(side)?;
+    let time_in_force = match time_in_force {
+        None | Some(b'0' | b'1') => TimeInForce::Gtc,
+        Some(b'3') => TimeInForce::Ioc,
+        Some(b'4') => TimeInForce::Fok,
+        Some(_) => return unsupported("TimeInForce (59) must be 0, 1, 3 or 4."),
+    };
+    let kind = match (kind, message.get(tag::EXEC_INST)) {
+        (b'1', None) => OrderKind::Market,
+        (b'2', None) => OrderKind::Limit,
+        (b'3', None) => OrderKind::StopLoss,
+        (b'4', None) => OrderKind::StopLossLimit,
+        (b'J', None) if nonzero(message, tag::PRICE)?.is_none() => OrderKind::TakeProfit,
+        (b'J', None) => OrderKind::TakeProfitLimit,
+        (_, None) => return unsupported("OrdType (40) must be 1, 2, 3, 4 or J."),
+        (b'2', Some([PARTICIPATE_DONT_INITIATE])) if time_in_force == TimeInForce::Gtc => {
+            OrderKind::LimitMaker
+        }
+        _ => return unsupported("The only ExecInst (18) is 6, on a limit order that may rest."),
+    };
+    if time_in_force == TimeInForce::Fok && !kind.is_limit() {
+        return unsupported("Fill or kill needs a limit price.");
+    }
+    let is_sent = |tag| message.get(tag).is_some_and(|it| it != b"0");
+    if let Some((tag, name)) = UNSUPPORTED_TAGS.into_iter().find(|it| is_sent(it.0)) {
+        return unsupported(format!("{name} ({tag}) is not supported."));
+    }
+    check_age(message)?;
+    Ok((side, kind, time_in_force))
+}
+
+fn check_age(message: &Message<'_>) -> Result<(), Invalid> {
+    let Some(first_sent) = message.time(tag::ORIG_SENDING_TIME)? else { return Ok(()) };
+    let sent = message.time(tag::SENDING_TIME)?.unwrap_or(first_sent);
+    match sent.0.saturating_sub(first_sent.0) > RESENT_AGE_S_MAX * SECOND_NS {
+        true => Err(Invalid::Value(Rejection::stale(RESENT_AGE_S_MAX))),
+        false => Ok(()),
+    }
+}
+
+/// Reads the symbol and the request's own id.
+fn common<'a>(message: &Message<'a>) -> Result<Parameters<'a>, Reject> {
+    let mut parameters = Vec::with_capacity(10);
+    parameters.push(("newClientOrderId", message.required(tag::CL_ORD_ID)?.into()));
+    parameters.push(("symbol", message.required(tag::SYMBOL)?.into()));
+    Ok(parameters)
+}
+
+/// Like [`common`], with the ids of an existing order.
+fn of_order<'a>(message: &Message<'a>) -> Result<Parameters<'a>, Reject> {
+    let mut parameters = common(message)?;
+    match order_id(message) {
+        // The client may not have seen the order's newest ClOrdID, or a placeholder may be there.
+        Some(id) => parameters.push(("orderId", id.to_string().into())),
+        None => {
+            parameters.push(("origClientOrderId", message.required(tag::ORIG_CL_ORD_ID)?.into()))
+        }
+    }
+    Ok(parameters)
+}
+
+fn new_order<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    let mut parameters = common(message)?;
+    let quantity = decimal(message, tag::ORDER_QTY)?;
+    let quote_quantity = nonzero(message, tag::CASH_ORDER_QTY)?;
+    if quantity.is_none() && quote_quantity.is_none() {
+        return Err(Reject::missing(tag::ORDER_QTY).into());
+    }
+    let amounts = [
+        ("quantity", quantity),
+        ("quoteOrderQty", quote_quantity),
+        ("price", nonzero(message, tag::PRICE)?),
+        ("stopPrice", nonzero(message, tag::STOP_PX)?),
+        ("icebergQty", nonzero(message, tag::MAX_FLOOR)?),
+    ];
+    parameters.extend(amounts.into_iter().filter_map(|(name, value)| Some((name, value?))));
+    let (side, kind, time_in_force) = order_terms(message)?;
+    parameters.extend([("side", side.as_str().into()), ("type", kind.as_str().into())]);
+    if kind.is_limit() && kind != OrderKind::LimitMaker {
+        parameters.push(("timeInForce", time_in_force.as_str().into()));
+    }
+    Ok(RequestKind::New(parameters))
+}
+
+fn cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    Ok(RequestKind::Cancel(of_order(message)?))
+}
+
+fn modify<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    let mut parameters = of_order(message)?;
+    let quantity = decimal(message, tag::ORDER_QTY)?;
+    parameters.push(("quantity", quantity.ok_or_else(|| Reject::missing(tag::ORDER_QTY))?));
+    parameters.extend(nonzero(message, tag::PRICE)?.map(|it| ("price", it)));
+    // A value that cannot be parsed differs from every order's.
+    let stop_price = nonzero(message, tag::STOP_PX)?;
+    let stop_price = stop_price.map(|it| Price::parse(&it).unwrap_or(Price(u64::MAX)));
+    let iceberg = nonzero(message, tag::MAX_FLOOR)?;
+    let iceberg = iceberg.map(|it| Quantity::parse(&it).unwrap_or(Quantity(u64::MAX)));
+    let (side, kind, time_in_force) = order_terms(message)?;
+    let modification = Modification { side, kind, time_in_force, stop_price, iceberg };
+    Ok(RequestKind::Modify(parameters, modification))
+}
+
+/// MassCancelRequestType (530) and MassStatusReqType (585).
+pub(crate) const FOR_SYMBOL: u8 = b'1';
+pub(crate) const FOR_ALL: u8 = b'7';
+
+/// Reads the scope of a mass request: one symbol, or `None` for all.
+fn scope<'a>(message: &Message<'a>, tag: u32, defined: &str) -> Result<Option<&'a str>, Invalid> {
+    match required_code(message, tag, defined)? {
+        FOR_SYMBOL => Ok(Some(message.required(tag::SYMBOL)?)),
+        FOR_ALL => Ok(None),
+        _ => unsupported(format!("Tag {tag} must be 1 (one symbol) or 7 (all orders).")),
+    }
+}
+
+fn mass_cancel<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    message.required(tag::CL_ORD_ID)?;
+    let symbol = scope(message, tag::MASS_CANCEL_REQUEST_TYPE, "1234567")?;
+    let side = code(message, tag::SIDE, SIDES)?.map(side).transpose()?;
+    check_age(message)?;
+    let parameters = symbol.map(|it| ("symbol", it.into())).into_iter().collect();
+    Ok(RequestKind::MassCancel(parameters, side))
+}
+
+/// Copies these fields of a status request, for the store.
+fn status<'a>(
+    action: FixSessionAction,
+    message: &Message<'a>,
+    tags: &[u32],
+) -> Result<RequestKind<'a>, Invalid> {
+    code(message, tag::SIDE, SIDES)?;
+    let mut request = Outgoing { action, ..Outgoing::new("", |_| {}) };
+    for tag in tags {
+        let value = message.text(*tag)?.unwrap_or("");
+        if value.len() > ECHO_LENGTH_MAX {
+            return Err(
+                Reject::value(*tag, &format!("at most {ECHO_LENGTH_MAX} bytes long")).into()
+            );
+        }
+        fix::Fields(&mut request.body).text(*tag, value);
+    }
+    Ok(RequestKind::Status(request))
+}
+
+fn order_status<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    message.required(tag::SYMBOL)?;
+    if order_id(message).is_none() {
+        message.required(tag::CL_ORD_ID)?;
+    }
+    let tags = [tag::CL_ORD_ID, tag::ORDER_ID, tag::SYMBOL, tag::SIDE, tag::ORD_STATUS_REQ_ID];
+    status(FixSessionAction::OrderStatus, message, &tags)
+}
+
+fn mass_status<'a>(message: &Message<'a>) -> Result<RequestKind<'a>, Invalid> {
+    message.required(tag::MASS_STATUS_REQ_ID)?;
+    let tags: &[u32] = match scope(message, tag::MASS_STATUS_REQ_TYPE, "12345678")? {
+        Some(_) => &[tag::MASS_STATUS_REQ_ID, tag::SIDE, tag::SYMBOL],
+        None => &[tag::MASS_STATUS_REQ_ID, tag::SIDE],
+    };
+    status(FixSessionAction::MassStatus, message, tags)
+}

@@ -1,0 +1,342 @@
+//! The read model of all sessions: their sequence numbers, and their newest messages.
+//!
+//! **Invariants:** the numbers depend only on the events, so they are equal on every node. Which events cause a
+//! message is therefore part of the rules version.
+
+mod saved;
+
+use std::collections::VecDeque;
+
+use accounts::Accounts;
+use fix::{Message, msg_type};
+use marketdata::Market;
+use protocol::command::{
+    CancelAllOrders, CancelNamedOrder, CancelOrder, ClientOrderId, MassCancel, ModifyOrder,
+};
+use protocol::event::CommandBegan;
+use protocol::fix_session::{
+    CompId, FixSessionAction, FixSessionUpdate, UpdateFixSession, is_fix_connection,
+};
+use protocol::{AccountId, Event, Origin, Record, RejectReason, Sequence, Stamp};
+use rustc_hash::FxHashMap;
+
+use crate::message::{Outgoing, StoredMessage};
+use crate::rejection::lost_mass_cancel_report;
+use crate::reports::{self, Reporter};
+use crate::session::too_low;
+
+/// An account's next new session replaces the one that was unused for the longest time.
+pub const SESSIONS_PER_ACCOUNT_MAX: usize = 16;
+
+/// Identifies a connection among those of all gateways.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct ConnectionId {
+    pub node: u8,
+    pub slot: u8,
+    pub incarnation: u32,
+    /// The `session` of its commands' envelopes.
+    pub number: u32,
+}
+
+impl ConnectionId {
+    pub const fn new(origin: Origin, number: u32) -> ConnectionId {
+        let Origin { node, slot, incarnation, .. } = origin;
+        ConnectionId { node, slot, incarnation, number }
+    }
+}
+
+/// The connection that is logged on to a session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Owner {
+    pub connection: ConnectionId,
+    /// The number of the response to its Logon.
+    pub first_outbound: u32,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredSession {
+    pub comp_id: CompId,
+    pub owner: Option<Owner>,
+    pub next_inbound: u32,
+    pub next_outbound: u32,
+    /// The command of the last Logon or disconnect.
+    last_used: Sequence,
+    /// The newest messages. The last has the number before `next_outbound`.
+    messages: VecDeque<StoredMessage>,
+    /// Results that only the gateway can report, because it has the request. Each has the request's number, and the
+    /// message that the next Logon sends if the gateway never did. The requests in flight limit their count.
+    unreported: Vec<(u32, StoredMessage)>,
+}
+
+impl StoredSession {
+    fn new(comp_id: CompId) -> StoredSession {
+        StoredSession {
+            comp_id,
+            owner: None,
+            next_inbound: 1,
+            next_outbound: 1,
+            last_used: Sequence(0),
+            messages: VecDeque::new(),
+            unreported: Vec::new(),
+        }
+    }
+
+    /// The number of the oldest message that is kept.
+    pub fn first_kept(&self) -> u32 {
+        self.next_outbound - self.messages.len() as u32
+    }
+
+    #[inline]
+    pub fn message(&self, number: u32) -> Option<&StoredMessage> {
+        self.messages.get(number.checked_sub(self.first_kept())? as usize)
+    }
+
+    fn push(&mut self, message: StoredMessage, kept_max: usize) {
+        if self.messages.len() >= kept_max {
+            self.messages.pop_front();
+        }
+        self.messages.push_back(message);
+        self.next_outbound = self.next_outbound.saturating_add(1);
+    }
+
+    /// Responds to a Logon with this number.
+    fn log_on(&mut self, number: u32, response: StoredMessage, kept_max: usize) {
+        let (expected, stamp) = (self.next_inbound, response.stamp);
+        if number < expected {
+            return self.push(Outgoing::logout(&too_low(expected, number)).stored(stamp), kept_max);
+        }
+        self.push(response, kept_max);
+        match number == expected {
+            true => self.next_inbound += 1,
+            false => self.push(Outgoing::resend_request(expected).stored(stamp), kept_max),
+        }
+        for (_, message) in std::mem::take(&mut self.unreported) {
+            self.push(message, kept_max);
+        }
+    }
+}
+
+/// What the current command has shown so far.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+struct CommandState {
+    rejected: Option<RejectReason>,
+    closed_orders: u32,
+    /// The client order id that the next `OrderReplaced` replaces.
+    renamed_from: Option<ClientOrderId>,
+}
+
+/// The sessions of all accounts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Store {
+    /// The number of messages that each session keeps.
+    kept_max: usize,
+    sessions: FxHashMap<AccountId, Vec<StoredSession>>,
+    /// The account of each connection that owns a session.
+    owners: FxHashMap<ConnectionId, AccountId>,
+    /// The store began at a snapshot of the engine, so it may lack sessions that other nodes have.
+    pub is_incomplete: bool,
+    command: CommandState,
+    changed: [AccountId; 2],
+    /// A buffer that is reused for each report.
+    scratch: Vec<u8>,
+}
+
+impl Store {
+    pub fn new(kept_max: usize) -> Store {
+        Store {
+            kept_max: kept_max.max(1),
+            sessions: FxHashMap::default(),
+            owners: FxHashMap::default(),
+            is_incomplete: false,
+            command: CommandState::default(),
+            changed: [AccountId::NONE; 2],
+            scratch: Vec::new(),
+        }
+    }
+
+    #[inline]
+    pub fn of_account(&self, account: AccountId) -> &[StoredSession] {
+        self.sessions.get(&account).map_or(&[], Vec::as_slice)
+    }
+
+    pub fn session(&self, account: AccountId, comp_id: &CompId) -> Option<&StoredSession> {
+        self.of_account(account).iter().find(|it| it.comp_id == *comp_id)
+    }
+
+    /// Returns the session that this connection is logged on to.
+    #[inline]
+    pub fn owned_by(&self, account: AccountId, connection: ConnectionId) -> Option<&StoredSession> {
+        self.of_account(account).iter().find(|it| is_owner(connection, it))
+    }
+
+    /// Returns the accounts whose sessions the last event has changed.
+    #[inline]
+    pub fn changed(&self) -> impl Iterator<Item = AccountId> {
+        self.changed.into_iter().filter(|it| *it != AccountId::NONE)
+    }
+
+    /// Applies one event, which the other read models have already applied.
+    #[inline]
+    pub fn apply(
+        &mut self,
+        event: &Event,
+        command: &CommandBegan,
+        accounts: &Accounts,
+        market: &Market,
+    ) {
+        if !self.sessions.is_empty() || matches!(event, Event::FixSessionUpdated(_)) {
+            self.changed = [AccountId::NONE; 2];
+            self.apply_to_sessions(event, command, Reporter { accounts, market, command });
+        }
+    }
+
+    fn apply_to_sessions(&mut self, event: &Event, command: &CommandBegan, reporter: Reporter<'_>) {
+        match event {
+            Event::FixSessionUpdated(it) => self.update(&it.update, command, reporter),
+            Event::CommandRefused(it) => self.command.rejected = Some(it.reason),
+            Event::CommandAnswered(_) => {
+                let state = std::mem::take(&mut self.command);
+                if is_fix_connection(command.session) {
+                    self.end_command(command, &state);
+                }
+            }
+            Event::GatewayAdmitted(it) => self.disconnect_gateway((it.node, it.slot)),
+            Event::OrderRenamed(it) => self.command.renamed_from = Some(it.client_order_id_before),
+            _ => {
+                for (index, (account, order)) in reports::orders_of(event).enumerate() {
+                    let renamed_from = self.command.renamed_from.take();
+                    let Some(sessions) = self.sessions.get_mut(&account) else { continue };
+                    let is_response = is_fix_connection(command.session);
+                    self.command.closed_orders +=
+                        u32::from(is_response && matches!(event, Event::OrderClosed(_)));
+                    self.scratch.clear();
+                    if reporter.write(event, order, renamed_from.as_ref(), &mut self.scratch) {
+                        let report = execution_report(&self.scratch, command.stamp);
+                        sessions.iter_mut().for_each(|it| it.push(report.clone(), self.kept_max));
+                        self.changed[index] = account;
+                    }
+                }
+            }
+        }
+    }
+
+    fn owned_mut(&mut self, command: &CommandBegan) -> Option<&mut StoredSession> {
+        let connection = ConnectionId::new(command.origin, command.session);
+        let sessions = self.sessions.get_mut(self.owners.get(&connection)?)?;
+        sessions.iter_mut().find(|it| is_owner(connection, it))
+    }
+
+    /// Counts the message that caused a connection's command as received.
+    fn end_command(&mut self, command: &CommandBegan, state: &CommandState) {
+        use RejectReason::{NotLoggedOn, NumberGap, StaleIncarnation};
+        // These commands were not executed. An update that was has counted its number already.
+        if matches!(state.rejected, Some(NumberGap | StaleIncarnation | NotLoggedOn))
+            || command.kind == UpdateFixSession::KIND
+        {
+            return;
+        }
+        let Some(session) = self.owned_mut(command) else { return };
+        let number = command.request;
+        session.next_inbound = session.next_inbound.max(number.saturating_add(1));
+        let request_type = match command.kind {
+            CancelOrder::KIND | CancelNamedOrder::KIND => msg_type::ORDER_CANCEL_REQUEST,
+            ModifyOrder::KIND => msg_type::ORDER_CANCEL_REPLACE_REQUEST,
+            CancelAllOrders::KIND | MassCancel::KIND => msg_type::ORDER_MASS_CANCEL_REQUEST,
+            _ => msg_type::NEW_ORDER_SINGLE,
+        };
+        let is_mass_cancel = request_type == msg_type::ORDER_MASS_CANCEL_REQUEST;
+        let response = match state.rejected {
+            None | Some(RejectReason::UnknownOrder) if is_mass_cancel => {
+                lost_mass_cancel_report(command, state.closed_orders)
+            }
+            Some(reason) => {
+                let text = format!("The request was rejected: {reason}.");
+                Outgoing::failed(number, request_type, &text)
+            }
+            None => return,
+        };
+        session.unreported.push((number, response.stored(command.stamp)));
+    }
+
+    fn update(
+        &mut self,
+        update: &FixSessionUpdate,
+        command: &CommandBegan,
+        reporter: Reporter<'_>,
+    ) {
+        let (kept_max, stamp, body) = (self.kept_max, command.stamp, update.body.as_bytes());
+        let message = || StoredMessage::new(update.msg_type.as_str(), body, stamp);
+        self.changed[0] = update.account;
+        if matches!(update.action, FixSessionAction::Logon | FixSessionAction::LogonWithReset) {
+            if let Some(session) = self.take_over(update, command) {
+                session.log_on(command.request, message(), kept_max);
+            }
+            return;
+        }
+        let Some(session) = self.owned_mut(command) else { return };
+        session.next_inbound = session.next_inbound.max(command.request.saturating_add(1));
+        session.unreported.retain(|(number, _)| *number != update.responds_to);
+        let mut report = |body: &[u8]| session.push(execution_report(body, stamp), kept_max);
+        match update.action {
+            FixSessionAction::OrderStatus => {
+                reporter.order_status(update.account, &Message::parse(body), &mut report);
+            }
+            FixSessionAction::MassStatus => {
+                reporter.mass_status(update.account, &Message::parse(body), &mut report);
+            }
+            FixSessionAction::Disconnect => {
+                (session.owner, session.last_used) = (None, command.sequence);
+                self.owners.remove(&ConnectionId::new(command.origin, command.session));
+            }
+            _ => session.push(message(), kept_max),
+        }
+    }
+
+    /// Makes the connection of a Logon the owner of its session. Returns `None` if the numbers are unknown here.
+    fn take_over(
+        &mut self,
+        update: &FixSessionUpdate,
+        command: &CommandBegan,
+    ) -> Option<&mut StoredSession> {
+        let resets = update.action == FixSessionAction::LogonWithReset;
+        let is_known = self.session(update.account, &update.comp_id).is_some();
+        if self.is_incomplete && !is_known && !resets {
+            return None;
+        }
+        let sessions = self.sessions.entry(update.account).or_default();
+        let replaced = match sessions.iter().position(|it| it.comp_id == update.comp_id) {
+            None if sessions.len() >= SESSIONS_PER_ACCOUNT_MAX => (0..sessions.len())
+                .min_by_key(|at| (sessions[*at].owner.is_some(), sessions[*at].last_used)),
+            found => found,
+        };
+        let replaced = replaced.map(|at| sessions.remove(at));
+        if let Some(owner) = replaced.as_ref().and_then(|it| it.owner) {
+            self.owners.remove(&owner.connection);
+        }
+        let continued = replaced.filter(|_| is_known && !resets);
+        let mut session = continued.unwrap_or_else(|| StoredSession::new(update.comp_id));
+        let connection = ConnectionId::new(command.origin, command.session);
+        session.owner = Some(Owner { connection, first_outbound: session.next_outbound });
+        session.last_used = command.sequence;
+        self.owners.insert(connection, update.account);
+        sessions.push(session);
+        sessions.last_mut()
+    }
+
+    /// A gateway has started, so the connections of its predecessor are gone.
+    fn disconnect_gateway(&mut self, gateway: (u8, u8)) {
+        self.owners.retain(|it, _| (it.node, it.slot) != gateway);
+        for session in self.sessions.values_mut().flatten() {
+            session.owner.take_if(|it| (it.connection.node, it.connection.slot) == gateway);
+        }
+    }
+}
+
+#[inline]
+fn is_owner(connection: ConnectionId, session: &StoredSession) -> bool {
+    session.owner.is_some_and(|it| it.connection == connection)
+}
+
+fn execution_report(body: &[u8], stamp: Stamp) -> StoredMessage {
+    StoredMessage::new(msg_type::EXECUTION_REPORT, body, stamp)
+}

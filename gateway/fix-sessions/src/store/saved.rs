@@ -1,0 +1,170 @@
+//! The store as a part of the saved views (docs/internals/format.md). Messages have any length, so the part is a
+//! sequence of little-endian numbers and length-prefixed bytes, not of records.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use protocol::saved::LoadError;
+use protocol::{AccountId, Sequence, Stamp, Text};
+use rustc_hash::FxHashMap;
+
+use super::{ConnectionId, Owner, Store, StoredSession};
+use crate::message::StoredMessage;
+
+const FORMAT: u32 = 1;
+
+#[derive(Default)]
+struct Writer {
+    bytes: Vec<u8>,
+    /// The index of each body that was written, by its address.
+    bodies: FxHashMap<*const u8, u32>,
+}
+
+impl Writer {
+    fn number(&mut self, number: u32) {
+        self.bytes.extend(number.to_le_bytes());
+    }
+
+    fn counted(&mut self, bytes: &[u8]) {
+        self.number(bytes.len() as u32);
+        self.bytes.extend_from_slice(bytes);
+    }
+
+    /// Writes the index of a message's body, and the message itself if this is its first use.
+    fn message(&mut self, message: &StoredMessage) {
+        let next = self.bodies.len() as u32;
+        let index = *self.bodies.entry(message.body.as_ptr()).or_insert(next);
+        self.number(index);
+        if index == next {
+            self.bytes.extend(message.stamp.0.to_le_bytes());
+            self.counted(message.msg_type.as_bytes());
+            self.counted(&message.body);
+        }
+    }
+
+    fn session(&mut self, account: AccountId, session: &StoredSession) {
+        self.number(account.0);
+        self.counted(session.comp_id.as_bytes());
+        self.number(session.next_inbound);
+        self.number(session.next_outbound);
+        self.bytes.extend(session.last_used.0.to_le_bytes());
+        self.number(session.owner.map_or(0, |it| it.first_outbound));
+        if let Some(Owner { connection, .. }) = session.owner {
+            self.bytes.extend([connection.node, connection.slot]);
+            self.number(connection.incarnation);
+            self.number(connection.number);
+        }
+        self.number(session.messages.len() as u32);
+        session.messages.iter().for_each(|it| self.message(it));
+        self.number(session.unreported.len() as u32);
+        for (request, message) in &session.unreported {
+            self.number(*request);
+            self.message(message);
+        }
+    }
+}
+
+struct Reader<'a> {
+    rest: &'a [u8],
+    messages: Vec<StoredMessage>,
+}
+
+impl<'a> Reader<'a> {
+    fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
+        self.rest.split_off(..N)?.try_into().ok()
+    }
+
+    fn number(&mut self) -> Option<u32> {
+        self.array().map(u32::from_le_bytes)
+    }
+
+    fn counted(&mut self) -> Option<&'a [u8]> {
+        let length = self.number()? as usize;
+        self.rest.split_off(..length)
+    }
+
+    fn text<const N: usize>(&mut self) -> Option<Text<N>> {
+        Text::new(str::from_utf8(self.counted()?).ok()?).ok()
+    }
+
+    fn message(&mut self) -> Option<StoredMessage> {
+        let index = self.number()? as usize;
+        if index == self.messages.len() {
+            let stamp = Stamp(u64::from_le_bytes(self.array()?));
+            let (msg_type, body) = (self.text()?, Arc::from(self.counted()?));
+            self.messages.push(StoredMessage { msg_type, body, stamp });
+        }
+        self.messages.get(index).cloned()
+    }
+
+    fn owner(&mut self, first_outbound: u32) -> Option<Owner> {
+        let ([node, slot], incarnation, number) = (self.array()?, self.number()?, self.number()?);
+        Some(Owner { connection: ConnectionId { node, slot, incarnation, number }, first_outbound })
+    }
+
+    fn session(&mut self, kept_max: usize) -> Option<(AccountId, StoredSession)> {
+        let (account, comp_id) = (AccountId(self.number()?), self.text()?);
+        let (next_inbound, next_outbound) = (self.number()?, self.number()?);
+        let last_used = Sequence(u64::from_le_bytes(self.array()?));
+        let owner = match self.number()? {
+            0 => None,
+            first_outbound => Some(self.owner(first_outbound)?),
+        };
+        let count = self.number().filter(|it| *it < next_outbound && next_inbound > 0)?;
+        let mut messages: VecDeque<_> =
+            (0..count).map(|_| self.message()).collect::<Option<_>>()?;
+        messages.drain(..messages.len().saturating_sub(kept_max));
+        let unreported = (0..self.number()?).map(|_| Some((self.number()?, self.message()?)));
+        let unreported = unreported.collect::<Option<_>>()?;
+        let session = StoredSession {
+            comp_id,
+            owner,
+            next_inbound,
+            next_outbound,
+            last_used,
+            messages,
+            unreported,
+        };
+        Some((account, session))
+    }
+
+    fn store(&mut self, kept_max: usize) -> Option<Store> {
+        let mut store = Store { is_incomplete: self.number()? != 0, ..Store::new(kept_max) };
+        for _ in 0..self.number()? {
+            let (account, session) = self.session(store.kept_max)?;
+            store.owners.extend(session.owner.map(|it| (it.connection, account)));
+            store.sessions.entry(account).or_default().push(session);
+        }
+        self.rest.is_empty().then_some(store)
+    }
+}
+
+impl Store {
+    /// Serializes the store between two commands. The result is empty if there has never been a session.
+    pub fn save(&self) -> Vec<u8> {
+        if self.sessions.is_empty() && !self.is_incomplete {
+            return Vec::new();
+        }
+        let mut writer = Writer::default();
+        writer.number(FORMAT);
+        writer.number(self.is_incomplete.into());
+        writer.number(self.sessions.values().map(Vec::len).sum::<usize>() as u32);
+        let mut accounts: Vec<_> = self.sessions.iter().collect();
+        accounts.sort_unstable_by_key(|(account, _)| **account);
+        for (account, sessions) in accounts {
+            sessions.iter().for_each(|it| writer.session(*account, it));
+        }
+        writer.bytes
+    }
+
+    /// Replaces the sessions with those that [`Store::save`] wrote. After an error nothing has changed.
+    pub fn load(&mut self, saved: &[u8]) -> Result<(), LoadError> {
+        let mut reader = Reader { rest: saved, messages: Vec::new() };
+        *self = match reader.number() {
+            None if saved.is_empty() => Store::new(self.kept_max),
+            Some(FORMAT) => reader.store(self.kept_max).ok_or(LoadError::Incomplete)?,
+            format => return Err(LoadError::UnknownFormat { format, expected: FORMAT }),
+        };
+        Ok(())
+    }
+}
