@@ -1,6 +1,7 @@
 //! The engine's entry point: checks each command's envelope, routes the command, ends its response and runs
 //! its consequences (docs/internals/rules.md §1 and §8).
 
+use crate::fix_connections::{FixConnections, is_logon};
 use crate::gateways::{GatewaySlot, Gateways};
 use crate::matching::book::Level;
 use crate::matching::order_index::OrderIndex;
@@ -20,12 +21,13 @@ use protocol::command::{
     ReplaceOrder, Tick,
 };
 use protocol::event::*;
+use protocol::fix_session::is_fix_connection;
 use protocol::instrument::{AssetName, Symbol};
-use protocol::rules::RULES_OPERATIONS;
+use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 6;
+pub const RULES_VERSION: u32 = 7;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -58,6 +60,8 @@ struct CommandHeader<'a> {
     kind: u16,
     is_numbered: bool,
     is_order: bool,
+    /// It is the logon of a FIX connection.
+    is_logon: bool,
     /// The account whose API key authorized the command; `NONE` if no key did.
     account: AccountId,
 }
@@ -65,7 +69,14 @@ struct CommandHeader<'a> {
 impl<'a> CommandHeader<'a> {
     /// Creates the header of a client's order command.
     fn order<C: Record>(envelope: &'a Envelope, account: AccountId) -> CommandHeader<'a> {
-        CommandHeader { envelope, kind: C::KIND, is_numbered: true, is_order: true, account }
+        CommandHeader {
+            envelope,
+            kind: C::KIND,
+            is_numbered: true,
+            is_order: true,
+            is_logon: false,
+            account,
+        }
     }
 }
 
@@ -104,6 +115,7 @@ pub struct Engine {
     pub(crate) sequence: Sequence,
     pub(crate) now: Stamp,
     pub(crate) gateways: Gateways,
+    pub(crate) fix_connections: FixConnections,
     pub(crate) venue: Venue,
     pub(crate) ledger: Ledger,
     pub(crate) orders: Orders,
@@ -232,6 +244,7 @@ impl Engine {
             kind: command.kind(),
             is_numbered: command.is_numbered(),
             is_order: command.is_order(),
+            is_logon: is_logon(command),
             account: command.authorized_by(),
         };
         self.execute(at, header, out, |engine, out| engine.route(command, out));
@@ -297,7 +310,7 @@ impl Engine {
     /// Returns `None` for a duplicate of an executed command, which is dropped without an event.
     #[inline(always)]
     fn check_envelope(&mut self, header: &CommandHeader<'_>) -> Option<CheckResult> {
-        let Envelope { origin, deadline, .. } = header.envelope;
+        let Envelope { origin, session, deadline, .. } = header.envelope;
         if self.genesis.is_none() && header.kind != Genesis::KIND {
             cold_path();
             return Some(Err(RejectReason::NoGenesis));
@@ -318,6 +331,13 @@ impl Engine {
                 return Some(Err(RejectReason::NumberGap));
             }
             slot.last_number = origin.number;
+            if is_fix_connection(*session) {
+                cold_path();
+                let needs_logon = self.rules >= RULES_FIX && !header.is_logon;
+                if needs_logon && !self.fix_connections.is_logged_on(header.envelope) {
+                    return Some(Err(RejectReason::NotLoggedOn));
+                }
+            }
             if self.now > *deadline && (header.is_order || self.rules >= RULES_OPERATIONS) {
                 cold_path();
                 return Some(Err(RejectReason::DeadlinePassed));
@@ -374,9 +394,8 @@ impl Engine {
             Command::SetSyntheticHistory(set) => self.set_synthetic_history(set, out),
             Command::PlayTrades(play) => self.play_trades(play, out),
             Command::SkipTradeIds(skip) => self.skip_trade_ids(skip, out),
-            Command::ModifyOrder(_) | Command::UpdateFixSession(_) => {
-                Err(RejectReason::UnknownRules)
-            }
+            Command::ModifyOrder(modify) => self.modify_order(modify, out),
+            Command::UpdateFixSession(update) => self.update_fix_session(update, out),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::MoveClock(moved) => {
@@ -392,6 +411,7 @@ impl Engine {
         out: &mut impl EventSink,
     ) -> CheckResult {
         let Origin { node, slot, .. } = joined.envelope.origin;
+        self.fix_connections.remove_slot(node, slot);
         let held = self.gateways.get_or_add(node, slot);
         held.incarnation = held.incarnation.wrapping_add(1);
         (held.last_number, held.keys_seen) = (0, Sequence(0));

@@ -64,6 +64,20 @@ impl Market {
         best.is_some_and(|(price, _)| crosses(side, limit, price))
     }
 
+    /// Like `is_reached_by`, for a resting order that moves to this limit. The synthetic levels that only this
+    /// order hides count, as they would for a new order after its cancel.
+    pub(crate) fn is_reached_in_place_of(&self, order: &Order, limit: Price) -> bool {
+        let side = order.side;
+        let is_synthetic_reached = || {
+            let other = self.book.levels(side).find(|it| it.price != order.price || it.orders > 1);
+            let is_hidden = |price| other.is_some_and(|other| crosses(side, other.price, price));
+            let mut levels = self.synthetic_book().levels(side.opposite());
+            let best = levels.find(|&(price, shown)| has_value(price, shown) && !is_hidden(price));
+            best.is_some_and(|(price, _)| crosses(side, limit, price))
+        };
+        self.book.is_reached_by(side, limit) || (self.mirror.is_some() && is_synthetic_reached())
+    }
+
     /// Computes the synthetic book at the source's last price, without what local orders took.
     pub(super) fn current_synthetic_book(&self) -> SyntheticBook {
         let Some(state) = self.synthetic() else { return SyntheticBook::default() };

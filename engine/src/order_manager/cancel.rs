@@ -1,6 +1,6 @@
 //! Cancels: of one order by its ids, or of all orders of an account or instrument (docs/internals/rules.md §7).
 
-use crate::engine::{CheckResult, Engine};
+use crate::engine::{CheckResult, Engine, require};
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, cost};
 use crate::order_manager::orders::Owner;
@@ -107,6 +107,10 @@ impl Engine {
         out: &mut impl EventSink,
     ) -> CheckResult {
         let MassCancel { account, instrument, cause, .. } = *cancel;
+        if cause == MassCancelCause::Client {
+            require(self.rules >= rules::RULES_FIX, RejectReason::UnknownRules)?;
+            require(account != AccountId::NONE, RejectReason::UnknownAccount)?;
+        }
         if account != AccountId::NONE && self.venue.account(account).is_none() {
             return Err(RejectReason::UnknownAccount);
         }
@@ -126,12 +130,18 @@ impl Engine {
         cause: MassCancelCause,
         out: &mut impl EventSink,
     ) {
-        let is_meant = |order: &&Order| {
-            (account == AccountId::NONE || order.account == account)
-                && (instrument == InstrumentId::NONE || order.instrument == instrument)
+        let indexes: Vec<OrderIndex> = match account {
+            AccountId::NONE => self.orders.indexes().filter(|it| !self.is_mirrored(*it)).collect(),
+            // A client can ask for this, so it must not visit the orders of other accounts.
+            _ => {
+                let owner = |instrument| self.orders.find_owner(Owner { account, instrument });
+                let owners = self.venue.markets.iter().filter_map(|market| owner(market.id));
+                owners.flat_map(|owner| self.orders.of_owner(owner)).collect()
+            }
         };
-        let is_spared = |index| account == AccountId::NONE && self.is_mirrored(index);
-        let open = self.orders.indexes().filter(|it| !is_spared(*it)).map(|it| self.orders.get(it));
+        let is_meant =
+            |it: &&Order| instrument == InstrumentId::NONE || it.instrument == instrument;
+        let open = indexes.into_iter().map(|index| self.orders.get(index));
         let mut orders: Vec<OrderId> = open.filter(is_meant).map(|order| order.id).collect();
         orders.sort_unstable();
         let (status, reason) = match cause {

@@ -30,11 +30,14 @@ pub(crate) struct QuantityChange {
     /// Its level, if it rests.
     level: Option<Level>,
     client_order_id_before: ClientOrderId,
-    client_order_id_after: ClientOrderId,
+    pub(super) client_order_id_after: ClientOrderId,
 }
 
 /// The values computed while checking a replace.
-struct Replacement {
+pub(super) struct Replacement {
+    price: Price,
+    /// The new open quantity.
+    quantity: Quantity,
     /// The order's new total quantity, including what was executed or prevented.
     total: Quantity,
     /// The new hold, and its increase over the current one.
@@ -116,21 +119,23 @@ impl Engine {
         let other = self.other_of_pair(index);
         let mut amended = self.reduce_to(index, amend.quantity);
         let other = other.map(|other| self.reduce_to(other, amend.quantity));
-        if self.closed_client_ids.is_enabled()
-            && self.orders.cold(index).client_order_id != amend.new_client_order_id
-        {
-            self.reserve_client_id(index);
-        }
-        self.orders.set_client_order_id(index, amend.new_client_order_id);
-        let named =
-            self.orders.find_by_client_id(self.orders.get(index).owner, &amend.new_client_order_id);
-        assert!(named == Some(index), "{named:?} has the new name of {index:?}");
+        self.rename(index, amend.new_client_order_id);
         amended.client_order_id_after = amend.new_client_order_id;
         self.emit_amended(&amended, out);
         if let Some(other) = other.filter(|other| self.orders.find(other.id) == Some(other.index)) {
             self.emit_amended(&other, out);
         }
         Ok(())
+    }
+
+    /// Gives the order a client order id, and reserves the one that it had (docs/internals/rules.md §14).
+    pub(super) fn rename(&mut self, index: OrderIndex, name: ClientOrderId) {
+        if self.closed_client_ids.is_enabled() && self.orders.cold(index).client_order_id != name {
+            self.reserve_client_id(index);
+        }
+        self.orders.set_client_order_id(index, name);
+        let named = self.orders.find_by_client_id(self.orders.get(index).owner, &name);
+        assert!(named == Some(index), "{named:?} has the new name of {index:?}");
     }
 
     fn check_amend(&self, index: OrderIndex, amend: &AmendOrder) -> CheckResult {
@@ -156,14 +161,8 @@ impl Engine {
         if amend.quantity == quantity {
             return Err(RejectReason::NoChange);
         }
-        let amends_max = market.definition().filters.max_num_order_amends;
-        if market.rules.has(filter::MAX_NUM_ORDER_AMENDS)
-            && amends_max != 0
-            && self.orders.cold(index).amends >= amends_max
-        {
-            return Err(RejectReason::TooManyAmends);
-        }
-        let Order { kind, price, owner, .. } = *order;
+        self.check_amend_count(index)?;
+        let Order { kind, price, .. } = *order;
         let iceberg = self.orders.extra(index).map_or(Quantity::ZERO, |extra| extra.terms.iceberg);
         check_lots(kind, amend.quantity, iceberg, market)?;
         if kind.is_limit() {
@@ -175,14 +174,28 @@ impl Engine {
             self.check_value(prices.clone(), amend.quantity, iceberg)?;
             self.check_notional(kind, QuantityUnit::Base, prices, amend.quantity, market)?;
         }
-        let named = self.orders.find_by_client_id(owner, &amend.new_client_order_id);
-        match named {
-            Some(other) if other != index => Err(RejectReason::DuplicateClientOrderId),
-            Some(_) => Ok(()),
-            None => {
-                let owner = self.orders.owned(owner).owner;
-                self.check_closed(owner, &amend.new_client_order_id, false)
-            }
+        self.check_new_client_id(index, &amend.new_client_order_id)
+    }
+
+    pub(super) fn check_amend_count(&self, index: OrderIndex) -> CheckResult {
+        let instrument = self.orders.get(index).instrument;
+        let market = self.venue.market(instrument).expect("the order's instrument exists");
+        let amends_max = market.definition().filters.max_num_order_amends;
+        let is_limited = market.rules.has(filter::MAX_NUM_ORDER_AMENDS) && amends_max != 0;
+        let fits = !is_limited || self.orders.cold(index).amends < amends_max;
+        require(fits, RejectReason::TooManyAmends)
+    }
+
+    /// Checks that a client order id is this order's own, or is not in use.
+    pub(super) fn check_new_client_id(
+        &self,
+        index: OrderIndex,
+        name: &ClientOrderId,
+    ) -> CheckResult {
+        let owner = self.orders.get(index).owner;
+        match self.orders.find_by_client_id(owner, name) {
+            Some(named) => require(named == index, RejectReason::DuplicateClientOrderId),
+            None => self.check_closed(self.orders.owned(owner).owner, name, false),
         }
     }
 
@@ -306,10 +319,22 @@ impl Engine {
         replace: &ReplaceOrder,
         out: &mut impl EventSink,
     ) -> CheckResult {
-        let ReplaceOrder { account, instrument, order, price, quantity, .. } = *replace;
-        let Replacement { total, needed, more, takes } =
-            self.check_replace::<IS_PLAIN>(index, replace)?;
-        let Order { side, paying, price: price_before, remaining, .. } = *self.orders.get(index);
+        let replacement = self.check_replace::<IS_PLAIN>(index, replace)?;
+        self.move_order::<IS_PLAIN>(index, replacement, out);
+        Ok(())
+    }
+
+    /// Takes an order out of its level and runs it again. `IS_PLAIN` means that it is known to have no `Extra`.
+    #[inline(always)]
+    pub(super) fn move_order<const IS_PLAIN: bool>(
+        &mut self,
+        index: OrderIndex,
+        Replacement { price, quantity, total, needed, more, takes }: Replacement,
+        out: &mut impl EventSink,
+    ) {
+        let Order { id: order, account, instrument, side, paying, remaining, .. } =
+            *self.orders.get(index);
+        let price_before = self.orders.get(index).price;
         let market = self.venue.market_mut(instrument);
         out.emit(OrderReplaced {
             order,
@@ -327,9 +352,9 @@ impl Engine {
         let level = market.book.remove(&mut self.orders.slab, index, shown);
         market.emit_level(side, level, out);
         self.orders.set_remaining(index, quantity).price = price;
-        if !IS_PLAIN {
+        if !IS_PLAIN && let Some(extra) = self.orders.extra_mut(index) {
+            extra.held = needed;
             market.forget_iceberg(&self.orders, index);
-            self.orders.extra_mut(index).expect("it is not plain").held = needed;
         }
         if takes {
             cold_path();
@@ -343,7 +368,6 @@ impl Engine {
             let level = self.rest(index);
             self.venue.market_mut(instrument).emit_level(side, level, out);
         }
-        Ok(())
     }
 
     #[inline(always)]
@@ -378,21 +402,38 @@ impl Engine {
             self.check_value([price].into_iter(), quantity, iceberg)?;
         }
         let held = extra.map_or(cost(order.side, order.price, order.remaining), |extra| extra.held);
+        let takes = market.is_reached_by(order.side, price) && !market.is_collecting();
+        self.check_replacement(
+            order,
+            held,
+            (price, quantity, Quantity(consumed.0 + quantity.0)),
+            takes,
+        )
+    }
+
+    /// Checks the funds for a new price and open quantity, and that a LIMIT_MAKER does not trade.
+    #[inline(always)]
+    pub(super) fn check_replacement(
+        &self,
+        order: &Order,
+        held: Amount,
+        (price, quantity, total): (Price, Quantity, Quantity),
+        takes: bool,
+    ) -> Result<Replacement, RejectReason> {
         let needed = cost(order.side, price, quantity);
         let more = needed - held;
         let free = self.ledger.entry(order.paying).balance.free;
         require(free >= more, RejectReason::InsufficientBalance)?;
-        let takes = market.is_reached_by(order.side, price) && !market.is_collecting();
         require(
             !takes || order.kind != OrderKind::LimitMaker,
             RejectReason::WouldMatchImmediately,
         )?;
-        Ok(Replacement { total: Quantity(consumed.0 + quantity.0), needed, more, takes })
+        Ok(Replacement { price, quantity, total, needed, more, takes })
     }
 
     /// Rejects the replace of a pegged order, or of one that belongs to an open list.
     #[cold]
-    fn check_replaceable(&self, index: OrderIndex) -> CheckResult {
+    pub(super) fn check_replaceable(&self, index: OrderIndex) -> CheckResult {
         let is_bound = self
             .orders
             .extra(index)

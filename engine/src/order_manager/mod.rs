@@ -6,7 +6,7 @@
 //! | files | purpose |
 //! |---|---|
 //! | `check`, `draft`, `filters`, `rules`, `divisor`, `risk` | validation, instrument filters, risk limits |
-//! | `place`, `change`, `cancel`, `close` | the order lifecycle: new, amend, replace, cancel, expire |
+//! | `place`, `change`, `modify`, `cancel`, `close` | the order lifecycle: new, amend, replace, cancel, expire |
 //! | `ledger`, `hold`, `transfer` | balances, funds held for open orders, deposits and withdrawals |
 //! | `lists`, `contingency` | order lists such as OCO and OTO |
 //! | `stops`, `trailing` | stop orders and trailing stops |
@@ -25,6 +25,7 @@ pub(crate) mod filters;
 mod hold;
 pub(crate) mod ledger;
 pub(crate) mod lists;
+mod modify;
 pub(crate) mod orders;
 mod place;
 pub(crate) mod risk;

@@ -34,6 +34,8 @@ impl Engine {
 
     pub(crate) fn check_all_invariants(&self) -> InvariantResult {
         hold!(self.traded.is_empty(), "trades were not checked for triggers");
+        let invalid = self.invalid_fix_connection();
+        hold!(invalid.is_none(), "{invalid:?} cannot be logged on");
         self.check_conservation()?;
         self.check_holds()?;
         self.check_books()?;

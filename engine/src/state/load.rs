@@ -1,6 +1,7 @@
 //! Loads a saved state, and rejects one that is inconsistent.
 
 use crate::engine::{Engine, Sweep, implements};
+use crate::fix_connections::FixConnectionState;
 use crate::gateways::GatewaySlot;
 use crate::matching::average::MinuteSum;
 use crate::matching::market::{Counters, Rates};
@@ -131,6 +132,8 @@ impl Engine {
         } else if view.is::<KeysSeenState>() {
             let KeysSeenState { node, slot, sequence } = view.decode()?;
             return Ok(self.gateways.get_mut(node, slot).map(|held| held.keys_seen = sequence));
+        } else if view.is::<FixConnectionState>() {
+            return Ok(self.fix_connections.restore(view.decode()?));
         } else if view.is::<KeysChangedState>() {
             self.venue.key_changes.record(view.decode()?);
         } else if view.is::<ConfigurationRecorded>() {

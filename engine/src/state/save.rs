@@ -34,6 +34,7 @@ impl Engine {
     pub(crate) fn save_in_pieces(&self, out: &mut Vec<u8>, take: &mut dyn FnMut(&mut Vec<u8>)) {
         self.save_header(out);
         self.save_venue(out);
+        self.fix_connections.all.values().for_each(|connection| encode(connection, out));
         self.ledger.sorted().iter().for_each(|entry| save_balance(entry, out));
         self.save_days(out);
         self.save_lists(out);

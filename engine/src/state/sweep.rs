@@ -139,6 +139,7 @@ impl Engine {
         let (key_changes, configuration) = (&venue.key_changes.by_account, &venue.configuration);
         let operations = (key_changes.len() + configuration.len() > 0)
             .then(|| [key_changes.hash(), configuration.hash()]);
+        let connections = &self.fix_connections.all;
         registries
             .into_iter()
             .chain(triggered)
@@ -146,6 +147,7 @@ impl Engine {
             .chain(risk)
             .chain(closed.into_iter().flatten())
             .chain(operations.into_iter().flatten())
+            .chain((connections.len() > 0).then(|| connections.hash()))
             .fold(base, |hash, word| mix(hash, word, 0))
     }
 }

@@ -9,5 +9,5 @@ mod define;
 pub(crate) mod key_changes;
 mod listing;
 pub(crate) mod reference_data;
-mod registry;
+pub(crate) mod registry;
 mod regulation;

@@ -1,0 +1,137 @@
+//! A client's change of an order's id, price and total quantity (docs/internals/rules-venue.md §19).
+
+use crate::engine::{CheckResult, Engine, require};
+use crate::matching::order_index::OrderIndex;
+use crate::matching::slab::{Order, Phase};
+use crate::order_manager::cancel::OrderKey;
+use crate::order_manager::change::Replacement;
+use crate::order_manager::draft::Draft;
+use crate::sink::EventSink;
+use protocol::command::*;
+use protocol::event::OrderRenamed;
+use protocol::instrument::flag;
+use protocol::rules::RULES_FIX;
+use protocol::*;
+
+/// The way in which an accepted change is made.
+enum Modification {
+    /// The order keeps its priority.
+    Amend,
+    /// The order leaves its level and runs again.
+    Replace(Replacement),
+}
+
+impl Engine {
+    pub(crate) fn modify_order(
+        &mut self,
+        modify: &ModifyOrder,
+        out: &mut impl EventSink,
+    ) -> CheckResult {
+        let (index, modification) = self.check_modify(modify)?;
+        let Order { id: order, account, instrument, .. } = *self.orders.get(index);
+        let client_order_id = modify.new_client_order_id;
+        match modification {
+            Modification::Amend => {
+                let mut amended = self.reduce_to(index, modify.quantity);
+                self.rename(index, client_order_id);
+                amended.client_order_id_after = client_order_id;
+                self.emit_amended(&amended, out);
+            }
+            Modification::Replace(replacement) => {
+                let client_order_id_before = self.orders.cold(index).client_order_id;
+                if client_order_id != client_order_id_before {
+                    self.rename(index, client_order_id);
+                    out.emit(OrderRenamed {
+                        order,
+                        account,
+                        instrument,
+                        client_order_id,
+                        client_order_id_before,
+                    });
+                }
+                self.move_order::<false>(index, replacement, out);
+            }
+        }
+        Ok(())
+    }
+
+    fn check_modify(
+        &mut self,
+        modify: &ModifyOrder,
+    ) -> Result<(OrderIndex, Modification), RejectReason> {
+        let ModifyOrder { account, instrument, order, price, quantity, .. } = *modify;
+        require(self.rules >= RULES_FIX, RejectReason::UnknownRules)?;
+        let flags = self.check_identity(account, instrument)?.rules.flags;
+        let client_order_id = &modify.client_order_id;
+        let index = self.find_order(OrderKey { account, instrument, order, client_order_id })?;
+        self.check_replaceable(index)?;
+        let before = self.orders.request(index);
+        let consumed = self.orders.consumed(index);
+        let total_before = Quantity(self.orders.get(index).remaining.0 + consumed.0);
+        let client_order_id = modify.new_client_order_id;
+        let keeps_priority = price == before.price && quantity <= total_before;
+        if keeps_priority {
+            require(flags & flag::AMEND != 0, RejectReason::AmendNotSupported)?;
+            let changes = quantity < total_before || client_order_id != before.client_order_id;
+            require(changes, RejectReason::NoChange)?;
+            self.check_amend_count(index)?;
+        } else {
+            require(flags & flag::CANCEL_REPLACE != 0, RejectReason::CancelReplaceNotSupported)?;
+            require(self.orders.get(index).phase == Phase::Resting, RejectReason::NotInBook)?;
+        }
+        require(!quantity.is_zero(), RejectReason::InvalidQuantity)?;
+        require(quantity > consumed, RejectReason::QuantityNotAboveExecuted)?;
+        self.check_in_place_of(
+            index,
+            &OrderRequest { price, quantity, client_order_id, ..before },
+        )?;
+        self.check_new_client_id(index, &client_order_id)?;
+        let modification = match keeps_priority {
+            true => Modification::Amend,
+            false => Modification::Replace(self.check_move(index, price, quantity)?),
+        };
+        Ok((index, modification))
+    }
+
+    /// Checks a request like a new order (§3.2 to 13), as if the open order did not exist.
+    ///
+    /// The order is taken out of its owner's totals for the duration of the checks, so the checks of new orders
+    /// need no case for it. Its consumed quantity is subtracted too, because the request's total includes it.
+    fn check_in_place_of(&mut self, index: OrderIndex, request: &OrderRequest) -> CheckResult {
+        let Order { owner, kind, side, remaining, .. } = *self.orders.get(index);
+        let terms = self.orders.extra(index).map_or(OrderTerms::NONE, |extra| extra.terms);
+        let mut draft = Draft::new(request, terms);
+        let (counts, consumed) = (draft.counts(), self.orders.consumed(index));
+
+        let owned = self.orders.owned_mut(owner);
+        let totals = *owned;
+        owned.count -= counts.orders;
+        owned.algos -= counts.algos;
+        owned.icebergs -= counts.icebergs;
+        owned.open[side as usize] -= Quantity(remaining.0 + consumed.0).into();
+        self.venue.accounts[request.account.0 as usize].count(kind, terms, -1);
+
+        let market = self.venue.market(request.instrument).expect("the instrument was checked");
+        let checked = self.check_request(&mut draft, Some(owner), market);
+
+        self.venue.accounts[request.account.0 as usize].count(kind, terms, 1);
+        *self.orders.owned_mut(owner) = totals;
+        checked
+    }
+
+    /// Checks the open quantity of an order that loses its priority: its value, its funds, and post-only.
+    fn check_move(
+        &self,
+        index: OrderIndex,
+        price: Price,
+        total: Quantity,
+    ) -> Result<Replacement, RejectReason> {
+        let order = self.orders.get(index);
+        let open = Quantity(total.0 - self.orders.consumed(index).0);
+        let iceberg = self.orders.extra(index).map_or(Quantity::ZERO, |extra| extra.terms.iceberg);
+        self.check_value([price].into_iter(), open, iceberg)?;
+        let market = self.venue.market(order.instrument).expect("the instrument was checked");
+        let takes = !market.is_collecting() && market.is_reached_in_place_of(order, price);
+        self.check_replacement(order, self.orders.held(index), (price, open, total), takes)
+    }
+}
