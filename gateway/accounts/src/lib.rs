@@ -392,6 +392,7 @@ impl Accounts {
             Event::OrderReplaced(event) => {
                 self.change(event.order, |order| order.replace(event, stamp));
             }
+            Event::OrderRenamed(event) => self.rename(event.order, &event.client_order_id),
             Event::OrderAmended(event) => self.order_amended(event, stamp),
             Event::MatchPrevented(event) => self.match_prevented(event, stamp),
             Event::OrderListAccepted(event) => self.restore_list(OrderList::of(event, stamp)),
@@ -578,24 +579,26 @@ impl Accounts {
     }
 
     fn order_amended(&mut self, event: &OrderAmended, stamp: Stamp) {
+        self.rename(event.order, &event.client_order_id);
         let Some(list) = self.orders.get(event.order).map(|order| order.list) else { return };
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
         account.lists.set_leg_name(list, event.order, event.client_order_id, stamp);
         let retention = self.retention.fills_max;
         let activity = account.activity(event.instrument, self.seed);
-        let is_renamed = event.client_order_id != event.client_order_id_before;
-        if is_renamed {
-            activity.names.remove_for_rename(
-                &event.client_order_id_before,
-                event.order,
-                &self.orders,
-            );
-        }
         self.orders.get_mut(event.order).into_iter().for_each(|order| order.amend(event, stamp));
-        if is_renamed {
-            activity.names.insert(&event.client_order_id, event.order, &self.orders);
-        }
         push_bounded(&mut activity.amendments, Amendment { event: *event, stamp }, retention);
+    }
+
+    /// Gives an order a new client order id, by which it is found from now on.
+    fn rename(&mut self, id: OrderId, name: &ClientOrderId) {
+        let Some(order) = self.orders.get(id).filter(|it| it.client_order_id != *name) else {
+            return;
+        };
+        let Some(account) = self.accounts.get_mut(&order.account) else { return };
+        let names = &mut account.activity(order.instrument, self.seed).names;
+        names.remove_for_rename(&order.client_order_id, id, &self.orders);
+        self.orders.get_mut(id).into_iter().for_each(|order| order.client_order_id = *name);
+        names.insert(name, id, &self.orders);
     }
 
     fn match_prevented(&mut self, event: &MatchPrevented, stamp: Stamp) {

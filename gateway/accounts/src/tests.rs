@@ -174,6 +174,18 @@ fn a_name_means_its_latest_order_while_names_come_change_and_go() {
 }
 
 fn renamed(id: u64, before: &str, name: &str) -> Event {
+    if id.is_multiple_of(2) {
+        let (client_order_id, client_order_id_before) = (text(name), text(before));
+        let (order, account, instrument) = (OrderId(id), ALICE, INSTRUMENT);
+        return protocol::event::OrderRenamed {
+            order,
+            account,
+            instrument,
+            client_order_id,
+            client_order_id_before,
+        }
+        .into();
+    }
     OrderAmended {
         order: OrderId(id),
         account: ALICE,

@@ -5,6 +5,8 @@
 //! regardless of when the order was placed, and never goes below 0. Cancels, expiries and later fills do not
 //! change the count. Binance may refund more for large fills; that is not implemented, because it publishes
 //! no numbers.
+//!
+//! An order that its client moves under a new client order id counts 1 again, as a cancel-replace does.
 
 use protocol::saved::{LoadError, Writer, load};
 use protocol::{AccountId, Event, RateLimitInterval, RateLimitKind, Record, Stamp, record};
@@ -94,6 +96,7 @@ impl OrderCounts {
         match event {
             Event::OrderAccepted(it) => self.accepted(rules, it.request.account, stamp),
             Event::OrderAcceptedWithTerms(it) => self.accepted(rules, it.request.account, stamp),
+            Event::OrderRenamed(it) => self.accepted(rules, it.account, stamp),
             Event::OrderFilled(it) if it.cumulative_quantity == it.quantity => {
                 self.first_filled(rules, it.account, it.is_maker, stamp);
             }
