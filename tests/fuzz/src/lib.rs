@@ -56,6 +56,9 @@ targets! {
     itch_packets: itch_feed::PACKETS, 3_000;
     itch_snapshot: itch_feed::SNAPSHOT, 3_000;
     itch_saved: itch_feed::SAVED, 500;
+    fix_standard: fix_standard::SESSION, 5_000;
+    fix_standard_saved: fix_standard::SAVED, 1_000;
+    fix_standard_faults: fix_standard::FAULTS, 150;
     peer_handshake: peer_handshake::TARGET, 1_000;
     peer_message: peer_message::TARGET, 300;
     feed_message: feed::MESSAGE, 2_000;

@@ -9,6 +9,7 @@ pub mod decimal;
 pub mod exchange_info;
 pub mod feed;
 pub mod feed_log;
+pub mod fix_standard;
 pub mod frame;
 pub mod itch_feed;
 pub mod market;
