@@ -119,6 +119,21 @@ pub struct Endpoint {
     pub handler: Handler,
 }
 
+impl Endpoint {
+    /// Defines an endpoint of another API that sends a command. Its weight is 1, and `method` names it in the
+    /// list of rejected requests.
+    pub const fn command(
+        method: &'static str,
+        mandatory: &'static [&'static str],
+        optional: &'static [&'static str],
+        handler: fn(&GatewayCore, &Call<'_>) -> CommandResult,
+    ) -> Endpoint {
+        let (rest, handler) = ((Method::POST, ""), Handler::Command(handler));
+        let (security, weight) = (Security::Trade, weight::<1>);
+        Endpoint { method, rest, security, mandatory, optional, weight, handler }
+    }
+}
+
 /// Parameters that any signed request may carry.
 pub const SIGNED: &[&str] = &["timestamp", "recvWindow", "signature", "apiKey"];
 /// Parameters that any request may carry without effect on its result.

@@ -3,7 +3,8 @@
 
 mod lists;
 
-pub(crate) use lists::{ListStatus, amended_list, list_status, order_list};
+pub use lists::ListStatus;
+pub(crate) use lists::{amended_list, list_status, order_list};
 
 use gateway_core::facts::{BalanceFacts, FillFacts};
 use gateway_core::json::Json;
@@ -37,7 +38,7 @@ pub enum ResponseKind {
 }
 
 /// Why an order expired (user-data-stream.md, "Order Expiry Reason").
-pub(crate) const fn expiry_reason(order: &Order) -> Option<&'static str> {
+pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
     let Some(reason) = order.close_reason else { return None };
     match reason {
         CloseReason::ImmediateOrCancel => Some("UNFILLED_IOC_QUANTITY_EXPIRED"),
@@ -267,7 +268,7 @@ pub(crate) fn fill(json: &mut Json, symbol: &str, fill: &Fill, asset: &str) {
 
 /// A change of an order, as reported to its owner.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Execution<'a> {
+pub struct Execution<'a> {
     pub order: &'a Order,
     pub execution: ExecutionId,
     /// `x`: NEW, CANCELED, REPLACED, REJECTED, TRADE, EXPIRED, TRADE_PREVENTION.
@@ -283,7 +284,7 @@ pub(crate) struct Execution<'a> {
 
 impl Execution<'_> {
     /// Whether this reports a match as the taker, which is not on the book yet (market_orders_faq.md).
-    fn is_taker(&self) -> bool {
+    pub fn is_taker(&self) -> bool {
         let id = self.order.id;
         self.fill.is_some_and(|it| !it.fill.is_maker)
             || self.prevention.is_some_and(|prevention| prevention.taker_order == id)

@@ -103,6 +103,17 @@ impl<'a> Params<'a> {
         Some(Params { entries, excess: 0, name_bits: marks })
     }
 
+    /// Creates an empty list, for an API that translates its requests into parameters.
+    pub fn with_capacity(capacity: usize) -> Params<'a> {
+        Params { entries: Vec::with_capacity(capacity), ..Params::default() }
+    }
+
+    /// Adds a parameter that is not in the list yet.
+    #[inline]
+    pub fn add(&mut self, name: impl Into<Cow<'a, str>>, value: impl Into<Cow<'a, str>>) {
+        self.push(name.into(), value.into(), false);
+    }
+
     /// Returns a copy that owns its text.
     pub fn to_owned(&self) -> Params<'static> {
         let own = |text: &Cow<'_, str>| Cow::Owned(text.clone().into_owned());

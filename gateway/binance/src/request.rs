@@ -11,14 +11,11 @@ use std::time::Instant;
 use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::options::Time;
+use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage, Statuses};
-use gateway_core::state::rejections::RequestSummary;
-use gateway_core::state::{CommandSender, GatewayCore};
 use gateway_core::wire::fairness::TIME_SLICE;
+use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
-use protocol::ids::{MILLISECOND_NS, SECOND_NS};
-use protocol::{Stamp, number::parse_decimal};
 use rustc_hash::FxHashMap;
 
 use super::console;
@@ -29,17 +26,12 @@ use super::params::Params;
 use super::rate_limit_key::rate_limit_key;
 use super::reply::{ApiResponse, Reply};
 use super::rows::Rows;
+use super::sent_command::SentCommand;
 use super::waiting::PendingOrderRequest;
+use super::window::{Clocks, Window};
 use super::{feeds, market, stale_query, trading};
 use accounts::Key;
 
-/// The default and the maximum of `recvWindow`. It is parsed in units of 10^-8 ms.
-const WINDOW_DEFAULT_MS: u128 = 5_000;
-const WINDOW_MAX_MS: u128 = 60_000;
-const UNITS_PER_NANOSECOND_OF_MS: u128 = 100;
-const UNITS_PER_MS: u128 = 100_000_000;
-/// How far ahead of the exchange a client's clock may be.
-const AHEAD_MAX_NS: u64 = SECOND_NS;
 /// The maximum length of an API key.
 const KEY_LENGTH_MAX: usize = 64;
 
@@ -234,24 +226,11 @@ impl Request<'_> {
                 Ok(spawn(stale.unwrap_or_else(|| copy(core))?, reply(), *used))
             }
             Handler::Command(handler) => {
-                let account = call.account()?;
-                let (mut command, mut expect) = handler(core, &call)?;
-                // `client` is `None` for an unlimited key, which is not charged.
-                let orders = expect.orders_placed();
-                if orders > 0
-                    && client.is_some()
-                    && let Err(rejected) = core.may_place(account, orders, now)
-                {
-                    used.orders = core.views.order_counts(account, now);
-                    (command, expect) =
-                        trading::over_the_limit(&command, &expect, rejected.into())?;
-                }
-                let since = now;
-                let summary = RequestSummary::of(self.endpoint.method, &command);
-                let reply = reply();
-                let waiting =
-                    PendingOrderRequest { reply, expect, summary, unit, account, client, since };
-                let sender = CommandSender { account, orders, received_at: Some(self.received_at) };
+                let method = self.endpoint.method;
+                let (command, sent) =
+                    SentCommand::build(core, method, handler, &call, client, used)?;
+                let sender = sent.sender(self.received_at);
+                let waiting = PendingOrderRequest { reply: reply(), unit, sent };
                 if let Err((why, waiting)) = core.send(command, sender, waiting) {
                     waiting.reply.send(ApiResponse { result: Err(why.into()), used: *used });
                 }
@@ -304,40 +283,21 @@ impl Request<'_> {
         Ok((Caller { account: known.account, key, since: known.added }, deadline))
     }
 
-    /// In a recorded market hours may pass while a command is in flight, so it has no deadline. Unlimited
-    /// keys belong to the operator's tools, which know only the system clock.
     fn deadline<'d>(
         &self,
         core: &'d GatewayCore,
         key: impl Fn() -> Option<&'d Key>,
         now: Stamp,
     ) -> Result<Stamp, ApiError> {
-        let ahead_ns = core.request_faults.clock_ns;
-        let shifted = |stamp: Stamp, ns: i64| Stamp(stamp.0.saturating_add_signed(ns));
-        let by_clock =
-            |now| deadline(self.params, shifted(now, ahead_ns)).map(|it| shifted(it, -ahead_ns));
-        let checked = by_clock(now);
-        let Time::Recorded { own_clock } = core.options.time else { return checked };
-        let Err(error) = checked else { return Ok(Stamp::NEVER) };
-        if core.options.ignores_timestamps && error.code == -1021 {
-            return Ok(Stamp::NEVER);
-        }
-        let is_tool = key().is_some_and(|key| key.may(key_permission::UNLIMITED));
-        // The web UI cannot keep up with a fast clock, and a session's requests cannot be replayed.
-        if is_tool && self.credentials.signature.is_none() && error.code == -1021 {
-            return Ok(Stamp::NEVER);
-        }
-        if let Err(by_machine) = by_clock(core.link.now()) {
-            return Err(if own_clock { by_machine } else { error });
-        }
-        if own_clock || is_tool {
-            return Ok(Stamp::NEVER);
-        }
-        let text = format!(
-            "{} This market is recorded: take the time from /api/v3/time, or serve it with --own-clock.",
-            error.message
-        );
-        Err(ApiError::new(error.code, text))
+        let is_tool = || key().is_some_and(|key| key.may(key_permission::UNLIMITED));
+        let window = Window::read(self.params)?;
+        window.deadline(core, now, || match (is_tool(), self.credentials.signature) {
+            // The web UI cannot keep up with a fast clock, and a session's requests cannot be replayed.
+            (true, None) => Clocks::Any,
+            // Unlimited keys belong to the operator's tools, which know only the system clock.
+            (true, Some(_)) => Clocks::ExchangeOrMachine,
+            (false, _) => Clocks::Exchange,
+        })
     }
 }
 
@@ -384,7 +344,11 @@ fn still_allowed(core: &GatewayCore, call: &Call<'_>) -> Result<(), ApiError> {
 
 /// Checks that all mandatory parameters are present, that there are no more parameters than the endpoint has,
 /// and that none is unknown.
-fn check_names(endpoint: &Endpoint, params: &Params<'_>, is_socket: bool) -> Result<(), ApiError> {
+pub(crate) fn check_names(
+    endpoint: &Endpoint,
+    params: &Params<'_>,
+    is_socket: bool,
+) -> Result<(), ApiError> {
     let Endpoint { mandatory, optional, security, .. } = endpoint;
     for name in *mandatory {
         params.required(name)?;
@@ -417,7 +381,7 @@ fn key_format() -> ApiError {
     ApiError::new(-2014, "API-key format invalid.")
 }
 
-fn permitted(key: &Key, security: Security) -> Result<(), ApiError> {
+pub(crate) fn permitted(key: &Key, security: Security) -> Result<(), ApiError> {
     let needed = match security {
         Security::Trade => key_permission::TRADE,
         Security::UserData => key_permission::USER_DATA,
@@ -426,41 +390,9 @@ fn permitted(key: &Key, security: Security) -> Result<(), ApiError> {
     if key.may(needed) { Ok(()) } else { Err(ApiError::key()) }
 }
 
-/// Returns the deadline of a signed request: its timestamp plus its `recvWindow` (rest-api.md, "Timing
-/// security").
+/// Returns the deadline of a signed request: its timestamp plus its `recvWindow`.
 pub fn deadline(params: &Params<'_>, now: Stamp) -> Result<Stamp, ApiError> {
-    let sent = params.integer("timestamp")?.ok_or_else(|| ApiError::mandatory("timestamp"))?;
-    let sent = match sent < 100_000_000_000_000 {
-        true => Stamp(sent.saturating_mul(MILLISECOND_NS)),
-        false => Stamp(sent.saturating_mul(1_000)),
-    };
-    let window = window_ns(params)?;
-    if sent.0 >= now.0.saturating_add(AHEAD_MAX_NS) {
-        let text = "Timestamp for this request was 1000ms ahead of the server's time.";
-        return Err(ApiError::new(-1021, text));
-    }
-    // A timestamp in milliseconds covers its entire millisecond.
-    let deadline = Stamp(sent.0.saturating_add(window).saturating_add(MILLISECOND_NS - 1));
-    match now > deadline {
-        true => Err(ApiError::outside_window()),
-        false => Ok(deadline),
-    }
-}
-
-fn window_ns(params: &Params<'_>) -> Result<u64, ApiError> {
-    let Some(text) = params.get("recvWindow") else {
-        return Ok(WINDOW_DEFAULT_MS as u64 * MILLISECOND_NS);
-    };
-    let illegal = || ApiError::illegal("recvWindow", "^[0-9]{1,20}(\\.[0-9]{1,3})?$");
-    if text.split_once('.').is_some_and(|(_, decimals)| decimals.len() > 3) {
-        return Err(illegal());
-    }
-    let units = parse_decimal(text).map_err(|_| illegal())?;
-    if units > WINDOW_MAX_MS * UNITS_PER_MS {
-        let text = "'recvWindow' contains unexpected value. Cannot be greater than 60000.";
-        return Err(ApiError::new(-1102, text));
-    }
-    Ok((units / UNITS_PER_NANOSECOND_OF_MS) as u64)
+    Window::read(params)?.check(now)
 }
 
 /// Session methods that need a signature.

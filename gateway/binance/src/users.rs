@@ -11,24 +11,22 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
-use gateway_core::facts::{BalanceFacts, Encode, FillFacts};
+use gateway_core::facts::{BalanceFacts, Encode};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{LatencyStats, report};
 use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::Market;
-use protocol::command::{ClientOrderId, key_permission};
-use protocol::event::{OrderClosed, OrderFilled};
+use protocol::command::key_permission;
 use protocol::{
-    AccountId, Amount, ApiKey, AssetId, Event, ExecutionId, InstrumentId, OrderId, OrderStatus,
-    Sequence, Stamp, TransferDirection,
+    AccountId, Amount, ApiKey, AssetId, Event, InstrumentId, Sequence, Stamp, TransferDirection,
 };
 use rustc_hash::FxHashMap;
 
 use super::deferred::{AccountPosition, ExecutionReport, Subscription};
 use super::executions::{self, Execution, ListStatus};
-use super::ids::cancel_id;
+use super::reports::{Report, Reporter};
 use super::streams::combined_parts;
-use accounts::{Accounts, Key, Order, OrderList};
+use accounts::{Accounts, Key, OrderList};
 use filter::EventAttributes;
 
 /// The limits on a connection's open subscriptions, and on those over its lifetime.
@@ -99,10 +97,7 @@ pub(crate) struct Users {
     listeners: FxHashMap<AccountId, Vec<Listener>>,
     /// A buffer that is reused for each event.
     scratch: RefCell<Json>,
-    /// A prevented match that is not published yet.
-    deferred: Option<(OrderId, ExecutionId)>,
-    /// A trigger that is published once the order's peg has resolved to a price.
-    triggered: Option<(OrderId, ExecutionId)>,
+    reporter: Reporter,
     /// Balances that the current command changed, for accounts that have listeners.
     touched: Vec<(AccountId, AssetId)>,
     /// The changed assets of one account; a reused buffer.
@@ -312,94 +307,24 @@ impl Users {
         if self.listeners.is_empty() && self.listen_keys.is_empty() {
             return;
         }
-        self.publish_deferred(event, stamp, accounts, market);
-        let report =
-            |order, execution, kind| Report { order, execution, kind, stamp, accounts, market };
+        let mut reporter = self.reporter;
+        reporter.apply(event, (sequence, stamp), accounts, market, &mut |report| match report {
+            Report::Execution(execution) => self.publish_execution(execution, market),
+            Report::List(list, status) => self.publish_list(list, status, stamp, market),
+        });
+        self.reporter = reporter;
         match event {
             Event::OrderAccepted(it) => {
                 self.touch(it.request.account, it.request.instrument, market);
-                report(it.order, it.execution, "NEW").send(self);
             }
             Event::OrderAcceptedWithTerms(it) => {
-                let account = it.request.account;
-                self.touch(account, it.request.instrument, market);
-                report(it.order, it.execution, "NEW").send(self);
-                if let Some(list) = accounts.list(account, it.list)
-                    && list.ends_with(it.order)
-                {
-                    self.publish_list(list, ListStatus::Started, stamp, market);
-                }
+                self.touch(it.request.account, it.request.instrument, market);
             }
-            Event::OrderActivated(it) => {
-                self.touch(it.account, it.instrument, market);
-                report(it.order, it.execution, "NEW").send(self);
-            }
-            Event::OrderTriggered(it) => {
-                match accounts.order(it.order).is_some_and(Order::is_pegged) {
-                    true => self.triggered = Some((it.order, it.execution)),
-                    false => report(it.order, it.execution, "NEW").send(self),
-                }
-            }
-            Event::OrderPegged(it) => {
-                let of_it = self.triggered.take().filter(|(order, _)| *order == it.order);
-                if let Some((order, execution)) = of_it {
-                    report(order, execution, "NEW").send(self);
-                }
-            }
-            Event::OrderFilled(it) => {
-                self.touch(it.account, it.instrument, market);
-                report(it.order, it.execution, "TRADE").fill(self, it);
-            }
-            Event::OrderAmended(it) => {
-                self.touch(it.account, it.instrument, market);
-                report(it.order, it.execution, "REPLACED")
-                    .replaced(self, &it.client_order_id_before);
-                let list = accounts.order(it.order).and_then(|order| accounts.list_of(order));
-                if it.client_order_id != it.client_order_id_before
-                    && let Some(list) = list.filter(|list| !list.is_done)
-                {
-                    self.publish_list(list, ListStatus::Updated, stamp, market);
-                }
-            }
-            Event::OrderReplaced(it) => {
-                self.touch(it.account, it.instrument, market);
-                if let Some(order) = accounts.order(it.order) {
-                    report(it.order, it.execution, "REPLACED")
-                        .replaced(self, &order.client_order_id);
-                }
-            }
-            Event::ReplacementRejected(it) => {
-                let (order, report) =
-                    (Order::rejected(it, stamp), report(OrderId::NONE, ExecutionId(0), "REJECTED"));
-                report.write(self, &report.of(&order));
-            }
-            Event::OrderListDone(it) => {
-                if let Some(list) = accounts.list(it.account, it.list) {
-                    self.publish_list(list, ListStatus::Done, stamp, market);
-                }
-            }
-            Event::OrderClosed(it) => {
-                self.touch(it.account, it.instrument, market);
-                report(it.order, it.execution, "").closed(self, it, sequence);
-            }
-            Event::MatchPrevented(it) => {
-                let sides = [
-                    (it.taker_order, it.taker_execution, it.taker_prevented),
-                    (it.maker_order, it.maker_execution, it.maker_prevented),
-                ];
-                for (order, execution, prevented) in sides {
-                    let Some(of) = accounts.order(order).filter(|_| !prevented.is_zero()) else {
-                        continue;
-                    };
-                    // A prevented match that closes the order is published with the closing, in one report.
-                    match of.quote_quantity.is_zero() {
-                        true if of.is_used_up() => {}
-                        true => report(order, execution, "TRADE_PREVENTION").prevented(self),
-                        // It is not known yet whether this closes the order.
-                        false => self.deferred = Some((order, execution)),
-                    }
-                }
-            }
+            Event::OrderActivated(it) => self.touch(it.account, it.instrument, market),
+            Event::OrderFilled(it) => self.touch(it.account, it.instrument, market),
+            Event::OrderAmended(it) => self.touch(it.account, it.instrument, market),
+            Event::OrderReplaced(it) => self.touch(it.account, it.instrument, market),
+            Event::OrderClosed(it) => self.touch(it.account, it.instrument, market),
             Event::BalanceChanged(it) if self.listeners.contains_key(&it.account) => {
                 self.touched.push((it.account, it.asset));
             }
@@ -432,25 +357,20 @@ impl Users {
         }
     }
 
-    /// Publishes the deferred prevented match of an order by quote quantity, if the order continues. If the
-    /// order closes instead, the report of its closing includes the match.
-    fn publish_deferred(
-        &mut self,
-        event: &Event,
-        stamp: Stamp,
-        accounts: &Accounts,
-        market: &Market,
-    ) {
-        let Some((order, execution)) = self.deferred else { return };
-        match event {
-            Event::OrderClosed(it) if it.order == order => self.deferred = None,
-            Event::MatchPrevented(_) | Event::Trade(_) | Event::CommandAnswered(_) => {
-                self.deferred = None;
-                let kind = "TRADE_PREVENTION";
-                Report { order, execution, kind, stamp, accounts, market }.prevented(self);
-            }
-            _ => {}
-        }
+    fn publish_execution(&self, execution: &Execution<'_>, market: &Market) {
+        let order = execution.order;
+        let Some(instrument) = market.instrument(order.instrument) else { return };
+        let about = EventAttributes {
+            event: "executionReport",
+            instrument: Some(order.instrument),
+            execution: Some(execution.kind),
+            ..EventAttributes::default()
+        };
+        let symbol = &instrument.definition.symbol;
+        let write = |json: &mut Json| executions::execution(json, execution, symbol);
+        self.send_or_defer(order.account, about, write, |to| {
+            ExecutionReport::of(to, execution, *symbol)
+        });
     }
 
     fn publish_list(&self, list: &OrderList, status: ListStatus, stamp: Stamp, market: &Market) {
@@ -504,103 +424,5 @@ impl Users {
         }
         touched.clear();
         (self.touched, self.assets) = (touched, assets);
-    }
-}
-
-/// An `executionReport` that is being built.
-struct Report<'a> {
-    order: OrderId,
-    execution: ExecutionId,
-    kind: &'static str,
-    stamp: Stamp,
-    accounts: &'a Accounts,
-    market: &'a Market,
-}
-
-impl<'a> Report<'a> {
-    fn order(&self) -> Option<&'a Order> {
-        self.accounts.order(self.order)
-    }
-
-    fn of(&self, order: &'a Order) -> Execution<'a> {
-        Execution {
-            order,
-            execution: self.execution,
-            kind: self.kind,
-            client_order_id: &order.client_order_id,
-            original_client_order_id: &ClientOrderId::EMPTY,
-            fill: None,
-            prevention: None,
-            stamp: self.stamp,
-        }
-    }
-
-    fn write(&self, users: &Users, execution: &Execution<'_>) {
-        let order = execution.order;
-        let Some(instrument) = self.market.instrument(order.instrument) else { return };
-        let about = EventAttributes {
-            event: "executionReport",
-            instrument: Some(order.instrument),
-            execution: Some(execution.kind),
-            ..EventAttributes::default()
-        };
-        let symbol = &instrument.definition.symbol;
-        let write = |json: &mut Json| executions::execution(json, execution, symbol);
-        users.send_or_defer(order.account, about, write, |to| {
-            ExecutionReport::of(to, execution, *symbol)
-        });
-    }
-
-    fn send(&self, users: &Users) {
-        let Some(order) = self.order() else { return };
-        self.write(users, &self.of(order));
-    }
-
-    fn fill(&self, users: &Users, fill: &OrderFilled) {
-        let Some(order) = self.order() else { return };
-        self.write(
-            users,
-            &Execution { fill: Some(&FillFacts::of(fill, self.market)), ..self.of(order) },
-        );
-    }
-
-    fn replaced(&self, users: &Users, original_client_order_id: &ClientOrderId) {
-        let Some(order) = self.order() else { return };
-        self.write(users, &Execution { original_client_order_id, ..self.of(order) });
-    }
-
-    fn prevented(&self, users: &Users) {
-        let Some(order) = self.order() else { return };
-        self.write(users, &Execution { prevention: order.prevention.as_deref(), ..self.of(order) });
-    }
-
-    fn closed(&self, users: &Users, closed: &OrderClosed, sequence: Sequence) {
-        let Some(order) = self.order() else { return };
-        let plain = self.of(order);
-        match closed.status {
-            OrderStatus::Canceled => {
-                let id = cancel_id(closed, sequence);
-                self.write(
-                    users,
-                    &Execution {
-                        kind: "CANCELED",
-                        client_order_id: &id,
-                        original_client_order_id: &order.client_order_id,
-                        ..plain
-                    },
-                );
-            }
-            OrderStatus::ExpiredInMatch => {
-                let prevention = order.prevention.as_deref();
-                let execution = prevention.map_or(self.execution, |it| {
-                    let is_maker = it.maker_order == order.id;
-                    if is_maker { it.maker_execution } else { it.taker_execution }
-                });
-                let kind = "TRADE_PREVENTION";
-                self.write(users, &Execution { kind, prevention, execution, ..plain });
-            }
-            OrderStatus::Rejected => self.write(users, &Execution { kind: "REJECTED", ..plain }),
-            _ => self.write(users, &Execution { kind: "EXPIRED", ..plain }),
-        }
     }
 }

@@ -7,7 +7,7 @@ use accounts::OrderList;
 
 /// The change of a list that is reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ListStatus {
+pub enum ListStatus {
     Started,
     /// One of its orders has a new client order id.
     Updated,

@@ -9,7 +9,7 @@ use protocol::{OrderId, OrderListId};
 use crate::params::{CLIENT_ORDER_ID_RANGE, Params};
 
 /// The instrument of the parameter `symbol`.
-pub(super) fn instrument<'c>(
+pub fn instrument<'c>(
     core: &'c GatewayCore,
     params: &Params<'_>,
 ) -> Result<&'c Instrument, ApiError> {
@@ -24,15 +24,12 @@ pub(super) fn instrument<'c>(
 }
 
 /// The id by which a request looks up an existing order or list.
-pub(crate) fn client_order_id(
-    params: &Params<'_>,
-    name: &str,
-) -> Result<Option<ClientOrderId>, ApiError> {
+pub fn client_order_id(params: &Params<'_>, name: &str) -> Result<Option<ClientOrderId>, ApiError> {
     checked_id(params, name, accounts::ids::may_exist)
 }
 
 /// The id that a request gives to an order, a list or a cancel.
-pub(super) fn new_client_order_id(
+pub fn new_client_order_id(
     params: &Params<'_>,
     name: &str,
 ) -> Result<Option<ClientOrderId>, ApiError> {

@@ -18,6 +18,13 @@ pub(crate) use identifiers::client_order_id;
 pub(crate) use orders::over_the_limit;
 pub(crate) use wallet::WALLET_ENDPOINTS;
 
+/// The parameter readers of the order endpoints, for the command endpoints of other APIs.
+pub mod readers {
+    pub use super::identifiers::{client_order_id, instrument, new_client_order_id};
+    pub use super::orders::{envelope, order_identifiers};
+    pub use super::precision::check_precision;
+}
+
 use axum::http::Method;
 
 use crate::audit_trail::{self, AUDIT_TRAIL_WEIGHT};

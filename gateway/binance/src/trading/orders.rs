@@ -13,7 +13,7 @@ use crate::expect::Expect;
 use crate::params::Params;
 
 /// Returns an envelope with the call's deadline. The core fills in origin, session and request when it sends.
-pub(super) fn envelope(call: &Call<'_>) -> Envelope {
+pub fn envelope(call: &Call<'_>) -> Envelope {
     Envelope { deadline: call.deadline, ..Envelope::INTERNAL }
 }
 
@@ -45,7 +45,7 @@ fn new_order(call: &Call<'_>, order: ListedOrder, dry_run: bool) -> Command {
 }
 
 /// Reads the order id, the client order id, or both.
-fn order_identifiers(
+pub fn order_identifiers(
     params: &Params<'_>,
     id: &str,
     name: &str,

@@ -10,10 +10,7 @@ use crate::params::Params;
 const DECIMALS: u8 = 8;
 
 /// Errors: a quantity has more decimals than its asset. Trailing zeros do not count.
-pub(super) fn check_precision(
-    params: &Params<'_>,
-    symbol: &InstrumentDefinition,
-) -> Result<(), ApiError> {
+pub fn check_precision(params: &Params<'_>, symbol: &InstrumentDefinition) -> Result<(), ApiError> {
     if symbol.base_precision.min(symbol.quote_precision) >= DECIMALS {
         return Ok(());
     }

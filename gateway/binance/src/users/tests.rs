@@ -5,8 +5,8 @@ use gateway_core::testing::wire::drain;
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::*;
 use protocol::{
-    CloseReason, OrderKind, OrderListId, OrderListKind, PegPrice, Price, Quantity, RejectReason,
-    SCALE, Side,
+    CloseReason, ExecutionId, OrderId, OrderKind, OrderListId, OrderListKind, OrderStatus,
+    PegPrice, Price, Quantity, RejectReason, SCALE, Side,
 };
 use serde_json::{Value, json};
 

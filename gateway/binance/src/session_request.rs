@@ -1,0 +1,168 @@
+//! Order requests of another API's logged-on session. They run an endpoint of REST with all its checks, and get a
+//! typed result instead of JSON.
+
+use std::time::Instant;
+
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
+use gateway_core::state::{ExecutedCommand, Failure, GatewayCore, PendingRequest, Views};
+use protocol::command::key_permission;
+use protocol::{Command, CommandPart, Event, Stamp};
+
+use crate::console;
+use crate::credentials::session_key;
+use crate::endpoint::{Call, Caller, Endpoint, Handler};
+use crate::expect::Expect;
+use crate::params::Params;
+use crate::rejection::{RequestKind, rejection};
+use crate::request::{check_names, permitted};
+use crate::sent_command::SentCommand;
+use crate::window::{Clocks, Window};
+
+/// A request that sends a command.
+#[derive(Clone, Copy)]
+pub struct SessionRequest<'a> {
+    /// One of [`of_method`](crate::request::of_method), or of [`Endpoint::command`].
+    pub endpoint: &'static Endpoint,
+    pub params: &'a Params<'a>,
+    pub caller: Caller,
+    pub peer: PeerId,
+    /// Whether its request weight is charged. The unfilled order count applies in any case.
+    pub has_weight: bool,
+    pub timing: Timing,
+    /// When it was completely received.
+    pub received_at: Instant,
+}
+
+/// The time limit of a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Timing {
+    /// The engine rejects its command after this time.
+    Deadline(Stamp),
+    /// The client's timestamp is checked. In a recorded market it may be from the machine's clock.
+    Window(Window),
+}
+
+/// The receiver of a request's result. Exactly one of its methods is called, under the core's lock.
+pub trait Responder: Send + 'static {
+    /// The command was executed, and the views have applied all its events.
+    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, views: &Views);
+
+    /// The command was sent, and its outcome is unknown.
+    fn failed(self, why: Failure);
+}
+
+/// The engine's rejections of a command. All are `None` if it succeeded.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CommandErrors {
+    /// Nothing was done.
+    pub whole: Option<ApiError>,
+    /// The cancel of a cancel-replace failed.
+    pub cancel: Option<ApiError>,
+    /// The new order of a cancel-replace was attempted and failed.
+    pub new_order: Option<ApiError>,
+}
+
+/// The numbers that the `CommandBegan` of a request's command has: `session` and `request`.
+pub type CommandId = (u32, u32);
+
+impl SessionRequest<'_> {
+    /// Checks the request and sends its command.
+    ///
+    /// Errors: nothing was sent, and `responder` is dropped.
+    pub fn send(
+        &self,
+        core: &mut GatewayCore,
+        responder: impl Responder,
+    ) -> Result<CommandId, ApiError> {
+        let (command, sent) = self.prepare(core)?;
+        let (id, sender) = (core.pending.next(), sent.sender(self.received_at));
+        let outcome = core.send(command, sender, Pending { sent, responder });
+        outcome.map(|()| id).map_err(|(why, _)| why.into())
+    }
+
+    fn prepare(&self, core: &mut GatewayCore) -> Result<(Command, SentCommand), ApiError> {
+        self.check_and_build(core).inspect_err(|error| {
+            let sender = (None, Some(self.caller.account));
+            console::record_rejection(core, self.endpoint.method, self.params, sender, error);
+        })
+    }
+
+    fn check_and_build(&self, core: &mut GatewayCore) -> Result<(Command, SentCommand), ApiError> {
+        let SessionRequest { endpoint, params, caller, .. } = *self;
+        let Handler::Command(handler) = endpoint.handler else {
+            return Err(ApiError::new(-1020, "This operation is not supported."));
+        };
+        let (now, key) = (core.now(), session_key(core, caller)?);
+        permitted(key, endpoint.security)?;
+        let is_limited = !key.may(key_permission::UNLIMITED);
+        let client = is_limited.then(|| ClientId::of(self.peer, Some(caller.key)));
+        if let Some(client) = client.as_ref().filter(|_| self.has_weight) {
+            core.charge(client, (endpoint.weight)(params), now)?;
+        }
+        check_names(endpoint, params, false)?;
+        let deadline = match self.timing {
+            Timing::Deadline(deadline) => deadline,
+            Timing::Window(window) => window.deadline(core, now, || Clocks::ExchangeOrMachine)?,
+        };
+        let (unit, caller) = (TimeUnit::Microsecond, Some(caller));
+        let call = Call { params, unit, now, deadline, caller, is_socket: false };
+        let mut used = RateLimitUsage::NOTHING;
+        let (command, mut sent) =
+            SentCommand::build(core, endpoint.method, handler, &call, client, &mut used)?;
+        sent.client = sent.client.filter(|_| self.has_weight);
+        Ok((command, sent))
+    }
+}
+
+struct Pending<R> {
+    sent: SentCommand,
+    responder: R,
+}
+
+impl<R: Responder> PendingRequest for Pending<R> {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, views: &mut Views) {
+        let errors = CommandErrors::of(&self.sent.expect, executed.events);
+        self.sent.record(executed, errors.first(), views);
+        self.responder.executed(executed, &errors, views);
+    }
+
+    fn fail(self: Box<Self>, why: Failure) {
+        self.responder.failed(why);
+    }
+}
+
+impl CommandErrors {
+    fn of(expect: &Expect, events: &[Event]) -> CommandErrors {
+        let error = |part: CommandPart, kind: RequestKind| {
+            events.iter().find_map(|event| match event {
+                Event::CommandRefused(it) if it.part == part => Some(rejection(it.reason, kind)),
+                _ => None,
+            })
+        };
+        let kind = match *expect {
+            Expect::Place { kind, .. }
+            | Expect::PlaceList { kind, .. }
+            | Expect::Test { kind, .. }
+            | Expect::CancelReplace { kind, .. } => RequestKind::Place(kind),
+            Expect::Cancel | Expect::CancelAll => RequestKind::Cancel,
+            Expect::Amend | Expect::BnbBurn { .. } => RequestKind::Amend,
+            Expect::CancelInstead { ref rejected, stops } => {
+                let cancel = error(CommandPart::Whole, RequestKind::Cancel);
+                let new_order = (cancel.is_none() || !stops).then(|| (**rejected).clone());
+                return CommandErrors { whole: None, cancel, new_order };
+            }
+        };
+        CommandErrors {
+            whole: error(CommandPart::Whole, kind),
+            cancel: error(CommandPart::Cancel, RequestKind::Cancel),
+            new_order: error(CommandPart::New, kind),
+        }
+    }
+
+    /// Returns the error of the first part that failed.
+    pub fn first(&self) -> Option<&ApiError> {
+        self.whole.as_ref().or(self.cancel.as_ref()).or(self.new_order.as_ref())
+    }
+}
