@@ -37,5 +37,5 @@ pub(super) fn variables(
     let (cas, path) = (cas.collect::<String>(), folder.join("ca.pem"));
     fs::write(&path, &cas).with_context(|| format!("cannot write {}", path.display()))?;
     let ca_file = (!cas.is_empty()).then_some(path.as_path());
-    demo_tls::variables(folder, addresses, ca_file, Some(&nodes.venue.ed25519_key()?))
+    demo_tls::variables(addresses, ca_file)
 }

@@ -49,7 +49,8 @@ pub fn start_drill_site(
     let dialed = |from, to| links.proxy_address(from, to);
     let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_>>()?;
     let feed = if has_feed { FeedPorts::take(folder, count)? } else { None };
-    let mut nodes = Nodes::new(folder, (clients, feed), venue, &settings, ports, dialed)?;
+    let mut nodes =
+        Nodes::new(folder, (clients, feed, Default::default()), venue, &settings, ports, dialed)?;
     for node in &mut nodes.all {
         node.encryption = encryption;
         let file = node.config.with_extension("time");

@@ -4,6 +4,7 @@
 mod certificates;
 mod drill_site;
 mod feed_ports;
+mod fix_ports;
 pub(crate) mod node;
 pub(crate) mod nodes;
 pub(crate) mod venue;
@@ -30,6 +31,7 @@ use crate::serve::bots::Bots;
 use crate::serve::{demo, web_ui};
 pub use drill_site::start_drill_site;
 use feed_ports::FeedPorts;
+use fix_ports::FixPorts;
 pub use node::ReservedPort;
 use nodes::Nodes;
 use venue::Venue;
@@ -64,6 +66,10 @@ pub fn demo(args: &cli::Cluster, signals: &Signals) -> Result<()> {
     if has_tls {
         more.extend(certificates::variables(&args.data, &nodes, &addresses)?);
     }
+    if has_tls || !nodes.fix.addresses.is_empty() {
+        more.extend(nodes.venue.ed25519_key()?.variables(&args.data)?);
+    }
+    more.extend(crate::serve::fix_ports::variables(&nodes.fix.addresses));
     more.extend(nodes.feed.iter().flat_map(|it| crate::itch::addresses::variables(&it.addresses)));
     let env = demo::write_env(&args.data, &addresses, &keys, &price, token, &more)?;
     if let Some(first) = nodes.all.first() {
@@ -123,7 +129,10 @@ fn prepare(
     let mut venue =
         if before.exists() { Venue::of_file(&before)? } else { Venue::demo()?.with_history(seed) };
     let page_token = venue.generate_page_token()?;
-    if has_tls {
+    let config =
+        crate::commands::load(&cli::Settings { config: None, data: None, set: Vec::new() }, None)?;
+    let has_fix = config.local.demo_extras.fix;
+    if has_tls || has_fix {
         venue.add_ed25519_key()?;
     }
     let links: Vec<ReservedPort> =
@@ -137,11 +146,10 @@ fn prepare(
     let faults =
         ("faults".to_owned(), Table::from_iter([("enabled".to_owned(), true.into())]).into());
     let settings = Table::from_iter([limits, cluster, faults, certificates::section(has_tls)]);
-    let config =
-        crate::commands::load(&cli::Settings { config: None, data: None, set: Vec::new() }, None)?;
     let feed =
         if config.local.demo_extras.itch { FeedPorts::take(folder, ports.len())? } else { None };
-    Ok((Nodes::new(folder, (ports, feed), venue, &settings, links, dialed)?, page_token))
+    let fix = FixPorts::take(folder, if has_fix { ports.len() } else { 0 })?;
+    Ok((Nodes::new(folder, (ports, feed, fix), venue, &settings, links, dialed)?, page_token))
 }
 
 fn announce(nodes: &Nodes, leader: usize, env: &Path, took: Duration) {

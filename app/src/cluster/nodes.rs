@@ -12,6 +12,7 @@ use rustix::process::Signal;
 use toml::Table;
 
 use super::feed_ports::FeedPorts;
+use super::fix_ports::FixPorts;
 use super::node::{Node, ReservedPort};
 use super::venue::Venue;
 
@@ -25,6 +26,7 @@ pub(crate) struct Nodes {
     pub(crate) venue: Venue,
     /// `None` if they have no ITCH feed.
     pub(crate) feed: Option<FeedPorts>,
+    pub(crate) fix: FixPorts,
     /// The ports on which they listen for each other.
     _links: Vec<ReservedPort>,
 }
@@ -34,7 +36,7 @@ impl Nodes {
     /// which they listen for each other, and `dialed` returns the address at which one node dials another.
     pub(crate) fn new(
         folder: &Path,
-        (ports, feed): (Vec<ReservedPort>, Option<FeedPorts>),
+        (ports, feed, fix): (Vec<ReservedPort>, Option<FeedPorts>, FixPorts),
         venue: Venue,
         settings: &Table,
         links: Vec<ReservedPort>,
@@ -46,6 +48,7 @@ impl Nodes {
         for (port, number) in ports.into_iter().zip(1..) {
             let mut own = settings.clone();
             own.extend(feed.iter().map(|feed| ("itch".to_owned(), feed.section(number))));
+            own.extend(fix.section(number));
             if count > 1 {
                 let address = |other: usize| match links.get(other - 1) {
                     Some(link) if other == number => link.address.to_string(),
@@ -61,7 +64,7 @@ impl Nodes {
             }
             all.push(Node::new(folder, number, port, &venue, own)?);
         }
-        Ok(Nodes { all, venue, feed, _links: links })
+        Ok(Nodes { all, venue, feed, fix, _links: links })
     }
 
     /// Starts all nodes and waits until each serves. The first start bootstraps the cluster. An error of

@@ -1,4 +1,4 @@
-//! The part of the demo that comes with TLS: an Ed25519 key of account A, and more variables in `demo.env`.
+//! The demo's Ed25519 key of account A, and the variables in `demo.env` for that key and for TLS.
 
 use std::path::Path;
 
@@ -59,14 +59,19 @@ impl Ed25519Key {
         };
         Ok(command.into())
     }
+
+    /// Writes the private key into `folder`, and returns the key's variables.
+    pub(crate) fn variables(&self, folder: &Path) -> Result<[(String, String); 2]> {
+        let path = folder.join(FILE_NAME);
+        write_private(&path, &tls::pem::encode("PRIVATE KEY", &self.private))?;
+        Ok([("KEY_ED".to_owned(), self.key.clone()), ("PEM_ED".to_owned(), shell_path(&path)?)])
+    }
 }
 
-/// Returns the variables of a demo with TLS, and writes the private key into `folder`.
+/// Returns the variables of a demo with TLS.
 pub(crate) fn variables(
-    folder: &Path,
     addresses: &[String],
     ca_file: Option<&Path>,
-    key: Option<&Ed25519Key>,
 ) -> Result<Vec<(String, String)>> {
     let mut variables = Vec::new();
     let numbered = addresses.iter().zip(1..).filter(|_| addresses.len() > 1);
@@ -79,12 +84,6 @@ pub(crate) fn variables(
     }
     if let Some(path) = ca_file {
         variables.push(("CA_FILE".to_owned(), shell_path(path)?));
-    }
-    if let Some(key) = key {
-        let path = folder.join(FILE_NAME);
-        write_private(&path, &tls::pem::encode("PRIVATE KEY", &key.private))?;
-        variables.push(("KEY_ED".to_owned(), key.key.clone()));
-        variables.push(("PEM_ED".to_owned(), shell_path(&path)?));
     }
     Ok(variables)
 }

@@ -24,6 +24,7 @@ use tokio::sync::watch;
 
 use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
+use super::fix_ports::{self, FixAddresses};
 use super::link::{FeedLog, SlotLink};
 use super::port::{Port, StandbyThread};
 use super::sources::is_mirrored;
@@ -60,13 +61,14 @@ pub(super) struct GatewayThread {
     /// What the venue lacks before anyone can trade.
     lacks: Option<&'static str>,
     pub(super) address: SocketAddr,
+    fix_addresses: FixAddresses,
     pub(super) gateway: Weak<Gateway>,
 }
 
 impl GatewayThread {
     pub(super) fn open(
         start: &Startup<'_>,
-        port: Port,
+        mut port: Port,
         joined: JoinedGateway,
         sealer: &Sealer,
     ) -> Result<GatewayThread> {
@@ -86,6 +88,16 @@ impl GatewayThread {
         let binance = Binance::new(&options, host.as_ref()).map_err(|it| anyhow!(it))?;
         let mut core = GatewayCore::new(Box::new(link), views, options);
         core.register(binance);
+        let fix = std::mem::take(&mut port.fix);
+        if !fix.is_empty() {
+            gateway_fix::register(&mut core).map_err(|it| anyhow!(it))?;
+        }
+        let mut fix_addresses = FixAddresses::new();
+        for (role, listener) in &fix {
+            let address = listener.local_addr()?;
+            fix_addresses
+                .push((*role, if start.demo.is_some() { reachable(address) } else { address }));
+        }
         core.follow_feed(Box::new(FeedLog(FeedReader::new(start.data()))));
         core.history = history_pool::link(start.data(), &start.config.local.report)?;
         let (stop, stopping) = watch::channel(false);
@@ -100,7 +112,7 @@ impl GatewayThread {
             address = reachable(address);
         }
         let (served, gateway) = (Arc::clone(&gateway), Arc::downgrade(&gateway));
-        let thread = spawn("gateway", move || run(served, faults, listener, wake_pipe))?;
+        let thread = spawn("gateway", move || run(served, faults, listener, fix, wake_pipe))?;
         let bots = match (&start.demo, &demo) {
             (Some(venue), Some((keys, _))) if !start.args.no_bots && !start.is_lockstep() => {
                 let mut venue = venue.clone();
@@ -121,6 +133,7 @@ impl GatewayThread {
             ed25519_key,
             lacks,
             address,
+            fix_addresses,
             gateway,
         })
     }
@@ -155,6 +168,7 @@ impl GatewayThread {
         for (_, line) in lines.iter().filter(|it| [it.0, Role::All].contains(&local.gateway.role)) {
             banner!("  {line}");
         }
+        fix_ports::announce(&self.fix_addresses);
         if start.has_tls() {
             let only = local.tls.mode == tls::Mode::Only;
             let rule = if only { ", required from other machines" } else { "" };
@@ -199,9 +213,13 @@ impl GatewayThread {
         let reference = start.demo.as_ref().map_or_else(String::new, demo::reference_price);
         let (addresses, mut more) = (std::slice::from_ref(&address), Vec::new());
         if start.has_tls() {
-            let (ca, key) = (certificate::ca_file(&start.config.local), self.ed25519_key.as_ref());
-            more.extend(demo_tls::variables(start.data(), addresses, ca.as_deref(), key)?);
+            let ca = certificate::ca_file(&start.config.local);
+            more.extend(demo_tls::variables(addresses, ca.as_deref())?);
         }
+        if let Some(key) = self.ed25519_key.as_ref().filter(|_| start.has_ed25519_key()) {
+            more.extend(key.variables(start.data())?);
+        }
+        more.extend(fix_ports::variables(std::slice::from_ref(&self.fix_addresses)));
         more.extend(start.itch.iter().flat_map(|(_, it)| crate::itch::addresses::variables(it)));
         let path = demo::write_env(start.data(), addresses, keys, &reference, token, &more)?;
         banner!("  demo           keys and addresses in {} (`. FILE`)", path.display());
@@ -279,6 +297,7 @@ fn run(
     gateway: Arc<Gateway>,
     faults: Option<Arc<Faults>>,
     listener: std::net::TcpListener,
+    fix: Vec<(gateway_fix::Role, std::net::TcpListener)>,
     wake_pipe: Option<OwnedFd>,
 ) -> Result<Arc<Gateway>> {
     runtime()?.block_on(async {
@@ -288,8 +307,9 @@ fn run(
                 Arc::clone(&gateway.wake_signal),
             ));
         }
-        gateway::server::serve(Arc::clone(&gateway), faults, TcpListener::from_std(listener)?)
-            .await?;
+        let fix = fix.into_iter().map(|(role, it)| anyhow::Ok((role, TcpListener::from_std(it)?)));
+        let (listener, fix) = (TcpListener::from_std(listener)?, fix.collect::<Result<_>>()?);
+        gateway::server::serve(Arc::clone(&gateway), faults, listener, fix).await?;
         anyhow::Ok(())
     })?;
     Ok(gateway)

@@ -36,7 +36,7 @@ impl Startup<'_> {
         let sealer = Arc::new(self.sealer(state)?);
         let mut venue = self.missing(state, &sealer)?;
         let keys = self.missing_keys(state, &sealer)?;
-        if self.demo.is_some() && self.has_tls() {
+        if self.has_ed25519_key() {
             // Not among `keys`, whose addition makes the banner show the demo's secrets.
             let key = Ed25519Key::of(&sealer)?;
             venue.extend((!key.is_in(state)).then(|| key.command()).transpose()?);

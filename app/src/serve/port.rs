@@ -3,19 +3,22 @@
 use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use gateway::standby::Standby;
 use gateway_core::{Host, Options};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tracing::error;
 
+use super::fix_ports;
 use super::start::Startup;
 use super::threads::{joined, runtime, spawn};
 
 /// Responds that the exchange is starting, until it has started. Dropping it frees the port at once.
 pub(super) struct Port {
     listener: std::net::TcpListener,
+    /// Their connections wait in the backlog until the gateway runs.
+    pub(super) fix: Vec<(gateway_fix::Role, std::net::TcpListener)>,
     standby: Arc<Standby>,
     thread: StandbyThread,
     /// Gets a message when the standby server accepts no more connections.
@@ -31,7 +34,7 @@ pub(super) struct StandbyThread {
 impl Port {
     /// Binds the port and loads its certificate. This comes first, so that either fails before the recovery.
     pub(super) fn take(start: &mut Startup<'_>) -> Result<Port> {
-        let listener = bind(start)?;
+        let (listener, fix) = (bind(start)?, fix_ports::bind(start)?);
         start.open_tls()?;
         let standby = Arc::new(Standby::new(start.config.local.gateway.clone()));
         let (server, shared) =
@@ -52,7 +55,7 @@ impl Port {
             })
         })?;
         let thread = StandbyThread { started: Some(started), thread: Some(thread) };
-        Ok(Port { listener, standby, thread, has_stepped_aside })
+        Ok(Port { listener, fix, standby, thread, has_stepped_aside })
     }
 
     /// The node runs: `/readyz` and the admin routes about the cluster show its state from now on.
@@ -95,14 +98,7 @@ impl Drop for StandbyThread {
 
 fn bind(start: &Startup<'_>) -> Result<std::net::TcpListener> {
     let address = start.config.local.listen;
-    let may_be_remote = start.demo.is_none() || start.config.local.demo_may_be_remote;
-    if !may_be_remote && !address.ip().is_loopback() {
-        bail!(
-            "--demo listens on loopback only, not on {address}: its keys are in plain text in demo.env; \
-                 use --config with accounts of your own to serve others, or server.demo_remote in a \
-                 container"
-        );
-    }
+    start.check_demo_is_local(address)?;
     let listener = std::net::TcpListener::bind(address).with_context(|| {
         format!("cannot listen on {address}; choose another with --listen, or port 0")
     })?;

@@ -123,6 +123,25 @@ impl<'a> Startup<'a> {
         })
     }
 
+    /// Errors: this is a demo, and other machines could reach the address.
+    pub(super) fn check_demo_is_local(&self, address: std::net::SocketAddr) -> Result<()> {
+        let may_be_remote = self.demo.is_none() || self.config.local.demo_may_be_remote;
+        ensure!(
+            may_be_remote || address.ip().is_loopback(),
+            "--demo listens on loopback only, not on {address}: its keys are in plain text in demo.env; \
+             use --config with accounts of your own to serve others, or server.demo_remote in a container"
+        );
+        Ok(())
+    }
+
+    /// Whether this is a demo whose clients need an Ed25519 key.
+    pub(super) fn has_ed25519_key(&self) -> bool {
+        let local = &self.config.local;
+        let has_port =
+            gateway_fix::Role::ALL.iter().any(|it| it.address(&local.gateway.fix).is_some());
+        self.demo.is_some() && (self.has_tls() || local.demo_extras.fix || has_port)
+    }
+
     /// Loads the certificate into the gateway's options, unless it is there already.
     pub(super) fn open_tls(&mut self) -> Result<()> {
         if self.config.local.gateway.tls.identity().is_none() {

@@ -1,5 +1,6 @@
 //! The limits and switches of a gateway. All of them are local: none influences an event.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use marketdata::History;
@@ -22,12 +23,38 @@ pub enum Role {
     Streams,
 }
 
+/// The settings of the FIX API.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FixOptions {
+    /// The addresses of the three ports; `None`: off.
+    pub order_entry: Option<SocketAddr>,
+    pub drop_copy: Option<SocketAddr>,
+    pub market_data: Option<SocketAddr>,
+    /// The TargetCompID that selects standard FIX.
+    pub comp_id: String,
+    /// The number of messages that each standard session keeps for resend requests.
+    pub resend_messages: usize,
+}
+
+impl Default for FixOptions {
+    fn default() -> FixOptions {
+        FixOptions {
+            order_entry: None,
+            drop_copy: None,
+            market_data: None,
+            comp_id: "OUTCRY".to_owned(),
+            resend_messages: 100_000,
+        }
+    }
+}
+
 /// The settings of a gateway.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
     pub role: Role,
     /// The TLS mode and the certificate of all its ports.
     pub tls: tls::Acceptor,
+    pub fix: FixOptions,
     /// The limit on open sockets of all kinds. Above it, only health checks and the admin API are served.
     pub sockets_max: usize,
     /// The limit on open WebSocket connections and streams over HTTP.
@@ -114,6 +141,7 @@ impl Default for Options {
         Options {
             role: Role::All,
             tls: tls::Acceptor::default(),
+            fix: FixOptions::default(),
             sockets_max: 8_192,
             connections_max: 4_096,
             connects_per_five_minutes: 300,

@@ -43,6 +43,7 @@ pub async fn serve(
     gateway: Arc<Gateway>,
     faults: Option<Arc<Faults>>,
     listener: TcpListener,
+    fix_ports: Vec<(gateway_fix::Role, TcpListener)>,
 ) -> Result<(), EventLogError> {
     let pump = tokio::spawn(pump(Arc::clone(&gateway)));
     if gateway.core().follows_feed() {
@@ -62,6 +63,10 @@ pub async fn serve(
     let port = Port::new(listener, &gateway.options, &gateway.scheduler);
     let (stopping, drain_watch) = (gateway.stopping.clone(), port.drain_watch());
     let head_bytes_max = gateway.options.request_bytes_max + HEADERS_BYTES_MAX;
+    for (role, listener) in fix_ports {
+        let port = port.lanes(&gateway.options).open_other(listener);
+        tokio::spawn(gateway_fix::accept(Arc::clone(&gateway), faults.clone(), role, port));
+    }
     if let Some(faults) = &faults {
         let (routes, lanes) = (routes.clone(), port.lanes(&gateway.options));
         faults.serve_lanes_with(Box::new(move |faults, listener, number, stopping| {

@@ -7,6 +7,7 @@ mod demo;
 mod fanout;
 mod faults;
 mod feed;
+mod fix;
 mod history;
 mod itch;
 mod latency;
@@ -38,6 +39,7 @@ pub static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
         feed::SETTINGS,
         fanout::SETTINGS,
         itch::SETTINGS,
+        fix::SETTINGS,
         report::SETTINGS,
         faults::SETTINGS,
         synthetic::SETTINGS,

@@ -96,6 +96,7 @@ pub struct Local {
 pub struct DemoExtras {
     pub tls: bool,
     pub itch: bool,
+    pub fix: bool,
 }
 
 /// TLS on the gateway's ports.

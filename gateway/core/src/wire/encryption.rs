@@ -12,6 +12,8 @@ use tls::rustls::ServerConnection;
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;
 
+use crate::wire::framing::Framing;
+
 /// This much is encrypted at a time, so it is also the most that waits here for a slow client.
 const PIECE_BYTES: usize = 32 * 1024;
 /// The capacity that a connection keeps between writes.
@@ -23,13 +25,28 @@ fn lock(session: &Session) -> MutexGuard<'_, ServerConnection> {
     session.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-pub(super) fn split(mut connection: ServerConnection) -> (Decryptor, Encryptor) {
+pub(super) fn split(
+    mut connection: ServerConnection,
+    framing: Option<Framing>,
+) -> (Decryptor, Encryptor) {
     connection.set_buffer_limit(Some(PIECE_BYTES));
     let session = Arc::new(Mutex::new(connection));
     // The first request may have arrived with the end of the handshake.
     let decryptor = Decryptor { session: Arc::clone(&session), may_have_text: true };
     let (records, sent, is_byte_owed, sends_close_notify) = (Vec::new(), 0, false, true);
-    (decryptor, Encryptor { session, records, sent, is_byte_owed, sends_close_notify })
+    let record_rest = 0;
+    (
+        decryptor,
+        Encryptor {
+            session,
+            records,
+            sent,
+            is_byte_owed,
+            sends_close_notify,
+            framing,
+            record_rest,
+        },
+    )
 }
 
 /// The reading side.
@@ -115,6 +132,10 @@ pub(super) struct Encryptor {
     /// The first byte of the next write is already in `records`.
     is_byte_owed: bool,
     sends_close_notify: bool,
+    /// With it, each record ends where a message ends.
+    framing: Option<Framing>,
+    /// The number of bytes that are left of a long message.
+    record_rest: usize,
 }
 
 impl Encryptor {
@@ -134,10 +155,43 @@ impl Encryptor {
             if encrypted == length {
                 return Poll::Ready(Ok(length));
             }
-            encrypted += self.encrypt(slices, encrypted)?;
+            let count = match (self.framing, slices) {
+                (Some(framing), [bytes]) => self.encrypt_messages(framing, bytes, encrypted)?,
+                _ => self.encrypt(slices, encrypted)?,
+            };
+            if count == 0 {
+                return Poll::Ready(Ok(encrypted));
+            }
+            encrypted += count;
             self.is_byte_owed = true;
         }
         if encrypted > 1 { Poll::Ready(Ok(encrypted - 1)) } else { Poll::Pending }
+    }
+
+    /// Like `encrypt`, in records of whole messages. It leaves an incomplete last message for the next write,
+    /// unless `bytes` begins with it.
+    fn encrypt_messages(
+        &mut self,
+        framing: Framing,
+        bytes: &[u8],
+        offset: usize,
+    ) -> io::Result<usize> {
+        let mut end = offset;
+        while end < bytes.len() && end - offset < PIECE_BYTES {
+            let rest = &bytes[end..];
+            if self.record_rest == 0 {
+                self.record_rest = match framing.record_length(rest) {
+                    0 if end > 0 => break,
+                    0 => (framing.message_length)(rest).unwrap_or(rest.len()),
+                    length => length,
+                };
+            }
+            let record = IoSlice::new(rest.get(..self.record_rest).unwrap_or(rest));
+            let count = self.encrypt(&[record], 0)?;
+            self.record_rest -= count;
+            end += count;
+        }
+        Ok(end - offset)
     }
 
     /// Encrypts one piece, which begins `offset` bytes into the slices. Returns its length.
@@ -239,7 +293,7 @@ mod tests {
     async fn what_is_reported_as_written_has_reached_the_socket_once_and_in_order() {
         let ((mut client, server), mut random) =
             (sessions().await, Random::new(test_support::seed()));
-        let (_, mut encryptor) = split(server);
+        let (_, mut encryptor) = split(server, None);
         for _ in 0..200 {
             let length_max = [2, 300, 3 * PIECE_BYTES as u64][random.below(3) as usize];
             let message: Vec<u8> =

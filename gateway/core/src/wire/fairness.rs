@@ -230,7 +230,7 @@ impl Fairness {
         self.interceptor().filter(|it| it.is_engaged())
     }
 
-    pub(super) fn set_outbox(&self, outbox: &Arc<Outbox>) {
+    pub fn set_outbox(&self, outbox: &Arc<Outbox>) {
         self.outbox.get_or_init(|| Arc::downgrade(outbox));
     }
 
@@ -252,7 +252,7 @@ impl Fairness {
     }
 
     /// Returns `None` if there is no writer thread for this connection.
-    pub(super) fn delegation(&self, traffic: Traffic, outbox: &Arc<Outbox>) -> Option<Delegation> {
+    pub fn delegation(&self, traffic: Traffic, outbox: &Arc<Outbox>) -> Option<Delegation> {
         Some(Delegation::new(self.scheduler.writers.as_ref()?, traffic, outbox, self.socket.get()?))
     }
 
@@ -305,14 +305,14 @@ impl Fairness {
 
     /// The end of the load under which this connection sent a request, if it lasts.
     #[inline]
-    pub(super) fn load_ends(&self, now: Instant) -> Option<Instant> {
+    pub fn load_ends(&self, now: Instant) -> Option<Instant> {
         self.state().load_ends.filter(|end| now < *end)
     }
 
     /// Returns `true` if the events in the outbox wait for the next response, so there is nothing to write
     /// now.
     #[inline]
-    pub(super) fn hold(&self, outbox: &Arc<Outbox>, now: Instant) -> bool {
+    pub fn hold(&self, outbox: &Arc<Outbox>, now: Instant) -> bool {
         self.scheduler.hold.as_ref().is_some_and(|timer| timer.hold(outbox, now))
     }
 
@@ -367,7 +367,7 @@ impl Fairness {
         &self.scheduler.latency
     }
 
-    /// Records the upgrade to a WebSocket.
+    /// Records the upgrade to a WebSocket, or the start of a FIX connection.
     pub fn on_upgrade(&self) {
         self.state().stage = Stage::Upgraded;
         let _ = self.unread.set(0);

@@ -23,6 +23,7 @@ use crate::options::Options;
 use crate::state::limits::PeerId;
 use crate::wire::encryption::{self, Decryptor};
 use crate::wire::fairness::{Fairness, RECEIVE_TIMEOUT_MAX, Scheduler, SocketGuard};
+use crate::wire::framing::Framing;
 use crate::wire::quotes::RequestLine;
 use crate::wire::send_half::SendHalf;
 
@@ -32,6 +33,9 @@ pub const SPARE_CONNECTIONS: usize = 32;
 const SPARE_TIME: Duration = Duration::from_secs(1);
 /// A client that reads nothing of its pending output for this long is disconnected.
 pub const WRITE_STALL_MAX: Duration = Duration::from_secs(5);
+
+const NO_IDLE_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
+const PEEK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// This many bytes are written to one connection before it yields.
 const WRITTEN_BYTES: usize = 128 * 1024;
@@ -66,6 +70,11 @@ impl LanePorts {
     pub fn open(&self, listener: TcpListener, lane: u32) -> Port {
         let (permits, lane) = (Arc::clone(&self.permits), Some(lane));
         Port { permits, lane, ..Port::new(listener, &self.options, &self.scheduler) }
+    }
+
+    /// Opens a port of another protocol, which is not a lane.
+    pub fn open_other(&self, listener: TcpListener) -> Port {
+        Port { lane: None, ..self.open(listener, 0) }
     }
 }
 
@@ -149,13 +158,17 @@ impl Accepted {
     /// Waits for the first byte, before any buffer is allocated, and runs the TLS handshake if the client begins
     /// one. Returns `None` if nothing arrives in time, or if the handshake fails.
     pub async fn open(self) -> Option<(Connection, Peer)> {
+        self.open_for(None).await
+    }
+
+    /// Like [`Accepted::open`], for HTTP (`None`) or for a protocol of messages. The latter's input is never
+    /// changed, and the protocol has to detect idle clients itself.
+    pub async fn open_for(self, framing: Option<Framing>) -> Option<(Connection, Peer)> {
         let Accepted { mut stream, mut peer, tls, idle_timeout, held: _held } = self;
-        let (mut first, mut session) = ([0], None);
+        let mut session = None;
         let first_byte_timeout = if peer.is_spare { SPARE_TIME } else { idle_timeout };
-        let Ok(Ok(1..)) = timeout(first_byte_timeout, stream.peek(&mut first)).await else {
-            return None;
-        };
-        match tls.choose(first[0], peer.is_local()) {
+        let first = timeout(first_byte_timeout, first_byte(&stream, framing)).await.ok()??;
+        match tls.choose(first, peer.is_local()) {
             Transport::Plain => {}
             Transport::Forbidden => peer.security = Security::Forbidden,
             Transport::Tls => {
@@ -164,7 +177,7 @@ impl Accepted {
                 let (secured, identity) =
                     Box::pin(tls.handshake(stream, within, turn)).await.ok()?;
                 let (socket, connection) = secured.into_inner();
-                (stream, session) = (socket, Some(encryption::split(connection)));
+                (stream, session) = (socket, Some(encryption::split(connection, framing)));
                 peer.security = Security::Tls(identity);
             }
         }
@@ -175,14 +188,27 @@ impl Accepted {
             stream,
             decryptor,
             send,
-            line: RequestLine::default(),
-            idle: Idle::new(idle_timeout),
+            line: framing.is_none().then(RequestLine::default),
+            idle: Idle::new(if framing.is_none() { idle_timeout } else { NO_IDLE_TIMEOUT }),
             write_stall: None,
             written: 0,
             fairness: Arc::clone(&peer.fairness),
             _held,
         };
         Some((connection, peer))
+    }
+}
+
+/// Returns the first byte, or 0 if the input begins with a plain message of `framing`.
+async fn first_byte(stream: &TcpStream, framing: Option<Framing>) -> Option<u8> {
+    let mut bytes = [0; 16];
+    loop {
+        let count = stream.peek(&mut bytes).await.ok().filter(|count| *count > 0)?;
+        match framing.map_or(Some(false), |it| (it.is_plain)(&bytes[..count])) {
+            Some(is_plain) => return Some(if is_plain { 0 } else { bytes[0] }),
+            // The socket stays readable while these bytes are unread, so there is no event to wait for.
+            None => tokio::time::sleep(PEEK_INTERVAL).await,
+        }
     }
 }
 
@@ -298,7 +324,8 @@ pub struct Connection {
     /// `None` for plain text.
     decryptor: Option<Decryptor>,
     send: Arc<SendHalf>,
-    line: RequestLine,
+    /// `None` if the protocol is not HTTP.
+    line: Option<RequestLine>,
     idle: Idle,
     /// The deadline for a blocked write to make progress.
     write_stall: Option<Pin<Box<Sleep>>>,
@@ -355,7 +382,7 @@ impl AsyncRead for Connection {
         }
         self.idle.last_active = Instant::now();
         let read = buffer.filled_mut().get_mut(before..).unwrap_or_default();
-        self.line.replace_quotes(read);
+        self.line.iter_mut().for_each(|line| line.replace_quotes(read));
         if !self.fairness.on_read(read.len(), self.idle.last_active) {
             return Poll::Ready(Err(io::ErrorKind::QuotaExceeded.into()));
         }

@@ -5,6 +5,7 @@ pub mod activity;
 mod encryption;
 pub mod fairness;
 pub mod fan_out;
+pub mod framing;
 pub mod hold;
 pub mod http;
 pub mod intercept;

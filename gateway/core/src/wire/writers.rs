@@ -209,7 +209,7 @@ impl Sender {
 }
 
 /// The connection's side of the delegation.
-pub(super) struct Delegation {
+pub struct Delegation {
     sender: Arc<Sender>,
     waker: Waker,
     is_active: bool,
@@ -238,7 +238,7 @@ impl Delegation {
     ///
     /// `load_ends`: the end of the load under which this connection sent a request, if it lasts.
     /// `awaits_response`: the task reads on only after a response, and must be woken for it.
-    pub(super) fn delegate(
+    pub fn delegate(
         &mut self,
         outbox: &Outbox,
         load_ends: Option<Instant>,
@@ -251,7 +251,7 @@ impl Delegation {
     }
 
     /// The task writes from now on. Returns what the writer took and could not write, which must go first.
-    pub(super) fn take_back(&mut self, outbox: &Outbox) -> Vec<u8> {
+    pub fn take_back(&mut self, outbox: &Outbox) -> Vec<u8> {
         if !std::mem::take(&mut self.is_active) {
             return Vec::new();
         }

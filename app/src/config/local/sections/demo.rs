@@ -7,12 +7,14 @@ use crate::config::local::values::items;
 
 pub(super) const SETTINGS: &[Setting] = &[Setting {
     key: "demo.extras",
-    default: "tls,itch",
+    default: "tls,itch,fix",
     about: "Features that a demo switches on, unless their own settings are given. Test fixtures set \
             `none`.",
-    value: Text("a list of tls and itch, or none", |local, text| {
+    value: Text("a list of tls, itch and fix, or none", |local, text| {
         let has = |name: &str| items(text).any(|it| it == name);
-        let is_known = items(text).all(|it| ["tls", "itch", "none"].contains(&it));
-        is_known.then(|| local.demo_extras = DemoExtras { tls: has("tls"), itch: has("itch") })
+        let is_known = items(text).all(|it| ["tls", "itch", "fix", "none"].contains(&it));
+        is_known.then(|| {
+            local.demo_extras = DemoExtras { tls: has("tls"), itch: has("itch"), fix: has("fix") }
+        })
     }),
 }];

@@ -7,9 +7,10 @@ use crate::config::local::setting::Setting;
 use crate::config::local::setting::Value::{Number, Text};
 use crate::config::local::values::{listen, multicast_groups};
 
-const ADDRESS: &str = "PORT (on 127.0.0.1) or ADDRESS:PORT; port 0: a free one; empty: off";
+pub(super) const ADDRESS: &str =
+    "PORT (on 127.0.0.1) or ADDRESS:PORT; port 0: a free one; empty: off";
 
-fn set_address(address: &mut Option<SocketAddr>, text: &str) -> Option<()> {
+pub(super) fn set_address(address: &mut Option<SocketAddr>, text: &str) -> Option<()> {
     *address = if text.is_empty() { None } else { Some(listen(text)?) };
     Some(())
 }

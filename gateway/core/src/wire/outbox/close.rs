@@ -1,4 +1,4 @@
-//! The reasons for which the server closes a WebSocket.
+//! The reasons for which the server closes a WebSocket or a FIX connection.
 
 /// The reason why the server closes a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,6 +31,8 @@ pub enum Close {
     CutOff,
     /// The exchange stops.
     ShuttingDown,
+    /// Its FIX session has ended.
+    LoggedOut,
     /// A fault rule closes it with this code.
     Injected(u16),
 }
@@ -53,6 +55,7 @@ impl Close {
             Close::Banned => (1008, "banned: see the previous response for the end of the ban"),
             Close::CutOff => (1013, "this node is cut off from its cluster: connect to another"),
             Close::ShuttingDown => (1001, "server shutdown"),
+            Close::LoggedOut => (1000, "logged out"),
             Close::Injected(code) => (code, ""),
         }
     }

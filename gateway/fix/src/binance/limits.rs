@@ -1,0 +1,67 @@
+//! The limits on messages and connections of each port (fix-api.md, "Limits").
+
+use std::time::Duration;
+
+use protocol::{SECOND_NS, Stamp};
+use tokio::time::Instant;
+
+use crate::Role;
+
+/// A maximum count in a window of time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Limit {
+    pub(super) count: u32,
+    pub(super) seconds: u64,
+}
+
+/// The limits of one port.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Limits {
+    /// For each connection.
+    pub(super) messages: Limit,
+    /// For each account.
+    pub(super) logons: Limit,
+    pub(super) sessions: usize,
+}
+
+impl Limits {
+    pub(super) const fn of(role: Role) -> Limits {
+        let (messages, logons, sessions) = match role {
+            Role::OrderEntry => ((10_000, 10), (15, 30), 10),
+            Role::DropCopy => ((60, 60), (15, 30), 10),
+            Role::MarketData => ((2_000, 60), (300, 300), 100),
+        };
+        Limits {
+            messages: Limit { count: messages.0, seconds: messages.1 },
+            logons: Limit { count: logons.0, seconds: logons.1 },
+            sessions,
+        }
+    }
+}
+
+/// The count in a window that begins with its first event.
+///
+/// The window ends by the machine's clock or by the exchange's, whichever comes first. So neither a stopped nor a
+/// fast recording makes a client exceed a limit.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Usage {
+    pub(super) count: u32,
+    began: (Instant, Stamp),
+}
+
+impl Usage {
+    pub(super) const fn new(now: (Instant, Stamp)) -> Usage {
+        Usage { count: 0, began: now }
+    }
+
+    /// Counts one event. Returns `false` if it is above the limit.
+    pub(super) fn add(&mut self, limit: Limit, now: (Instant, Stamp)) -> bool {
+        let has_ended = now.0 >= self.began.0 + Duration::from_secs(limit.seconds)
+            || now.1.0.saturating_sub(self.began.1.0) >= limit.seconds * SECOND_NS;
+        if has_ended {
+            *self = Usage::new(now);
+        }
+        self.count = self.count.saturating_add(1);
+        self.count <= limit.count
+    }
+}

@@ -1,0 +1,17 @@
+//! Binance FIX, as `fix-api.md` documents it. Nothing of a session outlives its connection.
+
+mod heartbeats;
+pub(crate) mod layout;
+mod limits;
+mod logon;
+pub(crate) mod reject;
+mod sender;
+mod session;
+mod sessions;
+
+pub use sender::Sender;
+pub use session::BinanceSession;
+pub use sessions::Sessions;
+
+/// The exchange's CompID.
+pub const COMP_ID: &str = "SPOT";

@@ -1,0 +1,106 @@
+//! The outgoing messages of one session: their header, their numbers and their queue.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use fix::time::Precision;
+use fix::{Fields, Header, msg_type, tag};
+use gateway_core::wire::outbox::{Close, Outbox};
+use protocol::Stamp;
+use tokio::time::Instant;
+
+use super::COMP_ID;
+use crate::metrics::Counts;
+
+/// The TargetCompID of a response to a client that sent no valid SenderCompID.
+const UNKNOWN_CLIENT: &str = "UNKNOWN";
+
+/// Numbers and queues a session's messages. Clones share the numbers.
+#[derive(Debug, Clone)]
+pub struct Sender(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    outbox: Arc<Outbox>,
+    counts: Arc<Counts>,
+    state: Mutex<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    client_comp_id: String,
+    last_number: u32,
+    last_sent: Instant,
+}
+
+impl Sender {
+    pub fn new(outbox: Arc<Outbox>, counts: Arc<Counts>) -> Sender {
+        let client_comp_id = UNKNOWN_CLIENT.to_owned();
+        let state = Mutex::new(State { client_comp_id, last_number: 0, last_sent: Instant::now() });
+        Sender(Arc::new(Shared { outbox, counts, state }))
+    }
+
+    /// Queues a message that is written at once.
+    #[inline]
+    pub fn send(&self, msg_type: &str, mut body: impl FnMut(&mut Fields<'_>)) {
+        self.queue(msg_type, true, &mut body);
+    }
+
+    /// Like `send`, for a message that under load may wait briefly for the session's next response.
+    #[inline]
+    pub fn send_event(&self, msg_type: &str, mut body: impl FnMut(&mut Fields<'_>)) {
+        self.queue(msg_type, false, &mut body);
+    }
+
+    /// Like `send`, for a message that counts as a reject in the metrics.
+    pub fn send_reject(&self, msg_type: &str, mut body: impl FnMut(&mut Fields<'_>)) {
+        self.0.counts.rejects.increment();
+        self.queue(msg_type, true, &mut body);
+    }
+
+    /// Sends a Logout and ends the connection. It does nothing if that has ended already.
+    pub fn log_out(&self, text: &str) {
+        self.send(msg_type::LOGOUT, |fields| _ = fields.text(tag::TEXT, text));
+        self.0.outbox.close(Close::LoggedOut);
+    }
+
+    fn queue(&self, msg_type: &str, is_urgent: bool, body: &mut dyn FnMut(&mut Fields<'_>)) {
+        let mut state = self.state();
+        self.0.outbox.push_framed(is_urgent, None, |out| {
+            (state.last_number, state.last_sent) =
+                (state.last_number.wrapping_add(1), Instant::now());
+            let header = Header {
+                msg_type,
+                sender_comp_id: COMP_ID,
+                target_comp_id: &state.client_comp_id,
+                msg_seq_num: state.last_number,
+                sending_time: machine_time(),
+                precision: Precision::Microseconds,
+                orig_sending_time: None,
+            };
+            header.write(out, body);
+            self.0.counts.sent.increment();
+        });
+    }
+
+    pub fn outbox(&self) -> &Arc<Outbox> {
+        &self.0.outbox
+    }
+
+    pub(super) fn set_client_comp_id(&self, comp_id: &str) {
+        comp_id.clone_into(&mut self.state().client_comp_id);
+    }
+
+    pub(super) fn last_sent(&self) -> Instant {
+        self.state().last_sent
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// SendingTime is the machine's time also in a recorded market, because FIX engines compare it with their clock.
+fn machine_time() -> Stamp {
+    Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_nanos() as u64))
+}

@@ -1,0 +1,317 @@
+//! The state machine of one session: Logon, sequence numbers, limits, and the routing of messages.
+
+use std::sync::Arc;
+
+use fix::frame::FrameError;
+use fix::{Field, Message, msg_type, tag};
+use gateway_core::error::ApiError;
+use gateway_core::state::GatewayCore;
+use gateway_core::state::disconnect::DisconnectProtection;
+use gateway_core::state::limits::CONNECTS_WINDOW_NS;
+use gateway_core::wire::fairness::Fault;
+use gateway_core::wire::outbox::Close;
+use protocol::SECOND_NS;
+use tokio::time::Instant;
+
+use super::COMP_ID;
+use super::heartbeats::Heartbeats;
+use super::layout::{self, Layout, is_id};
+use super::limits::{Limits, Usage};
+use super::logon::Logon;
+use super::reject::Reject;
+use super::sender::Sender;
+use super::sessions::{Entry, Sessions};
+use crate::Role;
+use crate::metrics::Counts;
+use crate::session::{Client, Session};
+
+const COMP_ID_LENGTH_MAX: usize = 8;
+
+const HEARTBEAT: Layout = Layout { required: &[], optional: &[tag::TEST_REQ_ID] };
+const TEST_REQUEST: Layout = Layout { required: &[tag::TEST_REQ_ID], optional: &[] };
+const LOGOUT: Layout = Layout { required: &[], optional: &[tag::TEXT] };
+
+/// The session of one connection.
+#[derive(Debug)]
+pub struct BinanceSession {
+    client: Client,
+    sender: Sender,
+    /// The response to the Logon, if the connection cannot be served.
+    rejection: Option<ApiError>,
+    /// `None` before the Logon.
+    active: Option<Active>,
+}
+
+/// The state after a Logon.
+#[derive(Debug)]
+struct Active {
+    client: Client,
+    sender: Sender,
+    logon: Logon,
+    comp_id: String,
+    /// The MsgSeqNum of the client's next message.
+    expected_number: u32,
+    heartbeats: Heartbeats,
+    messages: Usage,
+    /// Whether the limits on connection attempts apply.
+    counts_attempts: bool,
+}
+
+impl BinanceSession {
+    /// With `rejection`, the first message gets that error.
+    pub fn new(client: Client, counts: Arc<Counts>, rejection: Option<ApiError>) -> BinanceSession {
+        let sender = Sender::new(Arc::clone(&client.outbox), counts);
+        BinanceSession { client, sender, rejection, active: None }
+    }
+
+    fn log_on(
+        &mut self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        now: Instant,
+    ) -> Result<Active, Reject> {
+        let comp_id = message.required(tag::SENDER_COMP_ID)?;
+        if !is_id(comp_id.as_bytes(), COMP_ID_LENGTH_MAX) {
+            return Err(Reject::value(tag::SENDER_COMP_ID, "1 to 8 letters, digits, - and _"));
+        }
+        self.sender.set_client_comp_id(comp_id);
+        self.admit(core)?;
+        let body = check_first(core, message)?;
+        let (role, stamp) = (self.client.role, core.now());
+        let logon = Logon::check(core, role, message, body)?;
+        if core.is_cut_off() && role != Role::MarketData {
+            return Err(ApiError::cut_off().into());
+        }
+        let counts_attempts =
+            logon.is_limited && (!self.client.is_local || core.options.connects_count_local);
+        let sessions = core.apis.get_mut::<Sessions>();
+        if counts_attempts {
+            sessions.count_logon(logon.caller.account, role, (now, stamp))?;
+        }
+        let (client, sender, comp_id) =
+            (self.client.clone(), self.sender.clone(), comp_id.to_owned());
+        let entry = Entry {
+            connection: client.peer.connection,
+            role,
+            comp_id: comp_id.clone(),
+            caller: logon.caller,
+            sender: sender.clone(),
+        };
+        sessions.add(entry, logon.is_limited, now)?;
+        sender.send(msg_type::LOGON, |fields| {
+            fields
+                .number(tag::ENCRYPT_METHOD, 0)
+                .number(tag::HEART_BT_INT, logon.heartbeat_interval.as_secs())
+                .text(tag::UUID, &sessions.uuid);
+        });
+        let (heartbeats, messages) =
+            (Heartbeats::new(logon.heartbeat_interval, now), Usage::new((now, stamp)));
+        Ok(Active {
+            client,
+            sender,
+            logon,
+            comp_id,
+            expected_number: 2,
+            heartbeats,
+            messages,
+            counts_attempts,
+        })
+    }
+
+    /// Checks that the gateway takes this connection, and applies new events: the key may just have been added.
+    fn admit(&mut self, core: &mut GatewayCore) -> Result<(), ApiError> {
+        self.rejection.take().map_or(Ok(()), Err)?;
+        if core.is_draining || core.catch_up().is_err() {
+            return Err(ApiError::shutting_down());
+        }
+        if !core.options.rate_limits {
+            return Ok(());
+        }
+        let now = core.now();
+        core.views.limits.connects.attempt(self.client.peer.address, now).map_err(|it| {
+            let (count, seconds) = (it.connects_max, CONNECTS_WINDOW_NS / SECOND_NS);
+            let text = format!(
+                "Too many connection attempts from IP; current limit is {count} per '{seconds}s'."
+            );
+            ApiError::new(-1034, text)
+        })
+    }
+}
+
+/// Checks that a message can begin a session, and returns its body.
+fn check_first<'m, 'a>(
+    core: &GatewayCore,
+    message: &'m Message<'a>,
+) -> Result<&'m [Field<'a>], Reject> {
+    let body = layout::body(message)?;
+    if message.msg_type() != msg_type::LOGON {
+        return Err(Reject::new(-1180, "Logon<A> must be the first message in the session."));
+    }
+    if message.required(tag::TARGET_COMP_ID)? != COMP_ID {
+        let expected =
+            format!("{COMP_ID} for Binance FIX, or {} for standard FIX", core.options.fix.comp_id);
+        return Err(Reject::value(tag::TARGET_COMP_ID, &expected));
+    }
+    check_number(message, 1)?;
+    Ok(body)
+}
+
+fn check_number(message: &Message<'_>, expected: u32) -> Result<(), Reject> {
+    if message.number(tag::MSG_SEQ_NUM) == Ok(Some(expected.into())) {
+        return Ok(());
+    }
+    let text = format!("MsgSeqNum(34) contains an unexpected value. Expected: '{expected}'.");
+    Err(Reject::new(-1179, text).at_value(tag::MSG_SEQ_NUM))
+}
+
+impl Session for BinanceSession {
+    fn handle_message(
+        &mut self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        received_at: Instant,
+    ) -> Option<Fault> {
+        let Some(active) = &mut self.active else {
+            match self.log_on(core, message, received_at) {
+                Ok(active) => self.active = Some(active),
+                Err(reject) => {
+                    reject.send(&self.sender, Some(message));
+                    self.client.outbox.close(Close::LoggedOut);
+                }
+            }
+            return None;
+        };
+        if let Err(reject) = active.count(core, message, received_at) {
+            reject.send(&self.sender, Some(message));
+            self.sender.log_out(&reject.text);
+            return None;
+        }
+        let reject = active.route(core, message, received_at).err()?;
+        reject.send(&self.sender, Some(message));
+        Some(Fault::Invalid)
+    }
+
+    /// The lost message cannot be resent, so the session ends.
+    fn handle_garbled(&mut self, _: &mut GatewayCore, error: FrameError) {
+        let reject = Reject::garbled(error);
+        reject.send(&self.sender, None);
+        match self.active {
+            Some(_) => self.sender.log_out(&reject.text),
+            None => self.client.outbox.close(Close::Unreadable),
+        }
+    }
+
+    fn next_timeout(&self) -> Option<Instant> {
+        self.active.as_ref().map(|it| it.heartbeats.next_timeout())
+    }
+
+    fn handle_timer(&mut self, _: &mut GatewayCore, now: Instant) {
+        self.active.iter_mut().for_each(|it| it.heartbeats.handle_timer(&self.sender, now));
+    }
+
+    fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
+        let Some(Active { logon, heartbeats, counts_attempts, .. }) = self.active.take() else {
+            return;
+        };
+        let is_dropped = reason.is_none() && !self.client.outbox.is_closed();
+        reason.iter().for_each(|reason| self.sender.log_out(reason.frame().1));
+        let blocked_until = (is_dropped && counts_attempts)
+            .then(|| heartbeats.last_received + 2 * heartbeats.interval);
+        let account = logon.caller.account;
+        core.apis.get_mut::<Sessions>().remove(account, self.client.peer.connection, blocked_until);
+        let mut protection = DisconnectProtection::default();
+        protection.logged_on(account, Some(logon.cancels_on_disconnect));
+        core.cancel_on_disconnect(&mut protection);
+    }
+}
+
+impl Active {
+    /// Checks the sequence number and the message limit. An error ends the session.
+    fn count(
+        &mut self,
+        core: &GatewayCore,
+        message: &Message<'_>,
+        now: Instant,
+    ) -> Result<(), Reject> {
+        check_number(message, self.expected_number)?;
+        self.expected_number = self.expected_number.wrapping_add(1);
+        self.heartbeats.last_received = now;
+        let limit = Limits::of(self.client.role).messages;
+        if self.messages.add(limit, (now, core.now())) || !self.logon.is_limited {
+            return Ok(());
+        }
+        let text = format!(
+            "Too many messages; current limit is '{}' messages per '{}s'.",
+            limit.count, limit.seconds
+        );
+        Err(Reject::new(-1181, text))
+    }
+
+    /// Handles a message that has the right number. The session continues after an error.
+    fn route(
+        &mut self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        received_at: Instant,
+    ) -> Result<(), Reject> {
+        let body = layout::body(message)?;
+        self.check_header(message)?;
+        match message.msg_type() {
+            msg_type::HEARTBEAT => {
+                HEARTBEAT.check(body)?;
+                self.heartbeats.handle_heartbeat(message.get(tag::TEST_REQ_ID));
+            }
+            msg_type::TEST_REQUEST => {
+                TEST_REQUEST.check(body)?;
+                let id = message.required(tag::TEST_REQ_ID)?;
+                self.sender
+                    .send(msg_type::HEARTBEAT, |fields| _ = fields.text(tag::TEST_REQ_ID, id));
+            }
+            msg_type::LOGOUT => {
+                LOGOUT.check(body)?;
+                self.sender.log_out("Logout acknowledgment.");
+            }
+            // A response to it could start an endless exchange of Rejects.
+            msg_type::REJECT => {}
+            msg_type::LOGON => {
+                return Err(Reject::new(-1176, "Logon<A> should only be sent once."));
+            }
+            msg_type::MARKET_DATA_REQUEST | msg_type::SECURITY_LIST_REQUEST => {
+                self.require(Role::MarketData)?;
+                return Err(unsupported());
+            }
+            _ => {
+                let _ = (core, received_at);
+                return Err(unsupported());
+            }
+        }
+        Ok(())
+    }
+
+    fn check_header(&self, message: &Message<'_>) -> Result<(), Reject> {
+        if message.get(tag::SENDER_COMP_ID) != Some(self.comp_id.as_bytes()) {
+            let text = "SenderCompId(49) contains an incorrect value. \
+                        The SenderCompID value should not change throughout the lifetime of a session.";
+            return Err(Reject::new(-1178, text).at_value(tag::SENDER_COMP_ID));
+        }
+        if message.get(tag::TARGET_COMP_ID) != Some(COMP_ID.as_bytes()) {
+            return Err(Reject::value(tag::TARGET_COMP_ID, COMP_ID));
+        }
+        Ok(())
+    }
+
+    /// Errors: this session is on another port.
+    fn require(&self, role: Role) -> Result<(), Reject> {
+        let (code, name) = match self.client.role {
+            own if own == role => return Ok(()),
+            Role::OrderEntry => (-1186, "order entry"),
+            Role::DropCopy => (-1183, "DropCopy"),
+            Role::MarketData => (-1187, "market data"),
+        };
+        Err(Reject::new(code, format!("Requested operation is not allowed in {name} sessions.")))
+    }
+}
+
+fn unsupported() -> Reject {
+    Reject::new(-1020, "This operation is not supported.").at_value(tag::MSG_TYPE)
+}

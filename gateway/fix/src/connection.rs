@@ -1,0 +1,395 @@
+//! The accept loop of a FIX port, and the task of each connection. Both are independent of the dialect.
+//!
+//! The task runs all received messages under one lock of the core, and writes all queued output at once.
+
+use std::future::poll_fn;
+use std::io;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use fix::Message;
+use fix::frame::FrameError;
+use gateway_core::Gateway;
+use gateway_core::error::ApiError;
+use gateway_core::state::GatewayCore;
+use gateway_core::state::limits::PeerId;
+use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
+use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
+use gateway_core::wire::outbox::Close;
+use gateway_core::wire::socket::{CLOSE_TIMEOUT, EndReason, ReadProgress};
+use gateway_core::wire::writers::{Delegation, Traffic};
+use gateway_faults::Faults;
+use tokio::io::{AsyncWrite, AsyncWriteExt};
+use tokio::time::{Instant, sleep_until, timeout};
+
+use crate::framing::FRAMING;
+use crate::input::Input;
+use crate::metrics::Counts;
+use crate::session::{Client, Session};
+use crate::{Role, dialect};
+
+/// A time slice ends when this many bytes are queued for writing.
+const BATCH_BYTES: usize = 1 << 20;
+/// Under load, fewer messages than these wait for those of the other connections that are ready.
+const OWN_BATCH_MIN: usize = 4;
+/// A connection may always have this many pending requests, however many the others have.
+const PENDING_PER_CONNECTION: usize = 8;
+/// The maximum number of reads while waiting for a client to close, in case it keeps sending.
+const CLOSE_READS_MAX: usize = 64;
+/// The timer of a connection that has no deadline.
+const LONG_WAIT: Duration = Duration::from_secs(3_600);
+
+/// Accepts connections and serves each in its own task, until the gateway stops. `_faults` is `None` unless fault
+/// injection is enabled.
+pub async fn accept(
+    gateway: Arc<Gateway>,
+    _faults: Option<Arc<Faults>>,
+    role: Role,
+    mut port: Port,
+) {
+    loop {
+        tokio::select! {
+            accepted = port.accept() => drop(tokio::spawn(open(Arc::clone(&gateway), role, accepted))),
+            () = stopped(&gateway) => return,
+        }
+    }
+}
+
+async fn open(gateway: Arc<Gateway>, role: Role, accepted: Accepted) {
+    let opened = tokio::select! {
+        opened = accepted.open_for(Some(FRAMING)) => opened,
+        () = stopped(&gateway) => None,
+    };
+    if let Some((socket, peer)) = opened {
+        // Boxed here, so that connections that send nothing use no memory for it.
+        Box::pin(Task::new(&gateway, role, socket, &peer).serve()).await;
+    }
+}
+
+async fn stopped(gateway: &Gateway) {
+    // If the sender is dropped, that also means stop.
+    let _ = gateway.stopping.clone().wait_for(|stop| *stop).await;
+}
+
+/// The state of one connection.
+struct Task<'a> {
+    gateway: &'a Gateway,
+    fairness: &'a Fairness,
+    client: Client,
+    socket: Connection,
+    input: Input,
+    /// The bytes that were taken from the outbox, and how many of them are written.
+    output: Vec<u8>,
+    written: usize,
+    /// `None` if there is no writer thread.
+    delegation: Option<Delegation>,
+    /// `None` until the first message.
+    session: Option<(Box<dyn Session>, Arc<Counts>)>,
+    /// The response to the first message, if the connection cannot be served.
+    rejection: Option<ApiError>,
+    progress: ReadProgress,
+    /// When the input that is being handled arrived.
+    received_at: Instant,
+    /// The deadline of an incomplete message, or of the first one.
+    incomplete_until: Option<Instant>,
+    /// Whether the last message was invalid.
+    has_fault: bool,
+}
+
+impl<'a> Task<'a> {
+    fn new(gateway: &'a Gateway, role: Role, socket: Connection, peer: &'a Peer) -> Task<'a> {
+        let (fairness, outbox, now) = (&*peer.fairness, Arc::new(gateway.outbox()), Instant::now());
+        fairness.on_upgrade();
+        fairness.set_outbox(&outbox);
+        let traffic = if role == Role::MarketData { Traffic::Streams } else { Traffic::Requests };
+        let rejection = match peer.security {
+            Security::Forbidden => Some(ApiError::new(-1000, "This server requires TLS.")),
+            _ if peer.is_spare => {
+                Some(ApiError::new(-1034, "Too many open sockets: see server.sockets_max."))
+            }
+            _ => None,
+        };
+        Task {
+            gateway,
+            fairness,
+            delegation: fairness.delegation(traffic, &outbox),
+            client: Client {
+                role,
+                peer: PeerId { connection: gateway.next_connection(), ..peer.id() },
+                is_local: peer.is_local(),
+                is_tls: matches!(peer.security, Security::Tls(_)),
+                outbox,
+            },
+            socket,
+            input: Input::new(gateway.options.request_bytes_max),
+            output: Vec::new(),
+            written: 0,
+            session: None,
+            rejection,
+            progress: ReadProgress::All,
+            received_at: now,
+            incomplete_until: Some(now + fairness.receive_timeout()),
+            has_fault: false,
+        }
+    }
+
+    async fn serve(mut self) {
+        let Err(reason) = self.run().await;
+        self.take_back_writing();
+        if let Some((mut session, counts)) = self.session.take() {
+            session.closed(&mut self.gateway.core(), reason);
+            counts.closed.increment();
+        }
+        self.client.outbox.close(reason.unwrap_or(Close::LoggedOut));
+        if reason.is_some() {
+            let _ = timeout(CLOSE_TIMEOUT, self.flush_and_close()).await;
+        }
+    }
+
+    /// Reads and writes until one side ends the connection.
+    async fn run(&mut self) -> Result<std::convert::Infallible, EndReason> {
+        // One timer serves the connection's lifetime, to avoid setting and dropping one in each iteration.
+        let mut timer = pin!(sleep_until(self.received_at + self.fairness.receive_timeout()));
+        loop {
+            let has_input = self.wait(timer.as_mut()).await?;
+            if has_input && self.session.is_none() {
+                // Checking a Logon's signature is slow, so it waits its turn among the busy connections.
+                self.fairness.yield_now().await;
+            }
+            let now = Instant::now();
+            if has_input {
+                self.received_at = now;
+            }
+            if self.progress == ReadProgress::Some {
+                self.read(now)?;
+            }
+            let next = self.check_deadlines(now)?;
+            if next < timer.deadline() || now >= timer.deadline() {
+                timer.as_mut().reset(next);
+            }
+            self.write(now).await?;
+            match self.progress {
+                ReadProgress::Some => self.fairness.yield_now().await,
+                ReadProgress::All | ReadProgress::Paused => self.fairness.yield_if_due().await,
+            }
+        }
+    }
+
+    /// Waits for something to do. Returns `true` if input has arrived.
+    async fn wait(&mut self, timer: impl Future<Output = ()>) -> Result<bool, EndReason> {
+        if self.progress == ReadProgress::Some {
+            return Ok(false);
+        }
+        let (is_paused, has_more) =
+            (self.progress == ReadProgress::Paused, self.has_more_to_send());
+        let has_input = tokio::select! {
+            // Reading has priority. Otherwise a connection with constant output would never be read.
+            biased;
+            filled = self.input.fill(&mut self.socket), if !is_paused => match filled {
+                Ok(true) => true,
+                _ => return Err(None),
+            },
+            () = self.client.outbox.ready() => false,
+            () = timer => false,
+            () = self.fairness.yield_now(), if has_more => false,
+            () = stopped(self.gateway), if self.session.is_none() => return Err(None),
+        };
+        if has_input || is_paused {
+            self.progress = ReadProgress::Some;
+        }
+        Ok(has_input)
+    }
+
+    /// Runs the received messages until the time slice ends or the session takes no more.
+    fn read(&mut self, began: Instant) -> Result<(), EndReason> {
+        let (gateway, mut messages) = (self.gateway, 0);
+        let mut core = gateway.core();
+        while self.progress == ReadProgress::Some {
+            if !self.is_reading(&core) {
+                self.progress = ReadProgress::Paused;
+            } else if !self.handle_next_frame(&mut core)? {
+                self.progress = ReadProgress::All;
+            } else {
+                messages += 1;
+                if began.elapsed() > TIME_SLICE || self.client.outbox.waiting_bytes() > BATCH_BYTES
+                {
+                    break;
+                }
+            }
+        }
+        if !self.fairness.set_unread(self.input.unread()) {
+            return Err(Some(Close::NoRoom));
+        }
+        self.track_incomplete(messages, began);
+        let is_under_load =
+            self.fairness.record_requests(self.client.peer.connection, messages, began);
+        if is_under_load && self.progress == ReadProgress::All && messages < OWN_BATCH_MIN {
+            gateway.unlock_for_batch(core);
+            return Ok(());
+        }
+        core.link.deliver();
+        // Respond in this time slice to commands whose events are already published.
+        let _ = core.pump();
+        if self.progress == ReadProgress::Paused && self.is_reading(&core) {
+            self.progress = ReadProgress::Some;
+        }
+        Ok(())
+    }
+
+    fn is_reading(&self, core: &GatewayCore) -> bool {
+        let outbox = &self.client.outbox;
+        let has_too_many_pending = core.pending.len() >= core.options.in_flight_max
+            && outbox.pending_count() >= PENDING_PER_CONNECTION;
+        !has_too_many_pending
+            && !outbox.is_closed()
+            && self.session.as_ref().is_none_or(|(session, _)| session.is_reading())
+    }
+
+    /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
+    fn handle_next_frame(&mut self, core: &mut GatewayCore) -> Result<bool, EndReason> {
+        let Some(frame) = self.input.next_frame() else { return Ok(false) };
+        let message = frame.map(Message::parse);
+        if self.session.is_none() {
+            let first = message.as_ref().ok();
+            self.session = dialect::open(core, &self.client, first, self.rejection.take());
+            self.session.iter().for_each(|(_, counts)| counts.opened.increment());
+        }
+        let (session, counts) = self.session.as_mut().ok_or(Some(Close::LoggedOut))?;
+        let fault = match &message {
+            Ok(message) => {
+                counts.received.increment();
+                session.handle_message(core, message, self.received_at)
+            }
+            Err(error) => {
+                session.handle_garbled(core, *error);
+                Some(Fault::Invalid)
+            }
+        };
+        if matches!(message, Err(FrameError::TooLong)) {
+            return Err(Some(Close::Unreadable));
+        }
+        // A valid message after a valid one changes nothing.
+        if std::mem::replace(&mut self.has_fault, fault.is_some()) || fault.is_some() {
+            let close = self.fairness.record_validity(fault, self.received_at);
+            return close.map_or(Ok(true), |close| Err(Some(close)));
+        }
+        Ok(true)
+    }
+
+    /// Unread bytes are an incomplete message only if all input was handled, not if reading is paused.
+    fn track_incomplete(&mut self, messages: usize, now: Instant) {
+        let running = self.incomplete_until.filter(|_| messages == 0);
+        self.incomplete_until = match self.progress {
+            ReadProgress::All if self.input.unread() > 0 => {
+                running.or(Some(now + self.fairness.receive_timeout()))
+            }
+            _ => None,
+        };
+    }
+
+    /// Runs the session's timer if it is due. Returns the next deadline.
+    fn check_deadlines(&mut self, now: Instant) -> Result<Instant, EndReason> {
+        if self.incomplete_until.is_some_and(|until| now >= until) {
+            return Err(Some(Close::Unfinished));
+        }
+        let mut next = self.incomplete_until.unwrap_or(now + LONG_WAIT);
+        if let Some((session, _)) = &mut self.session {
+            if session.next_timeout().is_some_and(|due| due <= now) {
+                session.handle_timer(&mut self.gateway.core(), now);
+                if self.progress == ReadProgress::Paused && session.is_reading() {
+                    self.progress = ReadProgress::Some;
+                }
+            }
+            next = session.next_timeout().map_or(next, |due| due.min(next));
+        }
+        Ok(next)
+    }
+
+    fn has_more_to_send(&self) -> bool {
+        self.session.as_ref().is_some_and(|(session, _)| session.has_more_to_send())
+    }
+
+    /// Writes the queued output, unless a writer thread does that or it is held for the next response.
+    async fn write(&mut self, now: Instant) -> Result<(), EndReason> {
+        let (load_ends, has_more) = (self.fairness.load_ends(now), self.has_more_to_send());
+        let (outbox, is_paused) = (&self.client.outbox, self.progress == ReadProgress::Paused);
+        let writer = self.delegation.as_mut().filter(|_| !has_more);
+        if writer.is_some_and(|it| it.delegate(outbox, load_ends, is_paused)) {
+            return Ok(());
+        }
+        self.take_back_writing();
+        let may_hold = load_ends.is_some() && !has_more && self.output.is_empty();
+        if may_hold && self.fairness.hold(&self.client.outbox, now) {
+            return Ok(());
+        }
+        if let Some(close) = self.take_output() {
+            return Err(Some(close));
+        }
+        self.flush_unless_closed().await?;
+        if self.fairness.latency().is_on() {
+            self.client.outbox.written(self.fairness.latency());
+        }
+        if let Some((session, _)) = self.session.as_mut().filter(|_| has_more)
+            && self.client.outbox.waiting_bytes() == 0
+        {
+            session.handle_written(&mut self.gateway.core());
+        }
+        Ok(())
+    }
+
+    /// Ends the delegation to a writer thread. What that could not write goes first.
+    fn take_back_writing(&mut self) {
+        if let Some(delegation) = &mut self.delegation {
+            self.output.append(&mut delegation.take_back(&self.client.outbox));
+        }
+    }
+
+    /// Moves the queued messages to `output`. All output that no writer thread takes passes here. Returns a reason
+    /// if the connection ends after them.
+    fn take_output(&mut self) -> Option<Close> {
+        self.client.outbox.take(&mut self.output)
+    }
+
+    /// The listener disconnects a client that reads nothing, and the outbox one that reads too slowly.
+    async fn flush_unless_closed(&mut self) -> Result<(), EndReason> {
+        // Nearly always it is done at once.
+        if let Poll::Ready(flushed) = poll_fn(|it| Poll::Ready(self.poll_flush(it))).await {
+            return flushed.map_err(|_| None);
+        }
+        let outbox = Arc::clone(&self.client.outbox);
+        tokio::select! {
+            biased;
+            flushed = poll_fn(|it| self.poll_flush(it)) => flushed.map_err(|_| None),
+            () = outbox.closed() => Err(self.take_output()),
+        }
+    }
+
+    fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while let Some(rest) = self.output.get(self.written..).filter(|rest| !rest.is_empty()) {
+            match ready!(Pin::new(&mut self.socket).poll_write(context, rest))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                count => self.written += count,
+            }
+        }
+        self.output.clear();
+        self.written = 0;
+        Poll::Ready(Ok(()))
+    }
+
+    /// Writes the last messages, and waits for the client to close. Closing with unread input would reset the
+    /// connection, and the client could lose those messages.
+    async fn flush_and_close(&mut self) -> io::Result<()> {
+        self.take_output();
+        poll_fn(|it| self.poll_flush(it)).await?;
+        self.socket.shutdown().await?;
+        for _ in 0..CLOSE_READS_MAX {
+            self.input.clear();
+            if !self.input.fill(&mut self.socket).await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,32 @@
+//! The message boundaries of the tag-value encoding and of FIX SBE, for TLS.
+
+use fix::{SOH, parse_number};
+use gateway_core::wire::framing::Framing;
+
+/// Binance's Python client reads 4,096 bytes at a time, and loses a message that is cut there.
+pub(crate) const FRAMING: Framing = Framing { is_plain, message_length, record_bytes_max: 4_096 };
+
+const TLS_HANDSHAKE: u8 = 0x16;
+/// The two bytes after the length of a FIX SBE frame.
+const SBE_ENCODING: [u8; 2] = [0x50, 0xEB];
+const TEXT_PREFIX: &[u8] = b"8=FIX.4.4\x019=";
+const TEXT_TRAILER: &[u8] = b"10=000\x01";
+
+/// The length of a FIX SBE frame may begin with the same byte as TLS.
+fn is_plain(bytes: &[u8]) -> Option<bool> {
+    if bytes.first() != Some(&TLS_HANDSHAKE) {
+        return Some(true);
+    }
+    Some(bytes.get(4..6)? == SBE_ENCODING)
+}
+
+/// Returns the length of a message that this gateway has written.
+pub(crate) fn message_length(bytes: &[u8]) -> Option<usize> {
+    if bytes.get(4..6)? == SBE_ENCODING {
+        return Some(u32::from_le_bytes(*bytes.first_chunk()?) as usize).filter(|it| *it > 0);
+    }
+    let rest = bytes.strip_prefix(TEXT_PREFIX)?;
+    let digits = rest.iter().position(|it| *it == SOH)?;
+    let body = usize::try_from(parse_number(&rest[..digits])?).ok()?;
+    body.checked_add(TEXT_PREFIX.len() + digits + 1 + TEXT_TRAILER.len())
+}

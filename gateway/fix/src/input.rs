@@ -1,0 +1,56 @@
+//! The received bytes of one connection, and the frames in them.
+
+use std::io;
+
+use fix::frame::{self, FrameError};
+use tokio::io::{AsyncRead, AsyncReadExt};
+
+/// The buffer starts with the first size, and grows to the second for a client that fills it.
+const BUFFER_BYTES_MIN: usize = 2 * 1024;
+const BUFFER_BYTES_KEPT: usize = 32 * 1024;
+
+/// **Invariants:** `start <= bytes.len()`, and the bytes before `start` have been handled.
+#[derive(Debug)]
+pub(crate) struct Input {
+    bytes: Vec<u8>,
+    start: usize,
+    body_length_max: usize,
+}
+
+impl Input {
+    pub(crate) fn new(body_length_max: usize) -> Input {
+        Input { bytes: Vec::with_capacity(BUFFER_BYTES_MIN), start: 0, body_length_max }
+    }
+
+    /// Reads what has arrived. Returns `false` if the client has disconnected. Cancel safe.
+    pub(crate) async fn fill(&mut self, socket: &mut (impl AsyncRead + Unpin)) -> io::Result<bool> {
+        let (capacity, was_full) =
+            (self.bytes.capacity(), self.bytes.len() == self.bytes.capacity());
+        self.bytes.drain(..std::mem::take(&mut self.start));
+        if self.bytes.is_empty() {
+            self.bytes.shrink_to(BUFFER_BYTES_KEPT);
+        }
+        let grows = was_full && capacity < BUFFER_BYTES_KEPT;
+        self.bytes.reserve(if grows { 2 * capacity } else { BUFFER_BYTES_MIN / 2 });
+        Ok(socket.read_buf(&mut self.bytes).await? > 0)
+    }
+
+    /// Takes the next message, or skips garbled bytes. Returns `None` if more input is needed.
+    pub(crate) fn next_frame(&mut self) -> Option<Result<&[u8], FrameError>> {
+        let rest = &self.bytes[self.start..];
+        let found = frame::next(rest, self.body_length_max).transpose()?;
+        self.start += match found {
+            Ok(length) | Err(FrameError::CheckSum { length }) => length,
+            Err(_) => frame::garbled_length(rest),
+        };
+        Some(found.map(|length| &rest[..length]))
+    }
+
+    pub(crate) fn unread(&self) -> usize {
+        self.bytes.len() - self.start
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.start = self.bytes.len();
+    }
+}

@@ -1,0 +1,44 @@
+//! The three FIX ports.
+
+use std::net::SocketAddr;
+
+use gateway_core::options::FixOptions;
+
+/// The purpose of a port.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Role {
+    OrderEntry,
+    DropCopy,
+    MarketData,
+}
+
+impl Role {
+    pub const ALL: [Role; 3] = [Role::OrderEntry, Role::DropCopy, Role::MarketData];
+
+    /// Returns its name in settings and metrics.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Role::OrderEntry => "order_entry",
+            Role::DropCopy => "drop_copy",
+            Role::MarketData => "market_data",
+        }
+    }
+
+    /// Returns the configured address of its port.
+    pub const fn address(self, options: &FixOptions) -> Option<SocketAddr> {
+        match self {
+            Role::OrderEntry => options.order_entry,
+            Role::DropCopy => options.drop_copy,
+            Role::MarketData => options.market_data,
+        }
+    }
+
+    /// Whether a gateway with this role serves the port.
+    pub fn belongs_to(self, gateway: gateway_core::Role) -> bool {
+        match gateway {
+            gateway_core::Role::All => true,
+            gateway_core::Role::Api => self != Role::MarketData,
+            gateway_core::Role::Streams => self == Role::MarketData,
+        }
+    }
+}

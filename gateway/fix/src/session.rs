@@ -1,0 +1,67 @@
+//! The interface between a connection and its session, which is a state machine without I/O.
+
+use std::sync::Arc;
+
+use fix::Message;
+use fix::frame::FrameError;
+use gateway_core::state::GatewayCore;
+use gateway_core::state::limits::PeerId;
+use gateway_core::wire::fairness::Fault;
+use gateway_core::wire::outbox::{Close, Outbox};
+use tokio::time::Instant;
+
+use crate::Role;
+
+/// The connection of a session.
+#[derive(Debug, Clone)]
+pub struct Client {
+    pub role: Role,
+    /// Its address, and a connection number that is unique in this gateway.
+    pub peer: PeerId,
+    /// Whether it is on this machine.
+    pub is_local: bool,
+    pub is_tls: bool,
+    /// The session queues whole messages here, with [`Outbox::push_framed`]. It ends the connection with
+    /// [`Outbox::close`], and then gets no more messages.
+    pub outbox: Arc<Outbox>,
+}
+
+/// One dialect's state for one connection. Methods that take the core are called under its lock.
+///
+/// The other methods are called whenever the connection's task runs. [`Outbox::interrupt`] makes it run.
+pub trait Session: Send {
+    /// Handles a message that has a valid frame. Returns a fault if the message was invalid: a long run of such
+    /// messages ends the connection.
+    fn handle_message(
+        &mut self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        received_at: Instant,
+    ) -> Option<Fault>;
+
+    /// Handles bytes that are not a message. They have been skipped. After [`FrameError::TooLong`] the
+    /// connection ends.
+    fn handle_garbled(&mut self, core: &mut GatewayCore, error: FrameError);
+
+    /// Returns when [`Session::handle_timer`] must be called. It may be in the past.
+    fn next_timeout(&self) -> Option<Instant>;
+
+    fn handle_timer(&mut self, core: &mut GatewayCore, now: Instant);
+
+    /// Whether it takes messages now. If not, they wait in the socket.
+    fn is_reading(&self) -> bool {
+        true
+    }
+
+    /// Whether it has output that waits for [`Session::handle_written`].
+    fn has_more_to_send(&self) -> bool {
+        false
+    }
+
+    /// Called when the outbox is empty, if the session has more to send.
+    fn handle_written(&mut self, _core: &mut GatewayCore) {}
+
+    /// Called once, at the end. `reason` is `None` if the client has disconnected or does not read. Otherwise
+    /// the session can still queue a Logout, unless the outbox is closed.
+    fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>);
+}
