@@ -37,7 +37,9 @@ pub fn repair_clock(data: &Path, out: &mut dyn Write) -> Result<()> {
         let mut venue = Vec::new();
         engine.describe(&mut venue);
         // A start takes the parts that are empty from the snapshot.
-        SavedViews::write(new, facts, [Vec::new(), accounts, Vec::new(), Vec::new()], &venue)
+        let fix_sessions = kept.parts().fix_sessions.unwrap_or_default().to_vec();
+        let parts = [Vec::new(), accounts, Vec::new(), Vec::new(), fix_sessions];
+        SavedViews::write(new, facts, parts, &venue)
     };
     node::restart_from_snapshot((data, &old), set_back, add_views)?;
     writeln!(out, "log time is set back; balances, orders and each account's trades are kept")?;

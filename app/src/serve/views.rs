@@ -13,6 +13,7 @@ use gateway_core::{Host, Options, Views};
 use marketdata::orders::OrderBooks;
 use marketdata::{Bucket, Market};
 use protocol::event::{BookChanged, CommandBegan};
+use protocol::rules::RULES_FIX;
 use protocol::{Event, InstrumentId, LevelQuantity, Origin, Sequence, Side, Stamp};
 use store::segment::LogKind;
 use store::{CursorKind, SnapshotFacts};
@@ -125,6 +126,7 @@ fn load_complete(saved: &SavedViews, views: &mut Views, state: &mut VenueState) 
     begin_with(&venue, Sequence(saved.facts.sequence), Stamp(saved.facts.stamp), views);
     (views.market, views.accounts) = (market, accounts);
     load_order_counts(&parts, views);
+    load_fix_sessions(saved, views);
     Some(())
 }
 
@@ -141,6 +143,14 @@ fn load_parts(saved: &SavedViews, views: &mut Views) {
         load_order_counts(&parts, views);
     }
     load_order_books(saved, views);
+    load_fix_sessions(saved, views);
+}
+
+fn load_fix_sessions(saved: &SavedViews, views: &mut Views) {
+    match views.fix_sessions.load(saved.parts().fix_sessions.unwrap_or_default()) {
+        Ok(()) => views.fix_sessions_loaded_to = Sequence(saved.facts.sequence),
+        Err(_) => views.fix_sessions.is_incomplete = true,
+    }
 }
 
 /// Returns `None`, and loads nothing, if the file has no order-by-order books.
@@ -197,6 +207,7 @@ pub(super) fn save(
         views.accounts.save(),
         views.limits.save_orders(),
         views.order_books.save(),
+        views.fix_sessions.save(),
     ];
     SavedViews::write(data, facts, views, &venue)
 }
@@ -252,6 +263,7 @@ pub(super) fn restore(engine: &Engine, views: &mut Views, state: &mut VenueState
     views.accounts.begin_after(stamp, engine.last_order_list());
     references(engine, state, &mut views.market);
     views.order_books = order_books(engine);
+    views.fix_sessions.is_incomplete = views.controls.rules_version >= RULES_FIX;
 }
 
 fn references(engine: &Engine, state: &VenueState, market: &mut Market) {

@@ -11,13 +11,14 @@ use store::{Disk, SnapshotFacts, Snapshots};
 
 use crate::{DataDir, EventReader, Readers};
 
-/// Schema ids of files with one to five parts. Each part but the last has a length prefix.
-const SCHEMAS: [u64; 5] = [
+/// Schema ids of files with one to six parts. Each part but the last has a length prefix.
+const SCHEMAS: [u64; 6] = [
     0x4d61_726b_6574,
     0x0056_6965_7773,
     0x0056_6965_7773_0003,
     0x0056_6965_7773_0004,
     0x0056_6965_7773_0005,
+    0x0056_6965_7773_0006,
 ];
 /// Two, so that the previous file survives a crash while the newest one is being written.
 const FILES_KEPT: usize = 2;
@@ -36,23 +37,26 @@ pub struct ViewParts<'a> {
     pub order_counts: Option<&'a [u8]>,
     venue: Option<&'a [u8]>,
     pub order_books: Option<&'a [u8]>,
+    /// A file has this part only if there has been a FIX session.
+    pub fix_sessions: Option<&'a [u8]>,
 }
 
 impl<'a> ViewParts<'a> {
     fn of(file_schema: u64, bytes: &'a [u8]) -> ViewParts<'a> {
         let mut rest = Some(bytes);
-        let [market, accounts, order_counts, venue, order_books] = SCHEMAS.map(|schema| {
-            let bytes = rest.take()?;
-            if schema == file_schema {
-                return Some(bytes);
-            }
-            let (length, bytes) = bytes.split_first_chunk()?;
-            let (part, behind) =
-                bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
-            rest = Some(behind);
-            Some(part)
-        });
-        ViewParts { market, accounts, order_counts, venue, order_books }
+        let [market, accounts, order_counts, venue, order_books, fix_sessions] =
+            SCHEMAS.map(|schema| {
+                let bytes = rest.take()?;
+                if schema == file_schema {
+                    return Some(bytes);
+                }
+                let (length, bytes) = bytes.split_first_chunk()?;
+                let (part, behind) =
+                    bytes.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)?;
+                rest = Some(behind);
+                Some(part)
+            });
+        ViewParts { market, accounts, order_counts, venue, order_books, fix_sessions }
     }
 
     /// Events that recreate the venue's configuration as of the snapshot.
@@ -79,21 +83,25 @@ impl SavedViews {
         SCHEMAS.contains(&facts.schema).then_some(SavedViews { facts, bytes })
     }
 
-    /// Saves the market, accounts, order counts and order-by-order books as of the command in `facts`.
+    /// Saves the market, accounts, order counts, order-by-order books and FIX sessions as of the command in `facts`.
     pub fn write(
         data: &Path,
         facts: &SnapshotFacts,
-        [market, accounts, order_counts, order_books]: [Vec<u8>; 4],
+        [market, accounts, order_counts, order_books, fix_sessions]: [Vec<u8>; 5],
         venue: &[Event],
     ) -> Result<()> {
         let (mut bytes, mut venue_bytes) = (Vec::new(), Vec::new());
         venue.iter().for_each(|event| event.encode(&mut venue_bytes));
-        for part in [market, accounts, order_counts, venue_bytes] {
-            bytes.extend((part.len() as u64).to_le_bytes());
+        let mut parts = vec![market, accounts, order_counts, venue_bytes, order_books];
+        parts.extend(Some(fix_sessions).filter(|it| !it.is_empty()));
+        let last = parts.len() - 1;
+        for (index, part) in parts.into_iter().enumerate() {
+            if index < last {
+                bytes.extend((part.len() as u64).to_le_bytes());
+            }
             bytes.extend(part);
         }
-        bytes.extend(order_books);
-        let ([.., schema], files) = (SCHEMAS, files(data)?);
+        let (schema, files) = (SCHEMAS[last], files(data)?);
         files.write(&SnapshotFacts { schema, ..*facts }, &bytes)?;
         files.keep(FILES_KEPT)?;
         Ok(())
@@ -116,10 +124,13 @@ mod tests {
     #[test]
     fn files_of_every_version_fall_into_their_parts() {
         let check = |schema, bytes: &[u8], expected: &[&str]| {
-            let ViewParts { market, accounts, order_counts, venue, order_books } =
+            let ViewParts { market, accounts, order_counts, venue, order_books, fix_sessions } =
                 ViewParts::of(schema, bytes);
             let expected = std::array::from_fn(|at| expected.get(at).map(|it| it.as_bytes()));
-            assert_eq!([market, accounts, order_counts, venue, order_books], expected);
+            assert_eq!(
+                [market, accounts, order_counts, venue, order_books, fix_sessions],
+                expected
+            );
         };
         let counted = |parts: &str| parts.replace('1', "\x01\0\0\0\0\0\0\0").into_bytes();
         check(0x4d61_726b_6574, b"m", &["m"]);
@@ -128,5 +139,6 @@ mod tests {
         check(0x0056_6965_7773_0004, &counted("1m1a1cv"), &["m", "a", "c", "v"]);
         check(0x0056_6965_7773_0004, &counted("1m1"), &["m"]);
         check(0x0056_6965_7773_0005, &counted("1m1a1c1vo"), &["m", "a", "c", "v", "o"]);
+        check(0x0056_6965_7773_0006, &counted("1m1a1c1v1of"), &["m", "a", "c", "v", "o", "f"]);
     }
 }

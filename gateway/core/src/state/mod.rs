@@ -102,6 +102,8 @@ pub struct GatewayCore {
     pub is_draining: bool,
     /// Set only while a request that a fault rule has hit is run.
     pub request_faults: RequestFaults,
+    /// Set only while a standard FIX connection sends a command: its id, and the last MsgSeqNum that it received.
+    pub fix_envelope: Option<(u32, u32)>,
     swept: Stamp,
     /// The last change of API keys that this gateway has acknowledged to the engine.
     keys_acknowledged: Sequence,
@@ -139,6 +141,7 @@ impl GatewayCore {
             options,
             is_draining: false,
             request_faults: RequestFaults::default(),
+            fix_envelope: None,
             swept: Stamp(0),
             keys_acknowledged: Sequence(0),
             cut_off_since: None,
@@ -271,11 +274,14 @@ impl GatewayCore {
         if let Err(RingFull) = self.acknowledge_keys() {
             return Err((Failure::Busy, request));
         }
-        let envelope = command.envelope_mut();
-        (envelope.session, envelope.request) = self.pending.next();
+        let (kind, envelope) = (command.kind(), command.envelope_mut());
+        (envelope.session, envelope.request) = self.fix_envelope.unwrap_or(self.pending.next());
         let since = Instant::now();
         if let Err(RingFull) = self.link.send(command) {
             return Err((Failure::Busy, request));
+        }
+        if let Some((connection, received)) = self.fix_envelope {
+            self.pending.expect_fix_command((connection, received, kind));
         }
         let trace_start =
             received_at.and_then(|received_at| self.latency.sent(account, received_at, since));
@@ -485,7 +491,7 @@ impl EventPass<'_> {
         if self.result_events.iter().any(is_gap) {
             return;
         }
-        let Some(entry) = self.pending.take(command.session, command.request) else {
+        let Some(entry) = self.pending.take_completed(command) else {
             let is_expired = |it: &Event| matches!(it, Event::CommandRefused(it) if it.reason == RejectReason::DeadlinePassed);
             if (command.kind, command.session) == (MassCancel::KIND, NO_REQUEST.session)
                 && self.result_events.iter().any(is_expired)

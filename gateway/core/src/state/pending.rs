@@ -1,9 +1,11 @@
 //! Requests that wait for their command's result. The core passes each one the events of its command, and the
 //! request builds its own response.
 
+use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use protocol::event::CommandBegan;
+use protocol::fix_session::{FIX_CONNECTION_IDS, is_fix_connection};
 use protocol::{AccountId, Envelope, Event};
 
 use super::views::Views;
@@ -64,6 +66,9 @@ pub struct PendingEntry {
     pub request: Box<dyn PendingRequest>,
 }
 
+/// The `session`, `request` and record kind of a command of a standard FIX connection.
+pub(super) type FixCommand = (u32, u32, u16);
+
 /// The pending requests, by the number that their command carries.
 ///
 /// **Invariants:** a number is reused only after its response, and then with a new generation, so a late
@@ -73,6 +78,9 @@ pub struct PendingRequests {
     entries: Vec<(u32, Option<PendingEntry>)>,
     free: Vec<u32>,
     count: usize,
+    /// The commands of standard FIX connections, which carry other numbers, each with those of its entry. They
+    /// complete in this order.
+    fix_commands: VecDeque<(FixCommand, (u32, u32))>,
 }
 
 impl PendingRequests {
@@ -106,11 +114,29 @@ impl PendingRequests {
         }
     }
 
+    /// Records that the next request's command carries the numbers of a FIX connection.
+    pub(super) fn expect_fix_command(&mut self, command: FixCommand) {
+        self.fix_commands.push_back((command, self.next()));
+    }
+
+    /// Removes and returns the request that waits for this command.
+    #[inline]
+    pub(super) fn take_completed(&mut self, command: &CommandBegan) -> Option<PendingEntry> {
+        let CommandBegan { session, request, kind, .. } = *command;
+        if !is_fix_connection(session) {
+            return self.take(session, request);
+        }
+        let at = self.fix_commands.iter().position(|it| it.0 == (session, request, kind))?;
+        // Earlier commands were lost, and their requests time out.
+        let (_, (generation, index)) = self.fix_commands.drain(..=at).next_back()?;
+        self.take(generation, index)
+    }
+
     /// Removes and returns the request with these numbers.
     pub fn take(&mut self, generation: u32, index: u32) -> Option<PendingEntry> {
         let slot = self.entries.get_mut(index as usize).filter(|slot| slot.0 == generation)?;
         let waiting = slot.1.take()?;
-        slot.0 = slot.0.wrapping_add(1);
+        slot.0 = (slot.0 + 1) % FIX_CONNECTION_IDS.start;
         self.free.push(index);
         self.count -= 1;
         Some(waiting)

@@ -83,6 +83,13 @@ impl Verifier {
         }
     }
 
+    /// Whether this is an HMAC key with this secret. It takes the same time wherever the secret differs.
+    pub fn has_secret(&self, secret: &[u8]) -> bool {
+        let Verifier::Hmac(key) = self else { return false };
+        let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), b"");
+        hmac::verify(key, b"", signature.as_ref()).is_ok()
+    }
+
     /// Whether `signature` (hex in either case, or base64; no longer percent-encoded) is this
     /// key's signature of `payload`.
     pub fn verify(&self, payload: &str, signature: &str) -> bool {

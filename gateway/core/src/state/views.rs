@@ -51,6 +51,8 @@ pub struct Views {
     /// The order-by-order books.
     pub order_books: OrderBooks,
     pub accounts: Accounts,
+    /// The standard FIX sessions of all gateways.
+    pub fix_sessions: fix_sessions::Store,
     /// The signature verifiers of the accounts' keys.
     pub verifiers: Verifiers,
     pub controls: Controls,
@@ -77,6 +79,8 @@ pub struct Views {
     pub accounts_loaded_to: Sequence,
     /// Like `market_loaded_to`, for the order-by-order books.
     pub order_books_loaded_to: Sequence,
+    /// Like `market_loaded_to`, for the FIX sessions.
+    pub fix_sessions_loaded_to: Sequence,
     /// Retention limits of the public history.
     pub history: History,
     /// Retention limits of the private history.
@@ -101,6 +105,7 @@ impl Views {
             market: Market::new(options.history),
             order_books: OrderBooks::default(),
             accounts: Accounts::new(retention, seed),
+            fix_sessions: fix_sessions::Store::new(options.fix.resend_messages),
             verifiers: Verifiers::new(seed),
             controls: Controls::default(),
             counts: Counts::default(),
@@ -116,6 +121,7 @@ impl Views {
             market_loaded_to: Sequence(0),
             accounts_loaded_to: Sequence(0),
             order_books_loaded_to: Sequence(0),
+            fix_sessions_loaded_to: Sequence(0),
             history: options.history,
             retention,
             is_result_complete: true,
@@ -164,6 +170,9 @@ impl Views {
         }
         if command.sequence > self.accounts_loaded_to {
             self.accounts.apply(event, stamp);
+        }
+        if command.sequence > self.fix_sessions_loaded_to {
+            self.fix_sessions.apply(event, command, &self.accounts, &self.market);
         }
         self.controls.apply(event);
     }
