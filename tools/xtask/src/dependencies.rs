@@ -114,7 +114,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry gateway-core gateway-binance gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest",
+        "outcry gateway-core gateway-binance gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest sbe",
     ),
     (
         "anyhow",

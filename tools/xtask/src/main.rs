@@ -11,6 +11,7 @@ mod imports;
 mod neighbours;
 mod package;
 mod release;
+mod sbe;
 mod soak;
 mod soak_cluster;
 mod source;
@@ -38,6 +39,7 @@ usage: cargo xtask <what>
                                processor
   tidy                         fast checks of text and manifests
   golden                       rewrites the expected results: stories, hashes, tables in the docs
+  sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
   bench pipeline|cluster|gateway|peak|feed|measuring|report|restart|mirror|backtest|wires [...]
@@ -91,6 +93,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["package", kinds @ ..] => package::run(root, Source::Build { target: None }, kinds),
         ["tidy"] => tidy::run(root),
         ["golden"] => golden(root),
+        ["sbe", schemas] => sbe::run(root, Path::new(schemas)),
         ["bench", "engine", ..] => bench_engine(root, &arguments[2..]),
         [
             "bench",

@@ -17,6 +17,7 @@ const FLOATS_ALLOWED: &[&str] = &[
     "tools/xtask/",
     "tests/bench/",
     "clients/bots/src/latency.rs",
+    "common/sbe/src/float.rs",
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",
     "gateway/server/src/metrics.rs",

@@ -1,0 +1,121 @@
+//! Direct writing of a message, field by field in the order of the schema.
+
+use crate::schema::SchemaId;
+
+/// The exponent of all our prices, quantities and amounts, unless one does not fit into 63 bits.
+pub const EXPONENT: i8 = -8;
+
+/// The exponent of several amounts in units of 10^-8, chosen so that the largest fits into a mantissa.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Scale {
+    pub exponent: i8,
+    divisor: i128,
+}
+
+impl Scale {
+    pub const EXACT: Scale = Scale { exponent: EXPONENT, divisor: 1 };
+
+    #[inline]
+    pub fn fitting(largest: i128) -> Scale {
+        let (mut scale, mut rest) = (Scale::EXACT, largest.unsigned_abs());
+        while rest > i64::MAX as u128 {
+            rest /= 10;
+            scale = Scale { exponent: scale.exponent + 1, divisor: scale.divisor * 10 };
+        }
+        scale
+    }
+
+    /// Digits below the exponent are cut off.
+    #[inline]
+    pub fn mantissa(self, units: impl Into<i128>) -> i64 {
+        if self.divisor == 1 { units.into() as i64 } else { self.divided(units.into()) }
+    }
+
+    #[cold]
+    fn divided(self, units: i128) -> i64 {
+        (units / self.divisor) as i64
+    }
+}
+
+/// Appends fields to a buffer. It does not check them against the schema: a test must decode what it writes.
+#[derive(Debug)]
+pub struct Writer<'a>(pub &'a mut Vec<u8>);
+
+macro_rules! integers {
+    ($($name:ident, $optional:ident: $null:expr;)*) => {$(
+        #[inline]
+        pub fn $name(&mut self, value: $name) -> &mut Self {
+            self.0.extend_from_slice(&value.to_le_bytes());
+            self
+        }
+
+        #[inline]
+        pub fn $optional(&mut self, value: Option<$name>) -> &mut Self {
+            self.$name(value.unwrap_or($null))
+        }
+    )*};
+}
+
+impl Writer<'_> {
+    integers! {
+        u8, optional_u8: u8::MAX;
+        u16, optional_u16: u16::MAX;
+        u32, optional_u32: u32::MAX;
+        u64, optional_u64: u64::MAX;
+        i8, optional_i8: i8::MIN;
+        i16, optional_i16: i16::MIN;
+        i32, optional_i32: i32::MIN;
+        i64, optional_i64: i64::MIN;
+    }
+
+    /// The eight bytes that begin every message header.
+    #[inline]
+    pub fn header(&mut self, schema: SchemaId, template: u16, block_length: u16) -> &mut Self {
+        self.u16(block_length).u16(template).u16(schema.id).u16(schema.version)
+    }
+
+    #[inline]
+    pub fn flag(&mut self, value: bool) -> &mut Self {
+        self.u8(value.into())
+    }
+
+    /// The header of a group with a 32-bit count.
+    #[inline]
+    pub fn group32(&mut self, block_length: u16, count: usize) -> &mut Self {
+        self.u16(block_length).u32(count as u32)
+    }
+
+    /// The header of a group with a 16-bit count.
+    #[inline]
+    pub fn group16(&mut self, block_length: u16, count: u16) -> &mut Self {
+        self.u16(block_length).u16(count)
+    }
+
+    /// A text with an 8-bit length. A longer one is cut off.
+    pub fn text8(&mut self, text: &str) -> &mut Self {
+        let text = shortened(text, u8::MAX.into());
+        self.u8(text.len() as u8).0.extend_from_slice(text);
+        self
+    }
+
+    /// A text with a 16-bit length. A longer one is cut off.
+    pub fn text16(&mut self, text: &str) -> &mut Self {
+        let text = shortened(text, u16::MAX.into());
+        self.u16(text.len() as u16).0.extend_from_slice(text);
+        self
+    }
+
+    /// A message inside another, after its 32-bit length.
+    pub fn message32(&mut self, write: impl FnOnce(&mut Self)) -> &mut Self {
+        let start = self.u32(0).0.len();
+        write(self);
+        let length = (self.0.len() - start) as u32;
+        self.0[start - 4..start].copy_from_slice(&length.to_le_bytes());
+        self
+    }
+}
+
+fn shortened(text: &str, length_max: usize) -> &[u8] {
+    let end = (0..=length_max.min(text.len())).rfind(|it| text.is_char_boundary(*it));
+    &text.as_bytes()[..end.unwrap_or(0)]
+}
