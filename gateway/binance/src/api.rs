@@ -14,6 +14,7 @@ use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 use tokio::sync::Semaphore;
 
+use crate::binary::Sbe;
 use crate::operators::Console;
 use crate::shutdown;
 use crate::streams::Streams;
@@ -26,8 +27,8 @@ const SNAPSHOTS_MAX: usize = 64;
 pub struct Binance {
     pub streams: Streams,
     pub(crate) users: Users,
-    /// Open connections of the WebSocket API, by number.
-    pub(crate) sessions: HashMap<u64, Arc<Outbox>>,
+    /// Open connections of the WebSocket API, by number, with their formats.
+    pub(crate) sessions: HashMap<u64, (Arc<Outbox>, Option<Sbe>)>,
     pub(crate) console: Console,
     pub(crate) audit_trail_permit: AuditTrailPermit,
     /// One permit for each order-by-order snapshot that is being encoded.
@@ -131,7 +132,9 @@ impl ClientApi for Binance {
 
     fn shut_down(&mut self, now: Stamp) {
         self.streams.shut_down(now);
-        self.sessions.values().for_each(|outbox| shutdown::shut_down(outbox, now));
+        for (outbox, sbe) in self.sessions.values() {
+            shutdown::shut_down(outbox, sbe.is_some(), now);
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use protocol::command::ClientOrderId;
 use protocol::instrument::Symbol;
 use protocol::{ExecutionId, Stamp};
 
-use super::executions::{self, Execution, ResponseKind};
+use super::executions::{self, Execution, OrderResult};
 use super::reply::{RequestId, limits};
 
 /// The subscription that a user data event goes to.
@@ -98,14 +98,6 @@ impl Encode for AccountPosition {
             executions::account_position(json, stamp, updated, balances.into_iter())
         });
     }
-}
-
-/// The result of a request for one order.
-#[derive(Debug)]
-pub(crate) enum OrderResult {
-    Placed(OrderFacts, ResponseKind, Vec<FillFacts>),
-    /// With the client order id of the cancel.
-    Canceled(OrderFacts, ClientOrderId),
 }
 
 /// The response to a request that placed or canceled one order.

@@ -5,13 +5,14 @@ mod lists;
 
 pub(crate) use lists::{ListStatus, amended_list, list_status, order_list};
 
-use gateway_core::facts::{BalanceFacts, FillFacts};
+use gateway_core::facts::{BalanceFacts, FillFacts, OrderFacts};
 use gateway_core::json::Json;
 use protocol::command::ClientOrderId;
 use protocol::event::MatchPrevented;
 use protocol::instrument::Symbol;
 use protocol::{
-    Amount, CloseReason, ExecutionId, OrderListId, RejectReason, Stamp, StpMode, notional,
+    Amount, CloseReason, ExecutionId, OrderId, OrderListId, Quantity, RejectReason, Stamp, StpMode,
+    notional,
 };
 
 use accounts::{Fill, Order};
@@ -34,6 +35,14 @@ pub enum ResponseKind {
     Ack,
     Result,
     Full,
+}
+
+/// The result of a request for one order.
+#[derive(Debug)]
+pub(crate) enum OrderResult {
+    Placed(OrderFacts, ResponseKind, Vec<FillFacts>),
+    /// With the client order id of the cancel.
+    Canceled(OrderFacts, ClientOrderId),
 }
 
 /// Why an order expired (user-data-stream.md, "Order Expiry Reason").
@@ -288,13 +297,22 @@ impl Execution<'_> {
         self.fill.is_some_and(|it| !it.fill.is_maker)
             || self.prevention.is_some_and(|prevention| prevention.taker_order == id)
     }
+
+    /// `w`.
+    pub(crate) fn is_on_book(&self) -> bool {
+        self.order.is_working() && !self.is_taker()
+    }
+
+    /// `r`.
+    pub(crate) fn reject_reason(&self) -> &'static str {
+        if self.kind == "REJECTED" { reject_reason(self.order) } else { "NONE" }
+    }
 }
 
 /// `executionReport`.
 pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol) {
     let Execution { order, stamp, .. } = *report;
     let fill = report.fill.map(|it| &it.fill);
-    let reject_reason = if report.kind == "REJECTED" { reject_reason(order) } else { "NONE" };
     json.word_field("e", "executionReport");
     json.time_field("E", stamp);
     json.inline_field("s", symbol);
@@ -310,9 +328,9 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
     json.inline_field("C", report.original_client_order_id);
     json.word_field("x", report.kind);
     json.enum_field("X", order.status);
-    json.word_field("r", reject_reason);
+    json.word_field("r", report.reject_reason());
     id_or_none(json, "i", order.id.0);
-    json.decimal_field("l", fill.map_or(protocol::Quantity::ZERO, |fill| fill.quantity));
+    json.decimal_field("l", fill.map_or(Quantity::ZERO, |fill| fill.quantity));
     json.decimal_field("z", order.executed);
     json.decimal_field("L", fill.map_or(protocol::Price::ZERO, |fill| fill.price));
     match report.fill {
@@ -334,7 +352,7 @@ pub(crate) fn execution(json: &mut Json, report: &Execution<'_>, symbol: &Symbol
         json.number_field("v", prevention.prevented_match.0);
     }
     id_or_none(json, "I", report.execution.0);
-    json.flag_field("w", order.is_working() && !report.is_taker());
+    json.flag_field("w", report.is_on_book());
     json.flag_field("m", fill.is_some_and(|fill| fill.is_maker));
     json.flag_field("M", fill.is_some());
     json.time_field("O", order.created);
@@ -376,12 +394,16 @@ fn id_or_none(json: &mut Json, name: &'static str, id: u64) {
     }
 }
 
-fn prevented_fields(json: &mut Json, order: &Order, prevention: &MatchPrevented, symbol: &Symbol) {
-    let is_maker = prevention.maker_order == order.id;
-    let (last, counter) = match is_maker {
+/// Returns the quantity that the order lost in a prevented match, and the other order.
+pub(crate) fn prevented_part(prevention: &MatchPrevented, order: &Order) -> (Quantity, OrderId) {
+    match prevention.maker_order == order.id {
         true => (prevention.maker_prevented, prevention.taker_order),
         false => (prevention.taker_prevented, prevention.maker_order),
-    };
+    }
+}
+
+fn prevented_fields(json: &mut Json, order: &Order, prevention: &MatchPrevented, symbol: &Symbol) {
+    let (last, counter) = prevented_part(prevention, order);
     json.decimal_field("A", order.prevented);
     json.decimal_field("B", last);
     json.number_field("u", group_of(prevention));

@@ -8,7 +8,9 @@
 //! ```
 
 mod api;
+mod api_response;
 mod audit_trail;
+mod binary;
 mod clock;
 mod console;
 mod credentials;
@@ -45,5 +47,6 @@ mod users;
 mod waiting;
 
 pub use api::Binance;
+pub use binary::Sbe;
 pub use listen_keys::owner_of_listen_key;
 pub use reply::{ApiResponse, socket_response};

@@ -104,6 +104,7 @@ impl Subscriber {
                 wrap: Wrapper::Stream { name: Arc::clone(&name.text), is_combined },
                 unit: self.unit,
                 key,
+                is_sbe: false,
                 is_of_logon: false,
                 filter: Filter::default(),
             };

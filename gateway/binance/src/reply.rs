@@ -1,19 +1,19 @@
 //! Responses, and their delivery over REST or the WebSocket API.
 
-use gateway_core::error::ApiError;
+use std::sync::Arc;
+
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::RequestTiming;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
 use gateway_core::wire::outbox::PendingResponse;
+use gateway_core::wire::websocket::codec::push_binary;
+use sbe::Writer;
+use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// The response to a request, independent of the transport.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ApiResponse {
-    /// The JSON result, or the error.
-    pub result: Result<String, ApiError>,
-    pub used: RateLimitUsage,
-}
+pub use crate::api_response::ApiResponse;
+use crate::binary::{self, Sbe};
+use crate::executions::OrderResult;
 
 /// The id of a request as it is echoed: JSON, a short text or a number.
 pub(crate) type RequestId = protocol::Text<160>;
@@ -21,14 +21,92 @@ pub(crate) type RequestId = protocol::Text<160>;
 /// The destination of a response.
 #[derive(Debug)]
 pub enum Reply {
-    Rest(oneshot::Sender<(ApiResponse, Option<RequestTiming>)>),
+    Rest { sender: oneshot::Sender<(RestResponse, Option<RequestTiming>)>, is_sbe: bool },
     Socket { outbox: PendingResponse, id: RequestId, with_limits: bool },
+    SbeSocket(SbeReply),
+}
+
+/// A response as the task of a REST request receives it.
+#[derive(Debug)]
+pub enum RestResponse {
+    Json(ApiResponse),
+    /// A result that is encoded in SBE already.
+    Sbe(Vec<u8>, RateLimitUsage),
+}
+
+/// The destination of a response on a WebSocket with SBE.
+#[derive(Debug)]
+pub struct SbeReply {
+    pub(crate) outbox: PendingResponse,
+    pub(crate) id: RequestId,
+    pub(crate) with_limits: bool,
+    pub(crate) sbe: Sbe,
+}
+
+impl SbeReply {
+    /// Translates the response and queues it; a long one on a thread that may block. `guard` is dropped before the
+    /// connection sees the response.
+    pub(crate) fn send(
+        self,
+        response: ApiResponse,
+        measured: Option<RequestTiming>,
+        guard: Option<Arc<()>>,
+    ) {
+        let runtime = Sbe::is_slow(&response).then(Handle::try_current);
+        let send = move || {
+            let message = self.sbe.socket_response(self.id.as_str(), &response, self.with_limits);
+            self.outbox.respond_framed(measured, |out| {
+                push_binary(out, &[&message]);
+                drop(guard);
+            });
+        };
+        match runtime {
+            Some(Ok(runtime)) => drop(runtime.spawn_blocking(send)),
+            _ => send(),
+        }
+    }
+
+    pub(crate) fn send_order(
+        self,
+        result: &OrderResult,
+        used: &RateLimitUsage,
+        measured: Option<RequestTiming>,
+    ) {
+        let SbeReply { outbox, id, with_limits, sbe } = self;
+        outbox.respond_framed(measured, |out| {
+            binary::push_frame(out, |writer| {
+                let writer = sbe.envelope(writer, id.as_str(), 200, with_limits.then_some(used));
+                writer.message32(|writer| binary::orders::result(writer, result));
+            });
+        });
+    }
+}
+
+impl RestResponse {
+    pub(crate) fn of_order(result: &OrderResult, used: RateLimitUsage) -> RestResponse {
+        let mut body = Vec::with_capacity(ORDER_BYTES);
+        binary::orders::result(&mut Writer(&mut body), result);
+        RestResponse::Sbe(body, used)
+    }
 }
 
 impl Reply {
     /// Whether the client wants its rate limit usage in the response.
     pub const fn shows_limits(&self) -> bool {
-        !matches!(self, Reply::Socket { with_limits: false, .. })
+        !matches!(
+            self,
+            Reply::Socket { with_limits: false, .. }
+                | Reply::SbeSocket(SbeReply { with_limits: false, .. })
+        )
+    }
+
+    /// Whether the result of an order is wanted as an [`OrderResult`] and not as JSON.
+    pub(crate) fn wants_order_result(&self) -> bool {
+        match self {
+            Reply::Rest { is_sbe, .. } => *is_sbe,
+            Reply::Socket { outbox, .. } => outbox.prefers_deferred(),
+            Reply::SbeSocket(_) => true,
+        }
     }
 
     pub fn send(self, response: ApiResponse) {
@@ -39,7 +117,10 @@ impl Reply {
     pub fn send_measured(self, response: ApiResponse, measured: Option<RequestTiming>) {
         match self {
             // The client may have disconnected.
-            Reply::Rest(sender) => drop(sender.send((response, measured))),
+            Reply::Rest { sender, .. } => {
+                drop(sender.send((RestResponse::Json(response), measured)))
+            }
+            Reply::SbeSocket(reply) => reply.send(response, measured, None),
             Reply::Socket { outbox, id, with_limits } => {
                 outbox.respond(
                     socket_response(id.as_str(), &response, with_limits).bytes(),
@@ -50,6 +131,8 @@ impl Reply {
     }
 }
 
+/// Buffer capacity for the result of an order in SBE.
+const ORDER_BYTES: usize = 320;
 /// Buffer capacity for the envelope of a response, and for each rate limit in it.
 const ENVELOPE_BYTES: usize = 96;
 const LIMIT_BYTES: usize = 104;

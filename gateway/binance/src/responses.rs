@@ -13,8 +13,7 @@ use protocol::{
     AccountId, CommandPart, Event, InstrumentId, OrderId, OrderKind, RejectReason, Sequence,
 };
 
-use super::deferred::OrderResult;
-use super::executions::{self, ResponseKind};
+use super::executions::{self, OrderResult, ResponseKind};
 use super::expect::Expect;
 use super::ids::cancel_id;
 use super::rejection::{RequestKind, rejection};

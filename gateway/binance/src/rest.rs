@@ -5,30 +5,31 @@ use std::sync::Arc;
 use std::time::Instant as Moment;
 
 use axum::extract::Request as HttpRequest;
-use axum::http::header::ACCEPT;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::host::Cluster;
-use gateway_core::state::limits::{ClientId, PeerId, RateLimitStatus, RateLimitUsage};
+use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
-use gateway_core::wire::http::{empty, error_response, json, read_full_body, with_cors};
+use gateway_core::wire::http::{empty, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
-use protocol::{ApiKey, RateLimitKind};
+use protocol::ApiKey;
 use tokio::sync::oneshot;
 use tokio::time::{Duration, Instant};
 
+pub use super::api_response::to_http;
+use super::binary::{Sbe, accepts_json};
 use super::credentials::Credentials;
 use super::endpoint::Security;
 use super::listen_keys;
 use super::market::other_apis;
 use super::params::Params;
 use super::payload::payload_of_rest;
-use super::reply::{ApiResponse, Reply};
+use super::reply::{ApiResponse, Reply, RestResponse};
 use super::request::{Dispatch, Request, of_rest};
 use super::rows::Rows;
 
@@ -52,9 +53,12 @@ pub async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: HttpRequest) ->
     let peer_id = peer.id();
     let (method, headers, fairness) = (&parts.method, &parts.headers, &*peer.fairness);
     let faults = parts.extensions.get().copied().unwrap_or_default();
+    let format = Sbe::of_headers(headers);
+    let sbe = *format.as_ref().unwrap_or(&Some(Sbe::CURRENT));
     let rest_request =
-        RestRequest { method, path, query, headers, peer: peer_id, fairness, faults };
-    with_cors(match read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await {
+        RestRequest { method, path, query, headers, peer: peer_id, fairness, faults, sbe };
+    let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;
+    with_cors(match format.and(body) {
         Ok(body) => rest_request.handle(&gateway, &body).await,
         Err(error) => rest_request.reject_early(&gateway, error),
     })
@@ -69,13 +73,12 @@ struct RestRequest<'a> {
     peer: PeerId,
     fairness: &'a Fairness,
     faults: RequestFaults,
+    /// `None` for JSON.
+    sbe: Option<Sbe>,
 }
 
 impl RestRequest<'_> {
     async fn handle(&self, gateway: &Arc<Gateway>, body: &[u8]) -> Response {
-        if self.wants_only_sbe() {
-            return self.reject_early(gateway, ApiError::no_sbe());
-        }
         let Ok(body) = std::str::from_utf8(body) else {
             let error = ApiError::new(-1100, "Illegal characters found in a parameter.");
             return self.reject_early(gateway, error);
@@ -96,12 +99,18 @@ impl RestRequest<'_> {
         }
     }
 
-    /// Whether `Accept` has `application/sbe` and no format that we support.
-    fn wants_only_sbe(&self) -> bool {
-        let accepted = self.headers.get_all(ACCEPT).iter().filter_map(|it| it.to_str().ok());
-        let accepted: Vec<&str> = accepted.flat_map(|it| it.split(',')).map(str::trim).collect();
-        let is = |what: &str| accepted.iter().any(|it| it.starts_with(what));
-        is("application/sbe") && !is("application/json") && !is("*/*")
+    /// Returns the format for the result of this method: JSON if it has no template.
+    ///
+    /// Errors: it has no template, and the client accepts only SBE.
+    fn format(&self, method: &str, params: &Params<'_>) -> Result<Option<Sbe>, ApiError> {
+        match self.sbe.map(|sbe| sbe.for_method(method, params)) {
+            Some(sbe) if sbe.has_template() => Ok(Some(sbe)),
+            Some(_) if !accepts_json(self.headers) => {
+                let text = "This endpoint has no SBE response. Accept application/json.";
+                Err(ApiError::new(-1155, text).with_status(406))
+            }
+            _ => Ok(None),
+        }
     }
 
     fn key(&self) -> Option<&str> {
@@ -125,9 +134,10 @@ impl RestRequest<'_> {
         body: &str,
     ) -> Response {
         let received_at = Moment::now();
-        let unit = match self.unit() {
-            Ok(unit) => unit,
-            Err(error) => return self.reject_early(gateway, error),
+        let (unit, sbe) = match (self.unit(), self.format(endpoint.method, params)) {
+            (Ok(unit), Ok(None)) => (unit, None),
+            (Ok(_), Ok(sbe)) => (TimeUnit::Microsecond, sbe),
+            (Err(error), _) | (_, Err(error)) => return self.reject_early(gateway, error),
         };
         let signed = payload_of_rest(self.query, body);
         let key = self.key();
@@ -154,28 +164,32 @@ impl RestRequest<'_> {
             };
             let mut core = gateway.core();
             core.request_faults = self.faults;
-            let dispatch = request.run(&mut core, || Reply::Rest(sender));
+            let dispatch = request.run(&mut core, || Reply::Rest { sender, is_sbe: sbe.is_some() });
             core.request_faults = RequestFaults::default();
             dispatch
         };
         let mut measured = None;
-        let api_response = match dispatch {
-            Dispatch::Now(api_response) => api_response,
+        let response = match dispatch {
+            Dispatch::Now(response) => RestResponse::Json(response),
             Dispatch::Partial(rows, used) => {
-                ApiResponse { result: Ok(self.finish_rows(gateway, rows).await), used }
+                let result = Ok(self.finish_rows(gateway, rows).await);
+                RestResponse::Json(ApiResponse { result, used })
             }
             Dispatch::AwaitsCommand | Dispatch::AwaitsRead => match receiver.await {
-                Ok((api_response, timing)) => {
+                Ok((response, timing)) => {
                     measured = timing;
-                    api_response
+                    response
                 }
-                Err(_) => ApiResponse {
-                    result: Err(ApiError::shutting_down()),
-                    used: RateLimitUsage::NOTHING,
-                },
+                Err(_) => RestResponse::Json(shutting_down()),
             },
         };
-        let mut response = to_http(api_response);
+        let mut response = match (response, sbe) {
+            (RestResponse::Json(response), None) => to_http(response),
+            (RestResponse::Json(response), Some(sbe)) => translate(sbe, response).await,
+            (RestResponse::Sbe(body, used), sbe) => {
+                sbe.unwrap_or(Sbe::CURRENT).http_result(body, used)
+            }
+        };
         // The latency trace ends when the response is written.
         measured.map(|measured| response.extensions_mut().insert(measured));
         response
@@ -210,6 +224,7 @@ impl RestRequest<'_> {
     fn charge_and_respond(
         &self,
         gateway: &Gateway,
+        sbe: Option<Sbe>,
         respond: impl FnOnce(&mut GatewayCore) -> Result<String, ApiError>,
     ) -> Response {
         let mut core = gateway.core();
@@ -220,12 +235,15 @@ impl RestRequest<'_> {
         let used =
             RateLimitUsage { weights: core.weights_used(&client, now), ..RateLimitUsage::NOTHING };
         drop(core);
-        to_http(ApiResponse { result, used })
+        match sbe {
+            Some(sbe) => sbe.to_http(ApiResponse { result, used }),
+            None => to_http(ApiResponse { result, used }),
+        }
     }
 
     /// Rejects a request whose weight is not known yet.
     fn reject_early(&self, gateway: &Gateway, error: ApiError) -> Response {
-        self.charge_and_respond(gateway, |_| Err(error))
+        self.charge_and_respond(gateway, self.sbe, |_| Err(error))
     }
 
     /// Handles paths that have no endpoint: stubs of Binance's other APIs, and retired paths.
@@ -233,11 +251,14 @@ impl RestRequest<'_> {
         if self.path == "/api/v3/userDataStream" || self.path == "/api/v1/userDataStream" {
             return self.listen_key(gateway, body);
         }
-        self.charge_and_respond(gateway, |core| {
-            other_apis::stub_response(self.method, self.path, core.now()).ok_or_else(|| {
+        let format = self.format("", &Params::default());
+        self.charge_and_respond(gateway, self.sbe.filter(|_| format.is_err()), |core| {
+            let stub = other_apis::stub_response(self.method, self.path, core.now());
+            let stub = stub.ok_or_else(|| {
                 let path: String = self.path.chars().take(PATH_SHOWN_MAX).collect();
                 ApiError::new(-1000, format!("Path {path} does not exist.")).with_status(404)
-            })
+            })?;
+            format.map(|_| stub)
         })
     }
 
@@ -248,14 +269,31 @@ impl RestRequest<'_> {
                         of the WebSocket API, or start with the setting server.listen_keys on";
             return self.reject_early(gateway, ApiError::new(-1020, text).with_status(410));
         }
-        if ![Method::POST, Method::PUT, Method::DELETE].contains(self.method) {
-            return self.reject_early(gateway, not_supported());
-        }
-        self.charge_and_respond(gateway, |core| {
+        let method = match *self.method {
+            Method::POST => "userDataStream.start",
+            Method::PUT => "userDataStream.ping",
+            Method::DELETE => "userDataStream.stop",
+            _ => return self.reject_early(gateway, not_supported()),
+        };
+        let sbe = self.sbe.map(|sbe| sbe.for_method(method, &Params::default()));
+        self.charge_and_respond(gateway, sbe, |core| {
             let params = Params::of_rest(self.query, body)?;
             listen_keys::listen_key(core, self.method, self.key(), params.get("listenKey"))
         })
     }
+}
+
+/// Translates a response to SBE; a long one on a thread that may block.
+async fn translate(sbe: Sbe, response: ApiResponse) -> Response {
+    if !Sbe::is_slow(&response) {
+        return sbe.to_http(response);
+    }
+    let translated = tokio::task::spawn_blocking(move || sbe.to_http(response)).await;
+    translated.unwrap_or_else(|_| sbe.to_http(shutting_down()))
+}
+
+fn shutting_down() -> ApiResponse {
+    ApiResponse { result: Err(ApiError::shutting_down()), used: RateLimitUsage::NOTHING }
 }
 
 /// The error for a known path with the wrong HTTP method.
@@ -266,37 +304,4 @@ fn not_supported() -> ApiError {
 /// The error for an invalid `timeUnit`.
 pub fn time_unit_error() -> ApiError {
     ApiError::new(-1194, "Invalid value for time unit; expected either MICROSECOND or MILLISECOND.")
-}
-
-/// Encodes a response, with the usage of rate limits in its headers.
-pub fn to_http(api_response: ApiResponse) -> Response {
-    let mut response = match api_response.result {
-        Ok(body) => json(StatusCode::OK, body),
-        Err(error) => error_response(
-            StatusCode::from_u16(error.status).unwrap_or(StatusCode::BAD_REQUEST),
-            &error,
-        ),
-    };
-    let headers = response.headers_mut();
-    for limit in api_response.used.iter() {
-        add_limit(headers, limit);
-    }
-    response
-}
-
-/// `X-MBX-USED-WEIGHT-1M`, `X-MBX-ORDER-COUNT-10S` and their like.
-fn add_limit(headers: &mut HeaderMap, limit: &RateLimitStatus) {
-    let prefix = match limit.kind {
-        RateLimitKind::RequestWeight => "x-mbx-used-weight-",
-        RateLimitKind::Orders => "x-mbx-order-count-",
-        RateLimitKind::RawRequests => return,
-    };
-    let name = format!("{prefix}{}", limit.header_suffix()).to_ascii_lowercase();
-    let count = HeaderValue::from(limit.count);
-    if limit.kind == RateLimitKind::RequestWeight {
-        headers.entry("x-mbx-used-weight").or_insert_with(|| count.clone());
-    }
-    if let Ok(name) = HeaderName::try_from(name) {
-        headers.insert(name, count);
-    }
 }

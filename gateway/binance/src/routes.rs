@@ -19,6 +19,7 @@ use gateway_core::wire::origin::{check_client_origin, check_operator};
 use gateway_core::wire::websocket::UpgradeRequest;
 use gateway_core::wire::websocket::codec::Codec;
 
+use super::binary::Sbe;
 use super::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
 use super::{rest, streams};
 
@@ -140,9 +141,10 @@ async fn socket_api_route(
         Ok(unit) => unit,
         Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
     };
-    if query_value(query, "responseFormat").is_some_and(|it| it.eq_ignore_ascii_case("sbe")) {
-        return *reject(ApiError::no_sbe());
-    }
+    let sbe = match Sbe::of_query(query) {
+        Ok(sbe) => sbe,
+        Err(error) => return *reject(error),
+    };
     let cancel_on_disconnect = match query_value(query, "cancelOnDisconnect").as_deref() {
         Some("true") => true,
         None | Some("false") => false,
@@ -161,7 +163,8 @@ async fn socket_api_route(
     let is_operator_allowed = check_operator(&gateway.options, &peer, &headers).is_ok();
     let opened = ConnectParams {
         peer: peer.id(),
-        unit,
+        unit: if sbe.is_some() { TimeUnit::Microsecond } else { unit },
+        sbe,
         return_rate_limits,
         connection,
         cancel_on_disconnect,

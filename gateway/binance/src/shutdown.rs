@@ -4,18 +4,17 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
 
-use crate::executions;
-
-/// Returns the notice that every WebSocket API connection gets before the exchange stops.
-fn shutdown_notice(stamp: Stamp) -> String {
-    let event = Json::of(TimeUnit::Millisecond, |json| {
-        executions::server_shutdown(json, stamp);
-    });
-    format!("{{\"event\":{event}}}")
-}
+use crate::{binary, executions};
 
 /// Notifies a connection that the exchange stops, and closes it.
-pub(crate) fn shut_down(outbox: &Outbox, stamp: Stamp) {
-    outbox.push(&[shutdown_notice(stamp).as_bytes()]);
+pub(crate) fn shut_down(outbox: &Outbox, is_sbe: bool, stamp: Stamp) {
+    let unit = if is_sbe { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
+    let event = Json::of(unit, |json| executions::server_shutdown(json, stamp));
+    match is_sbe {
+        true => {
+            outbox.push_framed(true, None, |out| binary::push_event(out, event.as_bytes(), None))
+        }
+        false => outbox.push(&[b"{\"event\":", event.as_bytes(), b"}"]),
+    }
     outbox.close(Close::ShuttingDown);
 }

@@ -30,12 +30,13 @@ use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::Binance;
+use super::binary::Sbe;
 use super::credentials::{Credentials, may_listen, session_key};
 use super::endpoint::Caller;
 use super::params::Params;
 use super::payload::payload_of_ws;
 use super::rate_limit_key::rate_limit_key;
-use super::reply::{ApiResponse, Reply, RequestId, socket_response};
+use super::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
 use super::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, of_method, sign_in,
 };
@@ -63,6 +64,8 @@ const REQUEST_ID_BYTES_MAX: usize = 4 * ID_LENGTH_MAX + 2;
 pub struct ConnectParams {
     pub peer: PeerId,
     pub unit: TimeUnit,
+    /// `None` for JSON.
+    pub sbe: Option<Sbe>,
     pub return_rate_limits: bool,
     /// Number of the connection.
     pub connection: u64,
@@ -90,6 +93,8 @@ pub async fn serve(
         is_unidentified: fairness.interceptor().is_some(),
         end: None,
         partial: None,
+        sbe: connect_params.sbe,
+        translating: Arc::default(),
         connected,
         logged_on: None,
         next_subscription: 0,
@@ -100,7 +105,7 @@ pub async fn serve(
         .apis
         .get_mut::<Binance>()
         .sessions
-        .insert(connect_params.connection, Arc::clone(&outbox));
+        .insert(connect_params.connection, (Arc::clone(&outbox), connect_params.sbe));
     let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
         read(&gateway, codec, &mut session, liveness, now)
     };
@@ -331,6 +336,10 @@ struct Session<'a> {
     end: Option<Close>,
     /// A long response in progress. Later requests are not read until it is complete.
     partial: Option<PartialResponse>,
+    /// The format for the result of the current request; `None` for JSON.
+    sbe: Option<Sbe>,
+    /// Shared with a thread while it translates a long response to SBE. Later requests wait for that.
+    translating: Arc<()>,
     connected: Stamp,
     /// The key it is logged on with, and since when.
     logged_on: Option<(Caller, Stamp)>,
@@ -343,6 +352,7 @@ impl Session<'_> {
     fn has_too_many_pending(&self, core: &GatewayCore) -> bool {
         core.pending.len() >= core.options.in_flight_max
             && self.outbox.pending_count() >= PENDING_PER_CONNECTION
+            || Arc::strong_count(&self.translating) > 1
     }
 
     /// Records whether a request was valid. A valid request after a valid one changes nothing.
@@ -360,16 +370,37 @@ impl Session<'_> {
         match partial.rows.write(&core.views.market, TIME_SLICE) {
             Some(body) => {
                 let response = ApiResponse { result: Ok(body), used: partial.used };
-                self.respond(partial.id.as_str(), &response, partial.with_limits);
+                self.respond(partial.id.as_str(), response, partial.with_limits);
             }
             None => self.partial = Some(partial),
         }
         self.partial.is_none()
     }
 
-    fn respond(&mut self, id: &str, response: &ApiResponse, with_limits: bool) {
+    fn respond(&mut self, id: &str, response: ApiResponse, with_limits: bool) {
         self.record_validity(response.result.as_ref().err().and_then(Fault::of));
-        self.outbox.push(&[socket_response(id, response, with_limits).bytes()]);
+        match self.sbe {
+            None => self.outbox.push(&[socket_response(id, &response, with_limits).bytes()]),
+            Some(sbe) => {
+                let guard = Some(Arc::clone(&self.translating));
+                self.sbe_reply(id, with_limits, sbe).send(response, None, guard);
+            }
+        }
+    }
+
+    /// The destination of a response that has to wait.
+    fn reply(&self, id: &str, with_limits: bool) -> Reply {
+        match self.sbe {
+            Some(sbe) => Reply::SbeSocket(self.sbe_reply(id, with_limits, sbe)),
+            None => {
+                let outbox = PendingResponse::of(&self.outbox);
+                Reply::Socket { outbox, id: request_id(id), with_limits }
+            }
+        }
+    }
+
+    fn sbe_reply(&self, id: &str, with_limits: bool, sbe: Sbe) -> SbeReply {
+        SbeReply { outbox: PendingResponse::of(&self.outbox), id: request_id(id), with_limits, sbe }
     }
 
     /// Rejects a request that cannot be parsed, and charges the minimum weight.
@@ -379,7 +410,7 @@ impl Session<'_> {
             None => (ClientId::unproven(self.connect_params.peer, None), false),
         };
         let error = charge(core, limit_key, 1).err().unwrap_or(error);
-        self.respond(id, &ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
+        self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
     }
 
     /// Returns the session's credentials, for a request that has none of its own.
@@ -409,6 +440,7 @@ impl Session<'_> {
             return self.reject(core, id, ApiError::mandatory("method"));
         };
         let method = method.strip_prefix("v3/").unwrap_or(method);
+        self.sbe = self.sbe.map(|sbe| sbe.for_method(method, &params));
         if method == "clock.move" {
             return self.move_clock(core, id, &params);
         }
@@ -435,15 +467,10 @@ impl Session<'_> {
                 is_socket: true,
                 received_at: received_at.into_std(),
             };
-            let reply = || Reply::Socket {
-                outbox: PendingResponse::of(&self.outbox),
-                id: request_id(id),
-                with_limits,
-            };
-            match request.run(core, reply) {
+            match request.run(core, || self.reply(id, with_limits)) {
                 Dispatch::Now(response) => {
                     self.log_off_if_key_revoked(core, &response);
-                    self.respond(id, &response, with_limits);
+                    self.respond(id, response, with_limits);
                 }
                 Dispatch::Partial(rows, used) => {
                     self.partial =
@@ -465,22 +492,18 @@ impl Session<'_> {
             Ok(used) => used,
             Err(error) => {
                 let response = ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING };
-                return self.respond(id, &response, with_limits);
+                return self.respond(id, response, with_limits);
             }
         };
         let result = self.session_method(core, method, &params, credentials);
         if let (Err(error), Some(signed)) = (&result, signed_method(method)) {
             console::record_rejection(core, signed, &params, (params.get("apiKey"), None), error);
         }
-        self.respond(id, &ApiResponse { result, used }, with_limits);
+        self.respond(id, ApiResponse { result, used }, with_limits);
     }
 
     fn move_clock(&mut self, core: &mut GatewayCore, id: &str, params: &Params<'_>) {
-        let reply = || Reply::Socket {
-            outbox: PendingResponse::of(&self.outbox),
-            id: request_id(id),
-            with_limits: false,
-        };
+        let reply = || self.reply(id, false);
         match clock::move_clock(
             core,
             self.connect_params.is_operator_allowed,
@@ -531,7 +554,8 @@ impl Session<'_> {
                 self.logged_on = Some((caller, now));
                 Ok(self.status(core))
             }
-            "console.logon" => {
+            // Its notices exist only in JSON.
+            "console.logon" if self.sbe.is_none() => {
                 let ConnectParams { connection, is_operator_allowed, peer, .. } =
                     self.connect_params;
                 let caller = console::log_on(
@@ -625,6 +649,7 @@ impl Session<'_> {
             connection: self.connect_params.connection,
             wrap: Wrapper::Subscription(id),
             unit: self.connect_params.unit,
+            is_sbe: self.sbe.is_some(),
             key: caller.key,
             is_of_logon,
             filter,

@@ -79,6 +79,7 @@ impl Venue {
             wrap: Wrapper::Stream { name: "listenKey".into(), is_combined: false },
             unit: TimeUnit::Millisecond,
             key: ApiKey::EMPTY,
+            is_sbe: false,
             is_of_logon: false,
             filter: Filter::default(),
         };

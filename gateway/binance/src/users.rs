@@ -23,7 +23,9 @@ use protocol::{
     Sequence, Stamp, TransferDirection,
 };
 use rustc_hash::FxHashMap;
+use sbe::Writer;
 
+use super::binary;
 use super::deferred::{AccountPosition, ExecutionReport, Subscription};
 use super::executions::{self, Execution, ListStatus};
 use super::ids::cancel_id;
@@ -34,6 +36,9 @@ use filter::EventAttributes;
 /// The limits on a connection's open subscriptions, and on those over its lifetime.
 pub(crate) const SUBSCRIPTIONS_MAX: usize = 1_000;
 pub(crate) const SUBSCRIPTION_ID_MAX: u32 = 65_535;
+
+/// Writes an event in SBE for the subscription with this id.
+type WriteSbe<'a> = &'a dyn Fn(&mut Writer<'_>, u32);
 
 /// How events are wrapped.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,6 +58,8 @@ pub(crate) struct Listener {
     pub connection: u64,
     pub wrap: Wrapper,
     pub unit: TimeUnit,
+    /// Only a subscription can have SBE, and then its unit is microseconds.
+    pub is_sbe: bool,
     /// The key that opened it. It ends when the key is deleted.
     pub key: ApiKey,
     /// Opened by `userDataStream.subscribe`: `session.logout` ends it.
@@ -67,6 +74,10 @@ impl Listener {
             Wrapper::Stream { is_combined: false, .. } => self.outbox.push(&[event]),
             Wrapper::Stream { name, is_combined: true } => {
                 self.outbox.push(&combined_parts(name, event));
+            }
+            Wrapper::Subscription(id) if self.is_sbe => {
+                self.outbox
+                    .push_framed(false, None, |out| binary::push_event(out, event, Some(*id)));
             }
             Wrapper::Subscription(id) => {
                 let mut digits = itoa::Buffer::new();
@@ -264,16 +275,17 @@ impl Users {
     /// Sends an event to each listener of the account whose filter accepts it. It is encoded once per time
     /// unit.
     fn send(&self, account: AccountId, about: EventAttributes<'_>, write: impl Fn(&mut Json)) {
-        self.send_or_defer(account, about, write, |_| None);
+        self.send_or_defer(account, about, write, None, |_| None);
     }
 
     /// Like `send`, but a connection that has a writer thread gets the unencoded `facts` instead, if there
-    /// are any.
+    /// are any. `write_sbe` writes the event for a subscription id directly, so that it is not translated from JSON.
     fn send_or_defer(
         &self,
         account: AccountId,
         about: EventAttributes<'_>,
         write: impl Fn(&mut Json),
+        write_sbe: Option<WriteSbe<'_>>,
         facts: impl Fn(Subscription) -> Option<Box<dyn Encode>>,
     ) {
         let Some(listeners) = self.listeners.get(&account) else { return };
@@ -282,12 +294,20 @@ impl Users {
             for listener in
                 listeners.iter().filter(|it| it.unit == unit && it.filter.accepts(&about))
             {
-                if let Wrapper::Subscription(id) = listener.wrap
-                    && listener.outbox.prefers_deferred()
-                    && let Some(event) = facts(Subscription { id, unit })
-                {
-                    listener.outbox.defer_event(event);
-                    continue;
+                if let Wrapper::Subscription(id) = listener.wrap {
+                    let outbox = &listener.outbox;
+                    if listener.is_sbe {
+                        if let Some(write) = write_sbe {
+                            let frame = |out: &mut _| binary::push_frame(out, |it| write(it, id));
+                            outbox.push_framed(false, None, frame);
+                            continue;
+                        }
+                    } else if outbox.prefers_deferred()
+                        && let Some(event) = facts(Subscription { id, unit })
+                    {
+                        outbox.defer_event(event);
+                        continue;
+                    }
                 }
                 let json = encoded.get_or_insert_with(|| {
                     let mut json = self.scratch.borrow_mut();
@@ -497,7 +517,11 @@ impl Users {
             let write = |json: &mut Json| {
                 executions::account_position(json, stamp, updated, assets.iter().map(balance))
             };
-            self.send_or_defer(account.id, about, write, |to| {
+            let write_sbe = |writer: &mut Writer<'_>, id| {
+                let balances = assets.iter().map(balance);
+                binary::orders::account_position(writer, (stamp, updated), balances, id);
+            };
+            self.send_or_defer(account.id, about, write, Some(&write_sbe), |to| {
                 let balances = assets.as_array()?.each_ref().map(balance);
                 Some(Box::new(AccountPosition { to, stamp, updated, balances }))
             });
@@ -546,7 +570,9 @@ impl<'a> Report<'a> {
         };
         let symbol = &instrument.definition.symbol;
         let write = |json: &mut Json| executions::execution(json, execution, symbol);
-        users.send_or_defer(order.account, about, write, |to| {
+        let write_sbe =
+            |writer: &mut Writer<'_>, id| binary::orders::execution(writer, execution, symbol, id);
+        users.send_or_defer(order.account, about, write, Some(&write_sbe), |to| {
             ExecutionReport::of(to, execution, *symbol)
         });
     }

@@ -8,7 +8,7 @@ use protocol::{AccountId, Event, Stamp};
 
 use super::deferred::OrderResponse;
 use super::expect::Expect;
-use super::reply::{ApiResponse, Reply};
+use super::reply::{ApiResponse, Reply, RestResponse};
 use super::responses::ResponseBuilder;
 
 /// A request whose command is in flight.
@@ -32,12 +32,7 @@ impl PendingRequest for PendingOrderRequest {
         let PendingOrderRequest { reply, expect, summary, unit, account, client, since } = *self;
         let (now, sequence) = (command.stamp, command.sequence);
         let facts = ResponseBuilder { events, accounts, market, unit, sequence };
-        let deferred = match &reply {
-            Reply::Socket { outbox, .. } if outbox.prefers_deferred() => {
-                facts.order_result(&expect)
-            }
-            _ => None,
-        };
+        let deferred = if reply.wants_order_result() { facts.order_result(&expect) } else { None };
         // A deferred result is a success, and is encoded later.
         let result = if deferred.is_some() { Ok(String::new()) } else { facts.build(&expect) };
         if let Err(error) = &result {
@@ -78,6 +73,11 @@ impl PendingRequest for PendingOrderRequest {
                 let response =
                     OrderResponse { id, unit, result, used: with_limits.then_some(used) };
                 outbox.defer_response(Box::new(response), measured);
+            }
+            (Reply::SbeSocket(reply), Some(result)) => reply.send_order(&result, &used, measured),
+            (Reply::Rest { sender, .. }, Some(result)) => {
+                // The client may have disconnected.
+                drop(sender.send((RestResponse::of_order(&result, used), measured)));
             }
             (reply, _) => reply.send_measured(ApiResponse { result, used }, measured),
         }

@@ -177,10 +177,6 @@ impl ApiError {
         ApiError::new(-1007, text)
     }
 
-    pub fn no_sbe() -> ApiError {
-        ApiError::new(-1155, "SBE is not enabled.").with_status(406)
-    }
-
     pub fn shutting_down() -> ApiError {
         ApiError::new(-1016, "This service is no longer available.").with_status(503)
     }

@@ -134,11 +134,11 @@ pub fn with_cors(mut response: Response) -> Response {
         ("access-control-allow-methods", "GET, POST, PUT, DELETE, OPTIONS"),
         (
             "access-control-allow-headers",
-            "authorization, content-type, x-mbx-apikey, x-mbx-time-unit, last-event-id",
+            "authorization, content-type, x-mbx-apikey, x-mbx-time-unit, x-mbx-sbe, last-event-id",
         ),
         (
             "access-control-expose-headers",
-            "retry-after, x-mbx-used-weight, x-mbx-used-weight-1m, x-mbx-order-count-10s, x-mbx-order-count-1d",
+            "retry-after, x-mbx-used-weight, x-mbx-used-weight-1m, x-mbx-order-count-10s, x-mbx-order-count-1d, x-mbx-sbe-deprecated",
         ),
         ("access-control-max-age", "600"),
     ];
