@@ -12,6 +12,7 @@ pub mod frame;
 mod json_rules;
 mod schema;
 pub mod spot;
+pub mod tag_value;
 pub mod template;
 #[cfg(test)]
 mod tests;

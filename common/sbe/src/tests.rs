@@ -2,7 +2,7 @@ use serde_json::{Value as Json, json};
 
 use crate::frame::{self, FrameError};
 use crate::template::{fix, spot, streams};
-use crate::{Decimal, Error, FIX, FieldError, SPOT, STREAMS, Scale, SchemaId, Writer};
+use crate::{Decimal, Error, FIX, FieldError, SPOT, STREAMS, Scale, SchemaId, Writer, tag_value};
 
 fn encoded(template: u16, json: &Json) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -156,4 +156,71 @@ fn decimals_are_shown_with_at_least_eight_places() {
     ] {
         assert_eq!(Decimal { mantissa, exponent }.to_string(), text);
     }
+}
+
+fn shown(frame: &[u8]) -> String {
+    let text = ::fix::shown(&tag_value::to_text(frame).unwrap());
+    text[text.find("35=").unwrap()..text.rfind("10=").unwrap()].to_owned()
+}
+
+#[test]
+fn frames_become_tag_value_messages_and_back() {
+    let trigger = json!({
+        "ListTriggerType": "Filled", "ListTriggerTriggerIndex": 0, "ListTriggerAction": "Release",
+    });
+    let order = |id, triggers| {
+        json!({
+            "OrdType": "Limit", "Side": "Buy", "Price": "0.0015", "OrderQty": "200", "ClOrdID": id,
+            "Symbol": "AB", "ListTriggeringInstructions": triggers,
+        })
+    };
+    let orders = [order("a", json!([])), order("b", json!([trigger]))];
+    let list = json!({"ContingencyType": "OneTriggersTheOther", "OPO": true, "Orders": orders, "ClListID": "l"});
+    let ack = json!({"ExecType": "New", "OrdStatus": "New", "Symbol": "AB", "TransactTime": 5});
+    for (template, fields, text) in [
+        (
+            100,
+            list,
+            "35=E|34=2|52=19700101-00:00:00.000077|25014=l|1385=2|25046=Y|73=2|\
+             11=a|55=AB|38=200|40=2|44=0.0015|54=1|\
+             11=b|55=AB|38=200|40=2|44=0.0015|54=1|25010=1|25011=3|25012=0|25013=1|",
+        ),
+        (
+            fix::EXECUTION_REPORT_ACK,
+            ack,
+            "35=8|34=2|52=19700101-00:00:00.000077|55=AB|60=19700101-00:00:00.000005|150=0|39=0|",
+        ),
+    ] {
+        let frame = frame::encode(template, &fields, 2, 77).unwrap();
+        assert_eq!(shown(&frame), text);
+        assert_eq!(tag_value::from_text(&tag_value::to_text(&frame).unwrap()), Ok(frame));
+    }
+}
+
+#[test]
+fn the_logon_gives_later_messages_their_header() {
+    let logon = json!({
+        "HeartBtInt": 30, "RecvWindow": 1_500, "SenderCompId": "ME", "TargetCompId": "SPOT",
+        "RawData": "abc", "Username": "key",
+    });
+    let logon = frame::encode(fix::LOGON, &logon, 1, 0).unwrap();
+    assert_eq!(
+        shown(&logon),
+        "35=A|49=ME|56=SPOT|34=1|52=19700101-00:00:00.000000|25000=1.500|95=3|96=abc|553=key|108=30|\
+         98=0|141=Y|25035=2|25050=1|25051=1|"
+    );
+    let mut reader = tag_value::FrameReader::default();
+    reader.read(&logon).unwrap();
+    let order = |exponent: i8| {
+        let order = json!({
+            "OrdType": "Market", "Side": "Buy", "ClOrdID": "a\u{1}44=1", "Symbol": "AB",
+            "QtyExponent": exponent, "OrderQty": "1500",
+        });
+        frame::encode(fix::NEW_ORDER_SINGLE, &order, 2, 0).unwrap()
+    };
+    reader.read(&order(2)).unwrap();
+    let text = |tag| reader.message().text(tag).unwrap().map(str::to_owned).unwrap_or_default();
+    assert_eq!([49, 25_000, 38, 44].map(text), ["ME", "1.500", "1500", ""]);
+    assert_eq!(problem(reader.read(&order(-9)).unwrap_err()), ("QtyExponent", FieldError::Invalid));
+    assert_eq!((reader.message().number(34), reader.message().get(11)), (Ok(Some(2)), None));
 }

@@ -20,6 +20,7 @@ pub mod record;
 pub mod recording;
 pub mod rest_request;
 pub mod ring;
+pub mod sbe_message;
 pub mod socket_request;
 pub mod stream_control;
 pub mod websocket;
