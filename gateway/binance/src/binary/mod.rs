@@ -6,6 +6,8 @@
 mod negotiation;
 pub(crate) mod orders;
 mod templates;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use negotiation::accepts_json;
 

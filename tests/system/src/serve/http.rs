@@ -14,6 +14,7 @@ pub(super) struct Reply {
     pub(super) status: u16,
     /// Header names are in lowercase.
     headers: Vec<(String, String)>,
+    /// The body. One in SBE is decoded to JSON.
     pub(super) text: String,
 }
 
@@ -29,6 +30,13 @@ impl Reply {
         assert!(content.starts_with("application/json"), "{content}: {}", self.text);
         let parsed = serde_json::from_str(&self.text);
         parsed.unwrap_or_else(|error| panic!("{error}: {}", self.text))
+    }
+
+    /// The values of the body, which must be SBE.
+    #[track_caller]
+    pub(super) fn sbe(&self) -> Value {
+        assert_eq!(self.header("content-type"), Some(sbe::spot::MEDIA_TYPE), "{}", self.text);
+        serde_json::from_str(&self.text).unwrap()
     }
 
     /// The body of a successful response.
@@ -147,9 +155,13 @@ fn read_reply(stream: &mut impl BufRead) -> io::Result<Reply> {
         (None, 101 | 204 | 304) => 0,
         (None, _) => return Err(not_http("no length")),
     };
-    stream.take(length).read_to_string(&mut reply.text)?;
-    match reply.text.len() as u64 == length {
-        true => Ok(reply),
-        false => Err(not_http("a body that ends early")),
+    let mut body = Vec::new();
+    if stream.take(length).read_to_end(&mut body)? as u64 != length {
+        return Err(not_http("a body that ends early"));
     }
+    reply.text = match reply.header("content-type") {
+        Some(sbe::spot::MEDIA_TYPE) => sbe::SPOT.decode(&body).unwrap().to_json().to_string(),
+        _ => String::from_utf8(body).map_err(|_| not_http("a body that is not UTF-8"))?,
+    };
+    Ok(reply)
 }

@@ -49,6 +49,7 @@ mod released;
 mod report;
 mod requests;
 mod responses;
+mod sbe_responses;
 mod sessions;
 mod shutdown;
 mod socket;

@@ -139,7 +139,7 @@ fn unknown_paths_and_verbs(fixture: &mut Fixture) {
     }
     let mut http = Http::new(&fixture.server.http);
     let sbe = [("Accept", "application/sbe"), ("X-MBX-SBE", "3:1")];
-    assert_eq!(http.request("GET", "/api/v3/time", &sbe, "").status, 406);
+    assert_eq!(http.request("GET", "/api/v3/time", &sbe, "").sbe()["code"], -1153);
     let both = [("Accept", "application/sbe, application/json")];
     http.request("GET", "/api/v3/time", &both, "").ok();
     let unit = [("X-MBX-TIME-UNIT", "FORTNIGHT")];

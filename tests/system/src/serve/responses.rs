@@ -158,11 +158,11 @@ fn a_new_order_that_was_not_attempted_counts() {
 }
 
 #[test]
-fn a_connection_of_the_api_is_json_and_repeats_pings() {
+fn a_connection_of_the_api_checks_its_format_and_repeats_pings() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::quiet(folder.path(), "").start();
     let rejected = Socket::try_open(&server.ws, "/ws-api/v3?responseFormat=sbe").err().unwrap();
-    assert!(rejected.starts_with("406 ") && rejected.contains("-1155"), "{rejected}");
+    assert!(rejected.starts_with("400 ") && rejected.contains("sbeSchemaId"), "{rejected}");
     let pong = |path: &str, payload: &'static [u8]| {
         let mut socket = Socket::open(&server.ws, path);
         socket.try_send(Message::Pong(payload.into())).unwrap();

@@ -25,6 +25,8 @@ pub(super) struct Socket {
     /// Messages that were read while waiting for a response.
     buffered: VecDeque<Value>,
     next_id: u64,
+    /// A connection to the WebSocket API with SBE. Its messages are decoded to JSON.
+    is_sbe: bool,
 }
 
 impl Socket {
@@ -46,7 +48,10 @@ impl Socket {
             _ => BlockingStream::plain(stream),
         };
         match client::client(format!("{base}{path}"), stream) {
-            Ok((inner, _)) => Ok(Socket { inner, buffered: VecDeque::new(), next_id: 1 }),
+            Ok((inner, _)) => {
+                let is_sbe = path.contains("responseFormat=sbe");
+                Ok(Socket { inner, buffered: VecDeque::new(), next_id: 1, is_sbe })
+            }
             Err(tungstenite::HandshakeError::Failure(tungstenite::Error::Http(response))) => {
                 let body = response.body().as_deref().unwrap_or_default();
                 Err(format!("{} {}", response.status().as_u16(), String::from_utf8_lossy(body)))
@@ -107,7 +112,15 @@ impl Socket {
             let left = left.max(Duration::from_millis(1));
             self.inner.get_ref().socket().set_read_timeout(Some(left)).unwrap();
             match self.inner.read() {
+                Ok(Message::Binary(bytes)) if self.is_sbe => {
+                    let mut json = sbe::spot::socket_json(&sbe::SPOT.decode(&bytes).unwrap());
+                    if let Some(id) = json["id"].as_str().and_then(|it| it.parse::<u64>().ok()) {
+                        json["id"] = id.into();
+                    }
+                    return ReadResult::Message(json);
+                }
                 Ok(Message::Text(text)) => {
+                    assert!(!self.is_sbe, "a text frame among SBE: {text}");
                     let parsed = serde_json::from_str(&text);
                     return ReadResult::Message(parsed.unwrap_or_else(|it| panic!("{it}: {text}")));
                 }

@@ -1,0 +1,263 @@
+use accounts::{Balance, Order};
+use axum::http::{HeaderMap, HeaderValue};
+use gateway_core::facts::{BalanceFacts, FillFacts, OrderFacts};
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::testing::wire::frames_of;
+use protocol::command::OrderTerms;
+use protocol::event::{MatchPrevented, OrderFilled};
+use protocol::random::Random;
+use protocol::*;
+use serde_json::json;
+
+use super::*;
+use crate::executions::{self, Execution, OrderResult, ResponseKind};
+use crate::request::{endpoints, session_methods};
+use crate::testing::{ALICE, INSTRUMENT, request, text};
+
+const CASES: usize = 500;
+const EXECUTION_TYPES: [&str; 7] =
+    ["NEW", "CANCELED", "REPLACED", "REJECTED", "TRADE", "EXPIRED", "TRADE_PREVENTION"];
+
+/// Zero, or a number of any size up to 63 bits.
+fn units(random: &mut Random) -> u64 {
+    if random.chance(1, 4) { 0 } else { random.number() >> random.between(1, 60) }
+}
+
+/// Sometimes too large for a mantissa.
+fn amount(random: &mut Random) -> Amount {
+    Amount(i128::from(units(random)) * random.pick(&[1, 1, 1, 1_000_000]))
+}
+
+fn stamp(random: &mut Random) -> Stamp {
+    Stamp(random.between(1 << 60, 1 << 61))
+}
+
+fn order(random: &mut Random) -> Order {
+    let request = request(random.pick(Side::ALL), random.pick(OrderKind::ALL), 1, "mine");
+    Order {
+        time_in_force: random.pick(TimeInForce::ALL),
+        stp_mode: random.pick(StpMode::ALL),
+        status: random.pick(OrderStatus::ALL),
+        price: Price(units(random)),
+        stop_price: Price(units(random)),
+        quantity: Quantity(units(random)),
+        quote_quantity: Quantity(units(random)),
+        executed: Quantity(units(random)),
+        executed_quote: amount(random),
+        prevented: Quantity(units(random)),
+        strategy_id: units(random) as i64,
+        strategy_type: units(random) as u32,
+        updated: stamp(random),
+        working: random.chance(1, 2).then(|| stamp(random)),
+        close_reason: random.chance(1, 2).then(|| random.pick(CloseReason::ALL)),
+        terms: OrderTerms {
+            iceberg: Quantity(units(random)),
+            trailing_delta: random.below(3) as u32,
+            peg: random.pick(PegPrice::ALL),
+            peg_level: random.below(3) as u8,
+        },
+        pegged_price: Price(units(random)),
+        trailing: random.chance(1, 2).then(|| stamp(random)),
+        list: OrderListId(random.below(3)),
+        refusal: random.chance(1, 2).then_some(RejectReason::WouldMatchImmediately),
+        ..Order::of(OrderId(random.below(9)), &request, stamp(random))
+    }
+}
+
+fn fill(random: &mut Random) -> FillFacts {
+    let fill = OrderFilled {
+        order: OrderId(1),
+        account: ALICE,
+        instrument: INSTRUMENT,
+        execution: ExecutionId(1),
+        trade: TradeId(units(random)),
+        side: Side::Buy,
+        is_maker: random.chance(1, 2),
+        status: OrderStatus::Filled,
+        price: Price(units(random)),
+        quantity: Quantity(units(random)),
+        cumulative_quantity: Quantity::ZERO,
+        cumulative_quote: Amount::ZERO,
+        commission: amount(random),
+        commission_asset: AssetId(1),
+    };
+    FillFacts { fill, commission_asset: text("BNB") }
+}
+
+fn prevention(random: &mut Random) -> MatchPrevented {
+    MatchPrevented {
+        instrument: INSTRUMENT,
+        prevented_match: PreventedMatchId(units(random)),
+        mode: random.pick(StpMode::ALL),
+        price: Price(units(random)),
+        maker_order: OrderId(random.below(9)),
+        taker_order: OrderId(random.below(9)),
+        maker_account: ALICE,
+        taker_account: ALICE,
+        trade_group: random.below(3) as u32,
+        maker_execution: ExecutionId(1),
+        taker_execution: ExecutionId(2),
+        maker_prevented: Quantity(units(random)),
+        taker_prevented: Quantity(units(random)),
+        maker_prevented_total: Quantity::ZERO,
+        taker_prevented_total: Quantity::ZERO,
+    }
+}
+
+fn json_of(write: impl FnOnce(&mut Json)) -> Value {
+    serde_json::from_str(&Json::of(TimeUnit::Microsecond, write)).unwrap()
+}
+
+#[track_caller]
+fn check_direct(translated: &[u8], write: impl FnOnce(&mut Writer<'_>)) {
+    let mut direct = Vec::new();
+    write(&mut Writer(&mut direct));
+    let values = |bytes| SPOT.decode(bytes).unwrap().to_json();
+    assert_eq!(values(&direct), values(translated));
+    assert_eq!(direct, translated);
+}
+
+#[test]
+fn a_direct_order_response_equals_its_translated_json() {
+    let random = &mut Random::new(test_support::seed());
+    for _ in 0..CASES {
+        let (symbol, order, id) = (text("LTCBTC"), order(random), text("cancel"));
+        let kind = random.pick(&[ResponseKind::Ack, ResponseKind::Result, ResponseKind::Full]);
+        let fills: Vec<_> = (0..random.below(3)).map(|_| fill(random)).collect();
+        let placed = json_of(|json| executions::new_order(json, &symbol, &order, kind, &fills));
+        let canceled = json_of(|json| executions::canceled(json, &symbol, &order, &id));
+        let facts = || OrderFacts { symbol, order: order.clone() };
+        for (template, json, result) in [
+            (spot::NEW_ORDER_ACK, placed, OrderResult::Placed(facts(), kind, fills)),
+            (spot::CANCEL_ORDER, canceled, OrderResult::Canceled(facts(), id)),
+        ] {
+            let mut translated = Vec::new();
+            sbe::spot::encode_result(template, &json, &mut translated).unwrap();
+            check_direct(&translated, |writer| orders::result(writer, &result));
+        }
+    }
+}
+
+#[test]
+fn a_direct_execution_report_equals_its_translated_json() {
+    let random = &mut Random::new(test_support::seed());
+    for _ in 0..CASES {
+        let (symbol, order) = (text("LTCBTC"), order(random));
+        let (fill, prevention) = (fill(random), prevention(random));
+        let report = Execution {
+            order: &order,
+            execution: ExecutionId(units(random)),
+            kind: random.pick(&EXECUTION_TYPES),
+            client_order_id: &text("new"),
+            original_client_order_id: &text(random.pick(&["", "old"])),
+            fill: random.chance(1, 2).then_some(&fill),
+            prevention: random.chance(1, 2).then_some(&prevention),
+            stamp: stamp(random),
+        };
+        let mut json = json_of(|json| executions::execution(json, &report, &symbol));
+        // JSON has the total only with a prevented match; SBE always has it.
+        json["A"] = order.prevented.to_string().into();
+        if order.strategy_type > i32::MAX as u32 {
+            json["J"] = Value::Null;
+        }
+        let mut translated = Vec::new();
+        sbe::spot::encode_event(json, Some(7), &mut translated).unwrap();
+        check_direct(&translated, |writer| orders::execution(writer, &report, &symbol, 7));
+    }
+}
+
+#[test]
+fn a_direct_account_position_equals_its_translated_json() {
+    let random = &mut Random::new(test_support::seed());
+    for _ in 0..CASES {
+        let (now, updated) = (stamp(random), stamp(random));
+        let balance = |random: &mut Random| BalanceFacts {
+            asset: text("BTC"),
+            balance: Balance { free: amount(random), locked: amount(random) },
+        };
+        let balances: Vec<_> = (0..random.below(4)).map(|_| balance(random)).collect();
+        let balances = || balances.iter().copied();
+        let json = json_of(|json| executions::account_position(json, now, updated, balances()));
+        let mut translated = Vec::new();
+        sbe::spot::encode_event(json, Some(7), &mut translated).unwrap();
+        check_direct(&translated, |it| orders::account_position(it, (now, updated), balances(), 7));
+    }
+}
+
+#[test]
+fn only_our_own_methods_lack_a_template() {
+    let methods = endpoints().map(|it| it.method).chain(session_methods());
+    let lacks = |it: &&str| !Sbe::CURRENT.for_method(it, &Params::default()).has_template();
+    let mut lacking: Vec<_> = methods.filter(|it| !it.is_empty()).filter(lacks).collect();
+    lacking.sort_unstable();
+    assert_eq!(
+        lacking.join(" "),
+        "auction clock.move clock.status console.logon depth.orders myLatency order.life"
+    );
+}
+
+#[test]
+fn headers_choose_the_format() {
+    let (both, only) = ("application/sbe, application/json", "application/sbe");
+    for (accept, schema, expected) in [
+        (only, "3:5", Ok(Some(false))),
+        (only, "3:6", Ok(Some(false))),
+        ("text/html, Application/SBE;q=0.5", "3:2", Ok(Some(true))),
+        (both, "3:5", Ok(Some(false))),
+        (both, "3:1", Ok(None)),
+        (both, "", Ok(None)),
+        ("*/*", "3:5", Ok(None)),
+        ("application/sbe;q=0", "3:5", Ok(None)),
+        (only, "3:7", Err(-1153)),
+        (only, "2:5", Err(-1153)),
+        (only, "3:", Err(-1152)),
+        (only, "", Err(-1152)),
+    ] {
+        let mut headers = HeaderMap::new();
+        headers.insert("accept", HeaderValue::from_static(accept));
+        headers.insert("x-mbx-sbe", HeaderValue::from_static(schema));
+        let format = Sbe::of_headers(&headers).map(|it| it.map(|sbe| sbe.is_deprecated));
+        assert_eq!(format.map_err(|it| it.code), expected, "{accept}, {schema}");
+    }
+}
+
+#[test]
+fn a_query_chooses_the_format() {
+    for (query, expected) in [
+        ("responseFormat=json&sbeSchemaId=9", Ok(None)),
+        ("responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=4", Ok(Some(true))),
+        ("responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=5&responseFormat=json", Err(-1101)),
+        ("responseFormat=sbe&sbeSchemaId=3", Err(-1102)),
+        ("responseFormat=sbe&sbeSchemaId=1&sbeSchemaVersion=0", Err(-1153)),
+    ] {
+        let format = Sbe::of_query(query).map(|it| it.map(|sbe| sbe.is_deprecated));
+        assert_eq!(format.map_err(|it| it.code), expected, "{query}");
+    }
+}
+
+#[test]
+fn a_rate_limit_error_has_its_times_in_microseconds_and_any_id() {
+    let error =
+        ApiError::new(-1003, "Wait.").with_data(r#"{"serverTime":1,"retryAfter":2}"#.into());
+    let response = ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING };
+    let error = json!({"code": -1003, "msg": "Wait.", "serverTime": 1000, "retryAfter": 2000});
+    for (id, expected) in
+        [("null", json!(null)), ("-7", json!("-7")), (r#""a\"\u00e9""#, json!("a\"é"))]
+    {
+        let message = SPOT.decode(&Sbe::CURRENT.socket_response(id, &response, true)).unwrap();
+        let expected = json!({"id": expected, "status": 429, "error": error});
+        assert_eq!(sbe::spot::socket_json(&message), expected);
+    }
+}
+
+#[test]
+fn a_frame_has_the_shortest_header_for_its_length() {
+    for length in [0, 125, 126, 65_535, 65_536] {
+        let (payload, mut frames, mut expected) = (vec![7; length], Vec::new(), Vec::new());
+        for _ in 0..2 {
+            push_frame(&mut frames, |writer| writer.0.extend(&payload));
+            push_binary(&mut expected, &[&payload]);
+        }
+        assert!(frames == expected && frames_of(&frames).len() == 2, "{length}");
+    }
+}
