@@ -34,14 +34,17 @@ fn stamp(random: &mut Random) -> Stamp {
 
 fn order(random: &mut Random) -> Order {
     let request = request(random.pick(Side::ALL), random.pick(OrderKind::ALL), 1, "mine");
+    let status = random.pick(OrderStatus::ALL);
+    // A pending order of a list is never by quote quantity.
+    let quote_quantity = if status == OrderStatus::PendingNew { 0 } else { units(random) };
     Order {
         time_in_force: random.pick(TimeInForce::ALL),
         stp_mode: random.pick(StpMode::ALL),
-        status: random.pick(OrderStatus::ALL),
+        status,
         price: Price(units(random)),
         stop_price: Price(units(random)),
         quantity: Quantity(units(random)),
-        quote_quantity: Quantity(units(random)),
+        quote_quantity: Quantity(quote_quantity),
         executed: Quantity(units(random)),
         executed_quote: amount(random),
         prevented: Quantity(units(random)),
