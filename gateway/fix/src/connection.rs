@@ -139,7 +139,8 @@ impl<'a> Task<'a> {
         let Err(reason) = self.run().await;
         self.take_back_writing();
         if let Some((mut session, counts)) = self.session.take() {
-            session.closed(&mut self.gateway.core(), reason);
+            let mut core = self.gateway.core();
+            session.closed(&mut core, reason);
             counts.closed.increment();
         }
         self.client.outbox.close(reason.unwrap_or(Close::LoggedOut));

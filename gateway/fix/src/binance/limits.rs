@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use protocol::{SECOND_NS, Stamp};
+use fix::{Fields, tag};
+use gateway_core::state::limits::RateLimitStatus;
+use protocol::{RateLimitInterval, SECOND_NS, Stamp};
 use tokio::time::Instant;
 
 use crate::Role;
@@ -63,5 +65,31 @@ impl Usage {
         }
         self.count = self.count.saturating_add(1);
         self.count <= limit.count
+    }
+}
+
+/// Writes the entries of a LimitResponse: the connection's messages, and the account's unfilled orders.
+pub(super) fn write_indicators(
+    fields: &mut Fields<'_>,
+    (limit, used): (Limit, Usage),
+    orders: &[RateLimitStatus],
+) {
+    fields.number(tag::NO_LIMIT_INDICATORS, 1 + orders.len());
+    let mut indicator = |kind: u8, count: u32, max: u32, interval: u64, resolution: u8| {
+        fields
+            .char(tag::LIMIT_TYPE, kind)
+            .number(tag::LIMIT_COUNT, count)
+            .number(tag::LIMIT_MAX, max)
+            .number(tag::LIMIT_RESET_INTERVAL, interval)
+            .char(tag::LIMIT_RESET_INTERVAL_RESOLUTION, resolution);
+    };
+    indicator(b'2', used.count, limit.count, limit.seconds, b's');
+    for status in orders {
+        let resolution = match status.interval {
+            RateLimitInterval::Second => b's',
+            RateLimitInterval::Minute => b'm',
+            RateLimitInterval::Day => b'd',
+        };
+        indicator(b'1', status.count, status.limit, status.interval_count.into(), resolution);
     }
 }

@@ -1,10 +1,16 @@
 //! Binance FIX, as `fix-api.md` documents it. Nothing of a session outlives its connection.
 
+mod field_values;
 mod heartbeats;
 pub(crate) mod layout;
 mod limits;
 mod logon;
+mod new_order;
+mod order_list;
 pub(crate) mod reject;
+mod reports;
+mod requests;
+mod responses;
 mod sender;
 mod session;
 mod sessions;

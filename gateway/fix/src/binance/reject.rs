@@ -93,7 +93,7 @@ impl From<fix::Reject> for Reject {
             R::TagNotDefinedForMessageType | R::UndefinedTag => (-1170, reason),
             R::TagWithoutValue => (GARBLED, R::IncorrectDataFormat),
             R::ValueIsIncorrect => (-1130, reason),
-            R::IncorrectDataFormat => (-1100, reason),
+            R::IncorrectDataFormat => (-1102, reason),
             R::SignatureProblem => (-1022, reason),
             R::CompIdProblem => (-1178, R::ValueIsIncorrect),
             R::SendingTimeAccuracyProblem => (-1021, reason),
@@ -103,6 +103,11 @@ impl From<fix::Reject> for Reject {
             R::RepeatingGroupFieldsOutOfOrder => (-1173, reason),
             R::IncorrectNumInGroupCount => (-1188, reason),
             R::Other => (-1000, reason),
+        };
+        let text = match code {
+            -1169 => "Invalid tag number.".into(),
+            GARBLED => "Tag specified without a value.".into(),
+            _ => text,
         };
         Reject { tag, reason, code, text }
     }

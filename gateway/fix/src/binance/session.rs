@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
+use gateway_binance::request::of_method;
+use gateway_binance::session_request::{SessionRequest, Timing};
+use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::disconnect::DisconnectProtection;
@@ -16,9 +19,11 @@ use tokio::time::Instant;
 use super::COMP_ID;
 use super::heartbeats::Heartbeats;
 use super::layout::{self, Layout, is_id};
-use super::limits::{Limits, Usage};
-use super::logon::Logon;
+use super::limits::{Limits, Usage, write_indicators};
+use super::logon::{self, Logon};
 use super::reject::Reject;
+use super::requests::RequestKind;
+use super::responses::{PendingRequest, Response, needs_reject};
 use super::sender::Sender;
 use super::sessions::{Entry, Sessions};
 use crate::Role;
@@ -30,6 +35,7 @@ const COMP_ID_LENGTH_MAX: usize = 8;
 const HEARTBEAT: Layout = Layout { required: &[], optional: &[tag::TEST_REQ_ID] };
 const TEST_REQUEST: Layout = Layout { required: &[tag::TEST_REQ_ID], optional: &[] };
 const LOGOUT: Layout = Layout { required: &[], optional: &[tag::TEXT] };
+const LIMIT_QUERY: Layout = Layout { required: &[tag::REQ_ID], optional: &[] };
 
 /// The session of one connection.
 #[derive(Debug)]
@@ -55,6 +61,8 @@ struct Active {
     messages: Usage,
     /// Whether the limits on connection attempts apply.
     counts_attempts: bool,
+    /// The client has sent a Logout, which is acknowledged after the responses to its earlier requests.
+    is_logging_out: bool,
 }
 
 impl BinanceSession {
@@ -95,6 +103,7 @@ impl BinanceSession {
             role,
             comp_id: comp_id.clone(),
             caller: logon.caller,
+            wants_only_acks: logon.wants_only_acks,
             sender: sender.clone(),
         };
         sessions.add(entry, logon.is_limited, now)?;
@@ -115,6 +124,7 @@ impl BinanceSession {
             heartbeats,
             messages,
             counts_attempts,
+            is_logging_out: false,
         })
     }
 
@@ -186,9 +196,10 @@ impl Session for BinanceSession {
             self.sender.log_out(&reject.text);
             return None;
         }
-        let reject = active.route(core, message, received_at).err()?;
-        reject.send(&self.sender, Some(message));
-        Some(Fault::Invalid)
+        active.route(core, message, received_at).unwrap_or_else(|reject| {
+            reject.send(&self.sender, Some(message));
+            Some(Fault::Invalid)
+        })
     }
 
     /// The lost message cannot be resent, so the session ends.
@@ -202,18 +213,33 @@ impl Session for BinanceSession {
     }
 
     fn next_timeout(&self) -> Option<Instant> {
-        self.active.as_ref().map(|it| it.heartbeats.next_timeout())
+        let active = self.active.as_ref()?;
+        Some(if active.may_log_out() {
+            active.heartbeats.last_received
+        } else {
+            active.heartbeats.next_timeout()
+        })
     }
 
     fn handle_timer(&mut self, _: &mut GatewayCore, now: Instant) {
-        self.active.iter_mut().for_each(|it| it.heartbeats.handle_timer(&self.sender, now));
+        match &mut self.active {
+            Some(active) if active.may_log_out() => self.sender.log_out("Logout acknowledgment."),
+            Some(active) => active.heartbeats.handle_timer(&self.sender, now),
+            None => {}
+        }
+    }
+
+    fn is_reading(&self) -> bool {
+        self.active.as_ref().is_none_or(|it| !it.is_logging_out)
     }
 
     fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
-        let Some(Active { logon, heartbeats, counts_attempts, .. }) = self.active.take() else {
+        let Some(Active { logon, heartbeats, counts_attempts, is_logging_out, .. }) =
+            self.active.take()
+        else {
             return;
         };
-        let is_dropped = reason.is_none() && !self.client.outbox.is_closed();
+        let is_dropped = reason.is_none() && !is_logging_out && !self.client.outbox.is_closed();
         reason.iter().for_each(|reason| self.sender.log_out(reason.frame().1));
         let blocked_until = (is_dropped && counts_attempts)
             .then(|| heartbeats.last_received + 2 * heartbeats.interval);
@@ -253,9 +279,20 @@ impl Active {
         core: &mut GatewayCore,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Result<(), Reject> {
+    ) -> Result<Option<Fault>, Reject> {
+        // A response to a Reject could start an endless exchange of them.
+        if message.msg_type() == msg_type::REJECT {
+            return Ok(None);
+        }
         let body = layout::body(message)?;
-        self.check_header(message)?;
+        let window = self.check_header(message)?;
+        if let Some(kind) = RequestKind::of(message.msg_type()) {
+            self.require(Role::OrderEntry)?;
+            return self.send_command(core, kind, (message, body), window, received_at);
+        }
+        if let Some(window) = window {
+            window.deadline(core, core.now(), || Clocks::ExchangeOrMachine)?;
+        }
         match message.msg_type() {
             msg_type::HEARTBEAT => {
                 HEARTBEAT.check(body)?;
@@ -269,10 +306,12 @@ impl Active {
             }
             msg_type::LOGOUT => {
                 LOGOUT.check(body)?;
-                self.sender.log_out("Logout acknowledgment.");
+                self.is_logging_out = true;
             }
-            // A response to it could start an endless exchange of Rejects.
-            msg_type::REJECT => {}
+            msg_type::LIMIT_QUERY => {
+                LIMIT_QUERY.check(body)?;
+                self.send_limits(core, message.required(tag::REQ_ID)?);
+            }
             msg_type::LOGON => {
                 return Err(Reject::new(-1176, "Logon<A> should only be sent once."));
             }
@@ -280,15 +319,67 @@ impl Active {
                 self.require(Role::MarketData)?;
                 return Err(unsupported());
             }
-            _ => {
-                let _ = (core, received_at);
-                return Err(unsupported());
-            }
+            _ => return Err(unsupported()),
         }
-        Ok(())
+        Ok(None)
     }
 
-    fn check_header(&self, message: &Message<'_>) -> Result<(), Reject> {
+    /// Runs an order entry message through its endpoint.
+    fn send_command(
+        &self,
+        core: &mut GatewayCore,
+        kind: RequestKind,
+        (message, body): (&Message<'_>, &[Field<'_>]),
+        window: Option<Window>,
+        received_at: Instant,
+    ) -> Result<Option<Fault>, Reject> {
+        let (method, params) = kind.translate(body)?;
+        let (caller, peer) = (self.logon.caller, self.client.peer);
+        let request = SessionRequest {
+            endpoint: of_method(method).ok_or_else(unsupported)?,
+            params: &params,
+            caller,
+            peer,
+            // The message limit takes the place of request weight.
+            has_weight: false,
+            timing: window.map_or_else(|| Timing::Deadline(core.own_deadline()), Timing::Window),
+            received_at: received_at.into_std(),
+        };
+        let sent = match message.get(tag::SOR) {
+            Some(b"Y") => Err(ApiError::new(-1020, "This operation is not supported.")),
+            _ => {
+                request.send(core, PendingRequest::new(kind, message, caller.account, &self.sender))
+            }
+        };
+        match sent {
+            Ok(id) if self.logon.wants_only_acks => {
+                let origin = core.link.origin();
+                core.apis.get_mut::<Sessions>().await_acks(origin, id, peer.connection);
+            }
+            Ok(_) => {}
+            Err(error) => {
+                Response { request: message, sender: &self.sender, now: core.now() }
+                    .reject(kind, &error);
+                return Ok(needs_reject(&error).then_some(Fault::Invalid));
+            }
+        }
+        Ok(None)
+    }
+
+    fn send_limits(&self, core: &mut GatewayCore, id: &str) {
+        let orders = core.views.order_counts(self.logon.caller.account, core.now());
+        let messages = (Limits::of(self.client.role).messages, self.messages);
+        self.sender.send(msg_type::LIMIT_RESPONSE, |fields| {
+            write_indicators(fields.text(tag::REQ_ID, id), messages, &orders);
+        });
+    }
+
+    fn may_log_out(&self) -> bool {
+        self.is_logging_out && self.client.outbox.pending_count() == 0
+    }
+
+    /// Returns the message's time window, if it has a RecvWindow.
+    fn check_header(&self, message: &Message<'_>) -> Result<Option<Window>, Reject> {
         if message.get(tag::SENDER_COMP_ID) != Some(self.comp_id.as_bytes()) {
             let text = "SenderCompId(49) contains an incorrect value. \
                         The SenderCompID value should not change throughout the lifetime of a session.";
@@ -297,7 +388,8 @@ impl Active {
         if message.get(tag::TARGET_COMP_ID) != Some(COMP_ID.as_bytes()) {
             return Err(Reject::value(tag::TARGET_COMP_ID, COMP_ID));
         }
-        Ok(())
+        let window = logon::window(message)?;
+        Ok(message.get(tag::RECV_WINDOW).map(|_| window))
     }
 
     /// Errors: this session is on another port.

@@ -2,16 +2,19 @@
 
 use fix::{msg_type, tag};
 use gateway_binance::endpoint::Caller;
+use gateway_binance::reports::{Report, Reporter};
+use gateway_binance::session_request::CommandId;
 use gateway_core::state::{ClientApi, Host, Views};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
-use protocol::{AccountId, ApiKey, Event, Stamp};
+use protocol::{AccountId, ApiKey, Event, OrderStatus, Origin, Stamp};
 use rustc_hash::FxHashMap;
 use tokio::time::Instant;
 
 use super::limits::{Limits, Usage};
 use super::logon::may_use;
 use super::reject::Reject;
+use super::reports::{ListReport, execution_report};
 use super::sender::Sender;
 use crate::Role;
 
@@ -22,6 +25,7 @@ pub(super) struct Entry {
     pub(super) role: Role,
     pub(super) comp_id: String,
     pub(super) caller: Caller,
+    pub(super) wants_only_acks: bool,
     pub(super) sender: Sender,
 }
 
@@ -36,6 +40,19 @@ pub struct Sessions {
     /// The SenderCompIDs of sessions that ended without a Logout, and until when each is unusable. The limit on
     /// logons bounds their number.
     blocked: Vec<(AccountId, String, Instant)>,
+    reporter: Reporter,
+    /// The commands of sessions that want only acknowledgments, by their request number. The core reuses these
+    /// numbers, so `server.pending_max` bounds the entries.
+    awaited: FxHashMap<u32, AwaitedCommand>,
+    /// The connection that wants the acknowledgments of the current command.
+    acknowledged: Option<u64>,
+}
+
+#[derive(Debug)]
+struct AwaitedCommand {
+    origin: Origin,
+    session: u32,
+    connection: u64,
 }
 
 impl Sessions {
@@ -47,8 +64,8 @@ impl Sessions {
         (bytes[6], bytes[8]) = (bytes[6] & 0x0f | 0x40, bytes[8] & 0x3f | 0x80);
         let mut uuid = format!("{:032x}", u128::from_be_bytes(bytes));
         [20, 16, 12, 8].into_iter().for_each(|at| uuid.insert(at, '-'));
-        let (by_account, logons, blocked) = Default::default();
-        Ok(Sessions { uuid, by_account, logons, blocked })
+        let (by_account, logons, blocked, reporter, awaited) = Default::default();
+        Ok(Sessions { uuid, by_account, logons, blocked, reporter, awaited, acknowledged: None })
     }
 
     /// Counts a Logon with a valid signature.
@@ -110,6 +127,46 @@ impl Sessions {
         }
     }
 
+    /// Has the acknowledgments of a command sent to a session that wants no other reports.
+    pub(super) fn await_acks(
+        &mut self,
+        origin: Origin,
+        (session, request): CommandId,
+        connection: u64,
+    ) {
+        self.awaited.insert(request, AwaitedCommand { origin, session, connection });
+    }
+
+    /// Sends a report to its account's sessions. `acknowledged` gets it even if it wants only acknowledgments.
+    fn publish(&self, report: Report<'_>, acknowledged: Option<u64>, stamp: Stamp, views: &Views) {
+        let (account, instrument) = match report {
+            Report::Execution(it) => (it.order.account, it.order.instrument),
+            Report::List(list, _) => (list.account, list.instrument),
+        };
+        let Some(entries) = self.by_account.get(&account) else { return };
+        let Some(symbol) = views.market.instrument(instrument).map(|it| it.symbol()) else {
+            return;
+        };
+        let wants = |it: &&Entry| {
+            it.role != Role::MarketData
+                && (!it.wants_only_acks || acknowledged == Some(it.connection))
+        };
+        for Entry { sender, .. } in entries.iter().filter(wants) {
+            match report {
+                Report::Execution(execution) => {
+                    sender.send_event(msg_type::EXECUTION_REPORT, |fields| {
+                        execution_report(fields, execution, symbol);
+                    })
+                }
+                Report::List(list, status) => {
+                    let report =
+                        ListReport { list, status, stamp, symbol, accounts: &views.accounts };
+                    sender.send_event(msg_type::LIST_STATUS, |fields| report.write(fields));
+                }
+            }
+        }
+    }
+
     fn all(&self) -> impl Iterator<Item = &Entry> {
         self.by_account.values().flatten()
     }
@@ -125,16 +182,45 @@ impl Sessions {
     }
 }
 
+/// Whether an event is the direct result of a request, and not of matching.
+fn is_acknowledgment(event: &Event) -> bool {
+    match event {
+        Event::OrderClosed(it) => it.status == OrderStatus::Canceled,
+        Event::OrderAccepted(_)
+        | Event::OrderAcceptedWithTerms(_)
+        | Event::OrderAmended(_)
+        | Event::OrderListDone(_) => true,
+        _ => false,
+    }
+}
+
 impl ClientApi for Sessions {
-    fn apply(&mut self, event: &Event, _: &CommandBegan, views: &Views) {
+    fn began(&mut self, command: &CommandBegan, _: &Views) {
+        let sender = |it: Origin| (it.node, it.slot, it.incarnation);
+        let awaited = self.awaited.get(&command.request);
+        let awaited = awaited.filter(|it| {
+            (it.session, sender(it.origin)) == (command.session, sender(command.origin))
+        });
+        self.acknowledged = awaited.map(|it| it.connection);
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
         if self.by_account.is_empty() {
             return;
         }
         match event {
             Event::KeyRemoved(it) => self.key_changed(&it.key, views),
             Event::KeyAdded(it) => self.key_changed(&it.key, views),
+            Event::CommandAnswered(_) => self.acknowledged = None,
+            // Only the session that sent a rejected order is told, with the error.
+            Event::ReplacementRejected(_) => return,
             _ => {}
         }
+        let (mut reporter, stamp) = (self.reporter, command.stamp);
+        let acknowledged = self.acknowledged.filter(|_| is_acknowledgment(event));
+        let publish = &mut |report: Report<'_>| self.publish(report, acknowledged, stamp, views);
+        reporter.apply(event, (command.sequence, stamp), &views.accounts, &views.market, publish);
+        self.reporter = reporter;
     }
 
     fn end_user_streams(&mut self, _: Stamp) {

@@ -1,0 +1,280 @@
+//! The bodies of ExecutionReport (8) and ListStatus (N).
+
+use accounts::{Accounts, Leg, Order, OrderList};
+use fix::time::Precision::Microseconds;
+use fix::{Fields, tag};
+use gateway_binance::reports::{Execution, ListStatus, expiry_reason};
+use gateway_core::facts::FillFacts;
+use protocol::event::MatchPrevented;
+use protocol::{OrderKind, OrderStatus, Quantity, Side, Stamp};
+
+use super::new_order::{peg_price, stp_mode, time_in_force};
+use super::order_list::{instructions, other_of_pair};
+
+/// The values of ExpiryReason from 1 on, by their names in REST.
+const EXPIRY_REASONS: [&str; 8] = [
+    "REJECTED",
+    "EXCHANGE_CANCELED",
+    "OCO_TRIGGER",
+    "OTO_PHASE_ONE_EXPIRED",
+    "UNFILLED_IOC_QUANTITY_EXPIRED",
+    "UNFILLED_FOK_ORDER_EXPIRED",
+    "INSUFFICIENT_LIQUIDITY",
+    "EXECUTION_RULE_PRICE_RANGE_EXCEEDED",
+];
+
+pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, symbol: &str) {
+    let order = report.order;
+    fields
+        .number(tag::EXEC_ID, report.execution.0)
+        .text(tag::CL_ORD_ID, report.client_order_id.as_bytes())
+        .text(tag::ORIG_CL_ORD_ID, report.original_client_order_id.as_bytes())
+        .number(tag::ORDER_ID, order.id.0)
+        .text(tag::SYMBOL, symbol);
+    terms(fields, order);
+    options(fields, order);
+    fields
+        .time(tag::TRANSACT_TIME, report.stamp, Microseconds)
+        .time(tag::ORDER_CREATION_TIME, order.created, Microseconds)
+        .char(tag::EXEC_TYPE, exec_type(report.kind))
+        .flag(tag::WORKING_INDICATOR, order.is_working() && !report.is_taker());
+    state(fields, order);
+    match report.fill {
+        Some(fill) => trade(fields, fill),
+        None => _ = fields.decimal(tag::LAST_QTY, Quantity::ZERO),
+    }
+    if let Some(prevention) = report.prevention {
+        prevented_match(fields, order, prevention, symbol);
+    }
+}
+
+/// Writes the fields that every order has.
+fn terms(fields: &mut Fields<'_>, order: &Order) {
+    fields
+        .char(tag::ORD_TYPE, ord_type(order))
+        .char(tag::SIDE, if order.side == Side::Buy { b'1' } else { b'2' });
+    if !order.shown_quantity().is_zero() {
+        fields.decimal(tag::ORDER_QTY, order.shown_quantity());
+    }
+    if !order.quote_quantity.is_zero() {
+        fields.decimal(tag::CASH_ORDER_QTY, order.quote_quantity);
+    }
+    if !order.price.is_zero() {
+        fields.decimal(tag::PRICE, order.price);
+    }
+    match order.kind {
+        OrderKind::LimitMaker => _ = fields.char(tag::EXEC_INST, b'6'),
+        OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit => {
+            fields.char(tag::TIME_IN_FORCE, time_in_force(order.time_in_force));
+        }
+        OrderKind::Market | OrderKind::StopLoss | OrderKind::TakeProfit => {}
+    }
+    fields.char(tag::SELF_TRADE_PREVENTION_MODE, stp_mode(order.stp_mode));
+}
+
+/// Writes the fields that only some orders have.
+fn options(fields: &mut Fields<'_>, order: &Order) {
+    if order.kind.is_contingent() {
+        trigger(fields, order);
+    }
+    if let Some(price_type) = peg_price(order.terms.peg) {
+        fields.char(tag::PEG_PRICE_TYPE, price_type).char(tag::PEG_MOVE_TYPE, b'1');
+        if order.terms.peg_level > 0 {
+            fields
+                .char(tag::PEG_OFFSET_TYPE, b'3')
+                .number(tag::PEG_OFFSET_VALUE, order.terms.peg_level);
+        }
+        if !order.pegged_price.is_zero() {
+            fields.decimal(tag::PEGGED_PRICE, order.pegged_price);
+        }
+    }
+    if !order.terms.iceberg.is_zero() {
+        fields.decimal(tag::MAX_FLOOR, order.terms.iceberg);
+    }
+    if order.is_of_list() {
+        fields.number(tag::LIST_ID, order.list.0);
+    }
+    if order.strategy_type != 0 {
+        fields.number(tag::TARGET_STRATEGY, order.strategy_type);
+    }
+    if order.strategy_id != 0 {
+        fields.number(tag::STRATEGY_ID, order.strategy_id);
+    }
+}
+
+fn trigger(fields: &mut Fields<'_>, order: &Order) {
+    fields
+        .char(tag::TRIGGER_TYPE, b'4')
+        .char(tag::TRIGGER_ACTION, b'1')
+        .char(tag::TRIGGER_PRICE_TYPE, b'2');
+    let is_stop_loss = matches!(order.kind, OrderKind::StopLoss | OrderKind::StopLossLimit);
+    if !order.stop_price.is_zero() {
+        fields.decimal(tag::TRIGGER_PRICE, order.stop_price);
+    }
+    if is_stop_loss || !order.stop_price.is_zero() {
+        let is_up = is_stop_loss == (order.side == Side::Buy);
+        fields.char(tag::TRIGGER_PRICE_DIRECTION, if is_up { b'U' } else { b'D' });
+    }
+    if order.is_trailing() {
+        fields.number(tag::TRIGGER_TRAILING_DELTA_BIPS, order.terms.trailing_delta);
+    }
+    if let Some(since) = order.trailing {
+        fields.time(tag::TRAILING_TIME, since, Microseconds);
+    }
+}
+
+fn state(fields: &mut Fields<'_>, order: &Order) {
+    fields
+        .char(tag::ORD_STATUS, ord_status(order.status))
+        .decimal(tag::CUM_QTY, order.executed)
+        .decimal(tag::CUM_QUOTE_QTY, order.executed_quote);
+    // The rest of an open order by quote quantity is not known in the base asset.
+    if !order.is_open() {
+        fields.decimal(tag::LEAVES_QTY, Quantity::ZERO);
+    } else if !order.quantity.is_zero() && order.quote_quantity.is_zero() {
+        let used = order.executed.0.saturating_add(order.prevented.0);
+        fields.decimal(tag::LEAVES_QTY, Quantity(order.quantity.0.saturating_sub(used)));
+    }
+    if let Some(since) = order.working {
+        fields.time(tag::WORKING_TIME, since, Microseconds);
+    }
+    let reason =
+        expiry_reason(order).and_then(|name| EXPIRY_REASONS.iter().position(|it| *it == name));
+    if let Some(index) = reason {
+        fields.number(tag::EXPIRY_REASON, index + 1);
+    }
+}
+
+fn trade(fields: &mut Fields<'_>, FillFacts { fill, commission_asset }: &FillFacts) {
+    fields
+        .decimal(tag::LAST_QTY, fill.quantity)
+        .decimal(tag::LAST_PX, fill.price)
+        .number(tag::TRADE_ID, fill.trade.0)
+        .flag(tag::AGGRESSOR_INDICATOR, !fill.is_maker);
+    if !commission_asset.is_empty() {
+        fields
+            .char(tag::NO_MISC_FEES, b'1')
+            .decimal(tag::MISC_FEE_AMT, fill.commission)
+            .text(tag::MISC_FEE_CURR, commission_asset.as_bytes())
+            .char(tag::MISC_FEE_TYPE, b'4');
+    }
+}
+
+fn prevented_match(
+    fields: &mut Fields<'_>,
+    order: &Order,
+    prevention: &MatchPrevented,
+    symbol: &str,
+) {
+    let (last, counter) = match prevention.maker_order == order.id {
+        true => (prevention.maker_prevented, prevention.taker_order),
+        false => (prevention.taker_prevented, prevention.maker_order),
+    };
+    fields
+        .number(tag::PREVENTED_MATCH_ID, prevention.prevented_match.0)
+        .decimal(tag::PREVENTED_EXECUTION_PRICE, prevention.price)
+        .decimal(tag::PREVENTED_EXECUTION_QTY, last)
+        .text(tag::COUNTER_SYMBOL, symbol)
+        .number(tag::COUNTER_ORDER_ID, counter.0)
+        .decimal(tag::PREVENTED_QTY, order.prevented)
+        .decimal(tag::LAST_PREVENTED_QTY, last);
+    if prevention.trade_group != 0 {
+        fields.number(tag::TRADE_GROUP_ID, prevention.trade_group);
+    }
+}
+
+const fn ord_type(order: &Order) -> u8 {
+    match order.kind {
+        _ if order.is_pegged() => b'P',
+        OrderKind::Market => b'1',
+        OrderKind::Limit | OrderKind::LimitMaker => b'2',
+        OrderKind::StopLoss | OrderKind::TakeProfit => b'3',
+        OrderKind::StopLossLimit | OrderKind::TakeProfitLimit => b'4',
+    }
+}
+
+/// FIX reports a prevented match as an expiry.
+fn exec_type(kind: &str) -> u8 {
+    match kind {
+        "NEW" => b'0',
+        "CANCELED" => b'4',
+        "REPLACED" => b'5',
+        "REJECTED" => b'8',
+        "TRADE" => b'F',
+        _ => b'C',
+    }
+}
+
+const fn ord_status(status: OrderStatus) -> u8 {
+    match status {
+        OrderStatus::New => b'0',
+        OrderStatus::PartiallyFilled => b'1',
+        OrderStatus::Filled => b'2',
+        OrderStatus::Canceled => b'4',
+        OrderStatus::Rejected => b'8',
+        OrderStatus::PendingNew => b'A',
+        OrderStatus::Expired | OrderStatus::ExpiredInMatch => b'C',
+    }
+}
+
+/// A change of an order list.
+pub(super) struct ListReport<'a> {
+    pub(super) list: &'a OrderList,
+    pub(super) status: ListStatus,
+    pub(super) stamp: Stamp,
+    pub(super) symbol: &'a str,
+    pub(super) accounts: &'a Accounts,
+}
+
+impl ListReport<'_> {
+    pub(super) fn write(&self, fields: &mut Fields<'_>) {
+        let (list, legs) = (self.list, self.legs());
+        let (status_type, order_status) = match self.status {
+            ListStatus::Started => (4, 3),
+            ListStatus::Updated => (100, 3),
+            ListStatus::Done => (5, 6),
+        };
+        fields
+            .number(tag::LIST_ID, list.id.0)
+            .text(tag::CL_LIST_ID, list.client_order_id.as_bytes())
+            .text(tag::ORIG_CL_LIST_ID, list.client_order_id.as_bytes())
+            .char(tag::CONTINGENCY_TYPE, if list.kind.has_working_order() { b'2' } else { b'1' })
+            .number(tag::LIST_STATUS_TYPE, status_type)
+            .number(tag::LIST_ORDER_STATUS, order_status)
+            .time(tag::TRANSACT_TIME, self.stamp, Microseconds)
+            .number(tag::NO_ORDERS, legs.len());
+        for (position, leg) in legs.iter().enumerate() {
+            fields
+                .text(tag::CL_ORD_ID, leg.client_order_id.as_bytes())
+                .text(tag::SYMBOL, self.symbol)
+                .number(tag::ORDER_ID, leg.order.0);
+            let other = other_of_pair(list.kind, position)
+                .and_then(|it| self.accounts.order(legs.get(it)?.order));
+            let all = instructions(list.kind, position, other.map(|it| it.kind));
+            if !all.is_empty() {
+                fields.number(tag::NO_LIST_TRIGGERING_INSTRUCTIONS, all.len());
+            }
+            for it in all {
+                fields
+                    .char(tag::LIST_TRIGGER_TYPE, it.trigger)
+                    .number(tag::LIST_TRIGGER_TRIGGER_INDEX, it.index)
+                    .char(tag::LIST_TRIGGER_ACTION, it.action);
+            }
+        }
+    }
+
+    /// Returns the legs in the order of a NewOrderList. A pair is stored with its stop loss first, which is the
+    /// order above if it buys.
+    fn legs(&self) -> Vec<&Leg> {
+        let mut legs: Vec<&Leg> = self.list.legs().collect();
+        let is_buy =
+            |leg: &Leg| self.accounts.order(leg.order).is_some_and(|it| it.side == Side::Buy);
+        if let [.., stop, other] = legs.as_mut_slice()
+            && self.list.kind.has_pair()
+            && (is_buy(stop) || is_buy(other))
+        {
+            std::mem::swap(stop, other);
+        }
+        legs
+    }
+}
