@@ -16,6 +16,7 @@ use gateway_core::state::cluster::ClusterState;
 use gateway_core::state::host::{FanoutState, ItchState, NodeState, ReportState};
 use gateway_core::state::venues::LogState;
 use gateway_core::wire::http;
+use gateway_fix::metrics::Counts;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, text};
 use prometheus_client::metrics::MetricType;
@@ -247,7 +248,10 @@ fn collect(gateway: &Gateway) -> MetricSet {
         itch(&mut metrics, &status.state(), &gateway.host.node.state());
     }
     reports(&mut metrics, &gateway.host.store.reports());
-    let core = gateway.core();
+    let mut core = gateway.core();
+    if let Some(counts) = core.apis.find_mut() {
+        fix(&mut metrics, counts);
+    }
     let apart = core.clock_apart_ms() as f64 / 1_000.0;
     metrics.gauge("clock_apart_seconds", "How far stored time is ahead of the clock", apart);
     metrics.gauge("pending_requests", "Requests that wait for their command", core.pending.len());
@@ -281,6 +285,24 @@ fn tls(metrics: &mut MetricSet, gateway: &Gateway) {
         "Unix time at which the certificate expires",
         expiry,
     );
+}
+
+fn fix(metrics: &mut MetricSet, counts: &gateway_fix::metrics::Metrics) {
+    let dialects = [("binance", &counts.binance), ("standard", &counts.standard)];
+    let mut each = |name, help, is_counter, value: fn(&Counts) -> u64| {
+        let values =
+            dialects.map(|(dialect, it)| (vec![("dialect", dialect.to_owned())], value(it)));
+        metrics.each(name, help, is_counter, values.into_iter());
+    };
+    each("fix_connections", "Open FIX connections", false, |it| it.opened.get() - it.closed.get());
+    each("fix_connections_opened", "FIX connections that sent a message", true, |it| {
+        it.opened.get()
+    });
+    each("fix_messages_received", "FIX messages from clients", true, |it| it.received.get());
+    each("fix_messages_sent", "FIX messages to clients", true, |it| it.sent.get());
+    each("fix_rejects", "FIX messages that reject a message or a request", true, |it| {
+        it.rejects.get()
+    });
 }
 
 fn node(metrics: &mut MetricSet, gateway: &Gateway) {

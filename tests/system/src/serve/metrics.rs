@@ -63,8 +63,14 @@ fn what_is_counted_is_shown_and_documented() {
     assert_eq!(shown.difference(&documented).count(), 0, "{shown:?}");
     let absent = documented.difference(&shown);
     let is_elsewhere = |name: &&String| {
-        let elsewhere =
-            ["outcry_cluster_", "outcry_feed_", "outcry_fanout_", "outcry_itch_", "outcry_report_"];
+        let elsewhere = [
+            "outcry_cluster_",
+            "outcry_feed_",
+            "outcry_fanout_",
+            "outcry_fix_",
+            "outcry_itch_",
+            "outcry_report_",
+        ];
         elsewhere.iter().any(|it| name.starts_with(it))
     };
     assert_eq!(absent.filter(|name| !is_elsewhere(name)).count(), 0, "{shown:?}");
