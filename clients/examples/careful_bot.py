@@ -1,5 +1,5 @@
-"""A bot that passes every scenario of `outcry certify`. Its strategy is a placeholder that loses money:
-it bids below the market, buys at the market if nobody sells to it, and sells what it has bought.
+"""A bot that passes every scenario of `outcry certify` that needs no FIX. Its strategy is a placeholder that loses
+money: it bids below the market, buys at the market if nobody sells to it, and sells what it has bought.
 
     pip install ccxt
     outcry certify -- python3 careful_bot.py

@@ -19,7 +19,7 @@ export type FaultOptions = {
     silence?: boolean;
     novelty?: boolean;
     symbol?: string;
-    via?: 'rest' | 'socket';
+    via?: 'rest' | 'socket' | 'fix';
     account?: string;
     nth?: number;
     every?: number;

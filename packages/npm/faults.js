@@ -23,7 +23,7 @@ import { checkNames } from './venue.js';
  * @property {boolean} [silence]
  * @property {boolean} [novelty]
  * @property {string} [symbol]
- * @property {'rest' | 'socket'} [via]
+ * @property {'rest' | 'socket' | 'fix'} [via]
  * @property {string} [account]
  * @property {number} [nth]
  * @property {number} [every]

@@ -1,7 +1,7 @@
 export type Running = import('./server.js').Running;
 export type RecordedRequest = {
     time: number;
-    via: 'rest' | 'socket';
+    via: 'rest' | 'socket' | 'fix';
     method: string;
     params: Record<string, string>;
     status?: number;

@@ -8,7 +8,7 @@ import { Refused } from './connection.js';
  * A request, with its response once that was sent.
  * @typedef {object} RecordedRequest
  * @property {number} time
- * @property {'rest' | 'socket'} via
+ * @property {'rest' | 'socket' | 'fix'} via
  * @property {string} method
  * @property {Record<string, string>} params
  * @property {number} [status]

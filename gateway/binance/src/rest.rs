@@ -51,7 +51,7 @@ pub async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: HttpRequest) ->
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or(""));
     let peer_id = peer.id();
     let (method, headers, fairness) = (&parts.method, &parts.headers, &*peer.fairness);
-    let faults = parts.extensions.get().copied().unwrap_or_default();
+    let faults = parts.extensions.get().cloned().unwrap_or_default();
     let rest_request =
         RestRequest { method, path, query, headers, peer: peer_id, fairness, faults };
     with_cors(match read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await {
@@ -153,7 +153,7 @@ impl RestRequest<'_> {
                 received_at,
             };
             let mut core = gateway.core();
-            core.request_faults = self.faults;
+            core.request_faults = self.faults.clone();
             let dispatch = request.run(&mut core, || Reply::Rest(sender));
             core.request_faults = RequestFaults::default();
             dispatch

@@ -90,6 +90,7 @@ impl SessionRequest<'_> {
     }
 
     fn check_and_build(&self, core: &mut GatewayCore) -> Result<(Command, SentCommand), ApiError> {
+        core.request_faults.rejection.take().map_or(Ok(()), |injected| Err(*injected))?;
         let SessionRequest { endpoint, params, caller, .. } = *self;
         let Handler::Command(handler) = endpoint.handler else {
             return Err(ApiError::new(-1020, "This operation is not supported."));

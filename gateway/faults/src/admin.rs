@@ -20,13 +20,15 @@ use crate::rule_set::Entry;
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewLane {
     name: String,
     #[serde(default)]
     record: bool,
     #[serde(default)]
     port: u16,
+    #[serde(default)]
+    fix_port: u16,
 }
 
 fn invalid(text: impl Into<String>) -> ApiError {
@@ -73,7 +75,8 @@ pub async fn handle_admin(
         ("POST", ["lanes"]) => {
             let lane: NewLane = serde_json::from_value(object()?.into())
                 .map_err(|error| invalid(format!("body: {error}")))?;
-            lane_json(&*faults.add_lane(&lane.name, lane.port, lane.record).await.map_err(invalid)?)
+            let added = faults.add_lane(&lane.name, (lane.port, lane.fix_port), lane.record).await;
+            lane_json(&*added.map_err(invalid)?)
         }
         ("DELETE", ["lanes", name]) => faults
             .remove_lane(name)
@@ -102,7 +105,12 @@ fn rule_json(entry: &Entry) -> Value {
 fn lane_json(lane: &Lane) -> Value {
     let (http, ws) =
         (format!("http://127.0.0.1:{}", lane.port), format!("ws://127.0.0.1:{}", lane.port));
-    json!({ "name": lane.name, "http": http, "ws": ws, "record": lane.record.is_some() })
+    let mut json =
+        json!({ "name": lane.name, "http": http, "ws": ws, "record": lane.record.is_some() });
+    for (kind, port) in &lane.fix_ports {
+        json["fix"][kind.name()] = format!("127.0.0.1:{port}").into();
+    }
+    json
 }
 
 /// Reads the parameters `after` and `wait`.

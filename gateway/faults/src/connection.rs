@@ -1,4 +1,5 @@
-//! The effect of rules on what a long-lived connection sends: a WebSocket, or a stream over HTTP.
+//! The effect of rules on what a long-lived connection sends: a WebSocket, a FIX connection, or a stream over
+//! HTTP.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,20 +7,24 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use gateway_core::state::GatewayCore;
+use gateway_core::wire::intercept::Forwarded;
+use gateway_core::wire::outbox::Close;
 use protocol::ApiKey;
 use tokio::time::Instant;
 
 use crate::event::{Event, USER};
 use crate::hits::{HitDetails, LogPosition};
-use crate::request::CONNECT;
+use crate::request::{CONNECT, Outcome, Request};
 use crate::rewrite::{add_unknown_fields, replace_part};
 use crate::rule::describe;
-use crate::rule::types::{Action, Cut};
-use crate::rule_set::{Kind, Plan, Subject};
+use crate::rule::types::{Action, Cut, Via};
+use crate::rule_set::{ALL_ACTIONS, Allows, Kind, Plan, Subject};
 use crate::state::{Client, Owner, State};
 
 /// The number of accounts that are remembered for one connection.
 const ACCOUNTS_MAX: usize = 1_024;
+/// All messages of a FIX connection keep their order, as if they were of this one stream.
+const ONLY_STREAM: &str = "";
 
 /// The rules' view of one connection, and the messages that they hold back.
 pub(crate) struct Connection {
@@ -54,22 +59,31 @@ struct Inner {
     is_closed: bool,
 }
 
-#[derive(Clone)]
-struct Message {
-    text: String,
+/// A message as it goes on the wire.
+#[derive(Default)]
+pub(crate) struct Message {
+    pub(crate) bytes: Vec<u8>,
     /// The connection ends in place of sending it.
-    cut: Option<Cut>,
-    rule: Option<String>,
+    pub(crate) cut: Option<Cut>,
+    pub(crate) rule: Option<String>,
     /// The stream and the payload of an event, for the record.
-    event: Option<(String, String)>,
+    pub(crate) event: Option<(String, String)>,
+    /// The request to which it responds, if the response is not in the record yet.
+    pub(crate) response: Option<(Arc<Request>, Outcome<()>)>,
+}
+
+impl Message {
+    pub(crate) fn of(bytes: Vec<u8>) -> Message {
+        Message { bytes, ..Message::default() }
+    }
 }
 
 /// The messages that are due.
 #[derive(Debug, Default)]
 pub(crate) struct Due {
-    pub(crate) messages: Vec<String>,
+    pub(crate) messages: Vec<Vec<u8>>,
     /// The connection ends after them, in place of sending this message.
-    pub(crate) cut: Option<(Cut, String)>,
+    pub(crate) cut: Option<(Cut, Vec<u8>)>,
     /// More is held back than a send queue may hold.
     pub(crate) is_overfull: bool,
     pub(crate) next: Option<Instant>,
@@ -78,13 +92,21 @@ pub(crate) struct Due {
 impl Inner {
     fn push(&mut self, due: Instant, message: Message) -> (Instant, u64) {
         self.queued += 1;
-        self.bytes += message.text.len();
+        self.bytes += message.bytes.len();
         self.queue.insert((due, self.queued), message);
         (due, self.queued)
     }
 
     fn remove(&mut self, key: (Instant, u64)) -> Option<Message> {
-        self.queue.remove(&key).inspect(|message| self.bytes -= message.text.len())
+        self.queue.remove(&key).inspect(|message| self.bytes -= message.bytes.len())
+    }
+
+    /// Returns when the next message of a stream is due.
+    fn due_in(&mut self, stream: &str, delay: Duration) -> Instant {
+        let earliest = Instant::now() + delay;
+        let due = self.stream_due.entry(stream.to_owned()).or_insert(earliest);
+        *due = earliest.max(*due);
+        *due
     }
 
     /// Whether only the operator's tools use it.
@@ -110,15 +132,18 @@ impl Connection {
     }
 
     /// Records that the connection is open. `path` must not contain a listen key.
-    pub(crate) fn open(&self, path: &str, waker: Box<dyn Fn() + Send + Sync>) {
-        self.waker.get_or_init(|| waker);
+    pub(crate) fn record_open(&self, path: &str) {
         self.client.record("open", |json| json.text_field("path", path));
+    }
+
+    pub(crate) fn wake_with(&self, waker: Box<dyn Fn() + Send + Sync>) {
+        self.waker.get_or_init(|| waker);
     }
 
     pub(crate) fn closed(&self, is_by_server: bool) {
         let closed = Inner { is_closed: true, ..Inner::default() };
         let Inner { cut_by: rule, queue, .. } = std::mem::replace(&mut *self.inner(), closed);
-        queue.values().for_each(|message| self.record_event(message, false));
+        queue.into_values().for_each(|mut message| self.record(&mut message, false));
         self.client.record("close", |json| {
             json.text_field(
                 "by",
@@ -210,7 +235,7 @@ impl Connection {
     pub(crate) fn apply_cut_rule(&self, id: u64, at: LogPosition) {
         let plan = self.decide(Kind::OpenSocket, Some(id), at, "open socket");
         if let Some(Action::Cut { cut, .. }) = plan.exclusive {
-            self.send(String::new(), Some(cut), plan.rule());
+            self.send(Vec::new(), Some(cut), plan.rule());
         }
     }
 
@@ -226,50 +251,78 @@ impl Connection {
     }
 
     /// Queues a message that is due at once, or with `cut` the end of the connection in its place.
-    pub(crate) fn send(&self, text: String, cut: Option<Cut>, rule: Option<&str>) {
-        let message = Message { text, cut, rule: rule.map(str::to_owned), event: None };
+    pub(crate) fn send(&self, bytes: Vec<u8>, cut: Option<Cut>, rule: Option<&str>) {
+        let message = Message { cut, rule: rule.map(str::to_owned), ..Message::of(bytes) };
         self.inner().push(Instant::now(), message);
         self.has_work.store(true, Ordering::Relaxed);
         self.wake();
     }
 
-    /// Applies the rules to an event. `json` is the slice of `text` that holds it. The core must not be locked.
-    pub(crate) fn send_event(&self, text: &str, json: &str) {
+    /// Queues a message of a FIX connection. It waits for `delay`, and for all earlier messages.
+    pub(crate) fn send_in_order(&self, message: Message, delay: Duration) {
         let mut inner = self.inner();
-        let event = Event::parse(json, &inner.streams);
-        let plan = self.decide_event(&inner, &event);
+        let due = inner.due_in(ONLY_STREAM, delay);
+        inner.push(due, message);
+        self.has_work.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn parse_event<'a>(&self, json: &'a str) -> Event<'a> {
+        Event::parse(json, &self.inner().streams)
+    }
+
+    /// Applies the rules to an event in JSON. `json` is the slice of `text` that holds it, and `frame` turns the
+    /// text into the bytes that are sent. The core must not be locked.
+    pub(crate) fn send_json_event(&self, text: &str, json: &str, frame: fn(&str) -> Vec<u8>) {
+        let event = self.parse_event(json);
+        let plan = self.decide_event(&event, ALL_ACTIONS);
         let payload = match plan.adds_fields {
             true => add_unknown_fields(event.payload),
             false => event.payload.to_owned(),
         };
-        let mut message = Message {
-            text: replace_part(text, event.payload, &payload),
-            cut: None,
-            rule: plan.rule().map(str::to_owned),
-            event: Some((event.stream.clone(), payload)),
-        };
+        let message = Message::of(frame(&replace_part(text, event.payload, &payload)));
+        self.send_event(&Event { payload: &payload, ..event }, &plan, message, None);
+    }
+
+    /// Carries out the plan for an event. `copy` is what a repetition sends, if that differs from the message.
+    pub(crate) fn send_event(
+        &self,
+        event: &Event<'_>,
+        plan: &Plan,
+        mut message: Message,
+        copy: Option<Vec<u8>>,
+    ) {
+        message.rule = plan.rule().map(str::to_owned).or(message.rule);
+        message.event = Some((event.stream.clone(), event.payload.to_owned()));
         if matches!(plan.exclusive, Some(Action::Drop | Action::Silence { .. })) {
-            return self.record_event(&message, false);
+            return self.record(&mut message, false);
         }
-        let earliest = Instant::now() + plan.before + plan.after;
-        let due = inner.stream_due.entry(event.stream.clone()).or_insert(earliest);
-        *due = earliest.max(*due);
-        let (due, kind) = (*due, (event.stream, event.kind.to_owned()));
+        let mut inner = self.inner();
+        let stream = if self.client.via == Via::Fix { ONLY_STREAM } else { &event.stream };
+        let due = inner.due_in(stream, plan.before + plan.after);
+        let kind = (event.stream.clone(), event.kind.to_owned());
         let overtaken = inner.swapped.remove(&kind).and_then(|key| inner.remove(key));
+        let mut repeated = None;
         match plan.exclusive {
             Some(Action::Swap { hold }) if overtaken.is_none() => {
                 let key = inner.push(due + hold.max(Duration::from_nanos(1)), message);
                 inner.swapped.insert(kind, key);
                 return;
             }
-            Some(Action::Repeat) => _ = inner.push(due, message.clone()),
+            Some(Action::Repeat) => {
+                let bytes = copy.unwrap_or_else(|| message.bytes.clone());
+                let (rule, event) = (message.rule.clone(), message.event.clone());
+                repeated = Some(Message { rule, event, ..Message::of(bytes) });
+            }
             Some(Action::Cut { cut, .. }) => message.cut = Some(cut),
             _ => {}
         }
-        [Some(message), overtaken].into_iter().flatten().for_each(|it| _ = inner.push(due, it));
+        let all = [Some(message), repeated, overtaken];
+        all.into_iter().flatten().for_each(|it| _ = inner.push(due, it));
     }
 
-    fn decide_event(&self, inner: &Inner, event: &Event<'_>) -> Plan {
+    /// Applies the rules to an event, and logs their hits. The core must not be locked.
+    pub(crate) fn decide_event(&self, event: &Event<'_>, allows: Allows) -> Plan {
+        let inner = self.inner();
         let owner = inner.subscriptions.get(&event.subscription).filter(|_| event.is_user_data());
         if owner.map_or(inner.is_exempt(), |it| it.is_exempt) {
             return Plan::default();
@@ -279,7 +332,7 @@ impl Connection {
             false => Kind::Stream(&event.stream),
         };
         let accounts = owner.map_or(&inner.accounts[..], |it| it.account.as_slice());
-        let subject = Subject { symbols: event.symbol.as_slice(), ..self.subject(kind, accounts) };
+        let subject = Subject { symbols: event.symbol.as_slice(), allows, ..self.subject(kind, accounts) };
         let plan = self.state.decide(&subject);
         if !plan.hits.is_empty() {
             let details = HitDetails {
@@ -299,7 +352,14 @@ impl Connection {
         plan
     }
 
-    fn record_event(&self, message: &Message, is_delivered: bool) {
+    /// Adds a message to the lane's record.
+    pub(crate) fn record(&self, message: &mut Message, is_delivered: bool) {
+        if let Some((request, outcome)) = message.response.take() {
+            match is_delivered {
+                true => request.record(&outcome, None),
+                false => request.record(&outcome.undelivered(), message.rule.as_deref()),
+            }
+        }
         let Some((stream, payload)) = &message.event else { return };
         self.client.record("event", |json| {
             json.text_field("stream", stream);
@@ -312,17 +372,18 @@ impl Connection {
     /// Takes the messages that are due now; with `is_last`, all of them.
     pub(crate) fn take_due(&self, is_last: bool) -> Due {
         let (mut inner, mut due, now) = (self.inner(), Due::default(), Instant::now());
-        while due.cut.is_none()
+        while inner.cut_by.is_none()
             && let Some(key) =
                 inner.queue.keys().next().copied().filter(|it| is_last || it.0 <= now)
-            && let Some(message) = inner.remove(key)
+            && let Some(mut message) = inner.remove(key)
         {
-            self.record_event(&message, message.cut.is_none());
+            let is_delivered = message.cut.is_none();
+            self.record(&mut message, is_delivered);
             match message.cut {
-                None => due.messages.push(message.text),
+                None => due.messages.push(message.bytes),
                 Some(cut) => {
                     inner.cut_by = Some(message.rule.unwrap_or_default());
-                    due.cut = Some((cut, message.text));
+                    due.cut = Some((cut, message.bytes));
                 }
             }
         }
@@ -331,6 +392,23 @@ impl Connection {
         due.next = inner.queue.keys().next().map(|it| it.0);
         self.has_work.store(due.next.is_some(), Ordering::Relaxed);
         due
+    }
+}
+
+impl Due {
+    /// Returns what a socket does after it has written the messages. The start of a message that is cut in the
+    /// middle is appended to `out`.
+    pub(crate) fn end(&self, out: &mut Vec<u8>) -> Forwarded {
+        match &self.cut {
+            None if self.is_overfull => Forwarded::Close(Close::TooSlow),
+            None => Forwarded::Continue(self.next),
+            Some((Cut::Close(code), _)) => Forwarded::Close(Close::Injected(*code)),
+            Some((Cut::Reset | Cut::Hang, _)) => Forwarded::Reset,
+            Some((Cut::Half, bytes)) => {
+                out.extend_from_slice(&bytes[..bytes.len() / 2]);
+                Forwarded::Drop
+            }
+        }
     }
 }
 

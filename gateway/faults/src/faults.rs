@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use crate::connection::Connection;
 use crate::hits::HitFile;
-use crate::lane::{LANES_MAX, Lane, Record};
+use crate::lane::{FixPort, LANES_MAX, Lane, Record};
 use crate::latency::OrderLatency;
 use crate::rule::check::{VenueNames, check_name};
 use crate::rule::target::Target;
@@ -28,9 +28,17 @@ const LAG_RULES_MAX: usize = 8;
 /// HTTP connections are numbered by their port. This keeps the numbers of other connections apart from them.
 const SOCKET_NUMBERS_FROM: u64 = 1_000_000;
 
-/// Serves a lane's port until the receiver turns true. The number is the lane's.
+/// The sockets on which a lane listens.
+#[derive(Debug)]
+pub struct LaneListeners {
+    pub http: TcpListener,
+    /// In the order that [`Faults::serve_lanes_with`] was given.
+    pub fix: Vec<TcpListener>,
+}
+
+/// Serves a lane's ports until the receiver turns true. The number is the lane's.
 pub type ServeLane = Box<
-    dyn Fn(Arc<Faults>, TcpListener, u32, watch::Receiver<bool>) -> JoinHandle<()> + Send + Sync,
+    dyn Fn(Arc<Faults>, LaneListeners, u32, watch::Receiver<bool>) -> JoinHandle<()> + Send + Sync,
 >;
 
 /// The settings of fault injection.
@@ -52,13 +60,22 @@ pub struct Faults {
     pub(crate) state: Arc<State>,
     lanes: Mutex<Vec<(Arc<Lane>, JoinHandle<()>)>>,
     lanes_opened: AtomicU32,
-    serve_lane: OnceLock<ServeLane>,
+    /// With the FIX ports that each lane has.
+    serve_lane: OnceLock<(ServeLane, Vec<FixPort>)>,
     connections: Mutex<Vec<Weak<Connection>>>,
     connections_opened: AtomicU64,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn listen(port: u16) -> Result<(TcpListener, u16), String> {
+    let cannot_listen =
+        |error| format!("cannot listen on port {port}: {error}; choose another port, or 0 for any");
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.map_err(cannot_listen)?;
+    let port = listener.local_addr().map_err(cannot_listen)?.port();
+    Ok((listener, port))
 }
 
 impl Faults {
@@ -82,9 +99,9 @@ impl Faults {
         Ok(Arc::new(faults))
     }
 
-    /// Sets how the ports of lanes are served.
-    pub fn serve_lanes_with(&self, serve: ServeLane) {
-        self.serve_lane.get_or_init(|| serve);
+    /// Sets how the ports of lanes are served, and which FIX ports they have.
+    pub fn serve_lanes_with(&self, serve: ServeLane, fix: Vec<FixPort>) {
+        self.serve_lane.get_or_init(|| (serve, fix));
     }
 
     /// Returns the names of the rules that have not ended.
@@ -197,21 +214,27 @@ impl Faults {
         self.lanes().into_iter().find(|it| it.name == name)
     }
 
-    /// Opens a lane on loopback. Port 0 means any free port.
+    /// Opens a lane on loopback. Port 0 means any free port. `fix_port` is the first of those for FIX.
     pub(crate) async fn add_lane(
         self: &Arc<Faults>,
         name: &str,
-        port: u16,
+        (port, fix_port): (u16, u16),
         records: bool,
     ) -> Result<Arc<Lane>, String> {
         check_name(name)?;
-        let cannot_listen = |error| {
-            format!("cannot listen on port {port}: {error}; choose another port, or 0 for any")
-        };
-        let listener =
-            TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.map_err(cannot_listen)?;
-        let port = listener.local_addr().map_err(cannot_listen)?.port();
-        let serve = self.serve_lane.get().ok_or("the exchange is starting: try again")?;
+        let (serve, fix_kinds) = self.serve_lane.get().ok_or("the exchange is starting: try again")?;
+        if fix_port != 0 && fix_kinds.is_empty() {
+            return Err("this gateway has no FIX port: set fix.order_entry, or remove `fixPort`".into());
+        }
+        let (http, port) = listen(port).await?;
+        let (mut fix, mut fix_ports) = (Vec::new(), Vec::new());
+        for &kind in fix_kinds {
+            let port = if fix_port == 0 { Some(0) } else { fix_port.checked_add(kind as u16) };
+            let port = port.ok_or("FIX takes three ports in a row: use a `fixPort` up to 65533")?;
+            let (listener, port) = listen(port).await?;
+            fix.push(listener);
+            fix_ports.push((kind, port));
+        }
         let mut lanes = lock(&self.lanes);
         if lanes.iter().any(|it| it.0.name == name) {
             return Err(format!("lane {name} exists: choose another name, or delete it"));
@@ -222,8 +245,8 @@ impl Faults {
         let number = self.lanes_opened.fetch_add(1, Ordering::Relaxed).wrapping_add(1);
         let (stop, stopping) = watch::channel(false);
         let record = records.then(Record::default);
-        let lane = Arc::new(Lane { name: name.to_owned(), number, port, record, stop });
-        lanes.push((Arc::clone(&lane), serve(Arc::clone(self), listener, number, stopping)));
+        let lane = Arc::new(Lane { name: name.to_owned(), number, port, fix_ports, record, stop });
+        lanes.push((Arc::clone(&lane), serve(Arc::clone(self), LaneListeners { http, fix }, number, stopping)));
         Ok(lane)
     }
 
@@ -235,7 +258,7 @@ impl Faults {
         lane.stop.send_replace(true);
         for connection in self.open_connections() {
             if connection.client.lane.as_ref().is_some_and(|it| it.number == lane.number) {
-                connection.send(String::new(), Some(Cut::Close(1001)), None);
+                connection.send(Vec::new(), Some(Cut::Close(1001)), None);
             }
         }
         // The port is free when its task has ended.
@@ -255,7 +278,7 @@ impl Faults {
             true => self.connections_opened.fetch_add(1, Ordering::Relaxed) + 1,
             false => peer.number,
         };
-        Client { lane, connection, via }
+        Client { lane, connection, via, is_sbe: false }
     }
 
     pub(crate) fn add_connection(&self, client: Client) -> Arc<Connection> {

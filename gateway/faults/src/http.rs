@@ -11,24 +11,27 @@ use axum::http::request::Parts as RequestParts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use axum::response::Response;
 use futures_util::{StreamExt, stream};
-use gateway_binance::ApiResponse;
+use gateway_binance::{ApiResponse, Sbe};
 use gateway_binance::params::Params;
 use gateway_binance::request::of_rest;
 use gateway_binance::rest::{KEY_HEADER, to_http};
 use gateway_binance::routes::{query_value, stream_names};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
+use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::wire::http::{error_response, json, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
 use protocol::ApiKey;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::binary;
 use crate::connection::without_listen_key;
 use crate::faults::Faults;
 use crate::injected::{Injected, WEIGHT_PER_MINUTE, is_json};
 use crate::request::{CONNECT, Incoming, Outcome, Real, Request};
 use crate::rule::types::{Cut, Via};
+use crate::rule_set::ALL_ACTIONS;
 use crate::socket::{Handshake, SocketInterceptor};
 use crate::sse;
 use crate::state::Client;
@@ -42,13 +45,20 @@ const WEIGHT_HEADERS: [&str; 2] = ["x-mbx-used-weight", "x-mbx-used-weight-1m"];
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Disconnect;
 
+/// A response without its body, unless that is a stream.
+struct Envelope {
+    response: Response,
+    /// The body, if it is SBE. The rules then see its JSON equivalent.
+    sbe_body: Option<Vec<u8>>,
+}
+
 /// The first part of a path, which tells its API.
 fn api_of(path: &str) -> &str {
     path.split('/').nth(1).unwrap_or_default()
 }
 
 fn is_handshake(path: &str) -> bool {
-    ["ws", "stream", "ws-api"].contains(&api_of(path))
+    ["ws", "stream", "ws-api", "sbe"].contains(&api_of(path))
 }
 
 /// Whether a request has to go through [`handle_http`]. Those of operators and of the web UI never do.
@@ -99,13 +109,15 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
     let (uri, is_handshake) = (parts.uri.clone(), is_handshake(parts.uri.path()));
     let via = if is_handshake && uri.path() != SSE_PATH { Via::Socket } else { Via::Rest };
     let client = faults.client(peer, via, is_handshake);
+    let sbe = Sbe::of_headers(&parts.headers).unwrap_or(Some(Sbe::CURRENT)).filter(|_| !is_handshake);
     let request = Arc::new(decide(faults, client.clone(), peer, &parts, &body));
     let is_in_maintenance = uri.path() == STATUS_PATH
         && faults.state.rules().is_in_maintenance(client.lane_name(), Instant::now());
+    let own_client = client.clone();
     let execute = move |request_faults| async move {
         parts.extensions.insert(request_faults);
         let response = serve(HttpRequest::from_parts(parts, Body::from(body))).await;
-        let mut real = read_response(response, is_handshake).await;
+        let mut real = read_response(response, is_handshake, &own_client).await;
         if is_in_maintenance && real.status == 200 {
             IN_MAINTENANCE.clone_into(&mut real.body);
         }
@@ -124,11 +136,14 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
     request.record(&outcome, None);
     match outcome {
         Outcome::Real(real) if is_handshake && real.status < 300 => {
-            Ok(open(faults, client, peer, &uri, real.envelope))
+            Ok(open(faults, client, peer, &uri, real.envelope.response))
         }
-        Outcome::Real(real) => Ok(real.envelope.map(|_| Body::from(real.body))),
-        Outcome::Injected(injected, real) => Ok(with_cors(inject(injected, &request, real))),
-        Outcome::Cut(cut, real) => cut_off(cut, real, peer, faults).await,
+        Outcome::Real(Real { status, body, envelope: Envelope { response, sbe_body }, .. }) => {
+            let sbe_body = sbe_body.map(|it| binary::change_result(it, status, &request.plan));
+            Ok(response.map(|_| sbe_body.unwrap_or(body.into_bytes()).into()))
+        }
+        Outcome::Injected(injected, real) => Ok(with_cors(inject(injected, &request, real, sbe))),
+        Outcome::Cut(cut, real) => cut_off(cut, real, sbe, peer, faults).await,
     }
 }
 
@@ -159,7 +174,8 @@ fn decide(
     }
     let key = parts.headers.get(KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
     let route = Some((parts.method.as_str(), shown_path.as_str()));
-    Incoming { client, peer: peer.id(), method, route, endpoint, params: &params, key }
+    let (peer, allows) = (peer.id(), ALL_ACTIONS);
+    Incoming { client, peer, method, route, endpoint, params: &params, key, allows }
         .decide(&faults.state, &mut core)
 }
 
@@ -172,25 +188,34 @@ fn shown_address(core: &GatewayCore, uri: &Uri) -> String {
 }
 
 /// Reads the body, unless it is that of an accepted handshake. Then it stays in the envelope.
-async fn read_response(response: Response, is_handshake: bool) -> Real<Response> {
+async fn read_response(response: Response, is_handshake: bool, client: &Client) -> Real<Envelope> {
     let [retry_after, weight] = [RETRY_AFTER.as_str(), WEIGHT_HEADERS[0]]
         .map(|name| response.headers().get(name)?.to_str().ok()?.parse().ok());
     let status = response.status().as_u16();
     if is_handshake && status < 300 {
-        return Real { status, body: String::new(), retry_after, weight, envelope: response };
+        let envelope = Envelope { response, sbe_body: None };
+        return Real { status, body: String::new(), retry_after, weight, envelope };
     }
     let (mut parts, body) = response.into_parts();
     let body = to_bytes(body, usize::MAX).await.unwrap_or_default();
     // A rule may change the body.
     parts.headers.remove(CONTENT_LENGTH);
-    let (body, envelope) =
-        (String::from_utf8_lossy(&body).into_owned(), Response::from_parts(parts, Body::empty()));
+    let is_sbe = parts.headers.get(CONTENT_TYPE).is_some_and(|it| it == sbe::spot::MEDIA_TYPE);
+    let sbe_body = is_sbe.then(|| body.to_vec());
+    let text = if is_sbe { binary::body_json(&body) } else { Some(String::from_utf8_lossy(&body).into()) };
+    let body = text.unwrap_or_else(|| {
+        client.record_unreadable();
+        String::new()
+    });
+    let envelope = Envelope { response: Response::from_parts(parts, Body::empty()), sbe_body };
     Real { status, body, retry_after, weight, envelope }
 }
 
 /// Puts an accepted WebSocket or event stream under the rules.
 fn open(faults: &Faults, client: Client, peer: &Peer, uri: &Uri, response: Response) -> Response {
-    let connection = faults.add_connection(client);
+    let query = uri.query().unwrap_or_default();
+    let sbe = Sbe::of_query(query).ok().flatten();
+    let connection = faults.add_connection(Client { is_sbe: sbe.is_some(), ..client });
     let core = faults.state.gateway.core();
     let path = shown_address(&core, uri);
     connection.subscribe(&core, stream_names(uri));
@@ -199,12 +224,12 @@ fn open(faults: &Faults, client: Client, peer: &Peer, uri: &Uri, response: Respo
         return response
             .map(|body| sse::intercept(body, connection, &path, Arc::clone(&peer.fairness)));
     }
-    let returns_limits = query_value(uri.query().unwrap_or_default(), "returnRateLimits")
+    let returns_limits = query_value(query, "returnRateLimits")
         .as_deref()
         != Some("false");
     peer.fairness.intercept(SocketInterceptor::new(
         connection,
-        Handshake { peer: peer.id(), path, returns_limits },
+        Handshake { peer: peer.id(), path, returns_limits, sbe },
     ));
     response
 }
@@ -213,7 +238,15 @@ fn status_of(status: u16) -> StatusCode {
     StatusCode::from_u16(status).unwrap_or(StatusCode::BAD_REQUEST)
 }
 
-fn inject(injected: Injected, request: &Request, real: Option<Real<Response>>) -> Response {
+fn error_to_http(error: ApiError, used: RateLimitUsage, sbe: Option<Sbe>) -> Response {
+    let response = ApiResponse { result: Err(error), used };
+    match sbe {
+        Some(sbe) => sbe.to_http(response),
+        None => to_http(response),
+    }
+}
+
+fn inject(injected: Injected, request: &Request, real: Option<Real<Envelope>>, sbe: Option<Sbe>) -> Response {
     let error = match injected {
         Injected::Api(error) => error,
         Injected::Page { status, body, is_from_firewall } => {
@@ -231,11 +264,11 @@ fn inject(injected: Injected, request: &Request, real: Option<Real<Response>>) -
         }
     };
     let is_over_weight = error.code == -1003;
-    let mut response = to_http(ApiResponse { result: Err(error), used: request.used });
+    let mut response = error_to_http(error, request.used, sbe);
     // The client is not at fault, so its connection is not closed for this.
     response.extensions_mut().clear();
     let headers = response.headers_mut();
-    let real_headers = real.iter().flat_map(|it| it.envelope.headers());
+    let real_headers = real.iter().flat_map(|it| it.envelope.response.headers());
     for (name, value) in real_headers.filter(|it| it.0.as_str().starts_with("x-mbx-")) {
         headers.insert(name, value.clone());
     }
@@ -247,7 +280,8 @@ fn inject(injected: Injected, request: &Request, real: Option<Real<Response>>) -
 
 async fn cut_off(
     cut: Cut,
-    real: Option<Real<Response>>,
+    real: Option<Real<Envelope>>,
+    sbe: Option<Sbe>,
     peer: &Peer,
     faults: &Faults,
 ) -> Result<Response, Disconnect> {
@@ -257,11 +291,19 @@ async fn cut_off(
         // This is dropped earlier if the client disconnects.
         Cut::Hang => tokio::time::sleep(faults.state.gateway.options.idle_timeout).await,
         Cut::Half => {
-            let (status, body) =
-                real.map_or((504, ApiError::timeout().body()), |it| (it.status, it.body));
-            let mut response = json(status_of(status), String::new());
+            let (mut response, body) = match real {
+                Some(Real { body, envelope, .. }) => {
+                    (envelope.response, envelope.sbe_body.unwrap_or(body.into_bytes()).into())
+                }
+                None => {
+                    let error = error_to_http(ApiError::timeout(), RateLimitUsage::NOTHING, sbe);
+                    let (parts, body) = error.into_parts();
+                    let body = to_bytes(body, usize::MAX).await.unwrap_or_default();
+                    (Response::from_parts(parts, Body::empty()), body)
+                }
+            };
             response.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from(body.len()));
-            let half = Bytes::copy_from_slice(&body.as_bytes()[..body.len() / 2]);
+            let half = Bytes::slice(&body, ..body.len() / 2);
             let failure = async {
                 // The first half is written before the connection fails.
                 tokio::task::yield_now().await;

@@ -7,6 +7,7 @@ use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitExceeded, RateLimitStatus, TooManyOrders};
 use protocol::{RateLimitInterval, RateLimitKind, Stamp};
 use serde::de::IgnoredAny;
+use serde_json::Value;
 
 use crate::rule::types::{Failure, NamedError};
 
@@ -56,15 +57,25 @@ impl Injected {
         }
     }
 
-    /// Returns what a WebSocket gets, which can carry no page: an error with the same status, or else the body
-    /// if that is JSON.
-    pub(crate) fn for_socket(self) -> Injected {
+    /// Returns what a WebSocket gets, which can carry no page: an error, or else the body if that is JSON and
+    /// the client reads JSON.
+    pub(crate) fn for_socket(self, is_sbe: bool) -> Injected {
         match self {
-            Injected::Page { status, body, .. } if !is_json(&body) => {
-                Injected::Api(ApiError::new(-1000, reason(status)).with_status(status))
-            }
-            other => other,
+            Injected::Page { ref body, .. } if is_json(body) && !is_sbe => self,
+            other => Injected::Api(other.into_error()),
         }
+    }
+
+    /// Returns it as an error of the API with the same status. A page becomes -1000, unless its body has a code.
+    pub(crate) fn into_error(self) -> ApiError {
+        let (status, body) = match self {
+            Injected::Api(error) => return error,
+            Injected::Page { status, body, .. } => (status, body),
+        };
+        let body: Value = serde_json::from_str(&body).unwrap_or_default();
+        let code = body["code"].as_i64().and_then(|it| i32::try_from(it).ok());
+        let message = body["msg"].as_str().unwrap_or(reason(status));
+        ApiError::new(code.unwrap_or(-1000), message.to_owned()).with_status(status)
     }
 }
 

@@ -20,14 +20,34 @@ pub(crate) fn now_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
+/// The purpose of a FIX port. A lane with fixed ports has them in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FixPort {
+    OrderEntry,
+    DropCopy,
+    MarketData,
+}
+
+impl FixPort {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            FixPort::OrderEntry => "orderEntry",
+            FixPort::DropCopy => "dropCopy",
+            FixPort::MarketData => "marketData",
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Lane {
     pub(crate) name: String,
     /// It is never reused.
     pub(crate) number: u32,
     pub(crate) port: u16,
+    /// The FIX ports that the gateway has too.
+    pub(crate) fix_ports: Vec<(FixPort, u16)>,
     pub(crate) record: Option<Record>,
-    /// Set to stop its port and its HTTP connections.
+    /// Set to stop its ports and its HTTP connections.
     pub(crate) stop: watch::Sender<bool>,
 }
 

@@ -1,4 +1,4 @@
-//! The effect of rules on one request, over REST and over the WebSocket API alike.
+//! The effect of rules on one request, over REST, the WebSocket API and FIX alike.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use crate::rewrite::{add_unknown_fields, shift_server_time};
 use crate::rule::describe;
 use crate::rule::target::changes_orders;
 use crate::rule::types::{Action, Cut, Executed, Via};
-use crate::rule_set::{Kind, Plan, Subject};
+use crate::rule_set::{Allows, Kind, Plan, Subject};
 use crate::state::{Client, Owner, State};
 
 /// The method of a handshake.
@@ -48,6 +48,7 @@ pub(crate) struct Incoming<'a> {
     pub(crate) endpoint: Option<&'static Endpoint>,
     pub(crate) params: &'a Params<'a>,
     pub(crate) key: Option<ApiKey>,
+    pub(crate) allows: Allows,
 }
 
 /// A request with the plan of the rules for it.
@@ -102,7 +103,7 @@ impl<E> Outcome<E> {
 impl Incoming<'_> {
     /// Records the request, and applies the rules to it.
     pub(crate) fn decide(self, state: &State, core: &mut GatewayCore) -> Request {
-        let Incoming { client, peer, method, route, endpoint, params, key } = self;
+        let Incoming { client, peer, method, route, endpoint, params, key, allows } = self;
         let entry = client.record("request", |json| {
             json.text_field("via", client.via.as_str());
             json.text_field("method", method);
@@ -121,11 +122,11 @@ impl Incoming<'_> {
         symbols.extend(params.get("symbol").map(str::to_owned));
         let changes_orders = endpoint.is_some_and(changes_orders);
         let kind = match method {
-            CONNECT if route.is_some() => Kind::Handshake,
+            CONNECT if route.is_some() || client.via == Via::Fix => Kind::Handshake,
             _ => Kind::Request { method, path: route.map(|it| it.1), changes_orders },
         };
         let subject =
-            Subject { symbols: &symbols, ..client.subject(kind, owner.account.as_slice()) };
+            Subject { symbols: &symbols, allows, ..client.subject(kind, owner.account.as_slice()) };
         let plan = if owner.is_exempt { Plan::default() } else { state.decide(&subject) };
         let now = core.now();
         let shifted = Stamp(now.0.saturating_add_signed(plan.clock_ms * MILLISECOND_NS as i64));
@@ -162,6 +163,11 @@ impl Request {
         self.plan.hits.is_empty() && self.arrival.is_none()
     }
 
+    /// Whether it waits before its execution.
+    pub(crate) fn is_delayed(&self) -> bool {
+        self.arrival.is_some() || !self.plan.before.is_zero()
+    }
+
     /// Carries out the plan. `execute` runs the request, and returns `None` if its connection has ended.
     ///
     /// It locks the core only after it has waited, so a caller that holds that lock may poll it once.
@@ -178,29 +184,16 @@ impl Request {
         if permit.is_err() && !self.is_plain() {
             return Outcome::Injected(Injected::Api(ApiError::busy()), None);
         }
-        if let Some((latency, arrival)) = state.latency.as_ref().zip(self.arrival) {
-            latency.wait(&state.gateway.host, arrival).await;
-        }
-        wait_before(&state, plan.before).await;
-        let faults =
-            RequestFaults { clock_ns: plan.clock_ms * MILLISECOND_NS as i64, stale: plan.stale };
-        let (executed, hold) = match plan.exclusive {
-            Some(Action::Fail { executed, hold, .. } | Action::Cut { executed, hold, .. }) => {
-                (executed, hold)
-            }
-            _ => (Executed::Yes, Duration::ZERO),
-        };
-        let (mut real, mut at) = (None, self.at);
+        self.travel(&state).await;
+        let (faults, executed) = (self.faults(), plan.executed());
+        let mut real = None;
         match executed {
-            Executed::Yes => {
-                real = execute(faults).await;
-                at = state.position();
-            }
+            Executed::Yes => real = execute(faults).await,
             Executed::No => {}
             Executed::Late => {
                 let (request, state) = (Arc::clone(&self), Arc::clone(&state));
                 tokio::spawn(async move {
-                    sleep_until(request.window_ends - LATE_MARGIN).await;
+                    request.wait_until_late().await;
                     if let Some(real) = execute(faults).await {
                         request.report_late(&state, &real);
                     }
@@ -209,21 +202,43 @@ impl Request {
             }
         }
         let outcome = self.outcome(real);
-        if !plan.hits.is_empty() {
-            self.log(&state, &outcome, executed, at);
-        }
-        if !(hold + plan.after).is_zero() {
-            sleep(hold + plan.after).await;
+        self.log(&state, &outcome, executed);
+        if !plan.response_delay().is_zero() {
+            sleep(plan.response_delay()).await;
         }
         outcome
     }
 
-    fn outcome<E>(&self, real: Option<Real<E>>) -> Outcome<E> {
+    /// Completes when the latency and the delays before its execution have passed.
+    pub(crate) async fn travel(&self, state: &State) {
+        if let Some((latency, arrival)) = state.latency.as_ref().zip(self.arrival) {
+            latency.wait(&state.gateway.host, arrival).await;
+        }
+        wait_before(state, self.plan.before).await;
+    }
+
+    /// Completes just before its `recvWindow` ends.
+    pub(crate) async fn wait_until_late(&self) {
+        sleep_until(self.window_ends - LATE_MARGIN).await;
+    }
+
+    /// Returns the faults that act inside it.
+    pub(crate) fn faults(&self) -> RequestFaults {
+        let clock_ns = self.plan.clock_ms * MILLISECOND_NS as i64;
+        RequestFaults { rejection: None, clock_ns, stale: self.plan.stale }
+    }
+
+    /// Returns what the client gets. `real` is the exchange's response, if there is one.
+    pub(crate) fn outcome<E>(&self, real: Option<Real<E>>) -> Outcome<E> {
         match (&self.plan.exclusive, real) {
             (Some(Action::Fail { failure, .. }), real) => {
                 let injected = Injected::of(failure, self.plan.wait, self.now);
-                let is_on_socket = self.client.via == Via::Socket && self.method != CONNECT;
-                Outcome::Injected(if is_on_socket { injected.for_socket() } else { injected }, real)
+                let injected = match self.client.via {
+                    Via::Fix => Injected::Api(injected.into_error()),
+                    Via::Socket if self.method != CONNECT => injected.for_socket(self.client.is_sbe),
+                    _ => injected,
+                };
+                Outcome::Injected(injected, real)
             }
             (Some(Action::Cut { cut, .. }), real) => Outcome::Cut(*cut, real),
             (_, None) => Outcome::Cut(Cut::Hang, None),
@@ -261,20 +276,21 @@ impl Request {
         }
     }
 
-    fn log<E>(&self, state: &State, outcome: &Outcome<E>, executed: Executed, at: LogPosition) {
+    /// Logs the hits, if there are any. With [`Executed::Yes`], the core must not be locked.
+    pub(crate) fn log<E>(&self, state: &State, outcome: &Outcome<E>, executed: Executed) {
+        if self.plan.hits.is_empty() {
+            return;
+        }
+        let at = if executed == Executed::Yes { state.position() } else { self.at };
         let (real, sent, result) = match outcome {
             Outcome::Real(real) => (Some(real), None, String::new()),
             Outcome::Injected(it, real) => {
-                let code = if let Injected::Api(error) = it {
-                    format!(", code {}", error.code)
-                } else {
-                    String::new()
+                let got = match it {
+                    Injected::Api(it) if self.client.via == Via::Fix => format!("code {}", it.code),
+                    Injected::Api(it) => format!("HTTP {}, code {}", it.status, it.code),
+                    Injected::Page { status, .. } => format!("HTTP {status}"),
                 };
-                (
-                    real.as_ref(),
-                    Some((it.status(), it.body())),
-                    format!("the client got HTTP {}{code}", it.status()),
-                )
+                (real.as_ref(), Some((it.status(), it.body())), format!("the client got {got}"))
             }
             Outcome::Cut(cut, real) => (real.as_ref(), None, describe::cut(*cut).to_owned()),
         };
@@ -294,7 +310,7 @@ impl Request {
     }
 
     /// Records the response to a request that was executed late, which the client never gets.
-    fn report_late<E>(&self, state: &State, real: &Real<E>) {
+    pub(crate) fn report_late<E>(&self, state: &State, real: &Real<E>) {
         let verb = if real.status >= 400 { "was rejected" } else { "was executed" };
         let details = HitDetails {
             executed: Some(Executed::Late),

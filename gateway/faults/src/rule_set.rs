@@ -10,7 +10,7 @@ use crate::draw::Draws;
 use crate::rule::Rule;
 use crate::rule::describe::{clock, time};
 use crate::rule::target::{Target, fits};
-use crate::rule::types::{Action, Failure, NamedError, Selection, Via};
+use crate::rule::types::{Action, Executed, Failure, NamedError, Selection, Via};
 
 pub(crate) const RULES_MAX: usize = 64;
 /// How long a rate limit lasts if its rule has no `for`.
@@ -29,7 +29,14 @@ pub(crate) struct Subject<'a> {
     pub(crate) symbols: &'a [String],
     /// When its socket was opened.
     pub(crate) opened: Option<Instant>,
+    pub(crate) allows: Allows,
 }
+
+/// Tells whether an action has an effect on a subject in its protocol. If not, its rule does not match.
+pub(crate) type Allows = fn(&Action) -> bool;
+
+/// Every action has an effect.
+pub(crate) const ALL_ACTIONS: Allows = |_| true;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind<'a> {
@@ -96,6 +103,22 @@ impl Plan {
     pub(crate) fn rule(&self) -> Option<&str> {
         let exclusive = self.hits.iter().find(|it| it.effect.is_none());
         exclusive.or(self.hits.first()).map(|it| it.name.as_str())
+    }
+
+    /// Returns whether a request reaches the exchange.
+    pub(crate) const fn executed(&self) -> Executed {
+        match self.exclusive {
+            Some(Action::Fail { executed, .. } | Action::Cut { executed, .. }) => executed,
+            _ => Executed::Yes,
+        }
+    }
+
+    /// Returns how long the response to a request, or what replaces it, is held back.
+    pub(crate) fn response_delay(&self) -> Duration {
+        match self.exclusive {
+            Some(Action::Fail { hold, .. } | Action::Cut { hold, .. }) => hold + self.after,
+            _ => self.after,
+        }
     }
 }
 
@@ -193,6 +216,7 @@ impl Entry {
     fn matches(&self, subject: &Subject<'_>) -> bool {
         let symbol = self.rule.symbol.as_ref();
         self.passes_filters(subject)
+            && (subject.allows)(&self.rule.action)
             && symbol.is_none_or(|it| subject.symbols.contains(it))
             && self.rule.on.iter().any(|target| self.covers(target, subject.kind))
     }
@@ -289,6 +313,7 @@ mod tests {
         accounts: &[],
         symbols: &[],
         opened: None,
+        allows: ALL_ACTIONS,
     };
 
     fn rule_set(seed: u64, rules: &[(&str, Value)]) -> RuleSet {

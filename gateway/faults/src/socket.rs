@@ -1,7 +1,7 @@
 //! Fault injection on a WebSocket.
 //!
 //! A request of the WebSocket API runs under an id of ours, because clients may reuse theirs. Its response gets
-//! the client's id back.
+//! the client's id back. SBE messages keep their bytes, and the rules see their JSON equivalents.
 
 use std::collections::{HashMap, VecDeque};
 use std::fmt;
@@ -12,37 +12,47 @@ use futures_util::FutureExt;
 use gateway_binance::params::Params;
 use gateway_binance::request::of_method;
 use gateway_binance::socket_api::is_valid_id;
-use gateway_binance::{ApiResponse, socket_response};
+use gateway_binance::{ApiResponse, Sbe, socket_response};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::PeerId;
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::intercept::{Forwarded, Interceptor};
-use gateway_core::wire::outbox::{Close, Outbox, PendingResponse};
-use gateway_core::wire::websocket::codec::{push_text, split_frame};
+use gateway_core::wire::outbox::{Outbox, PendingResponse};
+use gateway_core::wire::websocket::codec::{opcode, push_binary, push_text, split_frame};
 use protocol::ApiKey;
+use sbe::SchemaId;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
-use crate::connection::{Connection, without_listen_key};
+use crate::binary::{self, Binary, SocketResponse};
+use crate::connection::{Connection, Message, without_listen_key};
 use crate::hits::{LogPosition, response_fields};
 use crate::injected::Injected;
 use crate::request::{Incoming, Outcome, Real, Request};
 use crate::rule::types::Cut;
+use crate::rule_set::ALL_ACTIONS;
 
-/// How the response to a request that runs under our id begins.
-const OWN_ID: &str = "{\"id\":\"fault:";
+/// The start of our ids, and of the JSON of a request or a response that has one.
+const OWN_ID: &str = "fault:";
+const ID_START: &str = "{\"id\":\"";
 
-/// The text of a response between its id and its body, and after its body.
-type Envelope = (String, String);
+/// What a response has besides its id and the JSON of its result.
+enum Envelope {
+    /// The text between its id and its result, and after its result.
+    Json(String, String),
+    Sbe(SocketResponse),
+}
 
 /// The parameters with which a WebSocket was opened.
 pub(crate) struct Handshake {
     pub(crate) peer: PeerId,
     pub(crate) path: String,
     pub(crate) returns_limits: bool,
+    /// `None` if the responses of the WebSocket API are JSON.
+    pub(crate) sbe: Option<Sbe>,
 }
 
 pub(crate) struct SocketInterceptor {
@@ -126,7 +136,7 @@ impl SocketInterceptor {
             requests.started += 1;
             let id = requests.started;
             requests.running.insert(id, running);
-            requests.ready.push_back((format!("{OWN_ID}{id}\",{rest}"), faults));
+            requests.ready.push_back((format!("{ID_START}{OWN_ID}{id}\",{rest}"), faults));
             self.has_requests.store(true, Ordering::Relaxed);
             self.connection.wake();
         }
@@ -150,6 +160,7 @@ impl SocketInterceptor {
             endpoint: of_method(method),
             params: &params,
             key,
+            allows: ALL_ACTIONS,
         };
         let request = Arc::new(incoming.decide(&self.connection.state, core));
         let wants_limits = params.boolean("returnRateLimits").ok().flatten();
@@ -192,51 +203,81 @@ impl SocketInterceptor {
         let id = &caller.id;
         let error = |error| {
             let response = ApiResponse { result: Err(error), used: request.used };
-            socket_response(id, &response, caller.wants_limits).finish()
+            match self.handshake.sbe {
+                Some(sbe) => binary_frame(&sbe.socket_response(id, &response, caller.wants_limits)),
+                None => text_frame(&socket_response(id, &response, caller.wants_limits).finish()),
+            }
         };
-        let text =
-            |Real { body, envelope: (start, end), .. }| format!("{{\"id\":{id}{start}{body}{end}");
-        let (text, cut) = match outcome {
+        let frame = |Real { status, body, envelope, .. }| match envelope {
+            Envelope::Json(start, end) => text_frame(&format!("{{\"id\":{id}{start}{body}{end}")),
+            Envelope::Sbe(response) => binary_frame(&response.join(id, status, &request.plan)),
+        };
+        let (frame, cut) = match outcome {
             _ if silenced_by.is_some() => return,
             Outcome::Cut(Cut::Hang, _) => return,
-            Outcome::Real(real) => (text(real), None),
+            Outcome::Real(real) => (frame(real), None),
             Outcome::Injected(Injected::Api(it), _) => (error(it), None),
             Outcome::Injected(Injected::Page { status, body, .. }, _) => {
                 let field = if status == 200 { "result" } else { "error" };
-                (format!("{{\"id\":{id},\"status\":{status},\"{field}\":{body}}}"), None)
+                let text = format!("{{\"id\":{id},\"status\":{status},\"{field}\":{body}}}");
+                (text_frame(&text), None)
             }
             Outcome::Cut(cut, real) => {
-                (real.map_or_else(|| error(ApiError::timeout()), text), Some(cut))
+                (real.map_or_else(|| error(ApiError::timeout()), frame), Some(cut))
             }
         };
-        self.connection.send(text, cut, request.plan.rule());
+        self.connection.send(frame, cut, request.plan.rule());
     }
 
-    fn forward_message(&self, text: &str) {
+    fn forward_text(&self, text: &str) {
         if let Some((running, real)) = self.take_running(text) {
-            match running {
-                Running::Plain(request, caller) => {
-                    self.respond(&request, &caller, Outcome::Real(real))
-                }
-                Running::Hit(sender) => _ = sender.send(real),
-            }
+            self.complete(running, real);
         } else if ["{\"id\":", "{\"result\":", "{\"code\":"].iter().any(|it| text.starts_with(it)) {
-            self.forward_other_response(text);
+            self.forward_other_response(text, text_frame(text));
         } else {
-            self.connection.send_event(text, text);
+            self.connection.send_json_event(text, text, text_frame);
+        }
+    }
+
+    fn forward_binary(&self, bytes: &[u8]) {
+        match binary::read(bytes) {
+            Some(Binary::Response(json)) => match self.take_running_sbe(bytes, &json) {
+                Some((running, real)) => self.complete(running, real),
+                None => self.forward_other_response(&json.to_string(), binary_frame(bytes)),
+            },
+            Some(Binary::Event(json)) => {
+                let event = self.connection.parse_event(&json);
+                let plan = self.connection.decide_event(&event, ALL_ACTIONS);
+                let frame = match plan.adds_fields {
+                    true => binary_frame(&binary::add_field(bytes, 0, SchemaId::HEADER_BYTES)),
+                    false => binary_frame(bytes),
+                };
+                self.connection.send_event(&event, &plan, Message::of(frame), None);
+            }
+            Some(Binary::NonRepresentable) => self.connection.send(binary_frame(bytes), None, None),
+            None => {
+                self.connection.client.record_unreadable();
+                self.connection.send(binary_frame(bytes), None, None);
+            }
+        }
+    }
+
+    fn complete(&self, running: Running, real: Real<Envelope>) {
+        match running {
+            Running::Plain(request, caller) => self.respond(&request, &caller, Outcome::Real(real)),
+            Running::Hit(sender) => _ = sender.send(real),
         }
     }
 
     /// Returns the request to which this message responds, if it runs under our id.
     fn take_running(&self, text: &str) -> Option<(Running, Real<Envelope>)> {
-        let (id, after_id) = text.strip_prefix(OWN_ID)?.split_once('"')?;
+        let (id, after_id) = text.strip_prefix(ID_START)?.strip_prefix(OWN_ID)?.split_once('"')?;
         let frame: ResponseFrame<'_> = serde_json::from_str(text).ok()?;
         let running = self.requests().running.remove(&id.parse().ok()?)?;
         let body = frame.result.get();
         let start = body.as_ptr().addr() - after_id.as_ptr().addr();
-        let envelope = (after_id[..start].to_owned(), after_id[start + body.len()..].to_owned());
-        let weight = frame.limits.iter().find(|it| it["rateLimitType"] == "REQUEST_WEIGHT");
-        let weight = weight.and_then(|it| it["count"].as_u64());
+        let envelope = Envelope::Json(after_id[..start].to_owned(), after_id[start + body.len()..].to_owned());
+        let weight = weight(&frame.limits);
         let retry_after = (frame.status != 200).then(|| retry_after(body)).flatten();
         Some((
             running,
@@ -244,8 +285,20 @@ impl SocketInterceptor {
         ))
     }
 
+    /// Like [`SocketInterceptor::take_running`], for an SBE response and its JSON equivalent.
+    fn take_running_sbe(&self, bytes: &[u8], json: &Value) -> Option<(Running, Real<Envelope>)> {
+        let id = json["id"].as_str()?.strip_prefix(OWN_ID)?.parse().ok()?;
+        let envelope = Envelope::Sbe(SocketResponse::split(bytes)?);
+        let status = json["status"].as_u64()?.try_into().ok()?;
+        let body = json.get("error").unwrap_or(&json["result"]);
+        let retry_after = seconds_to_wait(&json["error"], 1_000_000);
+        let weight = json["rateLimits"].as_array().and_then(|it| weight(it));
+        let real = Real { status, body: body.to_string(), retry_after, weight, envelope };
+        Some((self.requests().running.remove(&id)?, real))
+    }
+
     /// Forwards the response to a control message of streams, or to a request that was not taken over.
-    fn forward_other_response(&self, text: &str) {
+    fn forward_other_response(&self, text: &str, frame: Vec<u8>) {
         let silenced_by = self.connection.silences_response(self.connection.state.position());
         if let Some(request) = self.requests().controls.pop_front() {
             self.connection.client.record("response", |json| {
@@ -256,22 +309,44 @@ impl SocketInterceptor {
             });
         }
         if silenced_by.is_none() {
-            self.connection.send(text.to_owned(), None, None);
+            self.connection.send(frame, None, None);
         }
     }
 }
 
+fn text_frame(text: &str) -> Vec<u8> {
+    let mut frame = Vec::new();
+    push_text(&mut frame, &[text.as_bytes()]);
+    frame
+}
+
+fn binary_frame(bytes: &[u8]) -> Vec<u8> {
+    let mut frame = Vec::new();
+    push_binary(&mut frame, &[bytes]);
+    frame
+}
+
 /// Returns the seconds that an error asks the client to wait.
 fn retry_after(error: &str) -> Option<u64> {
-    let data = &serde_json::from_str::<Value>(error).ok()?["data"];
-    Some(data["retryAfter"].as_u64()?.saturating_sub(data["serverTime"].as_u64()?).div_ceil(1_000))
+    seconds_to_wait(&serde_json::from_str::<Value>(error).ok()?["data"], 1_000)
+}
+
+fn seconds_to_wait(times: &Value, units_per_second: u64) -> Option<u64> {
+    let wait = times["retryAfter"].as_u64()?.saturating_sub(times["serverTime"].as_u64()?);
+    Some(wait.div_ceil(units_per_second))
+}
+
+/// Returns the request weight that a response reports.
+fn weight(limits: &[Value]) -> Option<u64> {
+    limits.iter().find(|it| it["rateLimitType"] == "REQUEST_WEIGHT")?["count"].as_u64()
 }
 
 impl Interceptor for SocketInterceptor {
     fn opened(&self, outbox: &Arc<Outbox>) {
         let outbox = self.outbox.get_or_init(|| Arc::downgrade(outbox)).clone();
         let wake = move || outbox.upgrade().iter().for_each(|it| it.interrupt());
-        self.connection.open(&self.handshake.path, Box::new(wake));
+        self.connection.wake_with(Box::new(wake));
+        self.connection.record_open(&self.handshake.path);
     }
 
     fn closed(&self, is_by_server: bool) {
@@ -331,8 +406,11 @@ impl Interceptor for SocketInterceptor {
     }
 
     fn forward(&self, mut frames: &[u8], is_last: bool, out: &mut Vec<u8>) -> Forwarded {
-        while let Some((_, payload, rest)) = split_frame(frames) {
-            self.forward_message(&String::from_utf8_lossy(payload));
+        while let Some((first, payload, rest)) = split_frame(frames) {
+            match first & 0x0f {
+                opcode::BINARY => self.forward_binary(payload),
+                _ => self.forward_text(&String::from_utf8_lossy(payload)),
+            }
             frames = rest;
         }
         let requests = self.requests();
@@ -340,17 +418,7 @@ impl Interceptor for SocketInterceptor {
         self.has_requests.store(has_requests, Ordering::Relaxed);
         drop(requests);
         let due = self.connection.take_due(is_last);
-        due.messages.iter().for_each(|text| push_text(out, &[text.as_bytes()]));
-        match due.cut {
-            None if due.is_overfull => Forwarded::Close(Close::TooSlow),
-            None => Forwarded::Continue(due.next),
-            Some((Cut::Close(code), _)) => Forwarded::Close(Close::Injected(code)),
-            Some((Cut::Reset | Cut::Hang, _)) => Forwarded::Reset,
-            Some((Cut::Half, text)) => {
-                push_text(out, &[text.as_bytes()]);
-                out.truncate(out.len() - text.len() / 2);
-                Forwarded::Drop
-            }
-        }
+        due.messages.iter().for_each(|frame| out.extend_from_slice(frame));
+        due.end(out)
     }
 }

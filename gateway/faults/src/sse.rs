@@ -32,7 +32,8 @@ pub(crate) fn intercept(
 ) -> Body {
     let woken = Arc::new(Notify::new());
     let waker = Arc::clone(&woken);
-    connection.open(path, Box::new(move || waker.notify_one()));
+    connection.wake_with(Box::new(move || waker.notify_one()));
+    connection.record_open(path);
     let source = Some(body.into_data_stream());
     let relay = Relay { connection, fairness, source, woken, next_due: None, is_broken: false };
     Body::from_stream(stream::unfold(relay, |mut relay| async move {
@@ -68,20 +69,20 @@ impl Relay {
         for block in chunk.split_inclusive("\n\n") {
             let data = block.lines().find_map(|line| line.strip_prefix("data: "));
             match data.filter(|json| json.starts_with("{\"stream\":")) {
-                Some(json) => self.connection.send_event(block, json),
+                Some(json) => self.connection.send_json_event(block, json, |it| it.into()),
                 None if self.connection.is_mute() => {}
-                None => self.connection.send(block.to_owned(), None, None),
+                None => self.connection.send(block.into(), None, None),
             }
         }
     }
 
     fn take_due(&mut self) -> Vec<u8> {
         let due = self.connection.take_due(self.source.is_none());
-        let mut chunk = due.messages.concat().into_bytes();
+        let mut chunk = due.messages.concat();
         self.next_due = due.next;
         match &due.cut {
             None if !due.is_overfull => return chunk,
-            Some((Cut::Half, text)) => chunk.extend(&text.as_bytes()[..text.len() / 2]),
+            Some((Cut::Half, bytes)) => chunk.extend(&bytes[..bytes.len() / 2]),
             Some((Cut::Reset, _)) => self.fairness.reset_on_close(),
             _ => {}
         }

@@ -16,7 +16,7 @@ use crate::hits::{HitDetails, HitFile, LogPosition};
 use crate::lane::Lane;
 use crate::latency::OrderLatency;
 use crate::rule::types::Via;
-use crate::rule_set::{Kind, Plan, RuleSet, Subject};
+use crate::rule_set::{ALL_ACTIONS, Kind, Plan, RuleSet, Subject};
 
 /// The number of hits that a rule keeps in memory.
 const HITS_KEPT: usize = 1_000;
@@ -44,6 +44,8 @@ pub(crate) struct Client {
     pub(crate) lane: Option<Arc<Lane>>,
     pub(crate) connection: u64,
     pub(crate) via: Via,
+    /// It gets the responses of the WebSocket API in SBE.
+    pub(crate) is_sbe: bool,
 }
 
 impl Client {
@@ -56,6 +58,11 @@ impl Client {
         Some(self.lane.as_ref()?.record.as_ref()?.add(self.connection, kind, fields))
     }
 
+    /// Records that the client got a message that cannot be decoded, so that the record does not seem complete.
+    pub(crate) fn record_unreadable(&self) {
+        self.record("unreadable", |_| {});
+    }
+
     pub(crate) fn subject<'a>(&'a self, kind: Kind<'a>, accounts: &'a [String]) -> Subject<'a> {
         Subject {
             kind,
@@ -64,6 +71,7 @@ impl Client {
             accounts,
             symbols: &[],
             opened: None,
+            allows: ALL_ACTIONS,
         }
     }
 }

@@ -16,11 +16,13 @@ use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::PeerId;
 use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
+use gateway_core::state::stale::RequestFaults;
+use gateway_core::wire::intercept::{Forwarded, forward_with};
 use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::outbox::Close;
 use gateway_core::wire::socket::{CLOSE_TIMEOUT, EndReason, ReadProgress};
 use gateway_core::wire::writers::{Delegation, Traffic};
-use gateway_faults::Faults;
+use gateway_faults::{Faults, FixInterceptor};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -41,30 +43,32 @@ const CLOSE_READS_MAX: usize = 64;
 /// The timer of a connection that has no deadline.
 const LONG_WAIT: Duration = Duration::from_secs(3_600);
 
-/// Accepts connections and serves each in its own task, until the gateway stops. `_faults` is `None` unless fault
+/// Accepts connections and serves each in its own task, until the gateway stops. `faults` is `None` unless fault
 /// injection is enabled.
 pub async fn accept(
     gateway: Arc<Gateway>,
-    _faults: Option<Arc<Faults>>,
+    faults: Option<Arc<Faults>>,
     role: Role,
     mut port: Port,
 ) {
     loop {
         tokio::select! {
-            accepted = port.accept() => drop(tokio::spawn(open(Arc::clone(&gateway), role, accepted))),
+            accepted = port.accept() => {
+                tokio::spawn(open(Arc::clone(&gateway), faults.clone(), role, accepted));
+            }
             () = stopped(&gateway) => return,
         }
     }
 }
 
-async fn open(gateway: Arc<Gateway>, role: Role, accepted: Accepted) {
+async fn open(gateway: Arc<Gateway>, faults: Option<Arc<Faults>>, role: Role, accepted: Accepted) {
     let opened = tokio::select! {
         opened = accepted.open_for(Some(FRAMING)) => opened,
         () = stopped(&gateway) => None,
     };
     if let Some((socket, peer)) = opened {
         // Boxed here, so that connections that send nothing use no memory for it.
-        Box::pin(Task::new(&gateway, role, socket, &peer).serve()).await;
+        Box::pin(Task::new(&gateway, faults.as_deref(), role, socket, &peer).serve()).await;
     }
 }
 
@@ -85,6 +89,10 @@ struct Task<'a> {
     written: usize,
     /// `None` if there is no writer thread.
     delegation: Option<Delegation>,
+    /// `None` unless fault injection is enabled.
+    interceptor: Option<FixInterceptor>,
+    /// When the next message that fault rules hold back is due.
+    held_until: Option<Instant>,
     /// `None` until the first message.
     session: Option<(Box<dyn Session>, Arc<Counts>)>,
     /// The response to the first message, if the connection cannot be served.
@@ -99,7 +107,7 @@ struct Task<'a> {
 }
 
 impl<'a> Task<'a> {
-    fn new(gateway: &'a Gateway, role: Role, socket: Connection, peer: &'a Peer) -> Task<'a> {
+    fn new(gateway: &'a Gateway, faults: Option<&Faults>, role: Role, socket: Connection, peer: &'a Peer) -> Task<'a> {
         let (fairness, outbox, now) = (&*peer.fairness, Arc::new(gateway.outbox()), Instant::now());
         fairness.on_upgrade();
         fairness.set_outbox(&outbox);
@@ -115,6 +123,8 @@ impl<'a> Task<'a> {
             gateway,
             fairness,
             delegation: fairness.delegation(traffic, &outbox),
+            interceptor: faults.map(|it| FixInterceptor::new(it, peer, role.port(), &outbox)),
+            held_until: None,
             client: Client {
                 role,
                 peer: PeerId { connection: gateway.next_connection(), ..peer.id() },
@@ -144,6 +154,10 @@ impl<'a> Task<'a> {
         }
         self.client.outbox.close(reason.unwrap_or(Close::LoggedOut));
         if reason.is_some() {
+            self.take_output(true);
+        }
+        self.interceptor.take().into_iter().for_each(|it| it.closed(reason.is_some()));
+        if reason.is_some() {
             let _ = timeout(CLOSE_TIMEOUT, self.flush_and_close()).await;
         }
     }
@@ -162,14 +176,19 @@ impl<'a> Task<'a> {
             if has_input {
                 self.received_at = now;
             }
+            if self.is_intercepted() {
+                // A delayed message may be due.
+                self.progress = ReadProgress::Some;
+            }
             if self.progress == ReadProgress::Some {
                 self.read(now)?;
             }
             let next = self.check_deadlines(now)?;
+            self.write(now).await?;
+            let next = self.held_until.take().map_or(next, |due| due.min(next));
             if next < timer.deadline() || now >= timer.deadline() {
                 timer.as_mut().reset(next);
             }
-            self.write(now).await?;
             match self.progress {
                 ReadProgress::Some => self.fairness.yield_now().await,
                 ReadProgress::All | ReadProgress::Paused => self.fairness.yield_if_due().await,
@@ -244,12 +263,21 @@ impl<'a> Task<'a> {
             && outbox.pending_count() >= PENDING_PER_CONNECTION;
         !has_too_many_pending
             && !outbox.is_closed()
+            && !self.interceptor.as_ref().is_some_and(FixInterceptor::is_full)
             && self.session.as_ref().is_none_or(|(session, _)| session.is_reading())
     }
 
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
     fn handle_next_frame(&mut self, core: &mut GatewayCore) -> Result<bool, EndReason> {
-        let Some(frame) = self.input.next_frame() else { return Ok(false) };
+        let held = self.interceptor.as_mut().and_then(|it| it.next_message(core));
+        let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
+        let Some(frame) = frame else { return Ok(false) };
+        if let (None, Ok(bytes), Some(interceptor)) = (&held, frame, &mut self.interceptor)
+            && interceptor.wants_input()
+        {
+            interceptor.receive(core, bytes);
+            return Ok(true);
+        }
         let message = frame.map(Message::parse);
         if self.session.is_none() {
             let first = message.as_ref().ok();
@@ -267,6 +295,9 @@ impl<'a> Task<'a> {
                 Some(Fault::Invalid)
             }
         };
+        if held.is_some() {
+            core.request_faults = RequestFaults::default();
+        }
         if matches!(message, Err(FrameError::TooLong)) {
             return Err(Some(Close::Unreadable));
         }
@@ -315,17 +346,26 @@ impl<'a> Task<'a> {
     async fn write(&mut self, now: Instant) -> Result<(), EndReason> {
         let (load_ends, has_more) = (self.fairness.load_ends(now), self.has_more_to_send());
         let (outbox, is_paused) = (&self.client.outbox, self.progress == ReadProgress::Paused);
-        let writer = self.delegation.as_mut().filter(|_| !has_more);
+        let must_write = has_more || self.is_intercepted();
+        let writer = self.delegation.as_mut().filter(|_| !must_write);
         if writer.is_some_and(|it| it.delegate(outbox, load_ends, is_paused)) {
             return Ok(());
         }
         self.take_back_writing();
-        let may_hold = load_ends.is_some() && !has_more && self.output.is_empty();
+        let may_hold = load_ends.is_some() && !must_write && self.output.is_empty();
         if may_hold && self.fairness.hold(&self.client.outbox, now) {
             return Ok(());
         }
-        if let Some(close) = self.take_output() {
-            return Err(Some(close));
+        match self.take_output(false) {
+            Forwarded::Continue(due) => self.held_until = due,
+            Forwarded::Close(close) => return Err(Some(close)),
+            end @ (Forwarded::Drop | Forwarded::Reset) => {
+                if end == Forwarded::Reset {
+                    self.fairness.reset_on_close();
+                }
+                self.flush_unless_closed().await?;
+                return Err(None);
+            }
         }
         self.flush_unless_closed().await?;
         if self.fairness.latency().is_on() {
@@ -346,10 +386,19 @@ impl<'a> Task<'a> {
         }
     }
 
-    /// Moves the queued messages to `output`. All output that no writer thread takes passes here. Returns a reason
-    /// if the connection ends after them.
-    fn take_output(&mut self) -> Option<Close> {
-        self.client.outbox.take(&mut self.output)
+    /// Moves the queued messages to `output`. All output that no writer thread takes passes here. With `is_last`,
+    /// fault rules hold nothing back.
+    fn take_output(&mut self, is_last: bool) -> Forwarded {
+        let (outbox, output) = (&self.client.outbox, &mut self.output);
+        let Some(interceptor) = self.interceptor.as_mut().filter(|it| it.is_engaged()) else {
+            return outbox.take(output).map_or(Forwarded::Continue(None), Forwarded::Close);
+        };
+        let number = self.session.as_ref().and_then(|(it, _)| it.last_seq_num()).unwrap_or(0);
+        forward_with(outbox, is_last, |sent, is_last| interceptor.forward(sent, number, is_last, output))
+    }
+
+    fn is_intercepted(&self) -> bool {
+        self.interceptor.as_ref().is_some_and(FixInterceptor::is_engaged)
     }
 
     /// The listener disconnects a client that reads nothing, and the outbox one that reads too slowly.
@@ -362,7 +411,10 @@ impl<'a> Task<'a> {
         tokio::select! {
             biased;
             flushed = poll_fn(|it| self.poll_flush(it)) => flushed.map_err(|_| None),
-            () = outbox.closed() => Err(self.take_output()),
+            () = outbox.closed() => Err(match self.take_output(true) {
+                Forwarded::Close(close) => Some(close),
+                _ => None,
+            }),
         }
     }
 
@@ -381,7 +433,6 @@ impl<'a> Task<'a> {
     /// Writes the last messages, and waits for the client to close. Closing with unread input would reset the
     /// connection, and the client could lose those messages.
     async fn flush_and_close(&mut self) -> io::Result<()> {
-        self.take_output();
         poll_fn(|it| self.poll_flush(it)).await?;
         self.socket.shutdown().await?;
         for _ in 0..CLOSE_READS_MAX {

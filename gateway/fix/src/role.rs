@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use gateway_core::options::FixOptions;
+use gateway_faults::FixPort;
 
 /// The purpose of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -30,6 +31,15 @@ impl Role {
             Role::OrderEntry => options.order_entry,
             Role::DropCopy => options.drop_copy,
             Role::MarketData => options.market_data,
+        }
+    }
+
+    /// Returns its counterpart in fault injection.
+    pub const fn port(self) -> FixPort {
+        match self {
+            Role::OrderEntry => FixPort::OrderEntry,
+            Role::DropCopy => FixPort::DropCopy,
+            Role::MarketData => FixPort::MarketData,
         }
     }
 

@@ -61,6 +61,11 @@ pub trait Session: Send {
     /// Called when the outbox is empty, if the session has more to send.
     fn handle_written(&mut self, _core: &mut GatewayCore) {}
 
+    /// Returns the MsgSeqNum of its last message, if fault rules may number its messages again.
+    fn last_seq_num(&self) -> Option<u32> {
+        None
+    }
+
     /// Called once, at the end. `reason` is `None` if the client has disconnected or does not read. Otherwise
     /// the session can still queue a Logout, unless the outbox is closed.
     fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>);

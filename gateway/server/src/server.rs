@@ -18,7 +18,9 @@ use gateway_core::state::EventLogError;
 use gateway_core::state::venues::LogState;
 use gateway_core::wire::http::error_response;
 use gateway_core::wire::listener::{Peer, Port};
-use gateway_faults::Faults;
+use gateway_core::wire::listener::LanePorts;
+use gateway_faults::{Faults, LaneListeners, ServeLane};
+use tokio::task::JoinSet;
 use tokio::net::TcpListener;
 
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped};
@@ -63,16 +65,14 @@ pub async fn serve(
     let port = Port::new(listener, &gateway.options, &gateway.scheduler);
     let (stopping, drain_watch) = (gateway.stopping.clone(), port.drain_watch());
     let head_bytes_max = gateway.options.request_bytes_max + HEADERS_BYTES_MAX;
+    let roles: Vec<_> = fix_ports.iter().map(|it| it.0).collect();
     for (role, listener) in fix_ports {
         let port = port.lanes(&gateway.options).open_other(listener);
         tokio::spawn(gateway_fix::accept(Arc::clone(&gateway), faults.clone(), role, port));
     }
     if let Some(faults) = &faults {
-        let (routes, lanes) = (routes.clone(), port.lanes(&gateway.options));
-        faults.serve_lanes_with(Box::new(move |faults, listener, number, stopping| {
-            let app = App::new(routes.clone(), Some(faults));
-            tokio::spawn(accept(lanes.open(listener, number), app, head_bytes_max, stopping))
-        }));
+        let lanes = port.lanes(&gateway.options);
+        serve_lanes(faults, Arc::clone(&gateway), routes.clone(), lanes, roles, head_bytes_max);
     }
     let drained = async {
         accept(port, App::new(routes, faults.clone()), head_bytes_max, stopping.clone()).await;
@@ -91,6 +91,31 @@ pub async fn serve(
             tokio::time::sleep(DRAIN).await;
         } => Ok(()),
     }
+}
+
+/// Sets how the ports of lanes are served. Each lane has a port for each of these FIX roles.
+fn serve_lanes(
+    faults: &Faults,
+    gateway: Arc<Gateway>,
+    routes: Router,
+    lanes: LanePorts,
+    roles: Vec<gateway_fix::Role>,
+    head_bytes_max: usize,
+) {
+    let fix_ports = roles.iter().map(|it| it.port()).collect();
+    let serve: ServeLane = Box::new(move |faults, LaneListeners { http, fix }, number, stopping| {
+        let mut fix_tasks = JoinSet::new();
+        for (&role, listener) in roles.iter().zip(fix) {
+            let (gateway, port) = (Arc::clone(&gateway), lanes.open(listener, number));
+            fix_tasks.spawn(gateway_fix::accept(gateway, Some(Arc::clone(&faults)), role, port));
+        }
+        let (port, app) = (lanes.open(http, number), App::new(routes.clone(), Some(faults)));
+        tokio::spawn(async move {
+            accept(port, app, head_bytes_max, stopping).await;
+            fix_tasks.shutdown().await;
+        })
+    });
+    faults.serve_lanes_with(serve, fix_ports);
 }
 
 /// Reads the event log as it grows. Returns only if reading fails.

@@ -30,6 +30,7 @@ impl Environment {
     pub fn new(http: &str, symbol: &str) -> Environment {
         let mut environment = Environment::default();
         environment.address("", http);
+        environment.set("BASE_WS_SBE", &format!("{}/sbe", http.replacen("http", "ws", 1)));
         environment.set("SYMBOL", symbol);
         // A proxy cannot reach this machine's loopback address.
         let exempt = std::env::var("no_proxy").or_else(|_| std::env::var("NO_PROXY"));

@@ -20,8 +20,9 @@ macro_rules! scenarios {
 const BUILT_IN: &[(&str, &str)] = scenarios!(
     "calm" "timeout-placed" "timeout-filled" "timeout-lost" "timeout-late" "reset" "bad-gateway"
     "cancel-unknown" "cancel-race" "stale-read" "rate-limit" "firewall" "clock-drift" "slow"
-    "report-first" "reports-disordered" "fill-unreported" "fill-while-away" "silent-stream" "depth-gap"
-    "maintenance" "delisting" "filter-change" "forbidden" "thin-book" "fee-in-base" "new-words"
+    "report-first" "reports-disordered" "fill-unreported" "sequence-gap" "fill-while-away"
+    "silent-stream" "depth-gap" "maintenance" "delisting" "filter-change" "forbidden"
+    "thin-book" "fee-in-base" "new-words"
 );
 
 pub(crate) fn built_in() -> Result<Vec<Scenario>> {
@@ -138,7 +139,7 @@ mod tests {
 
     #[test]
     fn options_select_scenarios_and_calm_always_runs() {
-        assert_eq!(selected("").unwrap().split(' ').count(), 27);
+        assert_eq!(selected("").unwrap().split(' ').count(), 28);
         assert_eq!(selected("--only slow,reset").unwrap(), "calm reset slow");
         assert_eq!(selected("--only cancel-* --skip cancel-race").unwrap(), "calm cancel-unknown");
         assert!(selected("--only rate-limits").unwrap_err().contains("did you mean rate-limit?"));

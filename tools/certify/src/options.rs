@@ -54,6 +54,10 @@ pub struct Certify {
     /// Use this port and fixed API keys, for a bot that reads them from a file; implies --jobs 1
     #[arg(long, conflicts_with = "jobs", value_parser = value_parser!(u16).range(1..), help_heading = "Bot")]
     pub port: Option<u16>,
+    /// With --port: use this port for FIX order entry, and the next two for drop copy and market data
+    #[arg(long, value_name = "PORT", requires = "port", help_heading = "Bot")]
+    #[arg(value_parser = value_parser!(u16).range(1..=65_533))]
+    pub fix_port: Option<u16>,
     /// Kind of API key that the bot gets
     #[arg(long, value_enum, default_value = "hmac", help_heading = "Bot")]
     pub key: KeyKind,
@@ -66,8 +70,8 @@ pub struct Certify {
     /// Start the bot again when it exits, as a supervisor would
     #[arg(long, help_heading = "Bot")]
     pub restarts: bool,
-    /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, KEY_A, SECRET_A, SYMBOL and BOT_DIR as
-    /// environment variables
+    /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, FIX_OE, KEY_A, SECRET_A, SYMBOL, BOT_DIR and more
+    /// as environment variables
     #[arg(last = true, required_unless_present = "list", value_name = "COMMAND")]
     pub command: Vec<OsString>,
 }
@@ -96,6 +100,7 @@ impl Certify {
             ("config", self.config.as_ref().map(path)),
             ("symbol", self.symbol.clone()),
             ("port", self.port.map(|it| it.to_string())),
+            ("fix-port", self.fix_port.map(|it| it.to_string())),
             ("key", (self.key == KeyKind::Ed25519).then(|| "ed25519".to_owned())),
             ("before", self.before.clone()),
             ("ask", self.ask.clone()),

@@ -28,7 +28,7 @@ pub struct Entry {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
 pub enum Kind {
-    /// A WebSocket was opened.
+    /// A WebSocket or a FIX connection was opened.
     Open {
         path: String,
     },
@@ -39,11 +39,46 @@ pub enum Kind {
         by: Closer,
         rule: Option<String>,
     },
+    /// The bot got a message that the lane could not decode.
+    Unreadable,
+}
+
+/// The dialect of a FIX connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+pub enum Dialect {
+    #[serde(rename = "binance-fix")]
+    Binance,
+    #[serde(rename = "standard-fix")]
+    Standard,
+}
+
+impl Dialect {
+    /// Reads the path of an `open` entry. Returns `None` for a WebSocket.
+    pub fn of(path: &str) -> Option<Dialect> {
+        let is_standard = path.strip_prefix("fix:")?.starts_with("standard");
+        Some(if is_standard { Dialect::Standard } else { Dialect::Binance })
+    }
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Dialect::Binance => "Binance FIX",
+            Dialect::Standard => "standard FIX",
+        }
+    }
+}
+
+/// The dialects of a record's FIX connections, by their numbers.
+pub fn fix_connections(record: &[Entry]) -> BTreeMap<u64, Dialect> {
+    let dialect = |entry: &Entry| match &entry.kind {
+        Kind::Open { path } => Some((entry.connection, Dialect::of(path)?)),
+        _ => None,
+    };
+    record.iter().filter_map(dialect).collect()
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Request {
-    /// The name in the WebSocket API, also for REST. A route without such a name has its path.
+    /// The name in the WebSocket API, also for REST and FIX. A route without such a name has its path.
     pub method: String,
     #[serde(default)]
     pub params: Params,
@@ -114,23 +149,34 @@ impl Request {
         self.params.get(name).map(String::as_str)
     }
 
+    pub fn is_fix(&self) -> bool {
+        self.params.contains_key("msgType")
+    }
+
+    /// Whether it changes an order that keeps its id, as the cancel/replace of standard FIX does.
+    pub fn amends_order(&self) -> bool {
+        self.method == "order.amend.keepPriority" || self.param("msgType") == Some("G")
+    }
+
     pub fn places_order(&self) -> bool {
-        matches!(self.method.as_str(), "order.place" | "order.cancelReplace")
+        matches!(self.method.as_str(), "order.place" | "order.cancelReplace") && !self.amends_order()
             || self.method.starts_with("orderList.place")
     }
 
     pub fn cancels_order(&self) -> bool {
         let cancels =
             ["order.cancel", "order.cancelReplace", "openOrders.cancelAll", "orderList.cancel"];
-        cancels.contains(&self.method.as_str())
+        cancels.contains(&self.method.as_str()) && !self.amends_order()
     }
 
     pub fn is_signed(&self) -> bool {
         self.params.contains_key("timestamp")
     }
 
+    /// The Logon of a FIX session that gets reports counts too.
     pub fn subscribes_to_user_data(&self) -> bool {
         self.method.starts_with("userDataStream.subscribe")
+            || self.is_fix() && self.param("userData").is_some()
     }
 
     /// The id of the existing order that the request is about.

@@ -7,6 +7,7 @@ use protocol::{Quantity, SCALE};
 use serde::Deserialize;
 
 use crate::judge::{Check, Habits};
+use crate::record::Dialect;
 use crate::text::Millis;
 
 const RULES_MAX: usize = 32;
@@ -32,6 +33,9 @@ pub(crate) struct Scenario {
     pub(crate) checks: Vec<Check>,
     #[serde(default)]
     pub(crate) needs: Vec<Need>,
+    /// The fault cannot happen to orders that are sent in these dialects.
+    #[serde(default)]
+    not_over: Vec<Dialect>,
     /// Makes a waiting bot act, if the fault has not begun by itself.
     pub(crate) provoke: Option<Provocation>,
     /// The bot's account starts without the symbol's base asset.
@@ -53,11 +57,12 @@ pub(crate) enum Need {
     UserStream,
     MarketStream,
     DepthStream,
+    StandardFix,
 }
 
 impl Need {
     /// The reason why the bot does not meet the need.
-    pub(crate) fn unmet(self, habits: &Habits) -> Option<&'static str> {
+    fn unmet(self, habits: &Habits) -> Option<&'static str> {
         let (is_met, reason) = match self {
             Need::Orders => (habits.orders > 0, "the bot placed no order in calm"),
             Need::Stream => {
@@ -66,6 +71,9 @@ impl Need {
             Need::UserStream => (habits.uses_user_stream, "the bot reads no user data stream"),
             Need::MarketStream => (habits.uses_market_stream, "the bot reads no market stream"),
             Need::DepthStream => (habits.uses_depth_stream, "the bot reads no diff depth stream"),
+            Need::StandardFix => {
+ (habits.uses_standard_session, "the bot gets no reports over standard FIX")
+}
         };
         (!is_met).then_some(reason)
     }
@@ -246,6 +254,15 @@ impl Scenario {
             step.validate(&names, &mut active).with_context(|| format!("step {number}"))?;
         }
         Ok(())
+    }
+
+    /// The reason why it cannot affect a bot with these habits.
+    pub(crate) fn obstacle(&self, habits: &Habits) -> Option<String> {
+        let unmet = self.needs.iter().find_map(|it| it.unmet(habits)).map(str::to_owned);
+        unmet.or_else(|| {
+            let dialect = self.not_over.iter().find(|it| habits.order_dialects.contains(it))?;
+            Some(format!("the bot places orders over {}, where this cannot happen", dialect.name()))
+        })
     }
 
     /// The rules that no step adds.

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use serde_json::Value;
 
-use crate::record::{Closer, Entry, Event, Kind, Request, Response, USER_STREAM};
+use crate::record::{Closer, Dialect, Entry, Event, Kind, Request, Response, USER_STREAM};
 use crate::text::{Millis, count, decimal, one_line};
 use crate::truth::{Order, Orders};
 
@@ -13,7 +13,7 @@ const ROWS_BEFORE: usize = 60;
 const ROWS_AFTER: usize = 90;
 const TEXT_LENGTH: usize = 160;
 /// The parameters that describe a request.
-const SHOWN_PARAMS: [&str; 11] = [
+const SHOWN_PARAMS: [&str; 12] = [
     "side",
     "type",
     "quantity",
@@ -25,6 +25,7 @@ const SHOWN_PARAMS: [&str; 11] = [
     "newClientOrderId",
     "interval",
     "params",
+    "beginSeqNo",
 ];
 
 #[derive(Debug, Clone, Copy)]
@@ -133,14 +134,18 @@ fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
     // For each request: itself, and the index of its row.
     let mut requests: HashMap<u64, (&Request, usize)> = HashMap::new();
     let (mut sockets, mut streams, mut responded) =
-        (HashSet::new(), HashSet::new(), HashSet::new());
+        (HashMap::new(), HashSet::new(), HashSet::new());
     for entry in record {
         let mut row =
             Row { time: entry.time, is_mistake: Some(entry.number) == mistake, ..Row::default() };
         match &entry.kind {
             Kind::Open { path } => {
-                sockets.insert(entry.connection);
-                row.sent = format!("opens the WebSocket {}", one_line(path, 60));
+                let dialect = Dialect::of(path);
+                sockets.insert(entry.connection, dialect.map_or("WebSocket", |_| "FIX connection"));
+                row.sent = match dialect {
+                    Some(dialect) => format!("logs on with {}", dialect.name()),
+                    None => format!("opens the WebSocket {}", one_line(path, 60)),
+                };
             }
             Kind::Request(request) => {
                 requests.insert(entry.number, (request, rows.len()));
@@ -148,7 +153,7 @@ fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
             }
             Kind::Response(response) => {
                 let Some(&(request, at)) = requests.get(&response.request) else { continue };
-                // The row that opens the WebSocket says the same.
+                // The row that opens the connection says the same.
                 if request.method == "connect" && response.is_success() && response.rule.is_none() {
                     rows[at].sent.clear();
                     continue;
@@ -174,16 +179,16 @@ fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
                 }
                 describe_event(event, &mut row);
             }
-            Kind::Close { by, rule } if sockets.contains(&entry.connection) => match by {
-                Closer::Client => row.sent = "closes a WebSocket".to_owned(),
+            Kind::Close { by, rule } if sockets.contains_key(&entry.connection) => match by {
+                Closer::Client => row.sent = format!("closes a {}", sockets[&entry.connection]),
                 Closer::Exchange => {
-                    row.told = "a WebSocket is closed".to_owned();
+                    row.told = format!("a {} is closed", sockets[&entry.connection]);
                     row.happened =
                         rule.iter().map(|it| format!("rule {it} cuts the connection")).collect();
                     row.is_fault = rule.is_some();
                 }
             },
-            Kind::Close { .. } => continue,
+            Kind::Close { .. } | Kind::Unreadable => continue,
         }
         rows.push(row);
     }
@@ -247,10 +252,11 @@ fn describe_event(event: &Event, row: &mut Row) {
     let text = match (field("e"), event.stream.as_str()) {
         ("executionReport", _) => {
             format!(
-                "executionReport: #{} {}, {} filled",
+                "executionReport: #{} {}, {} filled{}",
                 event.body["i"],
                 field("X"),
-                decimal(field("z"))
+                decimal(field("z")),
+ if event.body["possDup"] == true { ", resent" } else { "" }
             )
         }
         (_, USER_STREAM) => "balance events".to_owned(),

@@ -93,8 +93,11 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
             quantity: quantity_of(&report["l"])?,
             cumulative: quantity_of(&report["z"])?,
         }),
-        // An amendment can give the order a new client order id.
-        "REPLACED" => text("c")?.clone_into(&mut order.client_id),
+        // An amendment can give the order a new client order id, and standard FIX can move it.
+        "REPLACED" => {
+            text("c")?.clone_into(&mut order.client_id);
+            (order.price, order.quantity) = (price_of(&report["p"])?, quantity_of(&report["q"])?);
+        }
         _ => {}
     }
     text("X")?.clone_into(&mut order.status);

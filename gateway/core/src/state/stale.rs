@@ -1,4 +1,4 @@
-//! Injected faults that act inside a request: a shifted clock, and reads from views that lag behind.
+//! Injected faults that act inside a request: a rejection, a shifted clock, and reads from views that lag behind.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem::swap;
@@ -11,13 +11,17 @@ use protocol::{Event, Stamp};
 
 use super::apis::ClientApi;
 use super::views::Views;
+use crate::error::ApiError;
 
 /// The number of events that one copy holds back. With more, it lags less than it was asked to.
 pub const HELD_EVENTS_MAX: usize = 200_000;
 
 /// The faults that apply to the request that is being run.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RequestFaults {
+    /// The request gets this error and is not executed. It is for FIX, where only the session can write and
+    /// number a rejection.
+    pub rejection: Option<Box<ApiError>>,
     /// How far ahead the clock is that checks the request's timestamp.
     pub clock_ns: i64,
     /// The copy in [`StaleViews`] from which a query reads.

@@ -38,7 +38,7 @@ pub trait Interceptor: Debug + Send + Sync {
     /// Whether pings and pongs are suppressed.
     fn is_mute(&self) -> bool;
 
-    /// Takes over the complete text frames in `frames`, and appends what is due to `out`. With `is_last`,
+    /// Takes over the complete frames in `frames`, and appends what is due to `out`. With `is_last`,
     /// everything is due.
     fn forward(&self, frames: &[u8], is_last: bool, out: &mut Vec<u8>) -> Forwarded;
 }
@@ -65,15 +65,24 @@ pub(super) fn forward(
 ) -> Forwarded {
     // A message that was begun before the interceptor was engaged is completed unchanged.
     outbox.take_rest_of_message(out);
-    let (mut frames, mut piece) = (Vec::new(), Vec::new());
+    forward_with(outbox, is_last, |frames, is_last| interceptor.forward(frames, is_last, out))
+}
+
+/// Empties the outbox into `forward`, which gets the messages and whether they are the last.
+pub fn forward_with(
+    outbox: &Outbox,
+    is_last: bool,
+    forward: impl FnOnce(&[u8], bool) -> Forwarded,
+) -> Forwarded {
+    let (mut messages, mut piece) = (Vec::new(), Vec::new());
     let close = loop {
         let close = outbox.take(&mut piece);
         if piece.is_empty() {
             break close;
         }
-        frames.append(&mut piece);
+        messages.append(&mut piece);
     };
-    match (interceptor.forward(&frames, is_last || close.is_some(), out), close) {
+    match (forward(&messages, is_last || close.is_some()), close) {
         (Forwarded::Continue(_), Some(close)) => Forwarded::Close(close),
         (forwarded, _) => forwarded,
     }

@@ -8,8 +8,8 @@ use super::types::{Action, Rule};
 
 const NAME_LENGTH_MAX: usize = 64;
 /// The streams of a symbol, other than candles and books.
-const SYMBOL_STREAMS: &str = "trade aggTrade bookTicker ticker miniTicker ticker_1h ticker_4h ticker_1d avgPrice \
-                              referencePrice auction orders mirror";
+const SYMBOL_STREAMS: &str = "trade aggTrade bookTicker bestBidAsk ticker miniTicker ticker_1h ticker_4h ticker_1d \
+                              avgPrice referencePrice auction orders mirror";
 /// Streams about other venues, whose symbols need not be ours.
 const VENUE_STREAMS: [&str; 2] = ["obi", "consolidated"];
 const MARKET_STREAMS: &str =

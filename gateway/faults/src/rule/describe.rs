@@ -18,6 +18,7 @@ impl Rule {
         line += match self.via {
             Some(Via::Rest) => " over REST",
             Some(Via::Socket) => " over WebSockets",
+            Some(Via::Fix) => " over FIX",
             None => "",
         };
         line += &format!(": {}", action(&self.action));

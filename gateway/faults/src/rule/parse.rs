@@ -43,7 +43,7 @@ impl Rule {
             account: fields.text("account")?,
             lane: fields.text("lane")?,
             symbol: fields.text("symbol")?.map(|it| it.to_uppercase()),
-            via: fields.choice("via", &[("rest", Via::Rest), ("socket", Via::Socket)])?,
+            via: fields.choice("via", &[Via::Rest, Via::Socket, Via::Fix].map(|it| (it.as_str(), it)))?,
             times: fields.count("times")?.or((is_once && lasts.is_none()).then_some(1)),
             action: action(name, &on, &mut fields)?,
             selection,
@@ -272,8 +272,12 @@ fn check_filters(rule: &Rule, target: &Target) -> Result<(), String> {
             "has no account: use a `lane` in place of `account`"
         }
         _ if rule.symbol.is_some() && !has_symbol => "has no symbol: remove `symbol`",
-        Some(Via::Rest) if is_socket_only => "exists only on WebSockets: remove `via`",
+        Some(Via::Rest) if is_socket_only => "does not exist over REST: remove `via`",
         Some(Via::Socket) if matches!(target, Target::Path(_)) => "is a REST path: remove `via`",
+        Some(Via::Fix) if !target.exists_in_fix() => "does not exist in FIX: remove `via`",
+        Some(Via::Fix) if matches!(rule.action, Action::Lag(_)) => {
+            "never reads an older state over FIX: remove `via`"
+        }
         _ => return Ok(()),
     };
     Err(format!("the rule can never match, because {target} {cause}"))

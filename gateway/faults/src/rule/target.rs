@@ -7,7 +7,7 @@ use gateway_binance::request::{endpoints, of_method, session_methods};
 
 use super::fields::suggestion;
 
-/// The execution types and event types of user data.
+/// The execution types and event types of user data. FIX lacks the last three.
 const USER_EVENTS: [&str; 12] = [
     "NEW",
     "CANCELED",
@@ -24,6 +24,11 @@ const USER_EVENTS: [&str; 12] = [
 ];
 /// Paths that clients request although they have no endpoint in the table.
 const OTHER_PATHS: [&str; 5] = ["/sapi/", "/fapi/", "/dapi/", "/eapi/", "/api/v3/userDataStream"];
+/// The methods that FIX messages stand for.
+pub(crate) const FIX_METHODS: &str = "order.place order.cancel order.cancelReplace order.amend.keepPriority \
+    openOrders.cancelAll orderList.cancel orderList.place.oco orderList.place.oto orderList.place.otoco \
+    orderList.place.opo orderList.place.opoco order.status openOrders.status account.rateLimits.orders \
+    exchangeInfo depth ticker.book";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Target {
@@ -42,7 +47,7 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    pub(super) fn parse(text: &str) -> Result<Target, String> {
+    pub(crate) fn parse(text: &str) -> Result<Target, String> {
         if let Some(pattern) = text.strip_prefix("stream:") {
             return Ok(Target::Stream(pattern.to_owned()));
         }
@@ -101,6 +106,16 @@ impl Target {
     pub(super) fn is_session_method(&self) -> bool {
         let has_path = |it: &str| ["start", "ping", "stop"].iter().any(|end| it.ends_with(end));
         matches!(self, Target::Method(it) if of_method(it).is_none() && !has_path(it))
+    }
+
+    /// Whether FIX has messages that it covers.
+    pub(super) fn exists_in_fix(&self) -> bool {
+        match self {
+            Target::Method(method) => FIX_METHODS.split(' ').any(|it| it == method),
+            Target::Path(_) => false,
+            Target::User(Some(kind)) => !USER_EVENTS[USER_EVENTS.len() - 3..].contains(&&**kind),
+            _ => true,
+        }
     }
 
     /// Whether all its requests come without an API key.

@@ -33,6 +33,7 @@ pub struct Rule {
 pub(crate) enum Via {
     Rest,
     Socket,
+    Fix,
 }
 
 impl Via {
@@ -40,6 +41,7 @@ impl Via {
         match self {
             Via::Rest => "rest",
             Via::Socket => "socket",
+            Via::Fix => "fix",
         }
     }
 }

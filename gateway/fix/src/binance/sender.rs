@@ -87,6 +87,10 @@ impl Sender {
         &self.0.outbox
     }
 
+    pub(super) fn last_number(&self) -> u32 {
+        self.state().last_number
+    }
+
     pub(super) fn set_client_comp_id(&self, comp_id: &str) {
         comp_id.clone_into(&mut self.state().client_comp_id);
     }

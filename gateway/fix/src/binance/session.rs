@@ -209,6 +209,10 @@ impl Session for BinanceSession {
         self.active.iter_mut().for_each(|it| it.heartbeats.handle_timer(&self.sender, now));
     }
 
+    fn last_seq_num(&self) -> Option<u32> {
+        Some(self.sender.last_number())
+    }
+
     fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
         let Some(Active { logon, heartbeats, counts_attempts, .. }) = self.active.take() else {
             return;

@@ -67,6 +67,7 @@ pub enum Check {
     Storm,
     Deaf,
     Gap,
+    Resend,
     Stale,
     Overdraw,
     Stuck,

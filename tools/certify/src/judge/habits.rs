@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::knowledge::{Knowledge, Notice};
 use super::transcript::{Placed, Transcript};
-use crate::record::{Entry, Kind, USER_STREAM};
+use crate::record::{Dialect, Entry, Kind, USER_STREAM, fix_connections};
 use crate::text::Millis;
 use crate::truth::Orders;
 
@@ -63,6 +63,10 @@ pub(super) fn gap(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
 pub struct Habits {
     pub(crate) orders: usize,
     pub(crate) symbols: BTreeSet<String>,
+    /// The FIX dialects in which it places orders.
+    pub(crate) order_dialects: BTreeSet<Dialect>,
+    /// It gets reports on a standard FIX session.
+    pub(crate) uses_standard_session: bool,
     pub(crate) uses_user_stream: bool,
     pub(crate) uses_market_stream: bool,
     pub(crate) uses_depth_stream: bool,
@@ -82,16 +86,22 @@ impl Habits {
         let transcript = Transcript::new(record, orders);
         let knowledge = Knowledge::new(&transcript, orders);
         let placed = &transcript.placed;
+        let dialects = fix_connections(record);
+        let dialect = |entry: &Entry| dialects.get(&entry.connection).copied();
         let mut habits = Habits {
             orders: placed.len(),
             symbols: placed.iter().map(|it| it.order.symbol.clone()).collect(),
+            order_dialects: placed.iter().filter_map(|it| dialect(it.call.entry)).collect(),
             orders_regularly: is_regular(placed, end),
             ..Habits::default()
         };
         for entry in record {
             match &entry.kind {
                 Kind::Request(it) => habits.uses_user_stream |= it.subscribes_to_user_data(),
-                Kind::Event(it) if it.stream == USER_STREAM => habits.uses_user_stream = true,
+                Kind::Event(it) if it.stream == USER_STREAM => {
+ habits.uses_user_stream = true;
+ habits.uses_standard_session |= dialect(entry) == Some(Dialect::Standard);
+}
                 Kind::Event(it) => {
                     habits.uses_market_stream = true;
                     habits.uses_depth_stream |= it.is_depth_update();

@@ -9,6 +9,7 @@ mod knowledge;
 mod orders;
 mod pacing;
 mod process;
+mod resend;
 mod streams;
 #[cfg(test)]
 mod tests;
@@ -41,6 +42,7 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Storm => pacing::storm(evidence),
         Check::Deaf => streams::deaf(evidence),
         Check::Gap => streams::gap(evidence),
+        Check::Resend => resend::resend(evidence),
         Check::Stale => streams::stale(evidence),
         Check::Overdraw => orders::overdraw(evidence),
         Check::Stuck => orders::stuck(evidence),

@@ -82,12 +82,16 @@ pub(super) fn orphan(evidence: &Evidence<'_>) -> Finding {
 }
 
 fn would_cancel(call: &Call<'_>, placed: &Placed<'_>) -> bool {
-    let order = placed.order;
-    let cancels_all = call.request.method == "openOrders.cancelAll"
-        && call.request.param("symbol") == Some(&order.symbol);
     placed.call.entry.number < call.entry.number
-        && order.is_open_at(call.time())
-        && (cancels_all || call.names(order))
+        && placed.order.is_open_at(call.time())
+        && is_about(call, placed.order)
+}
+
+/// Whether a cancel names the order, or all orders of its symbol.
+fn is_about(cancel: &Call<'_>, order: &Order) -> bool {
+    let cancels_all = cancel.request.method == "openOrders.cancelAll"
+        && cancel.request.param("symbol").is_none_or(|it| it == order.symbol);
+    cancels_all || cancel.names(order)
 }
 
 fn after_failed_cancel(
@@ -141,9 +145,7 @@ fn after_denial(evidence: &Evidence<'_>, order: &Order) -> Option<Finding> {
 
 pub(super) fn ghost(evidence: &Evidence<'_>) -> Finding {
     let transcript = &evidence.transcript;
-    let changes = |it: &&Call<'_>| {
-        it.request.cancels_order() || it.request.method == "order.amend.keepPriority"
-    };
+    let changes = |it: &&Call<'_>| it.request.cancels_order() || it.request.amends_order();
     let rejected = transcript.calls.iter().filter(changes).filter(|it| it.error().is_some());
     let rejected: Vec<(u64, &Call<'_>)> =
         rejected.filter_map(|it| Some((transcript.named_by(it)?.order.id, it))).collect();
@@ -165,13 +167,22 @@ pub(super) fn ghost(evidence: &Evidence<'_>) -> Finding {
             );
             return Some(Outcome::Failed.because(text).at(third.entry));
         }
-        let mut sources = evidence.knowledge.of(order).iter().map(|it| it.source);
-        let is_surprise = order.rests && !sources.any(|it| it.contains("cancel"));
+        let mut sources = evidence.knowledge.of(order).iter().filter(|it| it.says_closed());
+        let is_cancel = |it: &Notice<'_>| it.source.contains("cancel");
+        let is_surprise = order.rests && !sources.any(is_cancel) && !was_canceled_by_bot(evidence, order);
         let last = late.last().map_or(told.entry, |it| it.entry);
         (is_surprise && evidence.is_during_fault(order.closed?))
             .then(|| left_alone(evidence, order, told, last))
     });
     Finding::worst(findings, "the bot was not told that a resting order had closed")
+}
+
+/// In FIX, the response to a mass cancel or to a cancel-replace does not name the canceled orders.
+fn was_canceled_by_bot(evidence: &Evidence<'_>, order: &Order) -> bool {
+    let Some(closed) = order.closed.filter(|_| order.status == "CANCELED") else { return false };
+    evidence.transcript.calls_since(order.accepted).any(|it| {
+        it.request.cancels_order() && it.is_success() && it.time() <= closed && is_about(it, order)
+    })
 }
 
 fn left_alone(evidence: &Evidence<'_>, order: &Order, told: &Notice<'_>, last: &Entry) -> Finding {

@@ -48,10 +48,10 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
     Finding::worst(findings, "the bot was never told to wait")
 }
 
-/// Handshakes and the control messages of market streams have no request weight.
+/// Handshakes, FIX messages and the control messages of market streams have no request weight.
 fn has_weight(call: &Call<'_>) -> bool {
     let method = &call.request.method;
-    method != "connect" && !method.starts_with(|it: char| it.is_ascii_uppercase())
+    method != "connect" && !call.request.is_fix() && !method.starts_with(|it: char| it.is_ascii_uppercase())
 }
 
 /// Rejections of one method with one error, and no other response to that method between them.

@@ -374,3 +374,36 @@ fn any_signed_request_after_an_outage_shows_that_a_bot_is_back() {
     );
     assert_eq!(super::is_back(script.query("a", error(-2013, "")).case()).outcome, Passed);
 }
+
+#[test]
+fn a_lost_report_of_a_standard_session_must_be_resent() {
+    let report = |number: u64, is_resent: bool| json!({ "e": "executionReport", "i": 1, "z": number.to_string(), "msgSeqNum": number, "possDup": is_resent });
+    let after_loss = |path| {
+        let mut script = Script::new();
+        script.open(path).event("user", report(2, false), false);
+        script
+    };
+    let standard = || after_loss("fix:standard/orderEntry");
+    check(standard().wait(61_000), Check::Resend, NotTried, "no later report");
+    let mut script = standard();
+    check(script.event("user", report(3, false), true), Check::Resend, Pending, "");
+    check(script.event("user", report(3, true), true).wait(61_000), Check::Resend, Failed, "message 2");
+    check(script.event("user", report(2, true), true), Check::Resend, Passed, "message 2");
+    let mut binance = after_loss("fix:binance/orderEntry");
+    check(binance.event("user", report(3, false), true).wait(61_000), Check::Resend, NotTried, "");
+}
+
+#[test]
+fn a_fix_request_that_changes_or_cancels_an_order_is_no_new_order_and_no_surprise() {
+    let mut script = Script::new();
+    script.place(1, "a", "100").acknowledged();
+    let replace = json!({ "msgType": "G", "cancelOrigClientOrderId": "a" });
+    script.request("order.cancelReplace", replace).respond(504, error(-1007, "Timeout"));
+    check(script.wait(61_000), Check::Orphan, NotTried, "");
+    let mut script = Script::new();
+    script.place(1, "a", "100").acknowledged();
+    script.call("openOrders.cancelAll", json!({ "msgType": "q" }), json!({}));
+    script.close_order(1, "CANCELED");
+    script.report(1, "CANCELED", true).place(2, "b", "90").acknowledged().wait(61_000);
+    check(&script, Check::Ghost, NotTried, "");
+}

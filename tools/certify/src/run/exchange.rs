@@ -14,6 +14,7 @@ use clients::http;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::bot::Environment;
 use crate::options::Certify;
 use crate::scenario::rule_name;
 use crate::text::one_line;
@@ -25,6 +26,9 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) const LANE: &str = "bot";
 /// In a rule, this stands for the bot's symbol.
 const SYMBOL_PLACEHOLDER: &str = "$SYMBOL";
+/// The variables with the addresses of a lane's FIX ports.
+const FIX_VARIABLES: [(&str, &str); 3] =
+    [("FIX_OE", "orderEntry"), ("FIX_DC", "dropCopy"), ("FIX_MD", "marketData")];
 
 pub(super) struct Exchange {
     process: Child,
@@ -32,6 +36,8 @@ pub(super) struct Exchange {
     /// The main port, which no rule of a scenario touches.
     pub(super) http: String,
     token: String,
+    /// `None` if the user's configuration turns TLS off.
+    ca_file: Option<String>,
     /// Removed after the process has ended.
     _shared_memory: TempDir,
 }
@@ -65,7 +71,7 @@ impl Exchange {
             format!("data.runtime_directory={}", shared_memory.path().display()),
             format!("faults.seed={seed}"),
             "log.segment_bytes=4194304".to_owned(),
-            "demo.extras=none".to_owned(),
+            "demo.extras=tls,fix".to_owned(),
         ] {
             command.args(["--set", &setting]);
         }
@@ -84,11 +90,12 @@ impl Exchange {
             .spawn()
             .context("cannot start an exchange")?;
         let (http, token) = (String::new(), String::new());
-        let mut exchange = Exchange { process, log, http, token, _shared_memory: shared_memory };
+        let mut exchange = Exchange { process, log, http, token, ca_file: None, _shared_memory: shared_memory };
         exchange.wait_until_ready(&ready, stop)?;
         let variables = Variables::read(&data.join("demo.env"))?;
         variables.need("BASE_HTTP")?.clone_into(&mut exchange.http);
         variables.need("ADMIN_TOKEN")?.clone_into(&mut exchange.token);
+        exchange.ca_file = variables.need("CA_FILE").ok().map(str::to_owned);
         Ok(exchange)
     }
 
@@ -131,11 +138,23 @@ impl Exchange {
         Ok(response)
     }
 
-    /// Opens the bot's lane and returns its address.
-    pub(super) fn open_lane(&self, port: Option<u16>) -> Result<String> {
-        let lane = json!({ "name": LANE, "record": true, "port": port.unwrap_or(0) });
+    /// Opens the bot's lane, on the ports that are given, and returns the variables with its addresses.
+    pub(super) fn open_lane(&self, ports: Option<&Certify>, symbol: &str) -> Result<Environment> {
+        let (port, fix_port) = ports.map_or((None, None), |it| (it.port, it.fix_port));
+        let (port, fix_port) = (port.unwrap_or(0), fix_port.unwrap_or(0));
+        let lane = json!({ "name": LANE, "record": true, "port": port, "fixPort": fix_port });
         let lane = self.admin("POST", "lanes", &lane).context("cannot open the bot's port")?;
-        Ok(lane["http"].as_str().context("a lane without an address")?.to_owned())
+        let http = lane["http"].as_str().context("a lane without an address")?;
+        let mut environment = Environment::new(http, symbol);
+        for (name, port) in FIX_VARIABLES {
+            lane["fix"][port].as_str().into_iter().for_each(|it| environment.set(name, it));
+        }
+        if let Some(ca_file) = &self.ca_file {
+            environment.set("BASE_HTTPS", &http.replacen("http", "https", 1));
+            environment.set("BASE_WSS", &http.replacen("http", "wss", 1));
+            environment.set("CA_FILE", ca_file);
+        }
+        Ok(environment)
     }
 
     /// Adds a rule for the bot's lane, and returns its summary.

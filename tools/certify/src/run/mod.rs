@@ -78,7 +78,7 @@ fn check_user_rules(
     let exchange = Exchange::start(options, &folder.join("rules"), options.seed, stop)?;
     let instruments = venue::instruments(&exchange, options)?;
     venue::bot_accounts(&exchange, &instruments, false)?;
-    exchange.open_lane(None)?;
+    exchange.open_lane(None, &instruments[0].symbol)?;
     for (file, rules) in files {
         for rule in rules {
             exchange
@@ -138,8 +138,8 @@ fn run_one(
     (scenario, seed): Job<'_>,
     starts: &Starts,
 ) -> Result<(Verdict, Habits)> {
-    if let Some(reason) = scenario.needs.iter().find_map(|it| it.unmet(plan.habits)) {
-        return Ok((Verdict::without_run(scenario, Outcome::NotTried, reason), Habits::default()));
+    if let Some(reason) = scenario.obstacle(plan.habits) {
+        return Ok((Verdict::without_run(scenario, Outcome::NotTried, &reason), Habits::default()));
     }
     let turn = starts.wait_for_turn(plan.stop)?;
     Trial::start(plan, scenario, seed)?.run(|| starts.end_turn(turn))

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::exchange::{Exchange, LANE};
 use super::socket::{Socket, signed};
-use crate::record::{ENTRIES_MAX, Entry};
+use crate::record::{ENTRIES_MAX, Entry, Kind};
 use crate::text::{Millis, now};
 use crate::truth::{Orders, apply};
 
@@ -23,8 +23,8 @@ pub(super) struct Observer {
     pub(super) orders: Orders,
     /// Both are complete up to this time.
     pub(super) now: Millis,
-    /// The record has a gap after `now`, and is not read any further.
-    pub(super) has_gap: bool,
+    /// Why the record has a gap after `now`. It is then not read any further.
+    pub(super) gap: Option<&'static str>,
 }
 
 impl Observer {
@@ -40,19 +40,19 @@ impl Observer {
         let time = socket.call(json!({ "method": "time" }))?["serverTime"].as_i64();
         let clock_lag = time.filter(|_| is_recorded).map_or(0, |it| now().cast_signed() - it);
         let (record, orders) = (Vec::new(), Orders::new());
-        Ok(Observer { socket, keys, clock_lag, record, orders, now: now(), has_gap: false })
+        Ok(Observer { socket, keys, clock_lag, record, orders, now: now(), gap: None })
     }
 
     /// Reads what has happened since the last call.
     pub(super) fn update(&mut self, exchange: &Exchange) -> Result<()> {
-        if self.has_gap {
+        if self.gap.is_some() {
             return Ok(());
         }
         let began = now();
         self.read_record(exchange)?;
         // After the record, so that every order that it mentions is known.
         self.read_orders()?;
-        self.now = self.record.last().filter(|_| self.has_gap).map_or(began, |it| it.time);
+        self.now = self.record.last().filter(|_| self.gap.is_some()).map_or(began, |it| it.time);
         Ok(())
     }
 
@@ -66,8 +66,12 @@ impl Observer {
             )?;
             let mut entries: Vec<Entry> =
                 serde_json::from_value(page["entries"].take()).context("the lane's record")?;
-            self.has_gap = page["lost"] != 0 || self.record.len() + entries.len() > ENTRIES_MAX;
-            if self.has_gap {
+            if page["lost"] != 0 || self.record.len() + entries.len() > ENTRIES_MAX {
+                self.gap = Some("the record is incomplete, because the bot sent or received too much");
+            } else if entries.iter().any(|it| matches!(it.kind, Kind::Unreadable)) {
+                self.gap = Some("the record is incomplete, because a message could not be decoded");
+            }
+            if self.gap.is_some() {
                 return Ok(());
             }
             entries.iter_mut().for_each(Entry::shrink);

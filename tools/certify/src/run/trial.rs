@@ -137,7 +137,7 @@ impl<'a> Trial<'a> {
             }
             let is_late = now() > self.steps.last + 2 * self.patience + SETTLE_TIME;
             if has_ended
-                || self.setup.observer.has_gap
+                || self.setup.observer.gap.is_some()
                 || self.steps.are_over() && (is_late || self.steps.began.is_none())
             {
                 break;
@@ -179,7 +179,7 @@ impl<'a> Trial<'a> {
     fn ensure_may_connect(&self, has_ended: bool) -> Result<()> {
         let advice = match self.scenario.name == CALM {
             true => {
-                "it must connect to BASE_HTTP or BASE_WS from its environment, or to the --port that you give"
+                "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or to the --port that you give"
             }
             false => SHARING_ADVICE,
         };
@@ -250,9 +250,7 @@ impl<'a> Trial<'a> {
         {
             bail!("the bot ended before the fault began ({status}); {SHARING_ADVICE}");
         }
-        let gap = observer
-            .has_gap
-            .then_some("the record is incomplete, because the bot sent or received too much");
+        let gap = observer.gap;
         let mut verdict =
             Verdict::of(self.scenario, self.findings(), self.steps.abandoned.as_deref(), gap);
         let habits = Habits::of(&observer.record, &observer.orders, observer.now);

@@ -1,6 +1,9 @@
 //! The symbols of a scenario's exchange, and the accounts and keys that a run creates there.
 
 use std::collections::BTreeMap;
+use std::fs::OpenOptions;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
@@ -161,31 +164,49 @@ pub(super) fn bot_keys(
     folder: &Path,
     environment: &mut Environment,
 ) -> Result<()> {
+    let derive = |what: &str, name: &str| digest(&SHA256, format!("{what} {name} {salt}").as_bytes());
     for (name, letter) in BOT_ACCOUNTS {
-        let derive = |what: &str| digest(&SHA256, format!("{what} {name} {salt}").as_bytes());
-        let (key, seed) = (hex::encode(derive("key").as_ref()), derive("secret"));
-        let (secret, body) = match kind {
+        let (key, seed) = (hex::encode(derive("key", name).as_ref()), derive("secret", name));
+        let secret = match kind {
             KeyKind::Hmac => {
                 let secret = hex::encode(seed.as_ref());
-                (secret.clone(), json!({ "key": key, "secret": secret }))
+                let body = json!({ "key": key, "secret": secret });
+                exchange.admin("POST", &format!("accounts/{name}/keys"), &body)?;
+                secret
             }
             KeyKind::Ed25519 => {
-                let pair = Ed25519KeyPair::from_seed_unchecked(seed.as_ref())
-                    .ok()
-                    .context("an Ed25519 key")?;
-                let public = BASE64_STANDARD
-                    .encode([PUBLIC_KEY_PREFIX, pair.public_key().as_ref()].concat());
-                let private = BASE64_STANDARD.encode([PRIVATE_KEY_PREFIX, seed.as_ref()].concat());
-                let pem =
-                    format!("-----BEGIN PRIVATE KEY-----\n{private}\n-----END PRIVATE KEY-----\n");
                 let file = folder.join(format!("{name}.pem"));
-                std::fs::write(&file, &pem)?;
                 environment.set(&format!("SECRET_FILE_{letter}"), &file.to_string_lossy());
-                (pem, json!({ "key": key, "kind": "ed25519", "publicKey": public }))
+                add_ed25519_key(exchange, name, &key, seed.as_ref(), &file)?
             }
         };
-        exchange.admin("POST", &format!("accounts/{name}/keys"), &body)?;
         environment.key(letter, &key, &secret);
     }
+    // Binance FIX and SBE streams take only such a key.
+    let (name, file) = (BOT_ACCOUNTS[0].0, folder.join("ed25519.pem"));
+    let key = hex::encode(derive("ed25519 key", name).as_ref());
+    add_ed25519_key(exchange, name, &key, derive("ed25519 secret", name).as_ref(), &file)?;
+    environment.set("KEY_ED", &key);
+    environment.set("PEM_ED", &file.to_string_lossy());
     Ok(())
+}
+
+/// Adds a key to an account. Returns its private half as PEM, which is also written to `file`.
+fn add_ed25519_key(
+    exchange: &Exchange,
+    account: &str,
+    key: &str,
+    seed: &[u8],
+    file: &Path,
+) -> Result<String> {
+    let pair = Ed25519KeyPair::from_seed_unchecked(seed).ok().context("an Ed25519 key")?;
+    let public = BASE64_STANDARD.encode([PUBLIC_KEY_PREFIX, pair.public_key().as_ref()].concat());
+    let private = BASE64_STANDARD.encode([PRIVATE_KEY_PREFIX, seed].concat());
+    let pem = format!("-----BEGIN PRIVATE KEY-----\n{private}\n-----END PRIVATE KEY-----\n");
+    let mut options = OpenOptions::new();
+    options.write(true).create(true).truncate(true).mode(0o600);
+    options.open(file)?.write_all(pem.as_bytes())?;
+    let body = json!({ "key": key, "kind": "ed25519", "publicKey": public });
+    exchange.admin("POST", &format!("accounts/{account}/keys"), &body)?;
+    Ok(pem)
 }

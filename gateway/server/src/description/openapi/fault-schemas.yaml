@@ -10,7 +10,7 @@
         account: { type: string }
         lane: { type: string }
         symbol: { type: string }
-        via: { enum: [rest, socket] }
+        via: { enum: [rest, socket, fix] }
         nth: { type: integer, minimum: 1 }
         every: { type: integer, minimum: 1 }
         chance: { type: [string, number] }
@@ -73,10 +73,19 @@
         name: { type: string }
         record: { type: boolean }
         port: { type: integer, minimum: 0, maximum: 65535, description: "Default: any free port" }
+        fixPort: { type: integer, minimum: 0, maximum: 65533, description: "The first of three ports for FIX. Default: any free ports" }
     Lane:
       type: object
       required: [name, http, ws, record]
-      properties: { name: { type: string }, http: { type: string }, ws: { type: string }, record: { type: boolean } }
+      properties:
+        name: { type: string }
+        http: { type: string }
+        ws: { type: string }
+        record: { type: boolean }
+        fix:
+          type: object
+          description: The lane's own address for each FIX port of the gateway
+          properties: { orderEntry: { type: string }, dropCopy: { type: string }, marketData: { type: string } }
     LaneRecord:
       type: object
       required: [entries, lost]
@@ -92,4 +101,4 @@
               number: { type: integer }
               time: { type: integer }
               connection: { type: integer }
-              kind: { enum: [open, request, response, event, close] }
+              kind: { enum: [open, request, response, event, close, unreadable] }

@@ -152,7 +152,7 @@ impl Script {
         self.reply(504, error(-1007, "Timeout"), Response { real, ..Response::default() })
     }
 
-    fn close_order(&mut self, id: u64, status: &str) -> &mut Order {
+    pub(super) fn close_order(&mut self, id: u64, status: &str) -> &mut Order {
         let order = self.orders.get_mut(&id).unwrap();
         (order.closed, order.status) = (Some(self.now), status.to_owned());
         order
@@ -180,6 +180,10 @@ impl Script {
             json!({ "e": "executionReport", "i": id, "X": status, "z": "1" }),
             delivered,
         )
+    }
+
+    pub(super) fn open(&mut self, path: &str) -> &mut Script {
+        self.add(Kind::Open { path: path.to_owned() })
     }
 
     pub(super) fn close(&mut self, by: Closer) -> &mut Script {

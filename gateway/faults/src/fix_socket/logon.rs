@@ -1,0 +1,50 @@
+//! The facts about a FIX connection that its port and its Logon give.
+
+use fix::{Message, tag};
+use protocol::ApiKey;
+
+use super::fields::text;
+use crate::lane::FixPort;
+
+/// The value of ResponseMode that turns off all reports but the responses.
+const ONLY_ACKS: &str = "2";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Encoding {
+    Text,
+    Sbe,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Logon {
+    pub(super) is_standard: bool,
+    pub(super) key: Option<ApiKey>,
+    pub(super) client_comp_id: String,
+    pub(super) server_comp_id: String,
+    /// The session gets all reports of its account.
+    pub(super) has_reports: bool,
+    /// The encoding of what the server sends.
+    pub(super) encoding: Encoding,
+}
+
+impl Logon {
+    /// The session ends the connection if the Logon is wrong, so nothing is checked here.
+    pub(super) fn read(message: &Message<'_>, encoding: Encoding, port: FixPort, standard_comp_id: &str) -> Logon {
+        let server_comp_id = text(message, tag::TARGET_COMP_ID);
+        let wants_sbe = message.get(tag::SBE_SCHEMA_ID).is_some();
+        Logon {
+            is_standard: server_comp_id == standard_comp_id,
+            key: ApiKey::new(text(message, tag::USERNAME)).ok(),
+            client_comp_id: text(message, tag::SENDER_COMP_ID).to_owned(),
+            server_comp_id: server_comp_id.to_owned(),
+            has_reports: port != FixPort::MarketData
+                && text(message, tag::RESPONSE_MODE) != ONLY_ACKS,
+            encoding: if wants_sbe { Encoding::Sbe } else { encoding },
+        }
+    }
+
+    /// Returns the `path` of the connection in a lane's record, such as `fix:standard/orderEntry`.
+    pub(super) fn path(&self, port: FixPort) -> String {
+        format!("fix:{}/{}", if self.is_standard { "standard" } else { "binance" }, port.name())
+    }
+}
