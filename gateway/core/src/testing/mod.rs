@@ -1,5 +1,6 @@
 //! Fakes and fixtures for the tests of the gateway's crates. Production code never uses them.
 
+pub mod market;
 pub mod signatures;
 pub mod wire;
 

@@ -1,10 +1,12 @@
 //! The bounded send queue of one WebSocket or FIX connection.
 
 mod close;
+mod shared;
 #[cfg(test)]
 mod tests;
 
 pub use close::Close;
+pub use shared::BinaryMessage;
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -14,13 +16,14 @@ use std::task::{Poll, Waker};
 
 use tokio::time::Instant;
 
+use self::shared::Payload;
 use crate::facts::Encode;
 use crate::json::Json;
 use crate::latency::{Latency, RequestTiming};
 use crate::options::OutboxLimits;
 use crate::wire::fan_out::WakeList;
 use crate::wire::pool::{Pool, Share};
-use crate::wire::websocket::codec::{push_text, push_text_header};
+use crate::wire::websocket::codec::{push_binary, push_text};
 
 /// This many bytes of shared messages are copied for one write. It is also the capacity that a connection
 /// keeps.
@@ -96,7 +99,7 @@ struct Writer {
 /// A queued message, and the memory that is charged to this connection for it.
 #[derive(Debug)]
 struct QueuedMessage {
-    text: Arc<str>,
+    payload: Payload,
     own: usize,
 }
 
@@ -143,7 +146,18 @@ impl Queue {
             // The parts are valid UTF-8.
             let text = String::from_utf8(parts.concat()).unwrap_or_default();
             let own = SHARED_BYTES + text.len();
-            self.push_shared(text.into(), own);
+            self.push_shared(Payload::Text(text.into()), own);
+        }
+    }
+
+    #[inline]
+    fn push_binary(&mut self, message: &BinaryMessage<'_>) {
+        match message.short().filter(|_| self.shared.is_empty()) {
+            Some(bytes) => {
+                push_binary(&mut self.frames, &[bytes]);
+                self.frames_count += 1;
+            }
+            None => self.push_shared(message.share(), SHARED_BYTES),
         }
     }
 
@@ -169,10 +183,10 @@ impl Queue {
     }
 
     #[inline]
-    fn push_shared(&mut self, text: Arc<str>, own: usize) {
-        self.shared_bytes += text.len();
+    fn push_shared(&mut self, payload: Payload, own: usize) {
+        self.shared_bytes += payload.bytes().len();
         self.shared_own += own;
-        self.shared.push_back(QueuedMessage { text, own });
+        self.shared.push_back(QueuedMessage { payload, own });
     }
 
     /// Drops the queued messages, except one that is partly written and must be completed.
@@ -180,19 +194,20 @@ impl Queue {
         (self.frames, self.frames_count) = (Vec::new(), 0);
         (self.measured, self.deferred) = (Vec::new(), Vec::new());
         self.shared.truncate(usize::from(self.begun > 0));
-        self.shared_bytes = self.shared.iter().map(|it| it.text.len()).sum();
+        self.shared_bytes = self.shared.iter().map(|it| it.payload.bytes().len()).sum();
         self.shared_own = self.shared.iter().map(|it| it.own).sum();
     }
 
     /// Copies shared messages until the piece is full. The last may be copied only in part.
     fn take_shared(&mut self, into: &mut Vec<u8>, piece_bytes: usize) {
         while into.len() < piece_bytes
-            && let Some(QueuedMessage { text: message, own }) = self.shared.front()
+            && let Some(QueuedMessage { payload, own }) = self.shared.front()
         {
+            let message = payload.bytes();
             if self.begun == 0 {
-                push_text_header(into, message.len());
+                payload.push_header(into);
             }
-            let rest = message.as_bytes().get(self.begun..).unwrap_or_default();
+            let rest = message.get(self.begun..).unwrap_or_default();
             // At least a byte, so that it counts as begun.
             let room = piece_bytes.saturating_sub(into.len()).max(1);
             let part = rest.get(..room).unwrap_or(rest);
@@ -344,13 +359,33 @@ impl Outbox {
     /// Queues a message that is shared with other connections.
     #[inline]
     pub fn push_shared(&self, message: &Arc<str>) {
-        self.add(true, |queue| queue.push_shared(Arc::clone(message), SHARED_BYTES));
+        self.add(true, |queue| queue.push_shared(Payload::Text(Arc::clone(message)), SHARED_BYTES));
     }
 
     /// Like [`Outbox::push_shared`], but the connection is woken by `wake_list`.
     #[inline]
     pub fn publish(&self, message: &Arc<str>, wake_list: &mut WakeList) {
-        let push = |queue: &mut Queue| queue.push_shared(Arc::clone(message), SHARED_BYTES);
+        let payload = Payload::Text(Arc::clone(message));
+        self.add_published(wake_list, |queue| queue.push_shared(payload, SHARED_BYTES));
+    }
+
+    /// Like [`Outbox::publish`], for a binary message.
+    #[inline]
+    pub fn publish_binary(&self, message: &BinaryMessage<'_>, wake_list: &mut WakeList) {
+        self.add_published(wake_list, |queue| queue.push_binary(message));
+    }
+
+    /// Like [`Outbox::push_framed`] for an urgent message, but the connection is woken by `wake_list`.
+    #[inline]
+    pub fn publish_framed(&self, wake_list: &mut WakeList, write: impl FnOnce(&mut Vec<u8>)) {
+        self.add_published(wake_list, |queue| {
+            write(&mut queue.frames);
+            queue.frames_count += 1;
+        });
+    }
+
+    #[inline]
+    fn add_published(&self, wake_list: &mut WakeList, push: impl FnOnce(&mut Queue)) {
         if let Some(queue) = self.enqueue(true, push) {
             take_wakers(queue).for_each(|waker| wake_list.add(waker));
         }
@@ -506,7 +541,7 @@ impl Outbox {
     pub(super) fn take_rest_of_message(&self, into: &mut Vec<u8>) {
         let mut queue = self.lock();
         let begun = queue.shared.front().filter(|_| queue.begun > 0);
-        if let Some(rest) = begun.map(|message| message.text.len() - queue.begun) {
+        if let Some(rest) = begun.map(|message| message.payload.bytes().len() - queue.begun) {
             queue.take_shared(into, into.len() + rest);
             let _ = self.share.set(queue.own_bytes());
         }
@@ -555,11 +590,15 @@ impl Outbox {
         self.lock().bytes()
     }
 
-    /// Takes the queue for a test: the frames, the shared messages behind them, and the reason to close.
+    /// Takes the queue for a test: the frames, the shared text messages behind them, and the reason to close.
     pub(crate) fn take_queued(&self) -> (Vec<u8>, Vec<Arc<str>>, Option<Close>) {
         let mut queue = self.lock();
         let frames = std::mem::take(&mut queue.frames);
-        let shared = queue.shared.drain(..).map(|it| it.text).collect();
+        let text = |message: QueuedMessage| match message.payload {
+            Payload::Text(text) => Some(text),
+            Payload::Binary(_) => None,
+        };
+        let shared = queue.shared.drain(..).filter_map(text).collect();
         queue.discard();
         (frames, shared, queue.close)
     }

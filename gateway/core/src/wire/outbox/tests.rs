@@ -1,7 +1,8 @@
 //! Tests of the outbox: order, limits, and the hand-over between task and writer.
 
 use super::*;
-use crate::testing::wire::texts_of;
+use crate::testing::wire::{frames_of, texts_of};
+use crate::wire::websocket::codec::opcode::{BINARY, TEXT};
 
 #[test]
 fn a_message_behind_a_shared_one_counts_fully_in_the_total() {
@@ -45,6 +46,20 @@ fn messages_go_out_in_their_order() {
     outbox.push(&[b"too late"]);
     let all = take_all(&outbox);
     assert_eq!(texts_of(&all), ["own one", &long, "later"]);
+}
+
+#[test]
+fn binary_and_text_messages_keep_their_order() {
+    let (outbox, long) = (outbox(), vec![0xff; 3 * PIECE_BYTES]);
+    let messages =
+        [(BINARY, &b"\x80"[..]), (TEXT, b"a"), (BINARY, &long), (BINARY, b"\x81"), (TEXT, b"b")];
+    for (code, bytes) in messages {
+        match code {
+            TEXT => outbox.push(&[bytes]),
+            _ => outbox.publish_binary(&BinaryMessage::new(bytes), &mut WakeList::default()),
+        }
+    }
+    assert_eq!(frames_of(&take_all(&outbox)), messages.map(|(code, it)| (code, it.to_vec())));
 }
 
 #[derive(Debug)]

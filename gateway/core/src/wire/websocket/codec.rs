@@ -19,7 +19,7 @@ const CONTROL_MAX: usize = 125;
 pub(crate) mod opcode {
     pub(super) const CONTINUED: u8 = 0;
     pub(crate) const TEXT: u8 = 1;
-    pub(super) const BINARY: u8 = 2;
+    pub(crate) const BINARY: u8 = 2;
     pub(super) const CLOSE: u8 = 8;
     pub(crate) const PING: u8 = 9;
     pub(crate) const PONG: u8 = 10;
@@ -312,12 +312,6 @@ pub fn push_text(out: &mut Vec<u8>, parts: &[&[u8]]) {
 #[inline]
 pub fn push_binary(out: &mut Vec<u8>, parts: &[&[u8]]) {
     push_frame(out, opcode::BINARY, parts);
-}
-
-/// Begins a text message of this length; the text follows.
-#[inline]
-pub fn push_text_header(out: &mut Vec<u8>, length: usize) {
-    push_header(out, opcode::TEXT, length);
 }
 
 /// Splits the first of the complete frames that a server wrote into its first byte and its payload, and returns

@@ -1,0 +1,57 @@
+//! Messages that are encoded once and queued for many connections.
+
+use std::cell::OnceCell;
+use std::sync::Arc;
+
+use crate::wire::websocket::codec::{opcode, push_header};
+
+/// A binary message up to this size is copied to each connection, which costs less than sharing it.
+const COPIED_BYTES_MAX: usize = 128;
+
+/// The payload of a shared WebSocket message.
+#[derive(Debug)]
+pub(super) enum Payload {
+    Text(Arc<str>),
+    Binary(Arc<[u8]>),
+}
+
+impl Payload {
+    #[inline]
+    pub(super) fn bytes(&self) -> &[u8] {
+        match self {
+            Payload::Text(text) => text.as_bytes(),
+            Payload::Binary(bytes) => bytes,
+        }
+    }
+
+    /// Appends the header of its frame.
+    #[inline]
+    pub(super) fn push_header(&self, out: &mut Vec<u8>) {
+        let code = if matches!(self, Payload::Text(_)) { opcode::TEXT } else { opcode::BINARY };
+        push_header(out, code, self.bytes().len());
+    }
+}
+
+/// A binary message that is published to many connections. It is allocated only if one of them shares it.
+#[derive(Debug)]
+pub struct BinaryMessage<'a> {
+    bytes: &'a [u8],
+    shared: OnceCell<Arc<[u8]>>,
+}
+
+impl<'a> BinaryMessage<'a> {
+    #[inline]
+    pub fn new(bytes: &'a [u8]) -> BinaryMessage<'a> {
+        BinaryMessage { bytes, shared: OnceCell::new() }
+    }
+
+    /// Returns its bytes if it is short enough to be copied.
+    #[inline]
+    pub(super) fn short(&self) -> Option<&'a [u8]> {
+        (self.bytes.len() <= COPIED_BYTES_MAX).then_some(self.bytes)
+    }
+
+    pub(super) fn share(&self) -> Payload {
+        Payload::Binary(Arc::clone(self.shared.get_or_init(|| self.bytes.into())))
+    }
+}
