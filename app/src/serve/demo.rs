@@ -156,6 +156,7 @@ pub(crate) fn write_env(
     let lines = [
         ("BASE_HTTP", format!("http://{address}")),
         ("BASE_WS", format!("ws://{address}")),
+        ("BASE_WS_SBE", format!("ws://{address}/sbe")),
         ("KEY_A", keys.a.key.clone()),
         ("SECRET_A", keys.a.secret.clone()),
         ("KEY_B", keys.b.key.clone()),
@@ -167,6 +168,7 @@ pub(crate) fn write_env(
     let mut text: String = lines.iter().map(|(name, value)| format!("{name}={value}\n")).collect();
     for (address, number) in addresses.iter().zip(1..).filter(|_| addresses.len() > 1) {
         text += &format!("BASE_HTTP_{number}=http://{address}\nBASE_WS_{number}=ws://{address}\n");
+        text += &format!("BASE_WS_SBE_{number}=ws://{address}/sbe\n");
     }
     text.extend(more.iter().map(|(name, value)| format!("{name}={value}\n")));
     write_private(&path, &text)?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
+use axum::http::header::HOST;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
@@ -18,14 +19,20 @@ use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{check_client_origin, check_operator};
 use gateway_core::wire::websocket::UpgradeRequest;
 use gateway_core::wire::websocket::codec::Codec;
+use protocol::{ApiKey, KeyKind};
 
 use super::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
+use super::streams::Encoding;
 use super::{rest, streams};
 
 /// Bytes read from a socket at once, before other connections get their time slice. API requests come in
 /// bursts; control messages of streams do not.
 const REQUESTS_READ_BYTES: usize = 16 * 1024;
 const SUBSCRIPTION_READ_BYTES: usize = 2 * 1024;
+
+/// SBE streams are below this path, and at the usual paths of a host name with this beginning.
+const SBE_PATH: &str = "/sbe";
+const SBE_HOST: &[u8] = b"stream-sbe.";
 
 type FromPeer = ConnectInfo<Peer>;
 type Shared = State<Arc<Gateway>>;
@@ -40,6 +47,10 @@ pub fn routes() -> Router<Arc<Gateway>> {
         // Some clients append a connection number to the path. It is ignored.
         .route("/stream/{*number}", any(streams_route))
         .route("/stream/sse", get(sse_route))
+        .route("/sbe/ws", any(streams_route))
+        .route("/sbe/ws/{*names}", any(streams_route))
+        .route("/sbe/stream", any(streams_route))
+        .route("/sbe/stream/{*number}", any(streams_route))
         .fallback(rest_route)
 }
 
@@ -61,15 +72,47 @@ pub fn query_value(query: &str, name: &str) -> Option<String> {
 
 /// Returns the names of the streams that an address subscribes to.
 pub fn stream_names(uri: &Uri) -> Vec<String> {
-    let requested = match uri.path().starts_with("/stream") {
+    let requested = match stream_path(uri).starts_with("/stream") {
         true => query_value(uri.query().unwrap_or(""), "streams").unwrap_or_default(),
         false => {
-            let names = uri.path().strip_prefix("/ws/").unwrap_or("").replace('+', "%2B");
+            let names = stream_path(uri).strip_prefix("/ws/").unwrap_or("").replace('+', "%2B");
             // A name that cannot be decoded is treated like any unknown stream: it gets no messages.
             decode(&names).map(Cow::into_owned).unwrap_or_default()
         }
     };
     requested.split('/').filter(|name| !name.is_empty()).map(str::to_owned).collect()
+}
+
+/// Returns the path without the prefix that selects SBE.
+fn stream_path(uri: &Uri) -> &str {
+    uri.path().strip_prefix(SBE_PATH).unwrap_or(uri.path())
+}
+
+fn stream_encoding(uri: &Uri, headers: &HeaderMap) -> Encoding {
+    let host = headers.get(HOST).and_then(|it| it.as_bytes().get(..SBE_HOST.len()));
+    match uri.path().starts_with(SBE_PATH)
+        || host.is_some_and(|it| it.eq_ignore_ascii_case(SBE_HOST))
+    {
+        true => Encoding::Sbe,
+        false => Encoding::Json,
+    }
+}
+
+/// Checks that a connection for SBE streams names an Ed25519 key. The key needs no permission.
+fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<(), ApiError> {
+    let rejection = |error: ApiError| {
+        let text = format!("{} SBE streams need an Ed25519 key in X-MBX-APIKEY.", error.message);
+        ApiError::new(error.code, text).with_status(401)
+    };
+    let key = headers.get(rest::KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
+    let key = key.ok_or_else(|| rejection(ApiError::new(-2014, "API-key format invalid.")))?;
+    let mut core = gateway.core();
+    // Another gateway may have just confirmed that the key was created or deleted.
+    core.catch_up().map_err(|_| ApiError::shutting_down())?;
+    match core.views.accounts.keys.get(&key) {
+        Some(key) if key.kind == KeyKind::Ed25519 => Ok(()),
+        _ => Err(rejection(ApiError::key())),
+    }
 }
 
 fn unit_of(query: &str) -> Result<TimeUnit, ApiError> {
@@ -177,6 +220,7 @@ async fn socket_api_route(
 async fn streams_route(
     State(gateway): Shared,
     ConnectInfo(peer): FromPeer,
+    headers: HeaderMap,
     upgrade: UpgradeRequest,
     uri: Uri,
 ) -> Response {
@@ -185,14 +229,20 @@ async fn streams_route(
         Ok(unit) => unit,
         Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
     };
-    let is_combined = uri.path().starts_with("/stream");
+    let is_combined = stream_path(&uri).starts_with("/stream");
     let names = stream_names(&uri);
     let admitted = match admit(&gateway, &peer, 0) {
         Ok(admitted) => admitted,
         Err(response) => return *response,
     };
+    let encoding = stream_encoding(&uri, &headers);
+    if encoding == Encoding::Sbe
+        && let Err(error) = check_sbe_key(&gateway, &headers)
+    {
+        return *reject(error);
+    }
     let codec = Codec::new(gateway.options.request_bytes_max, SUBSCRIPTION_READ_BYTES);
-    let start = streams::socket::Start { is_combined, names, unit };
+    let start = streams::socket::Start { is_combined, names, unit, encoding };
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
         streams::socket::serve(gateway, socket, start, &peer.fairness, admitted).await;

@@ -68,8 +68,8 @@ fn every_route_is_described_and_no_other() {
     let routers =
         ["gateway/server/src/server.rs", "gateway/binance/src/routes.rs"].map(read).concat();
     for path in texts(&routers, ".route(\"") {
-        let is_other = path == "/" || path.contains('{') || path.starts_with("/ws");
-        if !is_other && path != "/stream" {
+        let is_socket = path == "/stream" || path.starts_with("/ws") || path.starts_with("/sbe/");
+        if !is_socket && path != "/" && !path.contains('{') {
             there.insert(format!("GET {path}"));
         }
     }

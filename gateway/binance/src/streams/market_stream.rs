@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use marketdata::{Instrument, Market, Ticker};
 use protocol::{InstrumentId, SECOND_NS, Stamp};
 
+use super::elapsed::Elapsed;
 use super::name::{MarketTopic, TickerKind};
 use super::payload::{self, Top};
 use super::subscribers::{Publisher, Subscribers};
-use super::symbol_stream::{Elapsed, TickerMark};
+use super::symbol_stream::TickerMark;
 
 /// One stream that has subscribers.
 ///

@@ -6,6 +6,7 @@
 
 mod connected;
 mod control;
+mod elapsed;
 mod event_queue;
 pub mod events;
 mod history;
@@ -18,6 +19,8 @@ mod order_stream;
 mod payload;
 mod registry;
 mod relay;
+mod sbe_payload;
+mod sbe_stream;
 pub mod socket;
 mod subscribers;
 mod symbol_stream;
@@ -32,6 +35,6 @@ pub use name::{MalformedName, Name, Stream};
 pub use registry::{Streams, TooManyStreams};
 pub use relay::Relay;
 pub use socket::Start;
-pub use subscribers::ConnectionId;
+pub use subscribers::{ConnectionId, Encoding};
 
 pub(crate) use subscribers::combined_parts;

@@ -189,6 +189,30 @@ pub enum Topic {
     Auction,
     /// *Ours*: the changes of single orders.
     Orders,
+    Sbe(SbeTopic),
+}
+
+/// The content of an SBE stream. Only SBE connections have these, and they have no others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum SbeTopic {
+    Trade,
+    BestBidAsk,
+    Depth,
+    Depth20,
+}
+
+impl SbeTopic {
+    const ALL: [SbeTopic; 4] =
+        [SbeTopic::Trade, SbeTopic::BestBidAsk, SbeTopic::Depth, SbeTopic::Depth20];
+
+    const fn as_str(self) -> &'static str {
+        match self {
+            SbeTopic::Trade => "trade",
+            SbeTopic::BestBidAsk => "bestBidAsk",
+            SbeTopic::Depth => "depth",
+            SbeTopic::Depth20 => "depth20",
+        }
+    }
 }
 
 impl Topic {
@@ -243,6 +267,7 @@ impl fmt::Display for Topic {
             Topic::ReferencePrice => f.write_str("referencePrice"),
             Topic::Auction => f.write_str("auction"),
             Topic::Orders => f.write_str("orders"),
+            Topic::Sbe(topic) => f.write_str(topic.as_str()),
         }
     }
 }
@@ -382,6 +407,13 @@ impl Name {
             return Err(MalformedName);
         }
         Ok(Name { text: text.into(), stream: Stream::parse(text) })
+    }
+
+    /// Returns the stream that has this name on an SBE connection.
+    pub fn sbe_stream(&self) -> Option<Stream> {
+        let (symbol, topic) = self.text.split_once('@')?;
+        let topic = SbeTopic::ALL.into_iter().find(|it| it.as_str() == topic)?;
+        Some(Stream::Of { symbol: symbol.into(), topic: Topic::Sbe(topic) })
     }
 }
 

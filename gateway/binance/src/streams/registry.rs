@@ -14,17 +14,27 @@ use protocol::event::InstrumentDefined;
 use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
 use super::control::{self, Control, Request};
+use super::elapsed::Elapsed;
 use super::event_queue::End;
 use super::history::{REPLAY_BYTES_MAX, ReplayBudget};
 use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
-use super::subscribers::{ConnectionId, MessageFormat, Publisher, Sink, Subscribers, combined};
-use super::symbol_stream::{Elapsed, SymbolStream};
+use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
+use super::subscribers::{
+    ConnectionId, Encoding, MessageFormat, Publisher, Sink, Subscribers, combined,
+};
+use super::symbol_stream::SymbolStream;
 use super::venue_stream::VenueStream;
 use crate::executions;
 
-/// The shortest interval of any periodic stream.
-const INTERVAL_MIN_NS: u64 = 100 * MILLISECOND_NS;
+/// The interval of each periodic stream is a multiple of this.
+const INTERVAL_MIN_NS: u64 = 10 * MILLISECOND_NS;
+const _: () = assert!(
+    DEPTH_INTERVAL_NS.is_multiple_of(INTERVAL_MIN_NS)
+        && SNAPSHOT_INTERVAL_NS.is_multiple_of(INTERVAL_MIN_NS)
+);
+/// The same for JSON streams alone.
+const JSON_INTERVAL_MIN_NS: u64 = 100 * MILLISECOND_NS;
 
 /// The source of the messages for a stream name.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,6 +54,7 @@ pub(super) struct Connection {
     sink: Sink,
     pub(super) unit: TimeUnit,
     is_combined: bool,
+    encoding: Encoding,
     /// Each with its position in the order of subscribing.
     pub(super) names: HashMap<Arc<str>, (u64, Source)>,
     subscribed: u64,
@@ -70,6 +81,7 @@ pub struct Streams {
     pub(super) publisher: Publisher,
     pub(super) connections: BTreeMap<ConnectionId, Connection>,
     connections_made: u64,
+    sbe_connections: usize,
     /// Indexed by instrument id, then by topic. A stream without subscribers is dropped within a second.
     pub(super) symbol_streams: Vec<Vec<SymbolStream>>,
     /// The indexes in `symbol_streams` that have streams.
@@ -102,6 +114,7 @@ impl Streams {
             publisher: Publisher::new(records, resume_kept_ns),
             connections: BTreeMap::new(),
             connections_made: 0,
+            sbe_connections: 0,
             symbol_streams: Vec::new(),
             active: BTreeSet::new(),
             market_streams: Vec::new(),
@@ -139,7 +152,11 @@ impl Streams {
         self.publisher.sequence = sequence;
         let elapsed = Elapsed { before: self.now, now: now.max(self.now) };
         self.now = elapsed.now;
-        if self.is_idle() || elapsed.first(INTERVAL_MIN_NS).is_none() {
+        let is_due = || match self.sbe_connections {
+            0 => elapsed.first(JSON_INTERVAL_MIN_NS).is_some(),
+            _ => elapsed.first(INTERVAL_MIN_NS).is_some(),
+        };
+        if self.is_idle() || !is_due() {
             return;
         }
         for index in &self.active {
@@ -237,10 +254,14 @@ impl Streams {
                 self.touch(id);
             }
             Event::BookChanged(change) => {
-                self.book_changed(change.instrument, market, |depth| [depth.published(change)]);
+                self.book_changed(change.instrument, stamp, market, |depth| {
+                    [depth.published(change)]
+                });
             }
             Event::SyntheticBookSet(set) => {
-                self.book_changed(set.instrument, market, |depth| depth.synthetic_changes(set));
+                self.book_changed(set.instrument, stamp, market, |depth| {
+                    depth.synthetic_changes(set)
+                });
             }
             Event::IndicativeChanged(changed) => {
                 self.auction_changed(changed.instrument, stamp, market);
@@ -255,6 +276,7 @@ impl Streams {
     fn book_changed<C: AsRef<[protocol::event::BookChanged]>>(
         &mut self,
         id: InstrumentId,
+        stamp: Stamp,
         market: &Market,
         changes: impl FnOnce(&marketdata::Depth) -> C,
     ) {
@@ -266,7 +288,9 @@ impl Streams {
             (streams_mut(&mut self.symbol_streams, id), market.instrument(id))
         {
             for change in changes(&instrument.depth).as_ref() {
-                streams.iter_mut().for_each(|stream| stream.book_changed(change));
+                for stream in streams.iter_mut() {
+                    stream.book_changed(change, stamp, instrument, &mut self.publisher);
+                }
             }
             self.touch(id);
         }
@@ -408,11 +432,25 @@ impl Streams {
         self.add(Sink::Socket(outbox), unit, is_combined)
     }
 
+    /// Adds a WebSocket connection that gets SBE streams, without subscriptions.
+    pub fn connect_sbe(
+        &mut self,
+        outbox: Arc<Outbox>,
+        unit: TimeUnit,
+        is_combined: bool,
+    ) -> ConnectionId {
+        let id = self.connect(outbox, unit, is_combined);
+        self.connections.entry(id).and_modify(|connection| connection.encoding = Encoding::Sbe);
+        self.sbe_connections += 1;
+        id
+    }
+
     pub(super) fn add(&mut self, sink: Sink, unit: TimeUnit, is_combined: bool) -> ConnectionId {
         self.connections_made += 1;
         let id = ConnectionId(self.connections_made);
         let names = HashMap::new();
-        let connection = Connection { sink, unit, is_combined, names, subscribed: 0 };
+        let connection =
+            Connection { sink, unit, is_combined, encoding: Encoding::Json, names, subscribed: 0 };
         if let Some(now) = self.stopped {
             send_shutdown(&connection, now);
         }
@@ -425,7 +463,9 @@ impl Streams {
         for name in self.list(id) {
             self.leave(id, &name);
         }
-        self.connections.remove(&id);
+        if self.connections.remove(&id).is_some_and(|it| it.encoding == Encoding::Sbe) {
+            self.sbe_connections -= 1;
+        }
     }
 
     /// Executes a client's control message. Returns the response, which must be sent before any later stream
@@ -513,12 +553,15 @@ impl Streams {
     }
 
     pub(super) fn join(&mut self, id: ConnectionId, name: &Name, market: &Market) {
-        let source = source_of(name, market);
         let (sequence, now) = (self.publisher.sequence, self.now);
         let Some(connection) = self.connections.get_mut(&id) else { return };
         if connection.names.contains_key(&name.text) {
             return;
         }
+        let source = match connection.encoding {
+            Encoding::Json => source_of(name.stream.as_ref(), market),
+            Encoding::Sbe => source_of(name.sbe_stream().as_ref(), market),
+        };
         connection.subscribed += 1;
         connection.names.insert(Arc::clone(&name.text), (connection.subscribed, source.clone()));
         let (form, sink) = (connection.form(&name.text), connection.sink.clone());
@@ -693,8 +736,8 @@ fn id_of(index: usize) -> InstrumentId {
     InstrumentId(index as u32 + 1)
 }
 
-fn source_of(name: &Name, market: &Market) -> Source {
-    match &name.stream {
+fn source_of(stream: Option<&Stream>, market: &Market) -> Source {
+    match stream {
         None => Source::Silent,
         Some(Stream::Market(topic)) => Source::Market(*topic),
         Some(Stream::Venues { symbol, topic }) => Source::Venues(symbol.clone(), *topic),
@@ -715,7 +758,7 @@ pub(super) fn find<'m>(symbol: &str, market: &'m Market) -> Option<&'m Instrumen
 /// Sends `serverShutdown` and closes the connection.
 fn send_shutdown(connection: &Connection, now: Stamp) {
     let payload = Json::of(connection.unit, |json| executions::server_shutdown(json, now));
-    let message = match connection.is_combined {
+    let message = match connection.is_combined && connection.encoding == Encoding::Json {
         true => combined("!serverShutdown", &payload),
         false => payload.into(),
     };

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 use super::connected::ConnectionGuard;
 use super::control::{Rejection, parse_control};
-use super::{Name, TooManyStreams};
+use super::{Encoding, Name, TooManyStreams};
 use crate::Binance;
 use crate::listen_keys::Subscriber;
 
@@ -32,6 +32,7 @@ pub struct Start {
     pub is_combined: bool,
     pub names: Vec<String>,
     pub unit: TimeUnit,
+    pub encoding: Encoding,
 }
 
 /// Serves one connection to its end.
@@ -43,7 +44,8 @@ pub async fn serve(
     admitted: ConnectionPermit,
 ) {
     let outbox = Arc::new(gateway.outbox());
-    let subscriber = gateway.options.listen_keys.then(|| Subscriber {
+    let has_listen_keys = gateway.options.listen_keys && start.encoding == Encoding::Json;
+    let subscriber = has_listen_keys.then(|| Subscriber {
         outbox: Arc::clone(&outbox),
         connection: gateway.next_connection(),
         unit: start.unit,
@@ -79,7 +81,10 @@ fn connect(
     let mut core = gateway.core();
     let GatewayCore { views, apis, .. } = &mut *core;
     let streams = &mut apis.get_mut::<Binance>().streams;
-    let id = streams.connect(Arc::clone(outbox), start.unit, start.is_combined);
+    let id = match start.encoding {
+        Encoding::Json => streams.connect(Arc::clone(outbox), start.unit, start.is_combined),
+        Encoding::Sbe => streams.connect_sbe(Arc::clone(outbox), start.unit, start.is_combined),
+    };
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {
         close_for_too_many_streams(outbox, None);
     }

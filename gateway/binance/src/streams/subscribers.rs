@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::fan_out::WakeList;
-use gateway_core::wire::outbox::Outbox;
+use gateway_core::wire::outbox::{BinaryMessage, Outbox};
 use protocol::{Sequence, Stamp};
 
 use super::event_queue::EventQueue;
@@ -14,6 +14,14 @@ use super::message_buffer::MessageBuffer;
 /// Identifies a connection for the lifetime of the gateway.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConnectionId(pub(super) u64);
+
+/// The encoding of a connection's stream messages. Control messages are always JSON.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Encoding {
+    #[default]
+    Json,
+    Sbe,
+}
 
 /// The destination of a connection's messages.
 #[derive(Debug, Clone)]
@@ -167,12 +175,21 @@ pub(super) struct Publisher {
     pub(super) wake_list: WakeList,
     replay_budget: ReplayBudget,
     resume_kept_ns: u64,
+    /// The buffer in which binary messages are encoded.
+    scratch: Vec<u8>,
 }
 
 impl Publisher {
     pub(super) fn new(replay_budget: ReplayBudget, resume_kept_ns: u64) -> Publisher {
         let wake_list = WakeList::default();
-        Publisher { sequence: Sequence::NONE, ordinal: 0, wake_list, replay_budget, resume_kept_ns }
+        Publisher {
+            sequence: Sequence::NONE,
+            ordinal: 0,
+            wake_list,
+            replay_budget,
+            resume_kept_ns,
+            scratch: Vec::new(),
+        }
     }
 
     /// `write` writes one JSON value: the raw payload.
@@ -193,6 +210,27 @@ impl Publisher {
             }
             for group in subscribers.groups.iter().filter(|group| group.form.unit == unit) {
                 group.send(self.sequence, &payload, &mut self.wake_list);
+            }
+        }
+    }
+
+    /// `write` appends one binary message. It has no wrapper and no time unit, so all subscribers get the same bytes.
+    #[inline]
+    pub(super) fn publish_binary(
+        &mut self,
+        subscribers: &Subscribers,
+        write: impl FnOnce(&mut Vec<u8>),
+    ) {
+        self.scratch.clear();
+        write(&mut self.scratch);
+        self.send_scratch(subscribers);
+    }
+
+    fn send_scratch(&mut self, subscribers: &Subscribers) {
+        let message = BinaryMessage::new(&self.scratch);
+        for (_, sink) in subscribers.groups.iter().flat_map(|group| &group.members) {
+            if let Sink::Socket(outbox) = sink {
+                outbox.publish_binary(&message, &mut self.wake_list);
             }
         }
     }

@@ -4,36 +4,15 @@ use marketdata::{AggregateTrade, DepthDiff, Instrument, Interval};
 use protocol::event::{BookChanged, Trade};
 use protocol::{Amount, Price, SECOND_NS, Side, Stamp, TradeId};
 
+use super::elapsed::Elapsed;
 use super::name::{Levels, Speed, TickerKind, Topic, Zone};
 use super::order_stream::OrderStream;
 use super::payload::{self, Top};
+use super::sbe_stream::{Output, SbeStream};
 use super::subscribers::{Publisher, Subscribers};
 
 /// The maximum number of closed candles that a stream sends when stored time jumps. Older ones are skipped.
 const CLOSED_CANDLES_MAX: usize = 1_000;
-
-/// The time from the previous check (exclusive) to now (inclusive).
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Elapsed {
-    pub(super) before: Stamp,
-    pub(super) now: Stamp,
-}
-
-impl Elapsed {
-    /// Returns the first multiple of the step in this span. Earlier changes are sent with that time.
-    pub(super) fn first(&self, step_ns: u64) -> Option<Stamp> {
-        let first = (self.before.0 / step_ns).checked_add(1)?.checked_mul(step_ns)?;
-        (first <= self.now.0).then_some(Stamp(first))
-    }
-
-    /// Returns the first and the last multiple of the step. Values that change with time alone are checked at
-    /// both.
-    pub(super) fn ends(&self, step_ns: u64) -> impl Iterator<Item = Stamp> {
-        let first = self.first(step_ns);
-        let last = Stamp(self.now.0 - self.now.0 % step_ns);
-        first.into_iter().chain(first.is_some_and(|first| last > first).then_some(last))
-    }
-}
 
 /// The values that distinguish two tickers, apart from their times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -91,6 +70,7 @@ enum State {
         is_due: bool,
     },
     Orders(OrderStream),
+    Sbe(SbeStream),
 }
 
 /// One stream that has subscribers.
@@ -117,6 +97,7 @@ impl SymbolStream {
             Topic::ReferencePrice => State::ReferencePrice(None),
             Topic::Auction => State::Auction { is_due: true },
             Topic::Orders => State::Orders(OrderStream::default()),
+            Topic::Sbe(topic) => State::Sbe(SbeStream::new(topic, instrument)),
         };
         SymbolStream { topic, subscribers: Subscribers::default(), state }
     }
@@ -136,6 +117,7 @@ impl SymbolStream {
             State::AveragePrice { is_due, sent, .. } => (*is_due, *sent) = (true, None),
             State::ReferencePrice(sent) => *sent = None,
             State::Auction { is_due } => *is_due = true,
+            State::Sbe(stream) => stream.on_subscribe(),
             _ => {}
         }
     }
@@ -164,6 +146,11 @@ impl SymbolStream {
             State::Kline { is_due, .. }
             | State::Ticker { is_due, .. }
             | State::AveragePrice { is_due, .. } => *is_due = true,
+            State::Sbe(stream) => stream.trade(
+                trade,
+                stamp,
+                Output { instrument, subscribers: &self.subscribers, publisher },
+            ),
             State::BookTicker { .. }
             | State::Depth(_)
             | State::PartialDepth { .. }
@@ -204,8 +191,19 @@ impl SymbolStream {
         }
     }
 
-    pub(super) fn book_changed(&mut self, change: &BookChanged) {
+    pub(super) fn book_changed(
+        &mut self,
+        change: &BookChanged,
+        stamp: Stamp,
+        instrument: &Instrument,
+        publisher: &mut Publisher,
+    ) {
         match &mut self.state {
+            State::Sbe(stream) => stream.book_changed(
+                change,
+                stamp,
+                Output { instrument, subscribers: &self.subscribers, publisher },
+            ),
             State::Depth(diff) => diff.add(change),
             State::PartialDepth { is_due } => *is_due = true,
             State::BookTicker { is_touched, .. } => *is_touched = true,
@@ -222,6 +220,9 @@ impl SymbolStream {
             State::AggregateTrade(run) => {
                 let run = run.take();
                 self.end_aggregate(run, instrument, publisher);
+            }
+            State::Sbe(stream) => {
+                stream.settle(Output { instrument, subscribers: &self.subscribers, publisher })
             }
             State::BookTicker { is_touched, sent } if *is_touched => {
                 let top = Top::of(&instrument.depth);
@@ -258,6 +259,14 @@ impl SymbolStream {
             Topic::AveragePrice => self.send_due_average_price(elapsed, instrument, publisher),
             Topic::ReferencePrice => self.send_due_reference_price(elapsed, instrument, publisher),
             Topic::Auction => self.send_due_auction(elapsed, instrument, publisher),
+            Topic::Sbe(_) => {
+                if let State::Sbe(stream) = &mut self.state {
+                    stream.send_due(
+                        elapsed,
+                        Output { instrument, subscribers: &self.subscribers, publisher },
+                    );
+                }
+            }
         }
     }
 

@@ -26,6 +26,7 @@ mod depth;
 mod fan_out;
 mod payloads;
 mod resume;
+mod sbe_streams;
 mod subscriptions;
 mod venues;
 

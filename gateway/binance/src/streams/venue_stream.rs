@@ -11,9 +11,9 @@ use marketdata::mirror::Fidelity;
 use marketdata::{FeedSource, Instrument};
 use protocol::{MILLISECOND_NS, Stamp};
 
+use super::elapsed::Elapsed;
 use super::name::VenueTopic;
 use super::subscribers::{Publisher, Subscribers};
-use super::symbol_stream::Elapsed;
 use crate::feeds;
 
 /// The minimum interval between messages.

@@ -13,9 +13,10 @@ use super::http::Http;
 use super::socket::Socket;
 
 const ONE: i128 = SCALE as i128;
-const NAMES: [&str; 9] = [
+const NAMES: [&str; 10] = [
     "BASE_HTTP",
     "BASE_WS",
+    "BASE_WS_SBE",
     "KEY_A",
     "SECRET_A",
     "KEY_B",

@@ -2,6 +2,9 @@ operations:
   publish:
     action: send
     channel: { $ref: "#/channels/streams" }
+  publishSbe:
+    action: send
+    channel: { $ref: "#/channels/sbeStreams" }
   control:
     action: receive
     channel: { $ref: "#/channels/controls" }

@@ -97,6 +97,19 @@
       controlled:
         summary: The response to a control message
         payload: { $ref: "#/components/schemas/ControlAnswer" }
+  sbeStreams:
+    address: /sbe/ws/{streams}
+    title: Market streams in SBE
+    description: |
+      Binary messages of Binance's SBE stream schema 1:0, also at `/sbe/stream?streams=…`. The handshake needs an
+      Ed25519 key in `X-MBX-APIKEY`. Control messages and `serverShutdown` are JSON, as for other market streams.
+    parameters:
+      streams: { description: Names of streams; none at `/sbe/ws`, examples: [btcusdt@bestBidAsk] }
+    messages:
+      trade: { name: TradesStreamEvent, contentType: application/sbe, x-streams: ["<s>@trade"] }
+      bestBidAsk: { name: BestBidAskStreamEvent, contentType: application/sbe, x-streams: ["<s>@bestBidAsk"] }
+      depth: { name: DepthDiffStreamEvent, contentType: application/sbe, x-streams: ["<s>@depth"] }
+      depth20: { name: DepthSnapshotStreamEvent, contentType: application/sbe, x-streams: ["<s>@depth20"] }
   controls:
     address: /ws/{streams}
     title: Control messages for market streams
