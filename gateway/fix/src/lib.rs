@@ -1,1 +1,3 @@
 //! The FIX API of the gateway.
+
+pub mod market_data;
