@@ -1,0 +1,238 @@
+//! The logged-on sessions of all accounts, and their handling of the core's notifications.
+
+use fix::{msg_type, tag};
+use gateway_binance::endpoint::Caller;
+use gateway_binance::reports::{Report, Reporter};
+use gateway_binance::session_request::CommandId;
+use gateway_core::state::{ClientApi, Host, Views};
+use gateway_core::wire::outbox::Close;
+use protocol::event::CommandBegan;
+use protocol::{AccountId, ApiKey, Event, OrderStatus, Origin, Stamp};
+use rustc_hash::FxHashMap;
+use tokio::time::Instant;
+
+use super::limits::{Limits, Usage};
+use super::logon::may_use;
+use super::reject::Reject;
+use super::reports::{ListReport, execution_report};
+use super::sender::Sender;
+use crate::Role;
+
+/// A logged-on session, as the others and the events see it.
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub(super) connection: u64,
+    pub(super) role: Role,
+    pub(super) comp_id: String,
+    pub(super) caller: Caller,
+    pub(super) wants_only_acks: bool,
+    pub(super) sender: Sender,
+}
+
+/// The Binance FIX sessions of one gateway.
+#[derive(Debug)]
+pub struct Sessions {
+    /// The id of this gateway in Logon responses.
+    pub(super) uuid: String,
+    /// No list is empty.
+    by_account: FxHashMap<AccountId, Vec<Entry>>,
+    logons: FxHashMap<(AccountId, Role), Usage>,
+    /// The SenderCompIDs of sessions that ended without a Logout, and until when each is unusable. The limit on
+    /// logons bounds their number.
+    blocked: Vec<(AccountId, String, Instant)>,
+    reporter: Reporter,
+    /// The commands of sessions that want only acknowledgments, by their request number. The core reuses these
+    /// numbers, so `server.pending_max` bounds the entries.
+    awaited: FxHashMap<u32, AwaitedCommand>,
+    /// The connection that wants the acknowledgments of the current command.
+    acknowledged: Option<u64>,
+}
+
+#[derive(Debug)]
+struct AwaitedCommand {
+    origin: Origin,
+    session: u32,
+    connection: u64,
+}
+
+impl Sessions {
+    /// Errors: there is no randomness for the id.
+    pub fn new(host: &Host) -> Result<Sessions, String> {
+        let mut bytes = [0u8; 16];
+        host.secrets.random(&mut bytes)?;
+        // Version 4, variant 1.
+        (bytes[6], bytes[8]) = (bytes[6] & 0x0f | 0x40, bytes[8] & 0x3f | 0x80);
+        let mut uuid = format!("{:032x}", u128::from_be_bytes(bytes));
+        [20, 16, 12, 8].into_iter().for_each(|at| uuid.insert(at, '-'));
+        let (by_account, logons, blocked, reporter, awaited) = Default::default();
+        Ok(Sessions { uuid, by_account, logons, blocked, reporter, awaited, acknowledged: None })
+    }
+
+    /// Counts a Logon with a valid signature.
+    pub(super) fn count_logon(
+        &mut self,
+        account: AccountId,
+        role: Role,
+        now: (Instant, Stamp),
+    ) -> Result<(), Reject> {
+        let limit = Limits::of(role).logons;
+        if self.logons.entry((account, role)).or_insert(Usage::new(now)).add(limit, now) {
+            return Ok(());
+        }
+        let text = format!(
+            "Too many connection attempts for account; current limit is {} per '{}s'.",
+            limit.count, limit.seconds
+        );
+        Err(Reject::new(-1034, text))
+    }
+
+    /// Adds a session. `is_limited`: the limit on an account's sessions applies.
+    pub(super) fn add(
+        &mut self,
+        entry: Entry,
+        is_limited: bool,
+        now: Instant,
+    ) -> Result<(), Reject> {
+        let account = entry.caller.account;
+        let others = self.by_account.get(&account).map_or(&[][..], Vec::as_slice);
+        self.blocked.retain(|(_, _, until)| *until > now);
+        let is_blocked = self.blocked.iter().any(|it| (it.0, &it.1) == (account, &entry.comp_id));
+        if is_blocked || others.iter().any(|it| it.comp_id == entry.comp_id) {
+            let text = "SenderCompId(49) is currently in use. \
+                        Concurrent use of the same SenderCompId within one account is not allowed.";
+            return Err(Reject::new(-1033, text).at_value(tag::SENDER_COMP_ID));
+        }
+        let limit = Limits::of(entry.role).sessions;
+        if is_limited && others.iter().filter(|it| it.role == entry.role).count() >= limit {
+            let text = format!("Too many concurrent connections; current limit is '{limit}'.");
+            return Err(Reject::new(-1034, text));
+        }
+        self.by_account.entry(account).or_default().push(entry);
+        Ok(())
+    }
+
+    /// Removes a session. Its SenderCompID stays unusable until `blocked_until`.
+    pub(super) fn remove(
+        &mut self,
+        account: AccountId,
+        connection: u64,
+        blocked_until: Option<Instant>,
+    ) {
+        let Some(entries) = self.by_account.get_mut(&account) else { return };
+        for entry in entries.extract_if(.., |it| it.connection == connection) {
+            self.blocked.extend(blocked_until.map(|until| (account, entry.comp_id, until)));
+        }
+        if entries.is_empty() {
+            self.by_account.remove(&account);
+        }
+    }
+
+    /// Has the acknowledgments of a command sent to a session that wants no other reports.
+    pub(super) fn await_acks(
+        &mut self,
+        origin: Origin,
+        (session, request): CommandId,
+        connection: u64,
+    ) {
+        self.awaited.insert(request, AwaitedCommand { origin, session, connection });
+    }
+
+    /// Sends a report to its account's sessions. `acknowledged` gets it even if it wants only acknowledgments.
+    fn publish(&self, report: Report<'_>, acknowledged: Option<u64>, stamp: Stamp, views: &Views) {
+        let (account, instrument) = match report {
+            Report::Execution(it) => (it.order.account, it.order.instrument),
+            Report::List(list, _) => (list.account, list.instrument),
+        };
+        let Some(entries) = self.by_account.get(&account) else { return };
+        let Some(symbol) = views.market.instrument(instrument).map(|it| it.symbol()) else {
+            return;
+        };
+        let wants = |it: &&Entry| {
+            it.role != Role::MarketData
+                && (!it.wants_only_acks || acknowledged == Some(it.connection))
+        };
+        for Entry { sender, .. } in entries.iter().filter(wants) {
+            match report {
+                Report::Execution(execution) => {
+                    sender.send_event(msg_type::EXECUTION_REPORT, |fields| {
+                        execution_report(fields, execution, symbol);
+                    })
+                }
+                Report::List(list, status) => {
+                    let report =
+                        ListReport { list, status, stamp, symbol, accounts: &views.accounts };
+                    sender.send_event(msg_type::LIST_STATUS, |fields| report.write(fields));
+                }
+            }
+        }
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Entry> {
+        self.by_account.values().flatten()
+    }
+
+    /// Ends the sessions of a key that was deleted or replaced, or that has lost their permission.
+    fn key_changed(&self, name: &ApiKey, views: &Views) {
+        let key = views.accounts.keys.get(name);
+        for entry in self.all().filter(|it| it.caller.key == *name) {
+            if !key.is_some_and(|key| key.added == entry.caller.since && may_use(key, entry.role)) {
+                entry.sender.log_out("The API key is no longer valid.");
+            }
+        }
+    }
+}
+
+/// Whether an event is the direct result of a request, and not of matching.
+fn is_acknowledgment(event: &Event) -> bool {
+    match event {
+        Event::OrderClosed(it) => it.status == OrderStatus::Canceled,
+        Event::OrderAccepted(_)
+        | Event::OrderAcceptedWithTerms(_)
+        | Event::OrderAmended(_)
+        | Event::OrderListDone(_) => true,
+        _ => false,
+    }
+}
+
+impl ClientApi for Sessions {
+    fn began(&mut self, command: &CommandBegan, _: &Views) {
+        let sender = |it: Origin| (it.node, it.slot, it.incarnation);
+        let awaited = self.awaited.get(&command.request);
+        let awaited = awaited.filter(|it| {
+            (it.session, sender(it.origin)) == (command.session, sender(command.origin))
+        });
+        self.acknowledged = awaited.map(|it| it.connection);
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        if self.by_account.is_empty() {
+            return;
+        }
+        match event {
+            Event::KeyRemoved(it) => self.key_changed(&it.key, views),
+            Event::KeyAdded(it) => self.key_changed(&it.key, views),
+            Event::CommandAnswered(_) => self.acknowledged = None,
+            // Only the session that sent a rejected order is told, with the error.
+            Event::ReplacementRejected(_) => return,
+            _ => {}
+        }
+        let (mut reporter, stamp) = (self.reporter, command.stamp);
+        let acknowledged = self.acknowledged.filter(|_| is_acknowledgment(event));
+        let publish = &mut |report: Report<'_>| self.publish(report, acknowledged, stamp, views);
+        reporter.apply(event, (command.sequence, stamp), &views.accounts, &views.market, publish);
+        self.reporter = reporter;
+    }
+
+    fn end_user_streams(&mut self, _: Stamp) {
+        let with_reports = self.all().filter(|it| it.role != Role::MarketData);
+        with_reports.for_each(|it| it.sender.log_out(Close::CutOff.frame().1));
+    }
+
+    fn shut_down(&mut self, _: Stamp) {
+        for Entry { sender, .. } in self.all() {
+            let text = "Your connection is about to be closed. Please reconnect.";
+            sender.send(msg_type::NEWS, |fields| _ = fields.text(tag::HEADLINE, text));
+            sender.log_out("The server is shutting down.");
+        }
+    }
+}
