@@ -52,7 +52,7 @@ pub async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: HttpRequest) ->
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or(""));
     let peer_id = peer.id();
     let (method, headers, fairness) = (&parts.method, &parts.headers, &*peer.fairness);
-    let faults = parts.extensions.get().copied().unwrap_or_default();
+    let faults = parts.extensions.get().cloned().unwrap_or_default();
     let format = Sbe::of_headers(headers);
     let sbe = *format.as_ref().unwrap_or(&Some(Sbe::CURRENT));
     let rest_request =
@@ -163,7 +163,7 @@ impl RestRequest<'_> {
                 received_at,
             };
             let mut core = gateway.core();
-            core.request_faults = self.faults;
+            core.request_faults = self.faults.clone();
             let dispatch = request.run(&mut core, || Reply::Rest { sender, is_sbe: sbe.is_some() });
             core.request_faults = RequestFaults::default();
             dispatch

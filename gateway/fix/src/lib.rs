@@ -11,6 +11,7 @@ mod connection;
 mod dialect;
 mod framing;
 mod input;
+pub mod market_data;
 pub mod metrics;
 mod role;
 pub mod session;
@@ -26,5 +27,6 @@ pub use role::Role;
 pub fn register(core: &mut GatewayCore) -> Result<(), String> {
     core.register(metrics::Metrics::default());
     core.register(binance::Sessions::new(&core.views.host)?);
+    core.register(market_data::MarketData::default());
     Ok(())
 }

@@ -233,6 +233,10 @@ impl Session for BinanceSession {
         self.active.as_ref().is_none_or(|it| !it.is_logging_out)
     }
 
+    fn last_seq_num(&self) -> Option<u32> {
+        Some(self.sender.last_number())
+    }
+
     fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
         let Some(Active { logon, heartbeats, counts_attempts, is_logging_out, .. }) =
             self.active.take()
