@@ -125,7 +125,7 @@ fn depth_messages_rebuild_the_book() {
                 assert_eq!(diff["firstBookUpdateId"], update + 1, "seed {seed}");
                 update = diff["lastBookUpdateId"].as_u64().unwrap();
                 apply(&mut local, &diff);
-                let is_before = update == update_before;
+                let is_before = update <= update_before;
                 assert_eq!(
                     local,
                     if is_before { before[0].clone() } else { book(&market, usize::MAX) },
