@@ -8,6 +8,7 @@ use protocol::{RateLimitInterval, SECOND_NS, Stamp};
 use tokio::time::Instant;
 
 use crate::Role;
+use crate::market_data::SUBSCRIPTIONS_MAX;
 
 /// A maximum count in a window of time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,13 +69,16 @@ impl Usage {
     }
 }
 
-/// Writes the entries of a LimitResponse: the connection's messages, and the account's unfilled orders.
+/// Writes the entries of a LimitResponse: the connection's messages and subscriptions, and the account's
+/// unfilled orders.
 pub(super) fn write_indicators(
     fields: &mut Fields<'_>,
     (limit, used): (Limit, Usage),
     orders: &[RateLimitStatus],
+    subscriptions: Option<usize>,
 ) {
-    fields.number(tag::NO_LIMIT_INDICATORS, 1 + orders.len());
+    fields
+        .number(tag::NO_LIMIT_INDICATORS, 1 + orders.len() + usize::from(subscriptions.is_some()));
     let mut indicator = |kind: u8, count: u32, max: u32, interval: u64, resolution: u8| {
         fields
             .char(tag::LIMIT_TYPE, kind)
@@ -91,5 +95,9 @@ pub(super) fn write_indicators(
             RateLimitInterval::Day => b'd',
         };
         indicator(b'1', status.count, status.limit, status.interval_count.into(), resolution);
+    }
+    if let Some(count) = subscriptions {
+        fields.char(tag::LIMIT_TYPE, b'3').number(tag::LIMIT_COUNT, count);
+        fields.number(tag::LIMIT_MAX, SUBSCRIPTIONS_MAX);
     }
 }

@@ -5,11 +5,13 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use fix::time::Precision;
 use fix::{Fields, Header, msg_type, tag};
+use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
 use tokio::time::Instant;
 
 use super::COMP_ID;
+use crate::market_data;
 use crate::metrics::Counts;
 
 /// The TargetCompID of a response to a client that sent no valid SenderCompID.
@@ -66,21 +68,31 @@ impl Sender {
 
     fn queue(&self, msg_type: &str, is_urgent: bool, body: &mut dyn FnMut(&mut Fields<'_>)) {
         let mut state = self.state();
-        self.0.outbox.push_framed(is_urgent, None, |out| {
-            (state.last_number, state.last_sent) =
-                (state.last_number.wrapping_add(1), Instant::now());
-            let header = Header {
-                msg_type,
-                sender_comp_id: COMP_ID,
-                target_comp_id: &state.client_comp_id,
-                msg_seq_num: state.last_number,
-                sending_time: machine_time(),
-                precision: Precision::Microseconds,
-                orig_sending_time: None,
-            };
-            header.write(out, body);
-            self.0.counts.sent.increment();
-        });
+        self.0
+            .outbox
+            .push_framed(is_urgent, None, |out| self.write(&mut state, out, msg_type, body));
+    }
+
+    /// Appends a message with the next number.
+    fn write(
+        &self,
+        state: &mut State,
+        out: &mut Vec<u8>,
+        msg_type: &str,
+        body: &mut dyn FnMut(&mut Fields<'_>),
+    ) {
+        (state.last_number, state.last_sent) = (state.last_number.wrapping_add(1), Instant::now());
+        let header = Header {
+            msg_type,
+            sender_comp_id: COMP_ID,
+            target_comp_id: &state.client_comp_id,
+            msg_seq_num: state.last_number,
+            sending_time: machine_time(),
+            precision: Precision::Microseconds,
+            orig_sending_time: None,
+        };
+        header.write(out, body);
+        self.0.counts.sent.increment();
     }
 
     pub fn outbox(&self) -> &Arc<Outbox> {
@@ -97,6 +109,18 @@ impl Sender {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl market_data::Sender for Sender {
+    fn send(&self, msg_type: &str, mut body: &dyn Fn(&mut Fields<'_>), wake_list: &mut WakeList) {
+        if matches!(msg_type, msg_type::REJECT | msg_type::MARKET_DATA_REQUEST_REJECT) {
+            self.0.counts.rejects.increment();
+        }
+        let mut state = self.state();
+        self.0
+            .outbox
+            .publish_framed(wake_list, |out| self.write(&mut state, out, msg_type, &mut body));
     }
 }
 

@@ -27,6 +27,7 @@ use super::responses::{PendingRequest, Response, needs_reject};
 use super::sender::Sender;
 use super::sessions::{Entry, Sessions};
 use crate::Role;
+use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
 
@@ -36,6 +37,20 @@ const HEARTBEAT: Layout = Layout { required: &[], optional: &[tag::TEST_REQ_ID] 
 const TEST_REQUEST: Layout = Layout { required: &[tag::TEST_REQ_ID], optional: &[] };
 const LOGOUT: Layout = Layout { required: &[], optional: &[tag::TEXT] };
 const LIMIT_QUERY: Layout = Layout { required: &[tag::REQ_ID], optional: &[] };
+const INSTRUMENT_LIST_REQUEST: Layout = Layout {
+    required: &[tag::INSTRUMENT_REQ_ID, tag::INSTRUMENT_LIST_REQUEST_TYPE],
+    optional: &[tag::SYMBOL],
+};
+/// Without the entries of its groups.
+const MARKET_DATA_REQUEST: Layout = Layout {
+    required: &[tag::MD_REQ_ID, tag::SUBSCRIPTION_REQUEST_TYPE],
+    optional: &[
+        tag::MARKET_DEPTH,
+        tag::AGGREGATED_BOOK,
+        tag::NO_RELATED_SYM,
+        tag::NO_MD_ENTRY_TYPES,
+    ],
+};
 
 /// The session of one connection.
 #[derive(Debug)]
@@ -239,6 +254,9 @@ impl Session for BinanceSession {
         else {
             return;
         };
+        if self.client.role == Role::MarketData {
+            market_data::disconnect(core, self.client.peer.connection);
+        }
         let is_dropped = reason.is_none() && !is_logging_out && !self.client.outbox.is_closed();
         reason.iter().for_each(|reason| self.sender.log_out(reason.frame().1));
         let blocked_until = (is_dropped && counts_attempts)
@@ -317,7 +335,7 @@ impl Active {
             }
             msg_type::MARKET_DATA_REQUEST | msg_type::SECURITY_LIST_REQUEST => {
                 self.require(Role::MarketData)?;
-                return Err(unsupported());
+                self.request_market_data(core, message, body)?;
             }
             _ => return Err(unsupported()),
         }
@@ -366,11 +384,37 @@ impl Active {
         Ok(None)
     }
 
+    fn request_market_data(
+        &self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        body: &[Field<'_>],
+    ) -> Result<(), Reject> {
+        if message.msg_type() == msg_type::SECURITY_LIST_REQUEST {
+            INSTRUMENT_LIST_REQUEST.check(body)?;
+        } else {
+            let is_in_group =
+                |field: &Field<'_>| matches!(field.tag, tag::SYMBOL | tag::MD_ENTRY_TYPE);
+            let fields: Vec<_> = body.iter().copied().filter(|it| !is_in_group(it)).collect();
+            MARKET_DATA_REQUEST.check(&fields)?;
+        }
+        let session = market_data::Session {
+            connection: self.client.peer.connection,
+            dialect: Dialect::Binance,
+            sender: Arc::new(self.sender.clone()),
+        };
+        Ok(market_data::handle(core, &session, message)?)
+    }
+
     fn send_limits(&self, core: &mut GatewayCore, id: &str) {
         let orders = core.views.order_counts(self.logon.caller.account, core.now());
         let messages = (Limits::of(self.client.role).messages, self.messages);
+        // The market data dictionary has a limit type for subscriptions, and none for orders.
+        let subscriptions = (self.client.role == Role::MarketData)
+            .then(|| market_data::subscription_count(core, self.client.peer.connection));
+        let orders = if subscriptions.is_some() { &[] } else { &orders[..] };
         self.sender.send(msg_type::LIMIT_RESPONSE, |fields| {
-            write_indicators(fields.text(tag::REQ_ID, id), messages, &orders);
+            write_indicators(fields.text(tag::REQ_ID, id), messages, orders, subscriptions);
         });
     }
 
