@@ -69,9 +69,14 @@ impl FrameReader {
     }
 
     fn header(&mut self, header: &Header) {
-        self.text(tag::MSG_TYPE, FIX.template(header.template).map_or("", |it| it.msg_type));
+        let msg_type = FIX.template(header.template).map_or("", |it| it.msg_type);
+        self.text(tag::MSG_TYPE, msg_type);
+        // RecvWindow applies to the Logon and to trading requests.
+        let has_window = matches!(msg_type, "A" | "D" | "E" | "F" | "q" | "XCN" | "XAK");
         let session = std::mem::take(&mut self.session);
-        session.iter().for_each(|(tag, value)| self.text(*tag, value));
+        for (tag, value) in session.iter().filter(|it| has_window || it.0 != tag::RECV_WINDOW) {
+            self.text(*tag, value);
+        }
         self.session = session;
         self.number(tag::MSG_SEQ_NUM, header.seq_num.into());
         self.time(tag::SENDING_TIME, header.sending_time_us.into());

@@ -293,14 +293,14 @@ pub struct Execution<'a> {
 
 impl Execution<'_> {
     /// Whether this reports a match as the taker, which is not on the book yet (market_orders_faq.md).
-    pub fn is_taker(&self) -> bool {
+    fn is_taker(&self) -> bool {
         let id = self.order.id;
         self.fill.is_some_and(|it| !it.fill.is_maker)
             || self.prevention.is_some_and(|prevention| prevention.taker_order == id)
     }
 
-    /// `w`.
-    pub(crate) fn is_on_book(&self) -> bool {
+    /// Whether the order is on the book after this change.
+    pub fn is_on_book(&self) -> bool {
         self.order.is_working() && !self.is_taker()
     }
 
@@ -396,7 +396,7 @@ fn id_or_none(json: &mut Json, name: &'static str, id: u64) {
 }
 
 /// Returns the quantity that the order lost in a prevented match, and the other order.
-pub(crate) fn prevented_part(prevention: &MatchPrevented, order: &Order) -> (Quantity, OrderId) {
+pub fn prevented_part(prevention: &MatchPrevented, order: &Order) -> (Quantity, OrderId) {
     match prevention.maker_order == order.id {
         true => (prevention.maker_prevented, prevention.taker_order),
         false => (prevention.taker_prevented, prevention.maker_order),

@@ -332,7 +332,8 @@ impl Connection {
             false => Kind::Stream(&event.stream),
         };
         let accounts = owner.map_or(&inner.accounts[..], |it| it.account.as_slice());
-        let subject = Subject { symbols: event.symbol.as_slice(), allows, ..self.subject(kind, accounts) };
+        let subject =
+            Subject { symbols: event.symbol.as_slice(), allows, ..self.subject(kind, accounts) };
         let plan = self.state.decide(&subject);
         if !plan.hits.is_empty() {
             let details = HitDetails {

@@ -222,9 +222,12 @@ impl Faults {
         records: bool,
     ) -> Result<Arc<Lane>, String> {
         check_name(name)?;
-        let (serve, fix_kinds) = self.serve_lane.get().ok_or("the exchange is starting: try again")?;
+        let (serve, fix_kinds) =
+            self.serve_lane.get().ok_or("the exchange is starting: try again")?;
         if fix_port != 0 && fix_kinds.is_empty() {
-            return Err("this gateway has no FIX port: set fix.order_entry, or remove `fixPort`".into());
+            return Err(
+                "this gateway has no FIX port: set fix.order_entry, or remove `fixPort`".into()
+            );
         }
         let (http, port) = listen(port).await?;
         let (mut fix, mut fix_ports) = (Vec::new(), Vec::new());
@@ -246,7 +249,10 @@ impl Faults {
         let (stop, stopping) = watch::channel(false);
         let record = records.then(Record::default);
         let lane = Arc::new(Lane { name: name.to_owned(), number, port, fix_ports, record, stop });
-        lanes.push((Arc::clone(&lane), serve(Arc::clone(self), LaneListeners { http, fix }, number, stopping)));
+        lanes.push((
+            Arc::clone(&lane),
+            serve(Arc::clone(self), LaneListeners { http, fix }, number, stopping),
+        ));
         Ok(lane)
     }
 

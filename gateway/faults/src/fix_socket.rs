@@ -90,10 +90,16 @@ struct Numbers {
 }
 
 impl FixInterceptor {
-    pub fn new(faults: &Faults, peer: &Peer, port: FixPort, outbox: &Arc<Outbox>) -> FixInterceptor {
+    pub fn new(
+        faults: &Faults,
+        peer: &Peer,
+        port: FixPort,
+        outbox: &Arc<Outbox>,
+    ) -> FixInterceptor {
         let connection = faults.add_connection(faults.client(peer, Via::Fix, true));
         let woken = Arc::downgrade(outbox);
-        connection.wake_with(Box::new(move || woken.upgrade().iter().for_each(|it| it.interrupt())));
+        connection
+            .wake_with(Box::new(move || woken.upgrade().iter().for_each(|it| it.interrupt())));
         FixInterceptor {
             connection,
             peer: peer.id(),

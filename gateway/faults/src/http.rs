@@ -11,11 +11,11 @@ use axum::http::request::Parts as RequestParts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use axum::response::Response;
 use futures_util::{StreamExt, stream};
-use gateway_binance::{ApiResponse, Sbe};
 use gateway_binance::params::Params;
 use gateway_binance::request::of_rest;
 use gateway_binance::rest::{KEY_HEADER, to_http};
 use gateway_binance::routes::{query_value, stream_names};
+use gateway_binance::{ApiResponse, Sbe};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::RateLimitUsage;
@@ -109,7 +109,8 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
     let (uri, is_handshake) = (parts.uri.clone(), is_handshake(parts.uri.path()));
     let via = if is_handshake && uri.path() != SSE_PATH { Via::Socket } else { Via::Rest };
     let client = faults.client(peer, via, is_handshake);
-    let sbe = Sbe::of_headers(&parts.headers).unwrap_or(Some(Sbe::CURRENT)).filter(|_| !is_handshake);
+    let sbe =
+        Sbe::of_headers(&parts.headers).unwrap_or(Some(Sbe::CURRENT)).filter(|_| !is_handshake);
     let request = Arc::new(decide(faults, client.clone(), peer, &parts, &body));
     let is_in_maintenance = uri.path() == STATUS_PATH
         && faults.state.rules().is_in_maintenance(client.lane_name(), Instant::now());
@@ -202,7 +203,8 @@ async fn read_response(response: Response, is_handshake: bool, client: &Client) 
     parts.headers.remove(CONTENT_LENGTH);
     let is_sbe = parts.headers.get(CONTENT_TYPE).is_some_and(|it| it == sbe::spot::MEDIA_TYPE);
     let sbe_body = is_sbe.then(|| body.to_vec());
-    let text = if is_sbe { binary::body_json(&body) } else { Some(String::from_utf8_lossy(&body).into()) };
+    let text =
+        if is_sbe { binary::body_json(&body) } else { Some(String::from_utf8_lossy(&body).into()) };
     let body = text.unwrap_or_else(|| {
         client.record_unreadable();
         String::new()
@@ -224,9 +226,7 @@ fn open(faults: &Faults, client: Client, peer: &Peer, uri: &Uri, response: Respo
         return response
             .map(|body| sse::intercept(body, connection, &path, Arc::clone(&peer.fairness)));
     }
-    let returns_limits = query_value(query, "returnRateLimits")
-        .as_deref()
-        != Some("false");
+    let returns_limits = query_value(query, "returnRateLimits").as_deref() != Some("false");
     peer.fairness.intercept(SocketInterceptor::new(
         connection,
         Handshake { peer: peer.id(), path, returns_limits, sbe },
@@ -246,7 +246,12 @@ fn error_to_http(error: ApiError, used: RateLimitUsage, sbe: Option<Sbe>) -> Res
     }
 }
 
-fn inject(injected: Injected, request: &Request, real: Option<Real<Envelope>>, sbe: Option<Sbe>) -> Response {
+fn inject(
+    injected: Injected,
+    request: &Request,
+    real: Option<Real<Envelope>>,
+    sbe: Option<Sbe>,
+) -> Response {
     let error = match injected {
         Injected::Api(error) => error,
         Injected::Page { status, body, is_from_firewall } => {

@@ -235,7 +235,9 @@ impl Request {
                 let injected = Injected::of(failure, self.plan.wait, self.now);
                 let injected = match self.client.via {
                     Via::Fix => Injected::Api(injected.into_error()),
-                    Via::Socket if self.method != CONNECT => injected.for_socket(self.client.is_sbe),
+                    Via::Socket if self.method != CONNECT => {
+                        injected.for_socket(self.client.is_sbe)
+                    }
                     _ => injected,
                 };
                 Outcome::Injected(injected, real)

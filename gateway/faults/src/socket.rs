@@ -276,7 +276,8 @@ impl SocketInterceptor {
         let running = self.requests().running.remove(&id.parse().ok()?)?;
         let body = frame.result.get();
         let start = body.as_ptr().addr() - after_id.as_ptr().addr();
-        let envelope = Envelope::Json(after_id[..start].to_owned(), after_id[start + body.len()..].to_owned());
+        let envelope =
+            Envelope::Json(after_id[..start].to_owned(), after_id[start + body.len()..].to_owned());
         let weight = weight(&frame.limits);
         let retry_after = (frame.status != 200).then(|| retry_after(body)).flatten();
         Some((

@@ -15,8 +15,8 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::PeerId;
-use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
 use gateway_core::state::stale::RequestFaults;
+use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
 use gateway_core::wire::intercept::{Forwarded, forward_with};
 use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::outbox::Close;
@@ -107,7 +107,13 @@ struct Task<'a> {
 }
 
 impl<'a> Task<'a> {
-    fn new(gateway: &'a Gateway, faults: Option<&Faults>, role: Role, socket: Connection, peer: &'a Peer) -> Task<'a> {
+    fn new(
+        gateway: &'a Gateway,
+        faults: Option<&Faults>,
+        role: Role,
+        socket: Connection,
+        peer: &'a Peer,
+    ) -> Task<'a> {
         let (fairness, outbox, now) = (&*peer.fairness, Arc::new(gateway.outbox()), Instant::now());
         fairness.on_upgrade();
         fairness.set_outbox(&outbox);
@@ -270,6 +276,7 @@ impl<'a> Task<'a> {
 
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
     fn handle_next_frame(&mut self, core: &mut GatewayCore) -> Result<bool, EndReason> {
+        let is_sbe = self.input.is_sbe();
         let held = self.interceptor.as_mut().and_then(|it| it.next_message(core));
         let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
         let Some(frame) = frame else { return Ok(false) };
@@ -279,27 +286,28 @@ impl<'a> Task<'a> {
             interceptor.receive(core, bytes);
             return Ok(true);
         }
-        let message = frame.map(Message::parse);
+        let message = frame.ok().filter(|_| !is_sbe).map(Message::parse);
         if self.session.is_none() {
-            let first = message.as_ref().ok();
+            let first = message.as_ref();
             self.session = dialect::open(core, &self.client, first, self.rejection.take());
             self.session.iter().for_each(|(_, counts)| counts.opened.increment());
         }
         let (session, counts) = self.session.as_mut().ok_or(Some(Close::LoggedOut))?;
-        let fault = match &message {
-            Ok(message) => {
-                counts.received.increment();
-                session.handle_message(core, message, self.received_at)
-            }
-            Err(error) => {
-                session.handle_garbled(core, *error);
+        if frame.is_ok() {
+            counts.received.increment();
+        }
+        let fault = match (&message, frame) {
+            (Some(message), _) => session.handle_message(core, message, self.received_at),
+            (None, Err(error)) if !is_sbe => {
+                session.handle_garbled(core, error);
                 Some(Fault::Invalid)
             }
+            (None, frame) => session.handle_sbe_frame(core, frame, self.received_at),
         };
         if held.is_some() {
             core.request_faults = RequestFaults::default();
         }
-        if matches!(message, Err(FrameError::TooLong)) {
+        if matches!(frame, Err(FrameError::TooLong)) {
             return Err(Some(Close::Unreadable));
         }
         // A valid message after a valid one changes nothing.
@@ -395,7 +403,9 @@ impl<'a> Task<'a> {
             return outbox.take(output).map_or(Forwarded::Continue(None), Forwarded::Close);
         };
         let number = self.session.as_ref().and_then(|(it, _)| it.last_seq_num()).unwrap_or(0);
-        forward_with(outbox, is_last, |sent, is_last| interceptor.forward(sent, number, is_last, output))
+        forward_with(outbox, is_last, |sent, is_last| {
+            interceptor.forward(sent, number, is_last, output)
+        })
     }
 
     fn is_intercepted(&self) -> bool {

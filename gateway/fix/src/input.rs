@@ -15,11 +15,18 @@ pub(crate) struct Input {
     bytes: Vec<u8>,
     start: usize,
     body_length_max: usize,
+    /// Whether the messages are FIX SBE; `None` until the first bytes tell.
+    is_sbe: Option<bool>,
 }
 
 impl Input {
     pub(crate) fn new(body_length_max: usize) -> Input {
-        Input { bytes: Vec::with_capacity(BUFFER_BYTES_MIN), start: 0, body_length_max }
+        Input {
+            bytes: Vec::with_capacity(BUFFER_BYTES_MIN),
+            start: 0,
+            body_length_max,
+            is_sbe: None,
+        }
     }
 
     /// Reads what has arrived. Returns `false` if the client has disconnected. Cancel safe.
@@ -32,11 +39,20 @@ impl Input {
         }
         let grows = was_full && capacity < BUFFER_BYTES_KEPT;
         self.bytes.reserve(if grows { 2 * capacity } else { BUFFER_BYTES_MIN / 2 });
-        Ok(socket.read_buf(&mut self.bytes).await? > 0)
+        let count = socket.read_buf(&mut self.bytes).await?;
+        self.is_sbe = self.is_sbe.or_else(|| begins_sbe(&self.bytes));
+        Ok(count > 0)
+    }
+
+    pub(crate) fn is_sbe(&self) -> bool {
+        self.is_sbe == Some(true)
     }
 
     /// Takes the next message, or skips garbled bytes. Returns `None` if more input is needed.
     pub(crate) fn next_frame(&mut self) -> Option<Result<&[u8], FrameError>> {
+        if self.is_sbe? {
+            return self.next_sbe_frame();
+        }
         let rest = &self.bytes[self.start..];
         let found = frame::next(rest, self.body_length_max).transpose()?;
         self.start += match found {
@@ -46,6 +62,19 @@ impl Input {
         Some(found.map(|length| &rest[..length]))
     }
 
+    /// After an error no later frame can be found, so all input is skipped. The error is the one that tag-value FIX
+    /// has for the same mistake.
+    fn next_sbe_frame(&mut self) -> Option<Result<&[u8], FrameError>> {
+        let rest = &self.bytes[self.start..];
+        let found = sbe::frame::next(rest, self.body_length_max).transpose()?;
+        self.start += found.unwrap_or(rest.len());
+        Some(found.map(|length| &rest[..length]).map_err(|error| match error {
+            sbe::frame::FrameError::EncodingType => FrameError::BeginString,
+            sbe::frame::FrameError::TooShort => FrameError::BodyLength,
+            sbe::frame::FrameError::TooLong => FrameError::TooLong,
+        }))
+    }
+
     pub(crate) fn unread(&self) -> usize {
         self.bytes.len() - self.start
     }
@@ -53,4 +82,11 @@ impl Input {
     pub(crate) fn clear(&mut self) {
         self.start = self.bytes.len();
     }
+}
+
+/// Whether the first bytes are a framing header, also one with a wrong encoding type.
+fn begins_sbe(bytes: &[u8]) -> Option<bool> {
+    let header: &[u8; sbe::frame::SOFH_BYTES] = bytes.first_chunk()?;
+    let has_small_length = header[..2] != [0, 0] && header[2..4] == [0, 0];
+    Some(has_small_length || header[4..] == sbe::frame::ENCODING_TYPE.to_le_bytes())
 }

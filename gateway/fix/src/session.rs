@@ -43,6 +43,16 @@ pub trait Session: Send {
     /// connection ends.
     fn handle_garbled(&mut self, core: &mut GatewayCore, error: FrameError);
 
+    /// Handles a frame of FIX SBE, or the error in its framing header. Only Binance FIX gets these.
+    fn handle_sbe_frame(
+        &mut self,
+        _core: &mut GatewayCore,
+        _frame: Result<&[u8], FrameError>,
+        _received_at: Instant,
+    ) -> Option<Fault> {
+        Some(Fault::Invalid)
+    }
+
     /// Returns when [`Session::handle_timer`] must be called. It may be in the past.
     fn next_timeout(&self) -> Option<Instant>;
 

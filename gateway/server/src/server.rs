@@ -17,11 +17,11 @@ use gateway_core::options::Role;
 use gateway_core::state::EventLogError;
 use gateway_core::state::venues::LogState;
 use gateway_core::wire::http::error_response;
-use gateway_core::wire::listener::{Peer, Port};
 use gateway_core::wire::listener::LanePorts;
+use gateway_core::wire::listener::{Peer, Port};
 use gateway_faults::{Faults, LaneListeners, ServeLane};
-use tokio::task::JoinSet;
 use tokio::net::TcpListener;
+use tokio::task::JoinSet;
 
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped};
 use crate::{admin, description, metrics, readiness, web_ui};
@@ -103,18 +103,24 @@ fn serve_lanes(
     head_bytes_max: usize,
 ) {
     let fix_ports = roles.iter().map(|it| it.port()).collect();
-    let serve: ServeLane = Box::new(move |faults, LaneListeners { http, fix }, number, stopping| {
-        let mut fix_tasks = JoinSet::new();
-        for (&role, listener) in roles.iter().zip(fix) {
-            let (gateway, port) = (Arc::clone(&gateway), lanes.open(listener, number));
-            fix_tasks.spawn(gateway_fix::accept(gateway, Some(Arc::clone(&faults)), role, port));
-        }
-        let (port, app) = (lanes.open(http, number), App::new(routes.clone(), Some(faults)));
-        tokio::spawn(async move {
-            accept(port, app, head_bytes_max, stopping).await;
-            fix_tasks.shutdown().await;
-        })
-    });
+    let serve: ServeLane =
+        Box::new(move |faults, LaneListeners { http, fix }, number, stopping| {
+            let mut fix_tasks = JoinSet::new();
+            for (&role, listener) in roles.iter().zip(fix) {
+                let (gateway, port) = (Arc::clone(&gateway), lanes.open(listener, number));
+                fix_tasks.spawn(gateway_fix::accept(
+                    gateway,
+                    Some(Arc::clone(&faults)),
+                    role,
+                    port,
+                ));
+            }
+            let (port, app) = (lanes.open(http, number), App::new(routes.clone(), Some(faults)));
+            tokio::spawn(async move {
+                accept(port, app, head_bytes_max, stopping).await;
+                fix_tasks.shutdown().await;
+            })
+        });
     faults.serve_lanes_with(serve, fix_ports);
 }
 

@@ -159,7 +159,8 @@ impl Request {
     }
 
     pub fn places_order(&self) -> bool {
-        matches!(self.method.as_str(), "order.place" | "order.cancelReplace") && !self.amends_order()
+        matches!(self.method.as_str(), "order.place" | "order.cancelReplace")
+            && !self.amends_order()
             || self.method.starts_with("orderList.place")
     }
 

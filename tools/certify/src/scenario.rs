@@ -72,8 +72,8 @@ impl Need {
             Need::MarketStream => (habits.uses_market_stream, "the bot reads no market stream"),
             Need::DepthStream => (habits.uses_depth_stream, "the bot reads no diff depth stream"),
             Need::StandardFix => {
- (habits.uses_standard_session, "the bot gets no reports over standard FIX")
-}
+                (habits.uses_standard_session, "the bot gets no reports over standard FIX")
+            }
         };
         (!is_met).then_some(reason)
     }

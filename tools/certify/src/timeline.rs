@@ -256,7 +256,7 @@ fn describe_event(event: &Event, row: &mut Row) {
                 event.body["i"],
                 field("X"),
                 decimal(field("z")),
- if event.body["possDup"] == true { ", resent" } else { "" }
+                if event.body["possDup"] == true { ", resent" } else { "" }
             )
         }
         (_, USER_STREAM) => "balance events".to_owned(),

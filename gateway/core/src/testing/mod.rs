@@ -1,6 +1,7 @@
 //! Fakes and fixtures for the tests of the gateway's crates. Production code never uses them.
 
 pub mod market;
+pub mod random_orders;
 pub mod signatures;
 pub mod wire;
 

@@ -43,7 +43,9 @@ impl FixInterceptor {
         let (fields, encoding) = (wire::to_text(bytes)?, wire::encoding(bytes));
         let message = Message::parse(&fields);
         let is_first = self.logon.is_none();
-        let logon = self.logon.get_or_insert_with(|| Logon::read(&message, encoding, self.port, &core.options.fix.comp_id));
+        let logon = self.logon.get_or_insert_with(|| {
+            Logon::read(&message, encoding, self.port, &core.options.fix.comp_id)
+        });
         if is_first {
             self.connection.record_open(&logon.path(self.port));
             logon.key.into_iter().for_each(|it| self.connection.identify(core, it, Some(None)));

@@ -29,7 +29,12 @@ pub(super) struct Logon {
 
 impl Logon {
     /// The session ends the connection if the Logon is wrong, so nothing is checked here.
-    pub(super) fn read(message: &Message<'_>, encoding: Encoding, port: FixPort, standard_comp_id: &str) -> Logon {
+    pub(super) fn read(
+        message: &Message<'_>,
+        encoding: Encoding,
+        port: FixPort,
+        standard_comp_id: &str,
+    ) -> Logon {
         let server_comp_id = text(message, tag::TARGET_COMP_ID);
         let wants_sbe = message.get(tag::SBE_SCHEMA_ID).is_some();
         Logon {

@@ -139,9 +139,15 @@ impl FixInterceptor {
                     call.handling == Handling::Reject
                         && reports::error(it.message).is_some_and(|it| it.code == injected.code)
                 };
-                (sent.filter(is_rejection).map_or_else(|| error(&injected), |it| it.bytes.into()), None)
+                (
+                    sent.filter(is_rejection)
+                        .map_or_else(|| error(&injected), |it| it.bytes.into()),
+                    None,
+                )
             }
-            (Outcome::Real(_), Some(sent)) if plan.adds_fields => (wire::add_field(sent.bytes), None),
+            (Outcome::Real(_), Some(sent)) if plan.adds_fields => {
+                (wire::add_field(sent.bytes), None)
+            }
             (Outcome::Real(_), sent) => (sent.map_or_else(Vec::new, |it| it.bytes.into()), None),
         };
         // The report that acknowledges an order is an event too, so the rules for user data can hit it.

@@ -54,7 +54,9 @@ pub(super) fn response(request: &FixRequest, message: &Message<'_>, parts: Vec<V
 
 fn result(request: &FixRequest, message: &Message<'_>, parts: Vec<Value>) -> Value {
     match (request.msg_type.as_str(), message.msg_type()) {
-        (msg_type::ORDER_MASS_STATUS_REQUEST, _) => parts.into_iter().chain(order(message)).collect(),
+        (msg_type::ORDER_MASS_STATUS_REQUEST, _) => {
+            parts.into_iter().chain(order(message)).collect()
+        }
         (msg_type::ORDER_CANCEL_REQUEST_AND_NEW_ORDER_SINGLE, _) => {
             json!({ "newOrderResponse": order(message) })
         }

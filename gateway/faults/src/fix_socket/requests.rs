@@ -152,7 +152,10 @@ impl FixRequest {
             RESEND => (&[], &[(tag::BEGIN_SEQ_NO, "beginSeqNo"), (tag::END_SEQ_NO, "endSeqNo")]),
             "order.cancelReplace" => (
                 TERMS,
-                &[(tag::ORDER_ID, "cancelOrderId"), (tag::ORIG_CL_ORD_ID, "cancelOrigClientOrderId")],
+                &[
+                    (tag::ORDER_ID, "cancelOrderId"),
+                    (tag::ORIG_CL_ORD_ID, "cancelOrigClientOrderId"),
+                ],
             ),
             "order.status" => {
                 (&[], &[(tag::ORDER_ID, "orderId"), (tag::CL_ORD_ID, "origClientOrderId")])
@@ -160,7 +163,9 @@ impl FixRequest {
             "orderList.cancel" => {
                 (&[], &[(tag::LIST_ID, "orderListId"), (tag::ORIG_CL_LIST_ID, "listClientOrderId")])
             }
-            list if list.starts_with("orderList") => (&[], &[(tag::CL_LIST_ID, "listClientOrderId")]),
+            list if list.starts_with("orderList") => {
+                (&[], &[(tag::CL_LIST_ID, "listClientOrderId")])
+            }
             _ => (TERMS, &[(tag::ORDER_ID, "orderId"), (tag::ORIG_CL_ORD_ID, "origClientOrderId")]),
         };
         COMMON.iter().chain(terms).chain(own)
@@ -262,7 +267,8 @@ fn market_data_method(message: &Message<'_>) -> &'static str {
 /// Returns the kind of stream of a MarketDataRequest for bids or offers.
 pub(super) fn book_stream(message: &Message<'_>) -> Option<&'static str> {
     let is_for_book = message.all(tag::MD_ENTRY_TYPE).any(|it| it != b"2");
-    is_for_book.then(|| if text(message, tag::MARKET_DEPTH) == "1" { "bookTicker" } else { "depth" })
+    is_for_book
+        .then(|| if text(message, tag::MARKET_DEPTH) == "1" { "bookTicker" } else { "depth" })
 }
 
 /// Stop and pegged orders have none, because their JSON types depend on more than OrdType.

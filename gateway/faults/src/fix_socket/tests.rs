@@ -80,7 +80,12 @@ fn rejections_of_both_dialects_get_their_code() {
     check("D", "8|39=8|25016=-2010|58=No money", 400, json!({ "code": -2010, "msg": "No money" }));
     check("D", "8|39=8|58=-2010 No money", 400, json!({ "code": -2010, "msg": "No money" }));
     check("D", "3|25016=-1006|58=Unknown", 500, json!({ "code": -1006, "msg": "Unknown" }));
-    check("D", "3|58=Tag 54 is required.", 400, json!({ "code": -1000, "msg": "Tag 54 is required." }));
+    check(
+        "D",
+        "3|58=Tag 54 is required.",
+        400,
+        json!({ "code": -1000, "msg": "Tag 54 is required." }),
+    );
     check("AF", "8|37=NONE|39=8|150=I|912=Y", 200, json!([]));
 }
 
@@ -90,7 +95,9 @@ fn an_action_is_allowed_only_where_it_has_an_effect() {
         request(text).allows(&Message::parse(&message(text)), &logon(is_standard))(&action)
     };
     assert!(allows("D|25000=100", false, Action::Clock(1)) && allows("D", false, Action::Novelty));
-    assert!(!allows("D", false, Action::Clock(1)) && !allows("D|25000=100", true, Action::Clock(1)));
+    assert!(
+        !allows("D", false, Action::Clock(1)) && !allows("D|25000=100", true, Action::Clock(1))
+    );
     assert!(!allows("D", true, Action::Novelty));
     assert!(!allows("H", true, Action::Lag(std::time::Duration::from_secs(1))));
     let delay = || Action::Delay { before: None, after: None };

@@ -43,7 +43,8 @@ impl Rule {
             account: fields.text("account")?,
             lane: fields.text("lane")?,
             symbol: fields.text("symbol")?.map(|it| it.to_uppercase()),
-            via: fields.choice("via", &[Via::Rest, Via::Socket, Via::Fix].map(|it| (it.as_str(), it)))?,
+            via: fields
+                .choice("via", &[Via::Rest, Via::Socket, Via::Fix].map(|it| (it.as_str(), it)))?,
             times: fields.count("times")?.or((is_once && lasts.is_none()).then_some(1)),
             action: action(name, &on, &mut fields)?,
             selection,

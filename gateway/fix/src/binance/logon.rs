@@ -54,6 +54,7 @@ impl Logon {
         role: Role,
         message: &Message<'_>,
         body: &[Field<'_>],
+        is_sbe: bool,
     ) -> Result<Logon, Reject> {
         LAYOUT.check(body)?;
         check_options(role, message)?;
@@ -64,7 +65,7 @@ impl Logon {
             return Err(Reject::value(tag::CANCEL_ON_DISCONNECT, "N on this port"));
         }
         window(message)?.deadline(core, core.now(), || Clocks::ExchangeOrMachine)?;
-        let (caller, key) = authenticate(core, role, message)?;
+        let (caller, key) = authenticate(core, role, message, is_sbe)?;
         Ok(Logon {
             caller,
             is_limited: core.options.rate_limits && !key.may(key_permission::UNLIMITED),
@@ -117,6 +118,7 @@ fn authenticate<'c>(
     core: &'c GatewayCore,
     role: Role,
     message: &Message<'_>,
+    is_sbe: bool,
 ) -> Result<(Caller, &'c Key), Reject> {
     let invalid_key = |error: ApiError| Reject::from(error).at_value(tag::USERNAME);
     let name = ApiKey::new(message.required(tag::USERNAME)?);
@@ -132,7 +134,10 @@ fn authenticate<'c>(
         payload.push_str(message.required(tag)?);
     }
     let signature = message.required(tag::RAW_DATA)?;
-    if !core.views.verifiers.get(&name).is_some_and(|it| it.verify(&payload, signature)) {
+    let signs =
+        |payload| core.views.verifiers.get(&name).is_some_and(|it| it.verify(payload, signature));
+    // SBE has the time as a number, which a client may sign with six decimals or with three.
+    if !(signs(&payload) || is_sbe && signs(&payload[..payload.len() - 3])) {
         return Err(ApiError::new(-1022, "Signature for this request is not valid.").into());
     }
     if !may_use(key, role) {

@@ -1,5 +1,6 @@
 //! Binance FIX, as `fix-api.md` documents it. Nothing of a session outlives its connection.
 
+mod encoding;
 mod field_values;
 mod heartbeats;
 pub(crate) mod layout;
@@ -11,6 +12,7 @@ pub(crate) mod reject;
 mod reports;
 mod requests;
 mod responses;
+mod sbe_reports;
 mod sender;
 mod session;
 mod sessions;

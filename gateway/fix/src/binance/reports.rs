@@ -3,7 +3,7 @@
 use accounts::{Accounts, Leg, Order, OrderList};
 use fix::time::Precision::Microseconds;
 use fix::{Fields, tag};
-use gateway_binance::reports::{Execution, ListStatus, expiry_reason};
+use gateway_binance::reports::{Execution, ListStatus, expiry_reason, prevented_part};
 use gateway_core::facts::FillFacts;
 use protocol::event::MatchPrevented;
 use protocol::{OrderKind, OrderStatus, Quantity, Side, Stamp};
@@ -37,7 +37,7 @@ pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, 
         .time(tag::TRANSACT_TIME, report.stamp, Microseconds)
         .time(tag::ORDER_CREATION_TIME, order.created, Microseconds)
         .char(tag::EXEC_TYPE, exec_type(report.kind))
-        .flag(tag::WORKING_INDICATOR, order.is_working() && !report.is_taker());
+        .flag(tag::WORKING_INDICATOR, report.is_on_book());
     state(fields, order);
     match report.fill {
         Some(fill) => trade(fields, fill),
@@ -50,9 +50,7 @@ pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, 
 
 /// Writes the fields that every order has.
 fn terms(fields: &mut Fields<'_>, order: &Order) {
-    fields
-        .char(tag::ORD_TYPE, ord_type(order))
-        .char(tag::SIDE, if order.side == Side::Buy { b'1' } else { b'2' });
+    fields.char(tag::ORD_TYPE, ord_type(order)).char(tag::SIDE, side(order));
     if !order.shown_quantity().is_zero() {
         fields.decimal(tag::ORDER_QTY, order.shown_quantity());
     }
@@ -62,12 +60,11 @@ fn terms(fields: &mut Fields<'_>, order: &Order) {
     if !order.price.is_zero() {
         fields.decimal(tag::PRICE, order.price);
     }
-    match order.kind {
-        OrderKind::LimitMaker => _ = fields.char(tag::EXEC_INST, b'6'),
-        OrderKind::Limit | OrderKind::StopLossLimit | OrderKind::TakeProfitLimit => {
-            fields.char(tag::TIME_IN_FORCE, time_in_force(order.time_in_force));
-        }
-        OrderKind::Market | OrderKind::StopLoss | OrderKind::TakeProfit => {}
+    if order.kind == OrderKind::LimitMaker {
+        fields.char(tag::EXEC_INST, b'6');
+    }
+    if let Some(code) = shown_time_in_force(order) {
+        fields.char(tag::TIME_IN_FORCE, code);
     }
     fields.char(tag::SELF_TRADE_PREVENTION_MODE, stp_mode(order.stp_mode));
 }
@@ -107,13 +104,11 @@ fn trigger(fields: &mut Fields<'_>, order: &Order) {
         .char(tag::TRIGGER_TYPE, b'4')
         .char(tag::TRIGGER_ACTION, b'1')
         .char(tag::TRIGGER_PRICE_TYPE, b'2');
-    let is_stop_loss = matches!(order.kind, OrderKind::StopLoss | OrderKind::StopLossLimit);
     if !order.stop_price.is_zero() {
         fields.decimal(tag::TRIGGER_PRICE, order.stop_price);
     }
-    if is_stop_loss || !order.stop_price.is_zero() {
-        let is_up = is_stop_loss == (order.side == Side::Buy);
-        fields.char(tag::TRIGGER_PRICE_DIRECTION, if is_up { b'U' } else { b'D' });
+    if let Some(direction) = trigger_direction(order) {
+        fields.char(tag::TRIGGER_PRICE_DIRECTION, direction);
     }
     if order.is_trailing() {
         fields.number(tag::TRIGGER_TRAILING_DELTA_BIPS, order.terms.trailing_delta);
@@ -128,20 +123,14 @@ fn state(fields: &mut Fields<'_>, order: &Order) {
         .char(tag::ORD_STATUS, ord_status(order.status))
         .decimal(tag::CUM_QTY, order.executed)
         .decimal(tag::CUM_QUOTE_QTY, order.executed_quote);
-    // The rest of an open order by quote quantity is not known in the base asset.
-    if !order.is_open() {
-        fields.decimal(tag::LEAVES_QTY, Quantity::ZERO);
-    } else if !order.quantity.is_zero() && order.quote_quantity.is_zero() {
-        let used = order.executed.0.saturating_add(order.prevented.0);
-        fields.decimal(tag::LEAVES_QTY, Quantity(order.quantity.0.saturating_sub(used)));
+    if let Some(quantity) = leaves_quantity(order) {
+        fields.decimal(tag::LEAVES_QTY, quantity);
     }
     if let Some(since) = order.working {
         fields.time(tag::WORKING_TIME, since, Microseconds);
     }
-    let reason =
-        expiry_reason(order).and_then(|name| EXPIRY_REASONS.iter().position(|it| *it == name));
-    if let Some(index) = reason {
-        fields.number(tag::EXPIRY_REASON, index + 1);
+    if let Some(code) = expiry_code(order) {
+        fields.number(tag::EXPIRY_REASON, code);
     }
 }
 
@@ -166,10 +155,7 @@ fn prevented_match(
     prevention: &MatchPrevented,
     symbol: &str,
 ) {
-    let (last, counter) = match prevention.maker_order == order.id {
-        true => (prevention.maker_prevented, prevention.taker_order),
-        false => (prevention.taker_prevented, prevention.maker_order),
-    };
+    let (last, counter) = prevented_part(prevention, order);
     fields
         .number(tag::PREVENTED_MATCH_ID, prevention.prevented_match.0)
         .decimal(tag::PREVENTED_EXECUTION_PRICE, prevention.price)
@@ -183,7 +169,37 @@ fn prevented_match(
     }
 }
 
-const fn ord_type(order: &Order) -> u8 {
+pub(super) fn side(order: &Order) -> u8 {
+    if order.side == Side::Buy { b'1' } else { b'2' }
+}
+
+pub(super) fn shown_time_in_force(order: &Order) -> Option<u8> {
+    let has_it = order.kind.is_limit() && order.kind != OrderKind::LimitMaker;
+    has_it.then(|| time_in_force(order.time_in_force))
+}
+
+pub(super) fn trigger_direction(order: &Order) -> Option<u8> {
+    let is_stop_loss = matches!(order.kind, OrderKind::StopLoss | OrderKind::StopLossLimit);
+    let is_up = is_stop_loss == (order.side == Side::Buy);
+    (is_stop_loss || !order.stop_price.is_zero()).then_some(if is_up { b'U' } else { b'D' })
+}
+
+/// The rest of an open order by quote quantity is not known in the base asset.
+pub(super) fn leaves_quantity(order: &Order) -> Option<Quantity> {
+    if !order.is_open() {
+        return Some(Quantity::ZERO);
+    }
+    let used = order.executed.0.saturating_add(order.prevented.0);
+    let is_known = !order.quantity.is_zero() && order.quote_quantity.is_zero();
+    is_known.then(|| Quantity(order.quantity.0.saturating_sub(used)))
+}
+
+pub(super) fn expiry_code(order: &Order) -> Option<u8> {
+    let name = expiry_reason(order)?;
+    EXPIRY_REASONS.iter().position(|it| *it == name).map(|index| index as u8 + 1)
+}
+
+pub(super) const fn ord_type(order: &Order) -> u8 {
     match order.kind {
         _ if order.is_pegged() => b'P',
         OrderKind::Market => b'1',
@@ -194,7 +210,7 @@ const fn ord_type(order: &Order) -> u8 {
 }
 
 /// FIX reports a prevented match as an expiry.
-fn exec_type(kind: &str) -> u8 {
+pub(super) fn exec_type(kind: &str) -> u8 {
     match kind {
         "NEW" => b'0',
         "CANCELED" => b'4',
@@ -205,7 +221,7 @@ fn exec_type(kind: &str) -> u8 {
     }
 }
 
-const fn ord_status(status: OrderStatus) -> u8 {
+pub(super) const fn ord_status(status: OrderStatus) -> u8 {
     match status {
         OrderStatus::New => b'0',
         OrderStatus::PartiallyFilled => b'1',

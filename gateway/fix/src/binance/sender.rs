@@ -4,10 +4,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use fix::time::Precision;
-use fix::{Fields, Header, msg_type, tag};
+use fix::{Fields, Header, Message, RejectReason, msg_type, tag};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
+use sbe::template::fix as template;
+use sbe::{Writer, frame, tag_value};
 use tokio::time::Instant;
 
 use super::COMP_ID;
@@ -33,12 +35,34 @@ struct State {
     client_comp_id: String,
     last_number: u32,
     last_sent: Instant,
+    encoding: Encoding,
+}
+
+/// The encoding of a session's responses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Encoding {
+    Text,
+    Sbe {
+        /// ExecutionReportAck takes the place of ExecutionReport.
+        is_mini: bool,
+        /// The client asked for an earlier version of the schema than ours.
+        is_deprecated: bool,
+    },
+}
+
+impl Encoding {
+    pub(super) const SBE: Encoding = Encoding::Sbe { is_mini: false, is_deprecated: false };
 }
 
 impl Sender {
     pub fn new(outbox: Arc<Outbox>, counts: Arc<Counts>) -> Sender {
         let client_comp_id = UNKNOWN_CLIENT.to_owned();
-        let state = Mutex::new(State { client_comp_id, last_number: 0, last_sent: Instant::now() });
+        let state = Mutex::new(State {
+            client_comp_id,
+            last_number: 0,
+            last_sent: Instant::now(),
+            encoding: Encoding::Text,
+        });
         Sender(Arc::new(Shared { outbox, counts, state }))
     }
 
@@ -52,6 +76,21 @@ impl Sender {
     #[inline]
     pub fn send_event(&self, msg_type: &str, mut body: impl FnMut(&mut Fields<'_>)) {
         self.queue(msg_type, false, &mut body);
+    }
+
+    /// Like `send_event`, for an execution report. `sbe` appends it as a frame, and is told whether to write the short
+    /// form.
+    #[inline]
+    pub(super) fn send_report(
+        &self,
+        mut text: impl FnMut(&mut Fields<'_>),
+        sbe: impl FnOnce(&mut Vec<u8>, bool),
+    ) {
+        let state = &mut *self.state();
+        self.0.outbox.push_framed(false, None, |out| match state.encoding {
+            Encoding::Text => self.write(state, out, msg_type::EXECUTION_REPORT, &mut text),
+            Encoding::Sbe { is_mini, .. } => self.write_sbe(state, out, |out| sbe(out, is_mini)),
+        });
     }
 
     /// Like `send`, for a message that counts as a reject in the metrics.
@@ -81,18 +120,44 @@ impl Sender {
         msg_type: &str,
         body: &mut dyn FnMut(&mut Fields<'_>),
     ) {
-        (state.last_number, state.last_sent) = (state.last_number.wrapping_add(1), Instant::now());
+        if let Encoding::Sbe { is_mini, .. } = state.encoding {
+            return self.write_sbe(state, out, |out| translate(out, msg_type, body, is_mini));
+        }
         let header = Header {
+            msg_seq_num: self.next_number(state),
             msg_type,
             sender_comp_id: COMP_ID,
             target_comp_id: &state.client_comp_id,
-            msg_seq_num: state.last_number,
             sending_time: machine_time(),
             precision: Precision::Microseconds,
             orig_sending_time: None,
         };
         header.write(out, body);
+    }
+
+    /// Completes the frame that `append` writes, with the next number.
+    fn write_sbe(&self, state: &mut State, out: &mut Vec<u8>, append: impl FnOnce(&mut Vec<u8>)) {
+        let start = out.len();
+        append(out);
+        frame::finish(
+            &mut out[start..],
+            self.next_number(state),
+            (machine_time().0 / 1_000) as i64,
+        );
+    }
+
+    fn next_number(&self, state: &mut State) -> u32 {
+        (state.last_number, state.last_sent) = (state.last_number.wrapping_add(1), Instant::now());
         self.0.counts.sent.increment();
+        state.last_number
+    }
+
+    pub(super) fn encoding(&self) -> Encoding {
+        self.state().encoding
+    }
+
+    pub(super) fn set_encoding(&self, encoding: Encoding) {
+        self.state().encoding = encoding;
     }
 
     pub fn outbox(&self) -> &Arc<Outbox> {
@@ -125,6 +190,45 @@ impl market_data::Sender for Sender {
         self.0
             .outbox
             .publish_framed(wake_list, |out| self.write(&mut state, out, msg_type, &mut body));
+    }
+
+    fn send_sbe(&self, template: u16, block_length: u16, body: &[u8], wake_list: &mut WakeList) {
+        let mut state = self.state();
+        self.0.outbox.publish_framed(wake_list, |out| {
+            self.write_sbe(&mut state, out, |out| {
+                frame::begin(out, template, block_length);
+                out.extend_from_slice(body);
+            });
+        });
+    }
+}
+
+/// Appends the SBE frame for the tag-value fields that `body` writes, or a Reject if the schema cannot hold them.
+fn translate(
+    out: &mut Vec<u8>,
+    msg_type: &str,
+    body: &mut dyn FnMut(&mut Fields<'_>),
+    is_mini: bool,
+) {
+    let mut text = Vec::new();
+    body(&mut Fields(&mut text));
+    let message = Message::parse(&text);
+    let template = match tag_value::template_of(msg_type, &message) {
+        template::EXECUTION_REPORT if is_mini => template::EXECUTION_REPORT_ACK,
+        template => template,
+    };
+    if let Err(error) = tag_value::append_frame(template, &message, out) {
+        frame::begin(out, template::REJECT, 13);
+        let mut writer = Writer(out);
+        writer
+            .optional_u32(None)
+            .optional_u32(None)
+            .u8(RejectReason::Other as u8)
+            .i32(-1000)
+            .text8("");
+        writer.text16(&format!(
+            "A message of type {msg_type} cannot be encoded in SBE, because {error}."
+        ));
     }
 }
 

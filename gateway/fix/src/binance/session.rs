@@ -14,9 +14,11 @@ use gateway_core::state::limits::CONNECTS_WINDOW_NS;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
 use protocol::SECOND_NS;
+use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
 use super::COMP_ID;
+use super::encoding;
 use super::heartbeats::Heartbeats;
 use super::layout::{self, Layout, is_id};
 use super::limits::{Limits, Usage, write_indicators};
@@ -24,7 +26,7 @@ use super::logon::{self, Logon};
 use super::reject::Reject;
 use super::requests::RequestKind;
 use super::responses::{PendingRequest, Response, needs_reject};
-use super::sender::Sender;
+use super::sender::{Encoding, Sender};
 use super::sessions::{Entry, Sessions};
 use crate::Role;
 use crate::market_data::{self, Dialect};
@@ -61,6 +63,8 @@ pub struct BinanceSession {
     rejection: Option<ApiError>,
     /// `None` before the Logon.
     active: Option<Active>,
+    has_sbe_requests: bool,
+    sbe_reader: FrameReader,
 }
 
 /// The state after a Logon.
@@ -84,7 +88,52 @@ impl BinanceSession {
     /// With `rejection`, the first message gets that error.
     pub fn new(client: Client, counts: Arc<Counts>, rejection: Option<ApiError>) -> BinanceSession {
         let sender = Sender::new(Arc::clone(&client.outbox), counts);
-        BinanceSession { client, sender, rejection, active: None }
+        BinanceSession {
+            client,
+            sender,
+            rejection,
+            active: None,
+            has_sbe_requests: false,
+            sbe_reader: FrameReader::default(),
+        }
+    }
+
+    /// Handles a message. With an error in `form`, it has only the header of an invalid SBE message.
+    fn handle(
+        &mut self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        form: Result<(), Reject>,
+        received_at: Instant,
+    ) -> Option<Fault> {
+        let Some(active) = &mut self.active else {
+            match form.and_then(|()| self.log_on(core, message, received_at)) {
+                Ok(active) => self.active = Some(active),
+                Err(reject) => {
+                    reject.send(&self.sender, Some(message));
+                    self.client.outbox.close(Close::LoggedOut);
+                }
+            }
+            return None;
+        };
+        if let Err(reject) = active.count(core, message, received_at) {
+            reject.send(&self.sender, Some(message));
+            self.sender.log_out(&reject.text);
+            return None;
+        }
+        form.and_then(|()| active.route(core, message, received_at)).unwrap_or_else(|reject| {
+            reject.send(&self.sender, Some(message));
+            Some(Fault::Invalid)
+        })
+    }
+
+    /// Rejects bytes that are not a message. The lost message cannot be resent, so the session ends.
+    fn end_garbled(&self, reject: &Reject) {
+        reject.send(&self.sender, None);
+        match self.active {
+            Some(_) => self.sender.log_out(&reject.text),
+            None => self.client.outbox.close(Close::Unreadable),
+        }
     }
 
     fn log_on(
@@ -93,6 +142,13 @@ impl BinanceSession {
         message: &Message<'_>,
         now: Instant,
     ) -> Result<Active, Reject> {
+        if encoding::wants_sbe(message) {
+            self.sender.set_encoding(Encoding::SBE);
+        }
+        // Among SBE messages, only a Logon has a SenderCompID.
+        if self.has_sbe_requests && message.msg_type() != msg_type::LOGON {
+            return Err(logon_not_first());
+        }
         let comp_id = message.required(tag::SENDER_COMP_ID)?;
         if !is_id(comp_id.as_bytes(), COMP_ID_LENGTH_MAX) {
             return Err(Reject::value(tag::SENDER_COMP_ID, "1 to 8 letters, digits, - and _"));
@@ -101,7 +157,8 @@ impl BinanceSession {
         self.admit(core)?;
         let body = check_first(core, message)?;
         let (role, stamp) = (self.client.role, core.now());
-        let logon = Logon::check(core, role, message, body)?;
+        let encoding = encoding::of_logon(message, role)?;
+        let logon = Logon::check(core, role, message, body, self.has_sbe_requests)?;
         if core.is_cut_off() && role != Role::MarketData {
             return Err(ApiError::cut_off().into());
         }
@@ -122,11 +179,15 @@ impl BinanceSession {
             sender: sender.clone(),
         };
         sessions.add(entry, logon.is_limited, now)?;
+        sender.set_encoding(encoding);
         sender.send(msg_type::LOGON, |fields| {
             fields
                 .number(tag::ENCRYPT_METHOD, 0)
                 .number(tag::HEART_BT_INT, logon.heartbeat_interval.as_secs())
                 .text(tag::UUID, &sessions.uuid);
+            if let Encoding::Sbe { is_deprecated, .. } = encoding {
+                fields.flag(tag::SBE_SCHEMA_VERSION_DEPRECATED, is_deprecated);
+            }
         });
         let (heartbeats, messages) =
             (Heartbeats::new(logon.heartbeat_interval, now), Usage::new((now, stamp)));
@@ -170,7 +231,7 @@ fn check_first<'m, 'a>(
 ) -> Result<&'m [Field<'a>], Reject> {
     let body = layout::body(message)?;
     if message.msg_type() != msg_type::LOGON {
-        return Err(Reject::new(-1180, "Logon<A> must be the first message in the session."));
+        return Err(logon_not_first());
     }
     if message.required(tag::TARGET_COMP_ID)? != COMP_ID {
         let expected =
@@ -179,6 +240,10 @@ fn check_first<'m, 'a>(
     }
     check_number(message, 1)?;
     Ok(body)
+}
+
+fn logon_not_first() -> Reject {
+    Reject::new(-1180, "Logon<A> must be the first message in the session.")
 }
 
 fn check_number(message: &Message<'_>, expected: u32) -> Result<(), Reject> {
@@ -196,35 +261,31 @@ impl Session for BinanceSession {
         message: &Message<'_>,
         received_at: Instant,
     ) -> Option<Fault> {
-        let Some(active) = &mut self.active else {
-            match self.log_on(core, message, received_at) {
-                Ok(active) => self.active = Some(active),
-                Err(reject) => {
-                    reject.send(&self.sender, Some(message));
-                    self.client.outbox.close(Close::LoggedOut);
-                }
-            }
-            return None;
-        };
-        if let Err(reject) = active.count(core, message, received_at) {
-            reject.send(&self.sender, Some(message));
-            self.sender.log_out(&reject.text);
-            return None;
-        }
-        active.route(core, message, received_at).unwrap_or_else(|reject| {
-            reject.send(&self.sender, Some(message));
-            Some(Fault::Invalid)
-        })
+        self.handle(core, message, Ok(()), received_at)
     }
 
-    /// The lost message cannot be resent, so the session ends.
     fn handle_garbled(&mut self, _: &mut GatewayCore, error: FrameError) {
-        let reject = Reject::garbled(error);
-        reject.send(&self.sender, None);
-        match self.active {
-            Some(_) => self.sender.log_out(&reject.text),
-            None => self.client.outbox.close(Close::Unreadable),
+        self.end_garbled(&Reject::garbled(error));
+    }
+
+    fn handle_sbe_frame(
+        &mut self,
+        core: &mut GatewayCore,
+        frame: Result<&[u8], FrameError>,
+        received_at: Instant,
+    ) -> Option<Fault> {
+        if !std::mem::replace(&mut self.has_sbe_requests, true) {
+            self.sender.set_encoding(Encoding::SBE);
         }
+        let Ok(frame) = frame.inspect_err(|error| self.end_garbled(&encoding::garbled(*error)))
+        else {
+            return Some(Fault::Invalid);
+        };
+        let mut reader = std::mem::take(&mut self.sbe_reader);
+        let form = encoding::check_frame(reader.read(frame));
+        let fault = self.handle(core, &reader.message(), form, received_at);
+        self.sbe_reader = reader;
+        fault
     }
 
     fn next_timeout(&self) -> Option<Instant> {
@@ -404,7 +465,10 @@ impl Active {
         }
         let session = market_data::Session {
             connection: self.client.peer.connection,
-            dialect: Dialect::Binance,
+            dialect: match self.sender.encoding() {
+                Encoding::Text => Dialect::Binance,
+                Encoding::Sbe { .. } => Dialect::BinanceSbe,
+            },
             sender: Arc::new(self.sender.clone()),
         };
         Ok(market_data::handle(core, &session, message)?)

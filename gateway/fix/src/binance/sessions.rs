@@ -15,6 +15,7 @@ use super::limits::{Limits, Usage};
 use super::logon::may_use;
 use super::reject::Reject;
 use super::reports::{ListReport, execution_report};
+use super::sbe_reports;
 use super::sender::Sender;
 use crate::Role;
 
@@ -153,11 +154,13 @@ impl Sessions {
         };
         for Entry { sender, .. } in entries.iter().filter(wants) {
             match report {
-                Report::Execution(execution) => {
-                    sender.send_event(msg_type::EXECUTION_REPORT, |fields| {
-                        execution_report(fields, execution, symbol);
-                    })
-                }
+                Report::Execution(execution) => sender.send_report(
+                    |fields| execution_report(fields, execution, symbol),
+                    |out, is_mini| match is_mini {
+                        true => sbe_reports::acknowledgment(out, execution, symbol),
+                        false => sbe_reports::execution_report(out, execution, symbol),
+                    },
+                ),
                 Report::List(list, status) => {
                     let report =
                         ListReport { list, status, stamp, symbol, accounts: &views.accounts };

@@ -99,9 +99,9 @@ impl Habits {
             match &entry.kind {
                 Kind::Request(it) => habits.uses_user_stream |= it.subscribes_to_user_data(),
                 Kind::Event(it) if it.stream == USER_STREAM => {
- habits.uses_user_stream = true;
- habits.uses_standard_session |= dialect(entry) == Some(Dialect::Standard);
-}
+                    habits.uses_user_stream = true;
+                    habits.uses_standard_session |= dialect(entry) == Some(Dialect::Standard);
+                }
                 Kind::Event(it) => {
                     habits.uses_market_stream = true;
                     habits.uses_depth_stream |= it.is_depth_update();

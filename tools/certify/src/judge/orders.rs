@@ -169,7 +169,8 @@ pub(super) fn ghost(evidence: &Evidence<'_>) -> Finding {
         }
         let mut sources = evidence.knowledge.of(order).iter().filter(|it| it.says_closed());
         let is_cancel = |it: &Notice<'_>| it.source.contains("cancel");
-        let is_surprise = order.rests && !sources.any(is_cancel) && !was_canceled_by_bot(evidence, order);
+        let is_surprise =
+            order.rests && !sources.any(is_cancel) && !was_canceled_by_bot(evidence, order);
         let last = late.last().map_or(told.entry, |it| it.entry);
         (is_surprise && evidence.is_during_fault(order.closed?))
             .then(|| left_alone(evidence, order, told, last))

@@ -51,7 +51,9 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
 /// Handshakes, FIX messages and the control messages of market streams have no request weight.
 fn has_weight(call: &Call<'_>) -> bool {
     let method = &call.request.method;
-    method != "connect" && !call.request.is_fix() && !method.starts_with(|it: char| it.is_ascii_uppercase())
+    method != "connect"
+        && !call.request.is_fix()
+        && !method.starts_with(|it: char| it.is_ascii_uppercase())
 }
 
 /// Rejections of one method with one error, and no other response to that method between them.

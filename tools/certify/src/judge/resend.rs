@@ -26,7 +26,8 @@ fn recovery(evidence: &Evidence<'_>, lost: &Entry, report: &Event) -> Finding {
     let (number, order) = (&report.body["msgSeqNum"], &report.body["i"]);
     let is_same = |body: &Value| IDENTITY.iter().all(|it| body[it] == report.body[it]);
     let mut later = evidence.transcript.events().filter(|it| it.0.number > lost.number);
-    let resent = later.find(|it| it.1.delivered && it.1.body["possDup"] == true && is_same(&it.1.body));
+    let resent =
+        later.find(|it| it.1.delivered && it.1.body["possDup"] == true && is_same(&it.1.body));
     if let Some((entry, _)) = resent {
         let after = duration(entry.time.saturating_sub(lost.time));
         let text = format!("had message {number}, a report of #{order}, resent after {after}");

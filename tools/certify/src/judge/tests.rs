@@ -387,7 +387,12 @@ fn a_lost_report_of_a_standard_session_must_be_resent() {
     check(standard().wait(61_000), Check::Resend, NotTried, "no later report");
     let mut script = standard();
     check(script.event("user", report(3, false), true), Check::Resend, Pending, "");
-    check(script.event("user", report(3, true), true).wait(61_000), Check::Resend, Failed, "message 2");
+    check(
+        script.event("user", report(3, true), true).wait(61_000),
+        Check::Resend,
+        Failed,
+        "message 2",
+    );
     check(script.event("user", report(2, true), true), Check::Resend, Passed, "message 2");
     let mut binance = after_loss("fix:binance/orderEntry");
     check(binance.event("user", report(3, false), true).wait(61_000), Check::Resend, NotTried, "");

@@ -90,7 +90,8 @@ impl Exchange {
             .spawn()
             .context("cannot start an exchange")?;
         let (http, token) = (String::new(), String::new());
-        let mut exchange = Exchange { process, log, http, token, ca_file: None, _shared_memory: shared_memory };
+        let mut exchange =
+            Exchange { process, log, http, token, ca_file: None, _shared_memory: shared_memory };
         exchange.wait_until_ready(&ready, stop)?;
         let variables = Variables::read(&data.join("demo.env"))?;
         variables.need("BASE_HTTP")?.clone_into(&mut exchange.http);

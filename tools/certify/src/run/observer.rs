@@ -67,7 +67,8 @@ impl Observer {
             let mut entries: Vec<Entry> =
                 serde_json::from_value(page["entries"].take()).context("the lane's record")?;
             if page["lost"] != 0 || self.record.len() + entries.len() > ENTRIES_MAX {
-                self.gap = Some("the record is incomplete, because the bot sent or received too much");
+                self.gap =
+                    Some("the record is incomplete, because the bot sent or received too much");
             } else if entries.iter().any(|it| matches!(it.kind, Kind::Unreadable)) {
                 self.gap = Some("the record is incomplete, because a message could not be decoded");
             }

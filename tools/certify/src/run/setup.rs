@@ -43,8 +43,7 @@ impl Setup {
         let market = Market::open(&exchange, &instruments, seed)?;
         let keys = venue::bot_accounts(&exchange, &instruments, scenario.without_base)?;
         let observer = Observer::start(&exchange, keys, !options.market.is_empty())?;
-        let mut environment =
-            exchange.open_lane(Some(options), &market.instrument.symbol)?;
+        let mut environment = exchange.open_lane(Some(options), &market.instrument.symbol)?;
         // Keys of their own keep copies of a bot that share a file from trading in each other's scenario.
         let salt = if options.port.is_some() { "".into() } else { folder.to_string_lossy() };
         venue::bot_keys(&exchange, options.key, &salt, folder, &mut environment)?;

@@ -164,7 +164,8 @@ pub(super) fn bot_keys(
     folder: &Path,
     environment: &mut Environment,
 ) -> Result<()> {
-    let derive = |what: &str, name: &str| digest(&SHA256, format!("{what} {name} {salt}").as_bytes());
+    let derive =
+        |what: &str, name: &str| digest(&SHA256, format!("{what} {name} {salt}").as_bytes());
     for (name, letter) in BOT_ACCOUNTS {
         let (key, seed) = (hex::encode(derive("key", name).as_ref()), derive("secret", name));
         let secret = match kind {
