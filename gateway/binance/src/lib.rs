@@ -8,7 +8,9 @@
 //! ```
 
 mod api;
+mod api_response;
 mod audit_trail;
+mod binary;
 mod clock;
 mod console;
 mod credentials;
@@ -49,6 +51,7 @@ mod waiting;
 pub mod window;
 
 pub use api::Binance;
+pub use binary::Sbe;
 pub use executions::ResponseKind;
 pub use expect::Expect;
 pub use listen_keys::owner_of_listen_key;

@@ -5,7 +5,7 @@ use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::{ExecutedCommand, Failure, PendingRequest, Views};
 
 use super::deferred::OrderResponse;
-use super::reply::{ApiResponse, Reply};
+use super::reply::{ApiResponse, Reply, RestResponse};
 use super::responses::ResponseBuilder;
 use super::sent_command::SentCommand;
 
@@ -25,10 +25,7 @@ impl PendingRequest for PendingOrderRequest {
         let SentCommand { ref expect, account, ref client, .. } = sent;
         let (now, sequence) = (command.stamp, command.sequence);
         let facts = ResponseBuilder { events, accounts, market, unit, sequence };
-        let deferred = match &reply {
-            Reply::Socket { outbox, .. } if outbox.prefers_deferred() => facts.order_result(expect),
-            _ => None,
-        };
+        let deferred = if reply.wants_order_result() { facts.order_result(expect) } else { None };
         // A deferred result is a success, and is encoded later.
         let result = if deferred.is_some() { Ok(String::new()) } else { facts.build(expect) };
         sent.record(executed, result.as_ref().err(), views);
@@ -47,6 +44,11 @@ impl PendingRequest for PendingOrderRequest {
                 let response =
                     OrderResponse { id, unit, result, used: with_limits.then_some(used) };
                 outbox.defer_response(Box::new(response), measured);
+            }
+            (Reply::SbeSocket(reply), Some(result)) => reply.send_order(&result, &used, measured),
+            (Reply::Rest { sender, .. }, Some(result)) => {
+                // The client may have disconnected.
+                drop(sender.send((RestResponse::of_order(&result, used), measured)));
             }
             (reply, _) => reply.send_measured(ApiResponse { result, used }, measured),
         }

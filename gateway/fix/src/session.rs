@@ -43,6 +43,16 @@ pub trait Session: Send {
     /// connection ends.
     fn handle_garbled(&mut self, core: &mut GatewayCore, error: FrameError);
 
+    /// Handles a frame of FIX SBE, or the error in its framing header. Only Binance FIX gets these.
+    fn handle_sbe_frame(
+        &mut self,
+        _core: &mut GatewayCore,
+        _frame: Result<&[u8], FrameError>,
+        _received_at: Instant,
+    ) -> Option<Fault> {
+        Some(Fault::Invalid)
+    }
+
     /// Returns when [`Session::handle_timer`] must be called. It may be in the past.
     fn next_timeout(&self) -> Option<Instant>;
 
@@ -60,6 +70,11 @@ pub trait Session: Send {
 
     /// Called when the outbox is empty, if the session has more to send.
     fn handle_written(&mut self, _core: &mut GatewayCore) {}
+
+    /// Returns the MsgSeqNum of its last message, if fault rules may number its messages again.
+    fn last_seq_num(&self) -> Option<u32> {
+        None
+    }
 
     /// Called once, at the end. `reason` is `None` if the client has disconnected or does not read. Otherwise
     /// the session can still queue a Logout, unless the outbox is closed.

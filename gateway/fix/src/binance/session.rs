@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
+use gateway_binance::request::of_method;
+use gateway_binance::session_request::{SessionRequest, Timing};
+use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::disconnect::DisconnectProtection;
@@ -11,17 +14,22 @@ use gateway_core::state::limits::CONNECTS_WINDOW_NS;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
 use protocol::SECOND_NS;
+use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
 use super::COMP_ID;
+use super::encoding;
 use super::heartbeats::Heartbeats;
 use super::layout::{self, Layout, is_id};
-use super::limits::{Limits, Usage};
-use super::logon::Logon;
+use super::limits::{Limits, Usage, write_indicators};
+use super::logon::{self, Logon};
 use super::reject::Reject;
-use super::sender::Sender;
+use super::requests::RequestKind;
+use super::responses::{PendingRequest, Response, needs_reject};
+use super::sender::{Encoding, Sender};
 use super::sessions::{Entry, Sessions};
 use crate::Role;
+use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
 
@@ -30,6 +38,21 @@ const COMP_ID_LENGTH_MAX: usize = 8;
 const HEARTBEAT: Layout = Layout { required: &[], optional: &[tag::TEST_REQ_ID] };
 const TEST_REQUEST: Layout = Layout { required: &[tag::TEST_REQ_ID], optional: &[] };
 const LOGOUT: Layout = Layout { required: &[], optional: &[tag::TEXT] };
+const LIMIT_QUERY: Layout = Layout { required: &[tag::REQ_ID], optional: &[] };
+const INSTRUMENT_LIST_REQUEST: Layout = Layout {
+    required: &[tag::INSTRUMENT_REQ_ID, tag::INSTRUMENT_LIST_REQUEST_TYPE],
+    optional: &[tag::SYMBOL],
+};
+/// Without the entries of its groups.
+const MARKET_DATA_REQUEST: Layout = Layout {
+    required: &[tag::MD_REQ_ID, tag::SUBSCRIPTION_REQUEST_TYPE],
+    optional: &[
+        tag::MARKET_DEPTH,
+        tag::AGGREGATED_BOOK,
+        tag::NO_RELATED_SYM,
+        tag::NO_MD_ENTRY_TYPES,
+    ],
+};
 
 /// The session of one connection.
 #[derive(Debug)]
@@ -40,6 +63,8 @@ pub struct BinanceSession {
     rejection: Option<ApiError>,
     /// `None` before the Logon.
     active: Option<Active>,
+    has_sbe_requests: bool,
+    sbe_reader: FrameReader,
 }
 
 /// The state after a Logon.
@@ -55,13 +80,60 @@ struct Active {
     messages: Usage,
     /// Whether the limits on connection attempts apply.
     counts_attempts: bool,
+    /// The client has sent a Logout, which is acknowledged after the responses to its earlier requests.
+    is_logging_out: bool,
 }
 
 impl BinanceSession {
     /// With `rejection`, the first message gets that error.
     pub fn new(client: Client, counts: Arc<Counts>, rejection: Option<ApiError>) -> BinanceSession {
         let sender = Sender::new(Arc::clone(&client.outbox), counts);
-        BinanceSession { client, sender, rejection, active: None }
+        BinanceSession {
+            client,
+            sender,
+            rejection,
+            active: None,
+            has_sbe_requests: false,
+            sbe_reader: FrameReader::default(),
+        }
+    }
+
+    /// Handles a message. With an error in `form`, it has only the header of an invalid SBE message.
+    fn handle(
+        &mut self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        form: Result<(), Reject>,
+        received_at: Instant,
+    ) -> Option<Fault> {
+        let Some(active) = &mut self.active else {
+            match form.and_then(|()| self.log_on(core, message, received_at)) {
+                Ok(active) => self.active = Some(active),
+                Err(reject) => {
+                    reject.send(&self.sender, Some(message));
+                    self.client.outbox.close(Close::LoggedOut);
+                }
+            }
+            return None;
+        };
+        if let Err(reject) = active.count(core, message, received_at) {
+            reject.send(&self.sender, Some(message));
+            self.sender.log_out(&reject.text);
+            return None;
+        }
+        form.and_then(|()| active.route(core, message, received_at)).unwrap_or_else(|reject| {
+            reject.send(&self.sender, Some(message));
+            Some(Fault::Invalid)
+        })
+    }
+
+    /// Rejects bytes that are not a message. The lost message cannot be resent, so the session ends.
+    fn end_garbled(&self, reject: &Reject) {
+        reject.send(&self.sender, None);
+        match self.active {
+            Some(_) => self.sender.log_out(&reject.text),
+            None => self.client.outbox.close(Close::Unreadable),
+        }
     }
 
     fn log_on(
@@ -70,6 +142,13 @@ impl BinanceSession {
         message: &Message<'_>,
         now: Instant,
     ) -> Result<Active, Reject> {
+        if encoding::wants_sbe(message) {
+            self.sender.set_encoding(Encoding::SBE);
+        }
+        // Among SBE messages, only a Logon has a SenderCompID.
+        if self.has_sbe_requests && message.msg_type() != msg_type::LOGON {
+            return Err(logon_not_first());
+        }
         let comp_id = message.required(tag::SENDER_COMP_ID)?;
         if !is_id(comp_id.as_bytes(), COMP_ID_LENGTH_MAX) {
             return Err(Reject::value(tag::SENDER_COMP_ID, "1 to 8 letters, digits, - and _"));
@@ -78,7 +157,8 @@ impl BinanceSession {
         self.admit(core)?;
         let body = check_first(core, message)?;
         let (role, stamp) = (self.client.role, core.now());
-        let logon = Logon::check(core, role, message, body)?;
+        let encoding = encoding::of_logon(message, role)?;
+        let logon = Logon::check(core, role, message, body, self.has_sbe_requests)?;
         if core.is_cut_off() && role != Role::MarketData {
             return Err(ApiError::cut_off().into());
         }
@@ -95,14 +175,19 @@ impl BinanceSession {
             role,
             comp_id: comp_id.clone(),
             caller: logon.caller,
+            wants_only_acks: logon.wants_only_acks,
             sender: sender.clone(),
         };
         sessions.add(entry, logon.is_limited, now)?;
+        sender.set_encoding(encoding);
         sender.send(msg_type::LOGON, |fields| {
             fields
                 .number(tag::ENCRYPT_METHOD, 0)
                 .number(tag::HEART_BT_INT, logon.heartbeat_interval.as_secs())
                 .text(tag::UUID, &sessions.uuid);
+            if let Encoding::Sbe { is_deprecated, .. } = encoding {
+                fields.flag(tag::SBE_SCHEMA_VERSION_DEPRECATED, is_deprecated);
+            }
         });
         let (heartbeats, messages) =
             (Heartbeats::new(logon.heartbeat_interval, now), Usage::new((now, stamp)));
@@ -115,6 +200,7 @@ impl BinanceSession {
             heartbeats,
             messages,
             counts_attempts,
+            is_logging_out: false,
         })
     }
 
@@ -145,7 +231,7 @@ fn check_first<'m, 'a>(
 ) -> Result<&'m [Field<'a>], Reject> {
     let body = layout::body(message)?;
     if message.msg_type() != msg_type::LOGON {
-        return Err(Reject::new(-1180, "Logon<A> must be the first message in the session."));
+        return Err(logon_not_first());
     }
     if message.required(tag::TARGET_COMP_ID)? != COMP_ID {
         let expected =
@@ -154,6 +240,10 @@ fn check_first<'m, 'a>(
     }
     check_number(message, 1)?;
     Ok(body)
+}
+
+fn logon_not_first() -> Reject {
+    Reject::new(-1180, "Logon<A> must be the first message in the session.")
 }
 
 fn check_number(message: &Message<'_>, expected: u32) -> Result<(), Reject> {
@@ -171,49 +261,68 @@ impl Session for BinanceSession {
         message: &Message<'_>,
         received_at: Instant,
     ) -> Option<Fault> {
-        let Some(active) = &mut self.active else {
-            match self.log_on(core, message, received_at) {
-                Ok(active) => self.active = Some(active),
-                Err(reject) => {
-                    reject.send(&self.sender, Some(message));
-                    self.client.outbox.close(Close::LoggedOut);
-                }
-            }
-            return None;
-        };
-        if let Err(reject) = active.count(core, message, received_at) {
-            reject.send(&self.sender, Some(message));
-            self.sender.log_out(&reject.text);
-            return None;
-        }
-        let reject = active.route(core, message, received_at).err()?;
-        reject.send(&self.sender, Some(message));
-        Some(Fault::Invalid)
+        self.handle(core, message, Ok(()), received_at)
     }
 
-    /// The lost message cannot be resent, so the session ends.
     fn handle_garbled(&mut self, _: &mut GatewayCore, error: FrameError) {
-        let reject = Reject::garbled(error);
-        reject.send(&self.sender, None);
-        match self.active {
-            Some(_) => self.sender.log_out(&reject.text),
-            None => self.client.outbox.close(Close::Unreadable),
+        self.end_garbled(&Reject::garbled(error));
+    }
+
+    fn handle_sbe_frame(
+        &mut self,
+        core: &mut GatewayCore,
+        frame: Result<&[u8], FrameError>,
+        received_at: Instant,
+    ) -> Option<Fault> {
+        if !std::mem::replace(&mut self.has_sbe_requests, true) {
+            self.sender.set_encoding(Encoding::SBE);
         }
+        let Ok(frame) = frame.inspect_err(|error| self.end_garbled(&encoding::garbled(*error)))
+        else {
+            return Some(Fault::Invalid);
+        };
+        let mut reader = std::mem::take(&mut self.sbe_reader);
+        let form = encoding::check_frame(reader.read(frame));
+        let fault = self.handle(core, &reader.message(), form, received_at);
+        self.sbe_reader = reader;
+        fault
     }
 
     fn next_timeout(&self) -> Option<Instant> {
-        self.active.as_ref().map(|it| it.heartbeats.next_timeout())
+        let active = self.active.as_ref()?;
+        Some(if active.may_log_out() {
+            active.heartbeats.last_received
+        } else {
+            active.heartbeats.next_timeout()
+        })
     }
 
     fn handle_timer(&mut self, _: &mut GatewayCore, now: Instant) {
-        self.active.iter_mut().for_each(|it| it.heartbeats.handle_timer(&self.sender, now));
+        match &mut self.active {
+            Some(active) if active.may_log_out() => self.sender.log_out("Logout acknowledgment."),
+            Some(active) => active.heartbeats.handle_timer(&self.sender, now),
+            None => {}
+        }
+    }
+
+    fn is_reading(&self) -> bool {
+        self.active.as_ref().is_none_or(|it| !it.is_logging_out)
+    }
+
+    fn last_seq_num(&self) -> Option<u32> {
+        Some(self.sender.last_number())
     }
 
     fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
-        let Some(Active { logon, heartbeats, counts_attempts, .. }) = self.active.take() else {
+        let Some(Active { logon, heartbeats, counts_attempts, is_logging_out, .. }) =
+            self.active.take()
+        else {
             return;
         };
-        let is_dropped = reason.is_none() && !self.client.outbox.is_closed();
+        if self.client.role == Role::MarketData {
+            market_data::disconnect(core, self.client.peer.connection);
+        }
+        let is_dropped = reason.is_none() && !is_logging_out && !self.client.outbox.is_closed();
         reason.iter().for_each(|reason| self.sender.log_out(reason.frame().1));
         let blocked_until = (is_dropped && counts_attempts)
             .then(|| heartbeats.last_received + 2 * heartbeats.interval);
@@ -253,9 +362,20 @@ impl Active {
         core: &mut GatewayCore,
         message: &Message<'_>,
         received_at: Instant,
-    ) -> Result<(), Reject> {
+    ) -> Result<Option<Fault>, Reject> {
+        // A response to a Reject could start an endless exchange of them.
+        if message.msg_type() == msg_type::REJECT {
+            return Ok(None);
+        }
         let body = layout::body(message)?;
-        self.check_header(message)?;
+        let window = self.check_header(message)?;
+        if let Some(kind) = RequestKind::of(message.msg_type()) {
+            self.require(Role::OrderEntry)?;
+            return self.send_command(core, kind, (message, body), window, received_at);
+        }
+        if let Some(window) = window {
+            window.deadline(core, core.now(), || Clocks::ExchangeOrMachine)?;
+        }
         match message.msg_type() {
             msg_type::HEARTBEAT => {
                 HEARTBEAT.check(body)?;
@@ -269,26 +389,109 @@ impl Active {
             }
             msg_type::LOGOUT => {
                 LOGOUT.check(body)?;
-                self.sender.log_out("Logout acknowledgment.");
+                self.is_logging_out = true;
             }
-            // A response to it could start an endless exchange of Rejects.
-            msg_type::REJECT => {}
+            msg_type::LIMIT_QUERY => {
+                LIMIT_QUERY.check(body)?;
+                self.send_limits(core, message.required(tag::REQ_ID)?);
+            }
             msg_type::LOGON => {
                 return Err(Reject::new(-1176, "Logon<A> should only be sent once."));
             }
             msg_type::MARKET_DATA_REQUEST | msg_type::SECURITY_LIST_REQUEST => {
                 self.require(Role::MarketData)?;
-                return Err(unsupported());
+                self.request_market_data(core, message, body)?;
             }
-            _ => {
-                let _ = (core, received_at);
-                return Err(unsupported());
-            }
+            _ => return Err(unsupported()),
         }
-        Ok(())
+        Ok(None)
     }
 
-    fn check_header(&self, message: &Message<'_>) -> Result<(), Reject> {
+    /// Runs an order entry message through its endpoint.
+    fn send_command(
+        &self,
+        core: &mut GatewayCore,
+        kind: RequestKind,
+        (message, body): (&Message<'_>, &[Field<'_>]),
+        window: Option<Window>,
+        received_at: Instant,
+    ) -> Result<Option<Fault>, Reject> {
+        let (method, params) = kind.translate(body)?;
+        let (caller, peer) = (self.logon.caller, self.client.peer);
+        let request = SessionRequest {
+            endpoint: of_method(method).ok_or_else(unsupported)?,
+            params: &params,
+            caller,
+            peer,
+            // The message limit takes the place of request weight.
+            has_weight: false,
+            timing: window.map_or_else(|| Timing::Deadline(core.own_deadline()), Timing::Window),
+            received_at: received_at.into_std(),
+        };
+        let sent = match message.get(tag::SOR) {
+            Some(b"Y") => Err(ApiError::new(-1020, "This operation is not supported.")),
+            _ => {
+                request.send(core, PendingRequest::new(kind, message, caller.account, &self.sender))
+            }
+        };
+        match sent {
+            Ok(id) if self.logon.wants_only_acks => {
+                let origin = core.link.origin();
+                core.apis.get_mut::<Sessions>().await_acks(origin, id, peer.connection);
+            }
+            Ok(_) => {}
+            Err(error) => {
+                Response { request: message, sender: &self.sender, now: core.now() }
+                    .reject(kind, &error);
+                return Ok(needs_reject(&error).then_some(Fault::Invalid));
+            }
+        }
+        Ok(None)
+    }
+
+    fn request_market_data(
+        &self,
+        core: &mut GatewayCore,
+        message: &Message<'_>,
+        body: &[Field<'_>],
+    ) -> Result<(), Reject> {
+        if message.msg_type() == msg_type::SECURITY_LIST_REQUEST {
+            INSTRUMENT_LIST_REQUEST.check(body)?;
+        } else {
+            let is_in_group =
+                |field: &Field<'_>| matches!(field.tag, tag::SYMBOL | tag::MD_ENTRY_TYPE);
+            let fields: Vec<_> = body.iter().copied().filter(|it| !is_in_group(it)).collect();
+            MARKET_DATA_REQUEST.check(&fields)?;
+        }
+        let session = market_data::Session {
+            connection: self.client.peer.connection,
+            dialect: match self.sender.encoding() {
+                Encoding::Text => Dialect::Binance,
+                Encoding::Sbe { .. } => Dialect::BinanceSbe,
+            },
+            sender: Arc::new(self.sender.clone()),
+        };
+        Ok(market_data::handle(core, &session, message)?)
+    }
+
+    fn send_limits(&self, core: &mut GatewayCore, id: &str) {
+        let orders = core.views.order_counts(self.logon.caller.account, core.now());
+        let messages = (Limits::of(self.client.role).messages, self.messages);
+        // The market data dictionary has a limit type for subscriptions, and none for orders.
+        let subscriptions = (self.client.role == Role::MarketData)
+            .then(|| market_data::subscription_count(core, self.client.peer.connection));
+        let orders = if subscriptions.is_some() { &[] } else { &orders[..] };
+        self.sender.send(msg_type::LIMIT_RESPONSE, |fields| {
+            write_indicators(fields.text(tag::REQ_ID, id), messages, orders, subscriptions);
+        });
+    }
+
+    fn may_log_out(&self) -> bool {
+        self.is_logging_out && self.client.outbox.pending_count() == 0
+    }
+
+    /// Returns the message's time window, if it has a RecvWindow.
+    fn check_header(&self, message: &Message<'_>) -> Result<Option<Window>, Reject> {
         if message.get(tag::SENDER_COMP_ID) != Some(self.comp_id.as_bytes()) {
             let text = "SenderCompId(49) contains an incorrect value. \
                         The SenderCompID value should not change throughout the lifetime of a session.";
@@ -297,7 +500,8 @@ impl Active {
         if message.get(tag::TARGET_COMP_ID) != Some(COMP_ID.as_bytes()) {
             return Err(Reject::value(tag::TARGET_COMP_ID, COMP_ID));
         }
-        Ok(())
+        let window = logon::window(message)?;
+        Ok(message.get(tag::RECV_WINDOW).map(|_| window))
     }
 
     /// Errors: this session is on another port.
