@@ -63,6 +63,7 @@ pub fn places_an_order(command: &Command) -> bool {
             | Command::NewOrderWithTerms(_)
             | Command::NewOrderList(_)
             | Command::CancelReplace(_)
+            | Command::ModifyOrder(_)
     )
 }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use accounts::Order;
 use fix::Message;
-use protocol::fix_session::{FixSessionAction, FixSessionUpdate};
+use protocol::fix_session::{CompId, FixSessionAction, FixSessionUpdate};
 use protocol::{AccountId, RejectReason, Stamp};
 
 use crate::logon::Logon;
@@ -12,7 +12,7 @@ use crate::message::{CompIds, Outgoing};
 use crate::rejection::Rejection;
 use crate::request::{Request, RequestIds};
 use crate::session::{Clocks, Output, Session};
-use crate::store::{ConnectionId, SESSIONS_PER_ACCOUNT_MAX, Store};
+use crate::store::{ConnectionId, SESSIONS_PER_ACCOUNT_MAX, Store, is_same_kind};
 use crate::transmitter::{Transmit, Transmitter};
 
 #[derive(Debug)]
@@ -41,6 +41,8 @@ pub type Update = (u32, FixSessionUpdate);
 pub struct Connection {
     pub id: ConnectionId,
     pub account: AccountId,
+    /// The name of its session in the log.
+    name: CompId,
     pub comp_ids: CompIds,
     state: State,
 }
@@ -50,14 +52,18 @@ impl Connection {
     ///
     /// Errors: the text of the Logout that rejects it.
     pub fn log_on(
-        (id, account, comp_ids): (ConnectionId, AccountId, CompIds),
+        (id, account, name): (ConnectionId, AccountId, CompId),
+        comp_ids: CompIds,
         logon: &Logon<'_>,
         store: &Store,
         messages_max: Option<u32>,
     ) -> Result<(Connection, Update), String> {
         let mut response = logon.response();
-        if store.session(account, &logon.comp_id).is_none() {
-            let connected = store.of_account(account).iter().filter(|it| it.owner.is_some());
+        if store.session(account, &name).is_none() {
+            let connected = store
+                .of_account(account)
+                .iter()
+                .filter(|it| it.owner.is_some() && is_same_kind(&it.comp_id, &name));
             if connected.count() >= SESSIONS_PER_ACCOUNT_MAX {
                 return Err(format!(
                     "-1034 The account has {SESSIONS_PER_ACCOUNT_MAX} sessions that are logged on. Log one out."
@@ -77,8 +83,8 @@ impl Connection {
         }
         let Logon { number, heartbeat, .. } = *logon;
         let state = State::LoggingOn { number, heartbeat, messages_max };
-        let update = (number, response.update(account, comp_ids.client));
-        Ok((Connection { id, account, comp_ids, state }, update))
+        let update = (number, response.update(account, name));
+        Ok((Connection { id, account, name, comp_ids, state }, update))
     }
 
     /// The session layer, while the connection is logged on. Messages must wait until then.
@@ -95,6 +101,10 @@ impl Connection {
             State::LoggedOn(it) => it.0.received(),
             _ => 0,
         }
+    }
+
+    pub fn is_resending(&self) -> bool {
+        matches!(&self.state, State::LoggedOn(it) if it.1.is_resending())
     }
 
     pub const fn is_closed(&self) -> bool {
@@ -164,10 +174,7 @@ impl Connection {
             match session.poll_output()? {
                 Output::Resend { first, last } => transmitter.resend(first, last),
                 Output::Send(message) => {
-                    return Some((
-                        session.received(),
-                        message.update(self.account, self.comp_ids.client),
-                    ));
+                    return Some((session.received(), message.update(self.account, self.name)));
                 }
             }
         }
@@ -216,6 +223,6 @@ impl Connection {
     pub fn last_update(&self) -> Update {
         let message =
             Outgoing { action: FixSessionAction::Disconnect, ..Outgoing::new("", |_| {}) };
-        (0, message.update(self.account, self.comp_ids.client))
+        (0, message.update(self.account, self.name))
     }
 }

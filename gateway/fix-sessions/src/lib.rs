@@ -21,7 +21,7 @@ mod store;
 mod transmitter;
 
 pub use connection::{Connection, Update};
-pub use logon::{Logon, check_logon_number};
+pub use logon::Logon;
 pub use message::{CompIds, Outgoing, StoredMessage};
 pub use rejection::Rejection;
 pub use request::{Modification, Parameters, Request, RequestIds, RequestKind};

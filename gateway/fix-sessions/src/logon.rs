@@ -7,7 +7,10 @@ use protocol::fix_session::{CompId, FixSessionAction};
 
 use crate::message::Outgoing;
 use crate::session::{Clocks, sequence_number};
+use crate::store::DROP_COPY_SUFFIX;
 
+/// The longest SenderCompID. It leaves room for [`DROP_COPY_SUFFIX`].
+const COMP_ID_LENGTH_MAX: usize = 48;
 /// The longest HeartBtInt, in seconds.
 const HEARTBEAT_S_MAX: u64 = 3_600;
 
@@ -34,9 +37,14 @@ impl<'a> Logon<'a> {
             return Err(Reject::value(tag::MSG_TYPE, "A: the first message is a Logon"));
         }
         let comp_id = Some(message.required(tag::SENDER_COMP_ID)?)
-            .filter(|it| it.bytes().all(|it| it == b' ' || it.is_ascii_graphic()))
+            .filter(|it| {
+                it.len() <= COMP_ID_LENGTH_MAX && it.bytes().all(|it| it.is_ascii_graphic())
+            })
             .and_then(|it| CompId::new(it).ok())
-            .ok_or_else(|| Reject::value(tag::SENDER_COMP_ID, "1 to 64 ASCII characters"))?;
+            .ok_or_else(|| {
+                let expected = format!("1 to {COMP_ID_LENGTH_MAX} ASCII characters without spaces");
+                Reject::value(tag::SENDER_COMP_ID, &expected)
+            })?;
         let number = sequence_number(message, tag::MSG_SEQ_NUM)?;
         clocks.check_sending_time(message)?;
         if message.number(tag::ENCRYPT_METHOD)? != Some(0) {
@@ -67,6 +75,12 @@ impl<'a> Logon<'a> {
         })
     }
 
+    /// Returns the name of its session in the log.
+    pub fn session_name(&self, is_drop_copy: bool) -> CompId {
+        let suffix = if is_drop_copy { DROP_COPY_SUFFIX } else { "" };
+        CompId::new(&format!("{}{suffix}", self.comp_id)).unwrap_or(self.comp_id)
+    }
+
     /// Returns the Logon that confirms this one.
     pub fn response(&self) -> Outgoing {
         let response = Outgoing::new(msg_type::LOGON, |fields| {
@@ -80,10 +94,4 @@ impl<'a> Logon<'a> {
             if self.resets { FixSessionAction::LogonWithReset } else { FixSessionAction::Logon };
         Outgoing { action, ..response }
     }
-}
-
-/// Checks the number of a Logon in a session whose numbers start at 1 with every connection.
-pub fn check_logon_number(logon: &Logon<'_>) -> Result<(), Reject> {
-    let expected = "1 on the market data port: log on with ResetSeqNumFlag (141)";
-    if logon.number == 1 { Ok(()) } else { Err(Reject::value(tag::MSG_SEQ_NUM, expected)) }
 }

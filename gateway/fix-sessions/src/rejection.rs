@@ -7,6 +7,7 @@ use fix::{Fields, msg_type, tag};
 use marketdata::Market;
 use protocol::command::{ClientOrderId, MassCancel};
 use protocol::event::CommandBegan;
+use protocol::fix_session::FixSessionAction;
 use protocol::{AccountId, OrderId, OrderStatus, Record, RejectReason, Stamp};
 
 use crate::message::{Outgoing, write_text};
@@ -33,6 +34,11 @@ pub struct Rejection {
 impl Rejection {
     pub fn unsupported(text: impl Into<String>) -> Rejection {
         Rejection { code: UNSUPPORTED, text: text.into(), reason: None }
+    }
+
+    pub(crate) fn unknown_order() -> Rejection {
+        let reason = Some(RejectReason::UnknownOrder);
+        Rejection { code: -2011, text: "Unknown order sent.".into(), reason }
     }
 
     pub(crate) fn stale(seconds: u64) -> Rejection {
@@ -91,6 +97,15 @@ impl RequestIds {
             Some(id) => accounts.find(account, instrument, OrderId(id)),
             None => named(self.original_id.as_str()),
         }
+    }
+
+    /// Returns a request for the status of the order that has this request's ClOrdID.
+    pub fn status_request(&self) -> Outgoing {
+        let request = Outgoing::new("", |fields| {
+            fields.text(tag::CL_ORD_ID, self.client_order_id.as_bytes());
+            fields.text(tag::SYMBOL, self.symbol.as_bytes());
+        });
+        Outgoing { action: FixSessionAction::OrderStatus, ..request }
     }
 
     /// Returns the message that rejects this request. `order` is the result of [`RequestIds::order`].

@@ -77,8 +77,13 @@ pub struct Modification {
 }
 
 impl Modification {
-    /// Checks that only the price and the quantity differ from the order.
-    pub fn check(&self, order: &Order) -> Result<(), Rejection> {
+    /// Checks that only the price and the quantity differ from the order. That is `None` if it is unknown, or not
+    /// acknowledged yet.
+    pub fn check(&self, order: Option<&Order>) -> Result<(), Rejection> {
+        let Some(order) = order else {
+            let is_plain = self.stop_price.is_none() && self.iceberg.is_none();
+            return if is_plain { Ok(()) } else { Err(Rejection::unknown_order()) };
+        };
         let is_same = self.side == order.side
             && ord_type(self.kind) == ord_type(order.kind)
             && (self.kind != OrderKind::LimitMaker || order.kind == OrderKind::LimitMaker)

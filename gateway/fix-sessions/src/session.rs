@@ -318,6 +318,12 @@ impl Session {
         }
     }
 
+    /// Whether [`Session::poll_output`] has something.
+    pub fn has_output(&self) -> bool {
+        !self.output.is_empty()
+            || self.requests_in_flight == 0 && matches!(self.phase, Phase::LoggingOut(_))
+    }
+
     pub fn poll_output(&mut self) -> Option<Output> {
         if let Some(output) = self.output.pop_front() {
             return Some(output);

@@ -25,8 +25,17 @@ use crate::rejection::lost_mass_cancel_report;
 use crate::reports::{self, Reporter};
 use crate::session::too_low;
 
-/// An account's next new session replaces the one that was unused for the longest time.
+/// The limit on an account's sessions for order entry, and on those for drop copy. One more replaces the session that
+/// was unused for the longest time.
 pub const SESSIONS_PER_ACCOUNT_MAX: usize = 16;
+
+/// Ends the name of a drop copy session. So a key that may only read cannot take over a session that trades.
+pub(crate) const DROP_COPY_SUFFIX: &str = " (drop copy)";
+
+/// Whether the sessions with these names count toward the same limit.
+pub(crate) fn is_same_kind(name: &CompId, other: &CompId) -> bool {
+    name.as_str().ends_with(DROP_COPY_SUFFIX) == other.as_str().ends_with(DROP_COPY_SUFFIX)
+}
 
 /// Identifies a connection among those of all gateways.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -304,9 +313,12 @@ impl Store {
             return None;
         }
         let sessions = self.sessions.entry(update.account).or_default();
+        let same_kind =
+            sessions.iter().enumerate().filter(|it| is_same_kind(&it.1.comp_id, &update.comp_id));
         let replaced = match sessions.iter().position(|it| it.comp_id == update.comp_id) {
-            None if sessions.len() >= SESSIONS_PER_ACCOUNT_MAX => (0..sessions.len())
-                .min_by_key(|at| (sessions[*at].owner.is_some(), sessions[*at].last_used)),
+            None if same_kind.clone().count() >= SESSIONS_PER_ACCOUNT_MAX => {
+                same_kind.min_by_key(|(_, it)| (it.owner.is_some(), it.last_used)).map(|it| it.0)
+            }
             found => found,
         };
         let replaced = replaced.map(|at| sessions.remove(at));

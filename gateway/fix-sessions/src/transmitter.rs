@@ -89,6 +89,10 @@ impl Transmitter {
         self.is_finished
     }
 
+    pub(crate) const fn is_resending(&self) -> bool {
+        self.resend.is_some()
+    }
+
     /// Starts a resend, or widens the current one. New messages wait until it is complete.
     pub(crate) fn resend(&mut self, first: u32, last: u32) {
         let last = last.min(self.next - 1);

@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use fix::time::Precision;
-use fix::{Header, Message, msg_type, tag};
+use fix::{Message, tag};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
-use gateway_core::wire::outbox::Close;
 
 use crate::binance::BinanceSession;
 use crate::metrics::{Counts, Metrics};
 use crate::session::{Client, Session};
+use crate::standard;
 
 /// Creates the session for a connection's first message; `None` if that was garbled. With `rejection`, the
 /// connection cannot be served. Returns `None` if the connection has been rejected.
@@ -26,27 +25,6 @@ pub(crate) fn open(
         let session = BinanceSession::new(client.clone(), Arc::clone(&binance), rejection);
         return Some((Box::new(session), binance));
     };
-    let error =
-        rejection.unwrap_or_else(|| ApiError::new(-1020, "This operation is not supported."));
-    log_out(core, client, first, &error);
-    standard.rejects.increment();
-    None
-}
-
-/// Rejects the Logon of a standard FIX client, outside of any session.
-fn log_out(core: &GatewayCore, client: &Client, logon: &Message<'_>, error: &ApiError) {
-    let header = Header {
-        msg_type: msg_type::LOGOUT,
-        sender_comp_id: &core.options.fix.comp_id,
-        target_comp_id: logon.required(tag::SENDER_COMP_ID).unwrap_or("UNKNOWN"),
-        msg_seq_num: 1,
-        sending_time: core.link.now(),
-        precision: Precision::Milliseconds,
-        orig_sending_time: None,
-    };
-    let text = format!("{} {}", error.code, error.message);
-    client
-        .outbox
-        .push_framed(true, None, |out| header.write(out, |it| _ = it.text(tag::TEXT, text)));
-    client.outbox.close(Close::LoggedOut);
+    let session = standard::log_on(core, client, &standard, first, rejection)?;
+    Some((session, standard))
 }

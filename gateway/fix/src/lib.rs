@@ -15,6 +15,7 @@ pub mod market_data;
 pub mod metrics;
 mod role;
 pub mod session;
+mod standard;
 
 use gateway_core::state::GatewayCore;
 
@@ -28,5 +29,6 @@ pub fn register(core: &mut GatewayCore) -> Result<(), String> {
     core.register(metrics::Metrics::default());
     core.register(binance::Sessions::new(&core.views.host)?);
     core.register(market_data::MarketData::default());
+    core.register(standard::Connections::default());
     Ok(())
 }

@@ -2,8 +2,10 @@
 
 use std::net::SocketAddr;
 
+use accounts::Key;
 use gateway_core::options::FixOptions;
 use gateway_faults::FixPort;
+use protocol::command::key_permission;
 
 /// The purpose of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -31,6 +33,17 @@ impl Role {
             Role::OrderEntry => options.order_entry,
             Role::DropCopy => options.drop_copy,
             Role::MarketData => options.market_data,
+        }
+    }
+
+    /// Whether a key has the permission that its port requires.
+    pub(crate) fn admits(self, key: &Key) -> bool {
+        match self {
+            Role::OrderEntry => key.may(key_permission::TRADE),
+            Role::DropCopy => key.may(key_permission::USER_DATA),
+            Role::MarketData => {
+                key.may(key_permission::USER_DATA) || key.may(key_permission::TRADE)
+            }
         }
     }
 

@@ -1,13 +1,16 @@
 //! The interface between a connection and its session, which is a state machine without I/O.
 
 use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use fix::Message;
 use fix::frame::FrameError;
+use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
-use gateway_core::state::limits::PeerId;
+use gateway_core::state::limits::{CONNECTS_WINDOW_NS, PeerId};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, Outbox};
+use protocol::{SECOND_NS, Stamp};
 use tokio::time::Instant;
 
 use crate::Role;
@@ -24,6 +27,37 @@ pub struct Client {
     /// The session queues whole messages here, with [`Outbox::push_framed`]. It ends the connection with
     /// [`Outbox::close`], and then gets no more messages.
     pub outbox: Arc<Outbox>,
+}
+
+impl Client {
+    /// Checks that the gateway takes this connection, and applies new events: the key may just have been added.
+    /// With `rejection`, the connection cannot be served.
+    pub(crate) fn admit(
+        &self,
+        core: &mut GatewayCore,
+        rejection: Option<ApiError>,
+    ) -> Result<(), ApiError> {
+        rejection.map_or(Ok(()), Err)?;
+        if core.is_draining || core.catch_up().is_err() {
+            return Err(ApiError::shutting_down());
+        }
+        if !core.options.rate_limits {
+            return Ok(());
+        }
+        let now = core.now();
+        core.views.limits.connects.attempt(self.peer.address, now).map_err(|it| {
+            let (count, seconds) = (it.connects_max, CONNECTS_WINDOW_NS / SECOND_NS);
+            let text = format!(
+                "Too many connection attempts from IP; current limit is {count} per '{seconds}s'."
+            );
+            ApiError::new(-1034, text)
+        })
+    }
+}
+
+/// SendingTime is the machine's time also in a recorded market, because FIX engines compare it with their clock.
+pub(crate) fn machine_time() -> Stamp {
+    Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_nanos() as u64))
 }
 
 /// One dialect's state for one connection. Methods that take the core are called under its lock.

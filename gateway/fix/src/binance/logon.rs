@@ -140,17 +140,8 @@ fn authenticate<'c>(
     if !(signs(&payload) || is_sbe && signs(&payload[..payload.len() - 3])) {
         return Err(ApiError::new(-1022, "Signature for this request is not valid.").into());
     }
-    if !may_use(key, role) {
+    if !role.admits(key) {
         return Err(invalid_key(ApiError::key()));
     }
     Ok((Caller { account: key.account, key: name, since: key.added }, key))
-}
-
-/// Whether a key has the permission that a port requires.
-pub(super) fn may_use(key: &Key, role: Role) -> bool {
-    match role {
-        Role::OrderEntry => key.may(key_permission::TRADE),
-        Role::DropCopy => key.may(key_permission::USER_DATA),
-        Role::MarketData => key.may(key_permission::USER_DATA) || key.may(key_permission::TRADE),
-    }
 }

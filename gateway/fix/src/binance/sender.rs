@@ -1,13 +1,11 @@
 //! The outgoing messages of one session: their header, their numbers and their queue.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use fix::time::Precision;
 use fix::{Fields, Header, Message, RejectReason, msg_type, tag};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{Close, Outbox};
-use protocol::Stamp;
 use sbe::template::fix as template;
 use sbe::{Writer, frame, tag_value};
 use tokio::time::Instant;
@@ -15,6 +13,7 @@ use tokio::time::Instant;
 use super::COMP_ID;
 use crate::market_data;
 use crate::metrics::Counts;
+use crate::session::machine_time;
 
 /// The TargetCompID of a response to a client that sent no valid SenderCompID.
 const UNKNOWN_CLIENT: &str = "UNKNOWN";
@@ -230,9 +229,4 @@ fn translate(
             "A message of type {msg_type} cannot be encoded in SBE, because {error}."
         ));
     }
-}
-
-/// SendingTime is the machine's time also in a recorded market, because FIX engines compare it with their clock.
-fn machine_time() -> Stamp {
-    Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_nanos() as u64))
 }

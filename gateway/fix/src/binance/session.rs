@@ -10,10 +10,8 @@ use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::disconnect::DisconnectProtection;
-use gateway_core::state::limits::CONNECTS_WINDOW_NS;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
-use protocol::SECOND_NS;
 use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
@@ -154,7 +152,7 @@ impl BinanceSession {
             return Err(Reject::value(tag::SENDER_COMP_ID, "1 to 8 letters, digits, - and _"));
         }
         self.sender.set_client_comp_id(comp_id);
-        self.admit(core)?;
+        self.client.admit(core, self.rejection.take())?;
         let body = check_first(core, message)?;
         let (role, stamp) = (self.client.role, core.now());
         let encoding = encoding::of_logon(message, role)?;
@@ -201,25 +199,6 @@ impl BinanceSession {
             messages,
             counts_attempts,
             is_logging_out: false,
-        })
-    }
-
-    /// Checks that the gateway takes this connection, and applies new events: the key may just have been added.
-    fn admit(&mut self, core: &mut GatewayCore) -> Result<(), ApiError> {
-        self.rejection.take().map_or(Ok(()), Err)?;
-        if core.is_draining || core.catch_up().is_err() {
-            return Err(ApiError::shutting_down());
-        }
-        if !core.options.rate_limits {
-            return Ok(());
-        }
-        let now = core.now();
-        core.views.limits.connects.attempt(self.client.peer.address, now).map_err(|it| {
-            let (count, seconds) = (it.connects_max, CONNECTS_WINDOW_NS / SECOND_NS);
-            let text = format!(
-                "Too many connection attempts from IP; current limit is {count} per '{seconds}s'."
-            );
-            ApiError::new(-1034, text)
         })
     }
 }

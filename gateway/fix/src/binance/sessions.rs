@@ -12,7 +12,6 @@ use rustc_hash::FxHashMap;
 use tokio::time::Instant;
 
 use super::limits::{Limits, Usage};
-use super::logon::may_use;
 use super::reject::Reject;
 use super::reports::{ListReport, execution_report};
 use super::sbe_reports;
@@ -178,7 +177,7 @@ impl Sessions {
     fn key_changed(&self, name: &ApiKey, views: &Views) {
         let key = views.accounts.keys.get(name);
         for entry in self.all().filter(|it| it.caller.key == *name) {
-            if !key.is_some_and(|key| key.added == entry.caller.since && may_use(key, entry.role)) {
+            if !key.is_some_and(|key| key.added == entry.caller.since && entry.role.admits(key)) {
                 entry.sender.log_out("The API key is no longer valid.");
             }
         }

@@ -141,20 +141,18 @@ impl Cluster {
         let number = FIX_CONNECTION_IDS.start + self.sockets.len() as u32;
         let Node { origin, store, .. } = &self.nodes[node];
         let exchange = CompId::new("OUTCRY").expect("it is short");
-        let ids = (
-            ConnectionId::new(*origin, number),
-            ACCOUNT,
-            CompIds { exchange, client: logon.comp_id },
-        );
-        let connection =
-            Connection::log_on(ids, &logon, store, None).ok().map(|(it, (received, update))| {
+        let ids = (ConnectionId::new(*origin, number), ACCOUNT, logon.session_name(false));
+        let comp_ids = CompIds { exchange, client: logon.comp_id };
+        let connection = Connection::log_on(ids, comp_ids, &logon, store, None).ok().map(
+            |(it, (received, update))| {
                 self.send(
                     node,
                     (number, received),
                     UpdateFixSession { envelope: Envelope::INTERNAL, update },
                 );
                 it
-            });
+            },
+        );
         let (to_server, to_client) = (VecDeque::new(), VecDeque::new());
         self.sockets.push(Socket { node, to_server, to_client, connection });
         self.sockets.len() - 1

@@ -1,0 +1,109 @@
+//! The standard FIX connections of one gateway, and their handling of the core's notifications.
+
+use std::sync::Arc;
+
+use gateway_binance::endpoint::Caller;
+use gateway_core::state::{ClientApi, Views};
+use gateway_core::wire::outbox::{Close, Outbox};
+use protocol::event::CommandBegan;
+use protocol::fix_session::FIX_CONNECTION_IDS;
+use protocol::{AccountId, ApiKey, Event, Stamp};
+use rustc_hash::FxHashMap;
+
+use super::shared::Shared;
+use crate::Role;
+
+#[derive(Debug, Default)]
+pub(crate) struct Connections {
+    /// Order entry and drop copy. No list is empty.
+    by_account: FxHashMap<AccountId, Vec<Arc<Shared>>>,
+    /// Market data, by the gateway's number of the connection.
+    pub(super) market_data: FxHashMap<u64, (Caller, Arc<Outbox>)>,
+    /// The accounts whose sessions have changed since the last `settle`.
+    changed: Vec<AccountId>,
+    opened: u32,
+}
+
+impl Connections {
+    /// Returns the id of a new connection, for the envelopes of its commands.
+    pub(super) fn next_id(&mut self) -> u32 {
+        self.opened = (self.opened + 1) % (FIX_CONNECTION_IDS.end - FIX_CONNECTION_IDS.start);
+        FIX_CONNECTION_IDS.start + self.opened
+    }
+
+    pub(super) fn add(&mut self, shared: &Arc<Shared>) {
+        self.by_account.entry(shared.admitted.caller.account).or_default().push(Arc::clone(shared));
+    }
+
+    pub(super) fn remove(&mut self, shared: &Arc<Shared>) {
+        let account = shared.admitted.caller.account;
+        let Some(connections) = self.by_account.get_mut(&account) else { return };
+        connections.retain(|it| !Arc::ptr_eq(it, shared));
+        if connections.is_empty() {
+            self.by_account.remove(&account);
+        }
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Arc<Shared>> {
+        self.by_account.values().flatten()
+    }
+
+    /// Ends the sessions of a key that was deleted or replaced, or that has lost their permission.
+    fn key_changed(&self, name: &ApiKey, views: &Views) {
+        let key = views.accounts.keys.get(name);
+        let is_revoked = |caller: &Caller, role: Role| {
+            caller.key == *name
+                && !key.is_some_and(|key| key.added == caller.since && role.admits(key))
+        };
+        for shared in
+            self.all().filter(|it| is_revoked(&it.admitted.caller, it.admitted.client.role))
+        {
+            let mut state = shared.lock();
+            match state.connection.session() {
+                Some(session) => session.logout(KEY_REVOKED),
+                None => shared.outbox().close(Close::KeyRevoked),
+            }
+            shared.request_updates(&mut state);
+        }
+        let market_data =
+            self.market_data.values().filter(|it| is_revoked(&it.0, Role::MarketData));
+        market_data.for_each(|(_, outbox)| outbox.close(Close::KeyRevoked));
+    }
+}
+
+const KEY_REVOKED: &str = "-2015 The API key is no longer valid.";
+
+impl ClientApi for Connections {
+    #[inline]
+    fn apply(&mut self, event: &Event, _: &CommandBegan, views: &Views) {
+        if self.by_account.is_empty() && self.market_data.is_empty() {
+            return;
+        }
+        match event {
+            Event::KeyRemoved(it) => self.key_changed(&it.key, views),
+            Event::KeyAdded(it) => self.key_changed(&it.key, views),
+            _ => {}
+        }
+        for account in views.fix_sessions.changed() {
+            if self.changed.last() != Some(&account) {
+                self.changed.push(account);
+            }
+        }
+    }
+
+    fn settle(&mut self, views: &Views) {
+        while let Some(account) = self.changed.pop() {
+            let connections = self.by_account.get(&account).into_iter().flatten();
+            connections.for_each(|it| it.transmit(&views.fix_sessions));
+        }
+    }
+
+    fn end_user_streams(&mut self, _: Stamp) {
+        self.all().for_each(|it| it.close(Close::CutOff));
+    }
+
+    fn shut_down(&mut self, _: Stamp) {
+        self.all().for_each(|it| it.close(Close::ShuttingDown));
+        self.market_data.values().for_each(|(_, outbox)| outbox.close(Close::ShuttingDown));
+    }
+}

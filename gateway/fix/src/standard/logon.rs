@@ -1,0 +1,118 @@
+//! The checks of a standard FIX Logon, and the start of its session.
+
+use std::sync::Arc;
+
+use fix::{Message, Reject, RejectReason, msg_type, tag};
+use fix_sessions::{CompIds, Logon, Outgoing, Transmit};
+use gateway_binance::endpoint::Caller;
+use gateway_core::error::ApiError;
+use gateway_core::state::GatewayCore;
+use gateway_core::wire::outbox::Close;
+use protocol::ApiKey;
+use protocol::command::key_permission;
+use protocol::fix_session::CompId;
+use tokio::time::Instant;
+
+use super::market_data::MarketDataSession;
+use super::shared::{Admitted, clocks};
+use super::trading::TradingSession;
+use crate::Role;
+use crate::metrics::Counts;
+use crate::session::{Client, Session};
+
+/// The most messages of one connection in 10 s, if rate limits apply to its key.
+const MESSAGES_MAX: u32 = 10_000;
+
+/// Handles the first message of a connection. With `rejection`, the connection cannot be served. Returns `None` if
+/// it has been rejected. The session ignores this message when it gets it again.
+pub(crate) fn log_on(
+    core: &mut GatewayCore,
+    client: &Client,
+    counts: &Arc<Counts>,
+    message: &Message<'_>,
+    rejection: Option<ApiError>,
+) -> Option<Box<dyn Session>> {
+    let comp_id = |text: &str| CompId::new(text).unwrap_or_default();
+    let sender = message.required(tag::SENDER_COMP_ID).ok().filter(|it| !comp_id(it).is_empty());
+    let comp_ids = CompIds {
+        exchange: comp_id(&core.options.fix.comp_id),
+        client: comp_id(sender.unwrap_or("UNKNOWN")),
+    };
+    let started = client.admit(core, rejection);
+    let started = started
+        .map_err(|it| text_of(&it))
+        .and_then(|()| start(core, client, counts, comp_ids, message));
+    let text = match started {
+        Ok(session) => return Some(session),
+        Err(text) => text,
+    };
+    // Engines count a Logout as the next message of their session, whatever its number. A client that continues a
+    // session would then skip a report.
+    let response =
+        match message.number(tag::MSG_SEQ_NUM).ok().flatten().and_then(|it| u32::try_from(it).ok())
+        {
+            Some(number @ 2..) => {
+                let reject = Reject { tag: None, reason: RejectReason::Other, text: text.into() };
+                Outgoing::reject(number, msg_type::LOGON, &reject)
+            }
+            _ => Outgoing::logout(&text),
+        };
+    let (response, now) = (Transmit::of(1, response), core.link.now());
+    client.outbox.push_framed(true, None, |out| response.write(&comp_ids, now, out));
+    client.outbox.close(Close::LoggedOut);
+    counts.sent.increment();
+    counts.rejects.increment();
+    None
+}
+
+fn start(
+    core: &mut GatewayCore,
+    client: &Client,
+    counts: &Arc<Counts>,
+    comp_ids: CompIds,
+    message: &Message<'_>,
+) -> Result<Box<dyn Session>, String> {
+    if !client.is_tls && !client.is_local {
+        return Err(
+            "A Logon contains a secret, so from another machine it needs TLS (tls.mode).".into()
+        );
+    }
+    let logon = Logon::parse(message, clocks(core, Instant::now())).map_err(|it| it.text)?;
+    let (caller, is_limited) =
+        authenticate(core, client.role, &logon).map_err(|it| text_of(&it))?;
+    let admitted = Admitted {
+        client: client.clone(),
+        counts: Arc::clone(counts),
+        caller,
+        comp_ids,
+        messages_max: is_limited.then_some(MESSAGES_MAX),
+    };
+    Ok(match client.role {
+        Role::MarketData => Box::new(MarketDataSession::log_on(core, admitted, &logon)?),
+        Role::OrderEntry | Role::DropCopy => {
+            Box::new(TradingSession::log_on(core, admitted, &logon)?)
+        }
+    })
+}
+
+/// Returns the key's owner, and whether rate limits apply to the key.
+fn authenticate(
+    core: &GatewayCore,
+    role: Role,
+    logon: &Logon<'_>,
+) -> Result<(Caller, bool), ApiError> {
+    let name = ApiKey::new(logon.username).map_err(|_| ApiError::key())?;
+    let has_secret =
+        core.views.verifiers.get(&name).is_some_and(|it| it.has_secret(logon.password));
+    let key = core.views.accounts.keys.get(&name).filter(|it| has_secret && role.admits(it));
+    let key = key.ok_or_else(|| {
+        let hint = "Send an HMAC key in Username (553), and its secret in Password (554).";
+        ApiError::new(-2015, format!("{} {hint}", ApiError::key().message))
+    })?;
+    let is_limited = core.options.rate_limits && !key.may(key_permission::UNLIMITED);
+    Ok((Caller { account: key.account, key: name, since: key.added }, is_limited))
+}
+
+fn text_of(error: &ApiError) -> String {
+    format!("{} {}", error.code, error.message)
+}

@@ -1,0 +1,12 @@
+//! Standard FIX 4.4 at the gateway. The session rules are in [`fix_sessions`]; this module connects them to the
+//! core, the REST endpoints and the send queue.
+
+mod connections;
+mod logon;
+mod market_data;
+mod orders;
+mod shared;
+mod trading;
+
+pub(crate) use connections::Connections;
+pub(crate) use logon::log_on;

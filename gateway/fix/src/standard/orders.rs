@@ -1,0 +1,257 @@
+//! Order requests of a standard session. They run the endpoints of REST, with all their checks.
+
+use std::sync::Arc;
+
+use fix::{Message, tag};
+use fix_sessions::{Connection, Parameters, Rejection, Request, RequestIds, RequestKind};
+use gateway_binance::endpoint::{Call, CommandResult, Endpoint};
+use gateway_binance::params::Params;
+use gateway_binance::request::of_method;
+use gateway_binance::session_request::{CommandErrors, Responder, SessionRequest, Timing};
+use gateway_binance::{Expect, ResponseKind, readers};
+use gateway_core::error::ApiError;
+use gateway_core::state::limits::ClientId;
+use gateway_core::state::{ExecutedCommand, Failure, GatewayCore, Views};
+use gateway_core::wire::fairness::Fault;
+use gateway_core::wire::outbox::{Close, PendingResponse};
+use protocol::command::{MassCancel, ModifyOrder};
+use protocol::fix_session::FixSessionAction;
+use protocol::{AccountId, Event, InstrumentId, MassCancelCause, OrderId, OrderKind, Price, Side};
+use tokio::time::Instant;
+
+use super::shared::Shared;
+use crate::Role;
+
+/// The request weights of status requests: those of `GET order` and `GET openOrders` for one symbol.
+const ORDER_STATUS_WEIGHT: u32 = 4;
+const MASS_STATUS_WEIGHT: u32 = 6;
+
+static MODIFY: Endpoint = Endpoint::command(
+    "order.modify",
+    &["symbol", "quantity", "newClientOrderId"],
+    &["orderId", "origClientOrderId", "price"],
+    modify,
+);
+static CANCEL_EVERYTHING: Endpoint =
+    Endpoint::command("openOrders.cancelAll", &[], &[], cancel_everything);
+
+/// Runs a request. One that sends no command is responded to at once.
+pub(super) fn run(
+    core: &mut GatewayCore,
+    shared: &Arc<Shared>,
+    connection: &mut Connection,
+    message: &Message<'_>,
+    Request { ids, kind }: Request<'_>,
+    received_at: Instant,
+) -> Option<Fault> {
+    let account = connection.account;
+    let find = |views: &Views| ids.order(account, &views.accounts, &views.market).is_some();
+    let kind = match kind {
+        // PossResend: the client does not know whether it has sent this order before.
+        RequestKind::New(_)
+            if message.flag(tag::POSS_RESEND) == Ok(Some(true)) && find(&core.views) =>
+        {
+            RequestKind::Status(ids.status_request())
+        }
+        kind => kind,
+    };
+    let outcome = match kind {
+        RequestKind::Status(request) => charge_status(core, shared, request.action).map(|()| {
+            connection.session().into_iter().for_each(|it| it.end_request(Some(request.clone())));
+        }),
+        _ if shared.admitted.client.role == Role::DropCopy => Err(Rejection::unsupported(
+            "A drop copy session cannot trade. Use the order entry port.",
+        )),
+        kind => endpoint_of(kind, &ids, account, &core.views).and_then(|(endpoint, parameters)| {
+            let mut params = Params::with_capacity(parameters.len());
+            parameters.into_iter().for_each(|(name, value)| params.add(name, value));
+            let request = SessionRequest {
+                endpoint,
+                params: &params,
+                caller: shared.admitted.caller,
+                peer: shared.admitted.client.peer,
+                has_weight: false,
+                timing: Timing::Deadline(core.own_deadline()),
+                received_at: received_at.into_std(),
+            };
+            let response = PendingResponse::of(shared.outbox());
+            core.fix_envelope = Some((connection.id.number, connection.received()));
+            let sent =
+                request.send(core, PendingOrder { shared: Arc::clone(shared), ids, response });
+            core.fix_envelope = None;
+            sent.map(drop).map_err(|error| rejection(&error))
+        }),
+    };
+    let rejection = outcome.err()?;
+    let order = ids.order(account, &core.views.accounts, &core.views.market);
+    connection.handle_result(&ids, Err(&rejection), order, core.now());
+    shared.admitted.counts.rejects.increment();
+    Fault::of(&ApiError::new(rejection.code, ""))
+}
+
+fn rejection(error: &ApiError) -> Rejection {
+    Rejection { code: error.code, text: error.message.to_string(), reason: None }
+}
+
+/// Every node builds and keeps the reports of a status request, so it counts toward the request weight.
+fn charge_status(
+    core: &mut GatewayCore,
+    shared: &Shared,
+    action: FixSessionAction,
+) -> Result<(), Rejection> {
+    if shared.admitted.messages_max.is_none() {
+        return Ok(());
+    }
+    let client = ClientId::of(shared.admitted.client.peer, Some(shared.admitted.caller.key));
+    let weight = if action == FixSessionAction::MassStatus {
+        MASS_STATUS_WEIGHT
+    } else {
+        ORDER_STATUS_WEIGHT
+    };
+    let now = core.now();
+    core.charge(&client, weight, now).map(drop).map_err(|it| rejection(&it.into()))
+}
+
+fn endpoint_of<'a>(
+    kind: RequestKind<'a>,
+    ids: &RequestIds,
+    account: AccountId,
+    views: &Views,
+) -> Result<(&'static Endpoint, Parameters<'a>), Rejection> {
+    let (endpoint, parameters) = match kind {
+        RequestKind::New(parameters) => (of_method("order.place"), parameters),
+        RequestKind::Cancel(parameters) => (of_method("order.cancel"), parameters),
+        RequestKind::Modify(parameters, modification) => {
+            modification.check(ids.order(account, &views.accounts, &views.market))?;
+            (Some(&MODIFY), parameters)
+        }
+        RequestKind::MassCancel(parameters, side) => {
+            let symbol = parameters.first().map(|it| it.1.as_ref());
+            side.map_or(Ok(()), |side| check_side(side, symbol, account, views))?;
+            (
+                if symbol.is_some() {
+                    of_method("openOrders.cancelAll")
+                } else {
+                    Some(&CANCEL_EVERYTHING)
+                },
+                parameters,
+            )
+        }
+        RequestKind::Rejected(rejection) => return Err(rejection),
+        RequestKind::Status(_) => (None, Vec::new()),
+    };
+    Ok((
+        endpoint.ok_or_else(|| Rejection::unsupported("This operation is not supported."))?,
+        parameters,
+    ))
+}
+
+/// The engine cancels both sides, so a mass cancel may name a side only if that leaves no order out.
+fn check_side(
+    side: Side,
+    symbol: Option<&str>,
+    account: AccountId,
+    views: &Views,
+) -> Result<(), Rejection> {
+    let instrument = symbol.map(|it| views.market.by_symbol(it).map(|it| it.id));
+    let open = views.accounts.account(account).map(|it| it.open()).unwrap_or_default();
+    let mut orders = open.into_iter().filter_map(|id| views.accounts.order(id));
+    match orders.any(|it| it.side != side && instrument.is_none_or(|id| id == Some(it.instrument)))
+    {
+        true => Err(Rejection::unsupported(
+            "A mass cancel of one side is not supported. Leave out Side (54).",
+        )),
+        false => Ok(()),
+    }
+}
+
+fn modify(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
+    let (account, params) = (call.account()?, call.params);
+    let definition = readers::instrument(core, params)?;
+    readers::check_precision(params, &definition.definition)?;
+    let (order, client_order_id) =
+        readers::order_identifiers(params, "orderId", "origClientOrderId")?;
+    let new_id = readers::new_client_order_id(params, "newClientOrderId")?;
+    let command = ModifyOrder {
+        envelope: readers::envelope(call),
+        account,
+        instrument: definition.id,
+        order,
+        client_order_id,
+        new_client_order_id: new_id.ok_or_else(|| ApiError::mandatory("newClientOrderId"))?,
+        price: params.price("price")?.unwrap_or(Price::ZERO),
+        quantity: params.quantity("quantity")?.unwrap_or_default(),
+    };
+    let accounts = &core.views.accounts;
+    let known = match order {
+        OrderId::NONE => accounts.find_named(account, definition.id, &client_order_id),
+        _ => accounts.find(account, definition.id, order),
+    };
+    if known.map_or(client_order_id, |it| it.client_order_id) == command.new_client_order_id {
+        return Err(ApiError::new(-2010, "Duplicate order sent. ClOrdID (11) must be new."));
+    }
+    // A reduction is an amend. Anything else counts toward the order limits, as a cancel-replace does.
+    let expect = match known
+        .is_some_and(|it| it.price == command.price && it.quantity >= command.quantity)
+    {
+        true => Expect::Amend,
+        false => Expect::CancelReplace {
+            kind: OrderKind::Limit,
+            response: ResponseKind::Ack,
+            cancels_anyway: false,
+        },
+    };
+    Ok((command.into(), expect))
+}
+
+fn cancel_everything(_: &GatewayCore, call: &Call<'_>) -> CommandResult {
+    let (envelope, account) = (readers::envelope(call), call.account()?);
+    let (instrument, cause) = (InstrumentId::NONE, MassCancelCause::Client);
+    Ok((MassCancel { envelope, account, instrument, cause }.into(), Expect::CancelAll))
+}
+
+/// A request whose command is in flight.
+struct PendingOrder {
+    shared: Arc<Shared>,
+    ids: RequestIds,
+    response: PendingResponse,
+}
+
+impl Responder for PendingOrder {
+    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, views: &Views) {
+        let PendingOrder { shared, ids, response } = self;
+        let (mut state, events, now) = (shared.lock(), executed.events, executed.command.stamp);
+        let account = state.connection.account;
+        match errors.first() {
+            None => {
+                let closed = events.iter().filter(|it| matches!(it, Event::OrderClosed(_))).count();
+                state.connection.handle_result(&ids, Ok(closed), None, now);
+                if executed.measured.is_some() {
+                    // Its reports are queued already. This only ends the latency trace when they are written.
+                    response.respond_framed(executed.measured, |_| {});
+                }
+            }
+            Some(error) => {
+                let reason = events.iter().find_map(|it| match it {
+                    Event::CommandRefused(it) => Some(it.reason),
+                    _ => None,
+                });
+                let order = ids.order(account, &views.accounts, &views.market);
+                state.connection.handle_result(
+                    &ids,
+                    Err(&Rejection { reason, ..rejection(error) }),
+                    order,
+                    now,
+                );
+                shared.admitted.counts.rejects.increment();
+            }
+        }
+        if state.connection.session().is_none_or(|it| it.has_output()) {
+            shared.request_updates(&mut state);
+        }
+    }
+
+    fn failed(self, _: Failure) {
+        self.shared.close(Close::CutOff);
+    }
+}
