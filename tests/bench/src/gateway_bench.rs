@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use clap::ValueEnum;
 use clients::fanout::{self, FanoutOptions};
+use clients::fix_client::FixKey;
 use clients::load::{LoadOptions, LoadSymbol, Mix, run as run_load};
 use clients::probe::{self, ProbeOptions};
 use clients::{Credentials, Percentiles};
@@ -204,6 +205,11 @@ impl Server {
             credentials.push(self.venue.account(&name, &assets)?);
         }
         Ok((credentials, symbols))
+    }
+
+    /// Adds a key to one of the accounts, which are numbered from 1.
+    pub(crate) fn ed25519_key(&self, account: usize) -> Result<FixKey> {
+        Ok(self.venue.ed25519_key(&format!("load-{account}"))?)
     }
 }
 

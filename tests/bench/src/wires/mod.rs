@@ -1,4 +1,5 @@
-//! Benchmark of the wires: how fair multicast and WebSockets are, and what TLS and the ITCH feed cost.
+//! Benchmark of the wires: how fair multicast and WebSockets are, and what TLS, the ITCH feed, FIX and
+//! SBE cost.
 //!
 //! A new transport of market data is a row in `fairness::TRANSPORTS`, and a new cost a row in `cost::VARIANTS`.
 
@@ -7,8 +8,11 @@ mod compare;
 mod cost;
 mod exchange;
 mod fairness;
+mod link;
 mod neighbours;
+mod protocols;
 mod receivers;
+mod traders;
 
 use clap::{Args, ValueEnum};
 
@@ -22,7 +26,7 @@ pub struct Arguments {
     /// Rounds of each part; each round measures everything that the part compares
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(1..))]
     rounds: u64,
-    /// Messages whose arrival is measured, in each round
+    /// Messages or orders whose delay is measured, in each round
     #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u64).range(1..))]
     messages: u64,
     /// Orders a second while CPU time is measured; the highest is more than the exchange can do
@@ -31,6 +35,9 @@ pub struct Arguments {
     /// How long each run under load lasts
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..))]
     seconds: u64,
+    /// Orders and cancels in each run of the part `protocols`
+    #[arg(long, default_value_t = 120_000, value_parser = clap::value_parser!(u64).range(1..))]
+    requests: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -43,10 +50,12 @@ enum Part {
     Cpu,
     /// `outcry itch export` beside `outcry replay`
     Export,
+    /// FIX and SBE beside JSON: CPU time and delay of an order, and CPU time of a stream message
+    Protocols,
 }
 
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
-    let &Arguments { rounds, messages, seconds, .. } = arguments;
+    let &Arguments { rounds, messages, seconds, requests, .. } = arguments;
     print(&machine::describe());
     print("A ratio of delays or costs is the median of the rounds' ratios.");
     let folder = tempfile::tempdir()?;
@@ -57,6 +66,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             Part::Neighbours => neighbours::run(rounds, messages, print)?,
             Part::Cpu => cost::cpu(rounds, &arguments.rates, seconds, folder.path(), print)?,
             Part::Export => cost::export(rounds, &arguments.rates, seconds, print)?,
+            Part::Protocols => protocols::run(rounds, requests, messages, print)?,
         }
     }
     Ok(())
