@@ -11,9 +11,10 @@
 //! alice amend #3 to 2 [as=id]                      alice replace #3 [allow_failure] with buy 1 @ 99
 //! alice buy 5 @ 100 iceberg=1                      alice stop_loss sell 1 trailing=500
 //! alice buy 5 peg=primary+1                        alice move #3 to 2 @ 99
+//! alice modify #3 | id=abc to 2 @ 99 [as=id]       fix logon alice DESK session=2147483648
 //! alice oco stop_loss sell 1 stop 90 / limit_maker sell 1 @ 110 [list=abc]
 //! alice opo buy 1 @ 100 / sell 0 @ 110             alice cancel list L1 | list=abc [as=id]
-//! mass cancel alice|all [BTCUSDT] [disconnect]     kill alice|venue on|off
+//! mass cancel alice|all [BTCUSDT] [disconnect|client]     kill alice|venue on|off
 //! risk alice|all BTCUSDT|all [notional 1000] [orders 5] [day 100] [collar 0.1] | none
 //! rules BTCUSDT [range 0.5..2] [reference 100] [band 0.05] [over 5] [auction 30s]
 //!     [buckets 10x1000ms] | none
@@ -35,11 +36,13 @@
 //! session=3 request=17        deadline=-1ms: from stored time on
 //! ```
 
+mod fix;
 mod mirror;
 mod settings;
 mod words;
 
 use protocol::command::*;
+use protocol::fix_session::FixSessionAction;
 use protocol::hex;
 use protocol::mirror::ClockAction;
 use protocol::*;
@@ -197,6 +200,10 @@ impl StoryParser {
             "clock" if let Some(action) = ClockAction::parse(words.peek()) => {
                 mirror::parse_clock(action, words)?
             }
+            "fix" if let Some(action) = FixSessionAction::parse(words.peek()) => {
+                words.next("an action")?;
+                fix::parse_update(action, self.account(words.next("an account")?)?, words)?
+            }
             "mass" => self.parse_mass_cancel(words)?,
             "configuration" if words.take("item") => {
                 let (item, mut fields) = (next_number(words)?, [0; CONFIGURED_FIELDS_MAX]);
@@ -347,8 +354,8 @@ impl StoryParser {
                 }
                 .into()
             }
-            "amend" => {
-                words.take("amend");
+            verb @ ("amend" | "modify") => {
+                words.take(verb);
                 let client_order_id = option_name(words, "id")?.unwrap_or(Text::EMPTY);
                 let new_client_order_id = match option_name(words, "as")? {
                     Some(id) => id,
@@ -357,6 +364,20 @@ impl StoryParser {
                 let instrument = self.next_instrument(words, InstrumentId(1))?;
                 let order = next_order(words)?;
                 let quantity = Quantity(key_units(words, "to")?);
+                if verb == "modify" {
+                    let price = Price(key_units(words, "@")?);
+                    return Ok(ModifyOrder {
+                        envelope,
+                        account,
+                        instrument,
+                        order,
+                        client_order_id,
+                        new_client_order_id,
+                        price,
+                        quantity,
+                    }
+                    .into());
+                }
                 AmendOrder {
                     envelope,
                     account,
@@ -449,6 +470,7 @@ impl StoryParser {
         };
         let cause = match words.flag("disconnect") {
             true => MassCancelCause::Disconnect,
+            false if words.flag("client") => MassCancelCause::Client,
             false => MassCancelCause::Administrator,
         };
         let instrument = self.next_instrument(words, InstrumentId::NONE)?;

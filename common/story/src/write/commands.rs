@@ -71,6 +71,7 @@ impl CommandFormatter<'_> {
             | Command::PlayTrades(_)
             | Command::SkipTradeIds(_)
             | Command::MoveClock(_) => self.write_mirror_command(command, out),
+            Command::UpdateFixSession(it) => self.write_fix_update(&it.update, out),
             Command::SetRiskLimits(it) => {
                 write!(out, "risk {} {}", self.or_all(&it.account), self.or_all(&it.symbol))?;
                 write_risk_limits(&it.limits, out)
@@ -191,6 +192,12 @@ impl CommandFormatter<'_> {
                 write!(out, "{} amend{}", self.account(it.account), self.at(it.instrument))?;
                 self.write_named(it.order, &it.client_order_id, out)?;
                 write!(out, " to {} as={}", short(it.quantity), self.named(&it.new_client_order_id))
+            }
+            Command::ModifyOrder(it) => {
+                write!(out, "{} modify{}", self.account(it.account), self.at(it.instrument))?;
+                self.write_named(it.order, &it.client_order_id, out)?;
+                write!(out, " to {} @ {}", short(it.quantity), short(it.price))?;
+                write!(out, " as={}", self.named(&it.new_client_order_id))
             }
             Command::ReplaceOrder(it) => {
                 write!(

@@ -6,6 +6,7 @@
 //! [`StoryRecorder`] omits nothing from a command.
 
 mod commands;
+mod fix;
 mod mirror;
 mod names;
 mod recorder;
@@ -70,6 +71,7 @@ impl Story {
             | Event::OrderFilled(_)
             | Event::OrderClosed(_)
             | Event::OrderAmended(_)
+            | Event::OrderRenamed(_)
             | Event::OrderReplaced(_)
             | Event::ReplacementRejected(_)
             | Event::OrderTested(_) => self.write_order_event(event, out),
@@ -220,6 +222,9 @@ impl Story {
                 let what = it.direction.as_str().to_ascii_lowercase();
                 write!(out, "{what} {account} {} {asset}", short(it.amount))
             }
+            Event::FixSessionUpdated(it) => {
+                self.wording(Form::Short).write_fix_update(&it.update, out)
+            }
             _ => self.wording(Form::Short).write_mirror_event(event, out),
         }
     }
@@ -246,6 +251,9 @@ impl Story {
                     true => Ok(()),
                     false => write!(out, " id={}", it.client_order_id),
                 }
+            }
+            Event::OrderRenamed(it) => {
+                write!(out, "renamed #{} id={}", it.order, it.client_order_id)
             }
             Event::OrderReplaced(it) => {
                 write!(out, "replaced #{} {} @ {}", it.order, short(it.quantity), short(it.price))?;
