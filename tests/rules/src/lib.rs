@@ -4,6 +4,8 @@
 
 #[cfg(test)]
 mod document;
+#[cfg(test)]
+mod fix;
 pub mod golden;
 mod model;
 #[cfg(test)]

@@ -10,6 +10,7 @@ mod checks;
 mod client_ids;
 mod discount;
 mod filters;
+mod fix;
 mod limits;
 mod listing;
 mod lists;
@@ -39,6 +40,7 @@ pub struct Model {
     /// The time of the last tick, if there was one.
     last_tick: Option<u64>,
     slots: BTreeMap<(u8, u8), Slot>,
+    fix_connections: Vec<fix::FixConnection>,
     /// In these lists, an entry's id is its index plus 1.
     assets: Vec<AssetName>,
     instruments: Vec<Instrument>,
@@ -262,7 +264,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=6;
+const RULES: std::ops::RangeInclusive<u32> = 2..=7;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -288,6 +290,7 @@ impl Model {
         let checked = match self.check_envelope(command) {
             EnvelopeCheck::Repeated => return Vec::new(),
             EnvelopeCheck::Rejected(reason) => Err(reason),
+            EnvelopeCheck::Passed if self.lacks_logon(command) => Err(RejectReason::NotLoggedOn),
             EnvelopeCheck::Passed if expires && stamp > deadline => {
                 Err(RejectReason::DeadlinePassed)
             }
@@ -370,9 +373,8 @@ impl Model {
             Command::CancelReplace(command) => self.cancel_replace(command),
             Command::AmendOrder(command) => self.amend_order(command),
             Command::ReplaceOrder(command) => self.replace_order(command),
-            Command::ModifyOrder(_) | Command::UpdateFixSession(_) => {
-                Err(RejectReason::UnknownRules)
-            }
+            Command::ModifyOrder(command) => self.modify_order(command),
+            Command::UpdateFixSession(command) => self.update_fix_session(command),
             Command::CancelOrderList(command) => self.cancel_order_list(command),
             Command::MassCancel(command) => self.mass_cancel(command),
             Command::SetIdempotencyWindow(command) => self.set_idempotency_window(command),

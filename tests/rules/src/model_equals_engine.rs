@@ -186,7 +186,7 @@ mod random_markets {
         let missing: Vec<_> = closed.filter(|it| !kinds.contains(it)).collect();
         assert!(missing.is_empty(), "never {missing:?}");
         let closings = kinds.iter().filter(|kind| kind.starts_with("closed ")).count();
-        assert_eq!(kinds.len() - closings, 49, "{kinds:?}");
+        assert_eq!(kinds.len() - closings, 51, "{kinds:?}");
     }
 }
 

@@ -7,6 +7,7 @@ mod values;
 use engine::Engine;
 use protocol::command::*;
 use protocol::event::CommandBegan;
+use protocol::fix_session::*;
 use protocol::random::Random;
 use protocol::*;
 
@@ -334,7 +335,18 @@ impl Exchange {
                 request: self.request(choices),
             }
             .into(),
-            162..174 => AmendOrder {
+            168..174 => ModifyOrder {
+                envelope,
+                account: account(choices),
+                instrument: instrument(choices),
+                order: self.order(choices),
+                client_order_id: Text::EMPTY,
+                new_client_order_id: client_order_id(choices),
+                price: Price(price(choices)),
+                quantity: Quantity(quantity(choices)),
+            }
+            .into(),
+            162..168 => AmendOrder {
                 envelope,
                 account: account(choices),
                 instrument: instrument(choices),
@@ -385,7 +397,18 @@ impl Exchange {
                 cause: choices.pick(MassCancelCause::ALL),
             }
             .into(),
-            188..200 => Tick { envelope }.into(),
+            188..191 => {
+                let update = FixSessionUpdate {
+                    account: account(choices),
+                    comp_id: text(choices.pick(&["DESK", "ALGO", ""])),
+                    action: choices.pick(FixSessionAction::ALL),
+                    responds_to: 0,
+                    msg_type: Text::EMPTY,
+                    body: Bytes::EMPTY,
+                };
+                UpdateFixSession { envelope, update }.into()
+            }
+            191..200 => Tick { envelope }.into(),
             other => self.venue_command(other, choices),
         };
         self.address(&mut command, choices);
@@ -397,6 +420,7 @@ impl Exchange {
         let slot = self.slots[choices.below(self.slots.len())];
         let numbered = command.is_numbered();
         let is_late = command.is_order() && choices.byte() == 255;
+        let is_of_fix = matches!(command, Command::UpdateFixSession(_));
         let envelope = command.envelope_mut();
         envelope.origin = match choices.byte() {
             _ if !numbered => Origin { incarnation: 0, number: 0, ..slot },
@@ -408,7 +432,11 @@ impl Exchange {
             255 => Origin { node: choices.byte(), number: slot.number + 1, ..slot },
             _ => Origin { number: slot.number + 1, ..slot },
         };
-        (envelope.session, envelope.request) = (u32::from(choices.byte()), 7);
+        envelope.request = 7;
+        envelope.session = match u32::from(choices.byte()) {
+            session if is_of_fix || session >= 250 => FIX_CONNECTION_IDS.start + session % 2,
+            session => session,
+        };
         if is_late {
             envelope.deadline = Stamp(self.now.0.wrapping_add(choices.extreme()).wrapping_sub(16));
         }

@@ -58,7 +58,14 @@ impl Model {
         let client_order_id = ClientOrderId::EMPTY;
         let id = self.find(&OrderKey { account, instrument, order, client_order_id })?;
         self.check_replace(id, price, quantity)?;
+        self.replace(id, price, quantity);
+        Ok(())
+    }
+
+    /// Gives an order a price and an open quantity, and runs it again.
+    pub(super) fn replace(&mut self, id: OrderId, price: Price, quantity: Quantity) {
         let before = self.order(id).clone();
+        let OrderRequest { account, instrument, .. } = before.request;
         let quantity = Quantity(before.executed + before.prevented + quantity.0);
         let order = self.order_mut(id);
         (order.request.price, order.request.quantity) = (price, quantity);
@@ -78,7 +85,6 @@ impl Model {
         self.emit_level(instrument, before.request.side, price_before);
         // It is matched regardless of its kind, because it was already triggered.
         self.work(id);
-        Ok(())
     }
 
     fn check_replace(&self, id: OrderId, price: Price, quantity: Quantity) -> CheckResult {
@@ -148,7 +154,7 @@ impl Model {
     }
 
     /// Emits an order's new quantity and applies its consequences.
-    fn amend(&mut self, before: &Order, client_order_id: ClientOrderId) {
+    pub(super) fn amend(&mut self, before: &Order, client_order_id: ClientOrderId) {
         let id = before.id;
         let OrderRequest { account, instrument, side, .. } = before.request;
         if before.request.client_order_id != client_order_id {
@@ -181,6 +187,18 @@ impl Model {
         }
     }
 
+    pub(super) fn check_amend_count(&self, order: &Order) -> CheckResult {
+        let filters = &self.instrument(order.request.instrument).definition.filters;
+        let amends_max = filters.max_num_order_amends;
+        if filters.has(filter::MAX_NUM_ORDER_AMENDS)
+            && amends_max != 0
+            && order.amends >= amends_max
+        {
+            return Err(RejectReason::TooManyAmends);
+        }
+        Ok(())
+    }
+
     fn check_amend(&self, id: OrderId, command: &AmendOrder) -> CheckResult {
         let order = self.order(id);
         let (new_id, quantity) = (command.new_client_order_id, command.quantity);
@@ -199,14 +217,7 @@ impl Model {
         if quantity == order.request.quantity {
             return Err(RejectReason::NoChange);
         }
-        let filters = &self.instrument(command.instrument).definition.filters;
-        let amends_max = filters.max_num_order_amends;
-        if filters.has(filter::MAX_NUM_ORDER_AMENDS)
-            && amends_max != 0
-            && order.amends >= amends_max
-        {
-            return Err(RejectReason::TooManyAmends);
-        }
+        self.check_amend_count(order)?;
         let mut amended = order.clone();
         amended.request.quantity = quantity;
         self.check_lots(&amended)?;

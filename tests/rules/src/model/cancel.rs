@@ -82,6 +82,12 @@ impl Model {
 
     pub(super) fn mass_cancel(&mut self, command: &MassCancel) -> CheckResult {
         let MassCancel { account, instrument, cause, .. } = *command;
+        if cause == MassCancelCause::Client && self.rules < 7 {
+            return Err(RejectReason::UnknownRules);
+        }
+        if cause == MassCancelCause::Client && account == AccountId::NONE {
+            return Err(RejectReason::UnknownAccount);
+        }
         if account.0 as usize > self.accounts.len() {
             return Err(RejectReason::UnknownAccount);
         }

@@ -205,7 +205,7 @@ impl Model {
 
     /// Check 12.
     fn check_position(&self, order: &Order) -> CheckResult {
-        let OrderRequest { account, side, quantity, quantity_unit, .. } = order.request;
+        let OrderRequest { account, side, quantity_unit, .. } = order.request;
         let instrument = self.instrument(order.request.instrument);
         let filters = &instrument.definition.filters;
         let buys_base = side == Side::Buy && quantity_unit == QuantityUnit::Base;
@@ -216,7 +216,7 @@ impl Model {
         let open = self.open_orders(account, Some(instrument.id));
         let open_buys = open.iter().filter(|order| order.request.side == Side::Buy);
         let buying: i128 = open_buys.map(|order| i128::from(order.remaining())).sum();
-        let position = free + locked + buying + i128::from(quantity.0);
+        let position = free + locked + buying + i128::from(order.remaining());
         match position > filters.max_position.0 {
             true => Err(RejectReason::MaxPosition),
             false => Ok(()),

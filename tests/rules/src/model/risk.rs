@@ -115,7 +115,7 @@ impl Model {
         if max.is_zero() {
             return Ok(());
         }
-        let OrderRequest { account, instrument, quantity, quantity_unit, .. } = order.request;
+        let OrderRequest { account, instrument, quantity_unit, .. } = order.request;
         let today = self.now / DAY_NS;
         let traded: i128 = self
             .fills
@@ -126,7 +126,7 @@ impl Model {
         let open = self.open_orders(account, Some(instrument));
         let open: i128 = open.iter().map(|order| i128::from(order.remaining())).sum();
         let new = match quantity_unit {
-            QuantityUnit::Base => i128::from(quantity.0),
+            QuantityUnit::Base => i128::from(order.remaining()),
             QuantityUnit::Quote if self.rules >= 3 => self.fit(order).map_or(0, |it| it.sold),
             QuantityUnit::Quote => self.dry_run(order).base,
         };

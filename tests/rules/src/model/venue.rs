@@ -36,6 +36,7 @@ impl Model {
 
     pub(super) fn gateway_joined(&mut self, command: &GatewayJoined) -> CheckResult {
         let Origin { node, slot, .. } = command.envelope.origin;
+        self.fix_connections.retain(|it| it.slot != (node, slot));
         let attached = self.slots.entry((node, slot)).or_default();
         attached.incarnation += 1;
         attached.last_number = 0;

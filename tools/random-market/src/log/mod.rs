@@ -1,6 +1,7 @@
 //! A generator of complete random logs.
 
 mod extended;
+mod fix;
 
 use engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use protocol::command::*;
@@ -125,6 +126,12 @@ impl RandomLog {
             85..105 if self.extended => Tick { envelope: Envelope::INTERNAL }.into(),
             105..165 if self.extended => self.repairs.pop().unwrap_or_else(|| self.market.next()),
             165..174 if self.extended => self.endings.pop().unwrap_or_else(|| self.market.next()),
+            174..190 if self.extended => self.update_fix_session(),
+            190..205 if self.extended => {
+                let mut command = self.market.next();
+                command.envelope_mut().session = self.fix_connection();
+                command
+            }
             _ => self.market.next(),
         };
         match self.random.below(400) {

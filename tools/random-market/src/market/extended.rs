@@ -1,10 +1,10 @@
-//! The commands that only an extended market sends: order options, order lists, replaces and mass cancels.
+//! The commands that only an extended market sends: order options, order lists, changes and mass cancels.
 
 use super::*;
 
 impl Market {
     pub(super) fn extended_command(&mut self, instrument: usize) -> Command {
-        match self.random.below(400) {
+        match self.random.below(470) {
             0..150 => self.order_with_options(instrument),
             150..270 => self.order_list(instrument),
             270..300 => self.cancel_list(),
@@ -13,6 +13,7 @@ impl Market {
             // More orders that trade.
             352..380 => self.new_order(instrument, OrderKind::Market),
             380..386 => self.reuse_client_order_id(instrument),
+            400.. => self.modify(),
             _ => self.new_order(instrument, OrderKind::Limit),
         }
     }
@@ -39,8 +40,13 @@ impl Market {
             {
                 self.remember(it.order, &it.request);
             }
-            Event::OrderActivated(it) => self.set_quantity(it.order, it.quantity),
-            Event::OrderReplaced(it) => self.set_quantity(it.order, it.quantity),
+            Event::OrderActivated(it) => self.change(it.order, |open| open.quantity = it.quantity),
+            Event::OrderReplaced(it) => {
+                self.change(it.order, |open| (open.price, open.quantity) = (it.price, it.quantity));
+            }
+            Event::OrderRenamed(it) => {
+                self.change(it.order, |open| open.client_order_id = it.client_order_id);
+            }
             Event::OrderListAccepted(it)
                 if self.accounts.contains(&it.account.0)
                     && it.instrument.0 <= self.shape.instruments
@@ -62,10 +68,10 @@ impl Market {
         }
     }
 
-    fn set_quantity(&mut self, order: OrderId, quantity: Quantity) {
+    fn change(&mut self, order: OrderId, change: impl FnOnce(&mut TrackedOrder)) {
         let index = self.indexes.get(&order);
         if let Some(open) = index.and_then(|&index| self.open.get_mut(index as usize)) {
-            open.quantity = quantity;
+            change(open);
         }
     }
 
@@ -141,6 +147,35 @@ impl Market {
         let price = self.price(at, ticks);
         let envelope = Envelope::INTERNAL;
         ReplaceOrder { envelope, account, instrument, order, price, quantity }.into()
+    }
+
+    fn modify(&mut self) -> Command {
+        let open = self.some_open();
+        let TrackedOrder { order, account, instrument, client_order_id, .. } = open;
+        let at = instrument.0 as usize - 1;
+        let quantity = match self.random.below(3) {
+            0 => open.quantity,
+            1 => self.part_of(instrument, open.quantity),
+            _ => self.quantity(at),
+        };
+        let ticks = self.random.below(41) as i64 - 20;
+        let by_id = self.random.one_in(2);
+        ModifyOrder {
+            envelope: Envelope::INTERNAL,
+            account,
+            instrument,
+            order: if by_id { order } else { OrderId::NONE },
+            client_order_id: if by_id { ClientOrderId::EMPTY } else { client_order_id },
+            new_client_order_id: match self.random.below(16) {
+                0 | 1 => client_order_id,
+                2 => self.some_open().client_order_id,
+                3 => self.closed.map_or(ClientOrderId::EMPTY, |it| it.client_order_id),
+                _ => self.client_order_id(),
+            },
+            price: if self.random.one_in(2) { open.price } else { self.price(at, ticks) },
+            quantity,
+        }
+        .into()
     }
 
     fn mass_cancel(&mut self) -> Command {
@@ -320,6 +355,14 @@ impl Market {
                 0 => it.instrument = InstrumentId(id),
                 1 => it.account = AccountId(id),
                 2 | 3 => it.order = order,
+                4 | 5 => it.price = Price(number),
+                _ => it.quantity = Quantity(number),
+            },
+            Command::ModifyOrder(it) => match choice {
+                0 => it.instrument = InstrumentId(id),
+                1 => it.account = AccountId(id),
+                2 => it.order = order,
+                3 => it.new_client_order_id = ClientOrderId::EMPTY,
                 4 | 5 => it.price = Price(number),
                 _ => it.quantity = Quantity(number),
             },

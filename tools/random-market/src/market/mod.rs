@@ -56,6 +56,7 @@ struct TrackedOrder {
     order: OrderId,
     account: AccountId,
     instrument: InstrumentId,
+    price: Price,
     quantity: Quantity,
     client_order_id: ClientOrderId,
 }
@@ -153,10 +154,17 @@ impl Market {
     }
 
     fn remember(&mut self, order: OrderId, request: &OrderRequest) {
-        let OrderRequest { account, instrument, quantity, client_order_id, .. } = *request;
+        let OrderRequest { account, instrument, price, quantity, client_order_id, .. } = *request;
         if self.open.len() < OPEN_MAX {
             self.indexes.insert(order, self.open.len() as u32);
-            self.open.push(TrackedOrder { order, account, instrument, quantity, client_order_id });
+            self.open.push(TrackedOrder {
+                order,
+                account,
+                instrument,
+                price,
+                quantity,
+                client_order_id,
+            });
         }
     }
 
@@ -296,6 +304,7 @@ impl Market {
                 order: OrderId(1),
                 account,
                 instrument: InstrumentId(1),
+                price: Price(COIN),
                 quantity: Quantity(COIN),
                 client_order_id: text("nothing-is-open"),
             };
@@ -372,7 +381,7 @@ impl Market {
     }
 
     fn amend(&mut self) -> Command {
-        let TrackedOrder { order, account, instrument, quantity, client_order_id } =
+        let TrackedOrder { order, account, instrument, quantity, client_order_id, .. } =
             self.some_open();
         let step = template_of(instrument.0 - 1).step;
         let quantity = Quantity((1 + self.random.below(quantity.0 / step + 1)) * step);

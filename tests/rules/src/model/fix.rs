@@ -1,0 +1,159 @@
+//! FIX connections, and a client's change of an order. (§19)
+
+use super::cancel::OrderKey;
+use super::*;
+use protocol::fix_session::*;
+use protocol::instrument::flag;
+
+/// A connection that is logged on.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct FixConnection {
+    /// Node and slot.
+    pub(super) slot: (u8, u8),
+    id: u32,
+    session: (AccountId, CompId),
+}
+
+impl FixConnection {
+    fn has_sent(&self, envelope: &Envelope) -> bool {
+        (self.slot, self.id) == ((envelope.origin.node, envelope.origin.slot), envelope.session)
+    }
+}
+
+fn is_logon(action: FixSessionAction) -> bool {
+    [FixSessionAction::Logon, FixSessionAction::LogonWithReset].contains(&action)
+}
+
+impl Model {
+    pub(super) fn lacks_logon(&self, command: &Command) -> bool {
+        let envelope = command.envelope();
+        self.rules >= 7
+            && command.is_numbered()
+            && FIX_CONNECTION_IDS.contains(&envelope.session)
+            && !matches!(command, Command::UpdateFixSession(it) if is_logon(it.update.action))
+            && !self.fix_connections.iter().any(|it| it.has_sent(envelope))
+    }
+
+    pub(super) fn update_fix_session(&mut self, command: &UpdateFixSession) -> CheckResult {
+        let UpdateFixSession { envelope, update } = *command;
+        if self.rules < 7 {
+            return Err(RejectReason::UnknownRules);
+        }
+        let connection = FixConnection {
+            slot: (envelope.origin.node, envelope.origin.slot),
+            id: envelope.session,
+            session: (update.account, update.comp_id),
+        };
+        if is_logon(update.action) {
+            self.log_on(connection, &envelope)?;
+        } else if !self.fix_connections.contains(&connection) {
+            return Err(RejectReason::NotLoggedOn);
+        } else if update.action == FixSessionAction::Disconnect {
+            self.fix_connections.retain(|it| *it != connection);
+        }
+        self.emit(FixSessionUpdated { update });
+        Ok(())
+    }
+
+    fn log_on(&mut self, connection: FixConnection, envelope: &Envelope) -> CheckResult {
+        let (account, comp_id) = connection.session;
+        if account.0 == 0 || account.0 as usize > self.accounts.len() {
+            return Err(RejectReason::UnknownAccount);
+        }
+        if comp_id.is_empty() || !FIX_CONNECTION_IDS.contains(&connection.id) {
+            return Err(RejectReason::InvalidDefinition);
+        }
+        // If this removes one, there is room.
+        self.fix_connections
+            .retain(|it| it.session != connection.session && !it.has_sent(envelope));
+        if self.fix_connections.len() == FIX_CONNECTIONS_MAX {
+            return Err(RejectReason::TooManyDefinitions);
+        }
+        self.fix_connections.push(connection);
+        Ok(())
+    }
+
+    pub(super) fn modify_order(&mut self, command: &ModifyOrder) -> CheckResult {
+        let ModifyOrder { account, instrument, order, client_order_id, price, quantity, .. } =
+            *command;
+        if self.rules < 7 {
+            return Err(RejectReason::UnknownRules);
+        }
+        self.check_owner(instrument, account)?;
+        let id = self.find(&OrderKey { account, instrument, order, client_order_id })?;
+        let before = self.order(id).clone();
+        let (client_order_id, client_order_id_before) =
+            (command.new_client_order_id, before.request.client_order_id);
+        let request = OrderRequest { price, quantity, client_order_id, ..before.request };
+        let after = Order { request, ..before.clone() };
+        let keeps_priority = price == before.request.price && quantity <= before.request.quantity;
+        self.check_modifiable(&before, &after, keeps_priority)?;
+        self.check_modified(&before, &after, keeps_priority)?;
+        if keeps_priority {
+            self.order_mut(id).request.quantity = quantity;
+            self.amend(&before, client_order_id);
+            return Ok(());
+        }
+        if client_order_id != client_order_id_before {
+            self.reserve_client_id(&before.request);
+            self.order_mut(id).request.client_order_id = client_order_id;
+            let order = id;
+            self.emit(OrderRenamed {
+                order,
+                account,
+                instrument,
+                client_order_id,
+                client_order_id_before,
+            });
+        }
+        self.replace(id, price, Quantity(after.remaining()));
+        Ok(())
+    }
+
+    /// Checks 4 to 8.
+    fn check_modifiable(&self, before: &Order, after: &Order, keeps_priority: bool) -> CheckResult {
+        let instrument = before.request.instrument;
+        if self.lists.contains_key(&before.list) || before.terms.peg != PegPrice::None {
+            return Err(RejectReason::UnsupportedCombination);
+        }
+        if keeps_priority {
+            self.check_flag(instrument, flag::AMEND, RejectReason::AmendNotSupported)?;
+            if after.request == before.request {
+                return Err(RejectReason::NoChange);
+            }
+            self.check_amend_count(before)?;
+        } else {
+            let reason = RejectReason::CancelReplaceNotSupported;
+            self.check_flag(instrument, flag::CANCEL_REPLACE, reason)?;
+            if !matches!(before.location, OrderLocation::Resting(_)) {
+                return Err(RejectReason::NotInBook);
+            }
+        }
+        match (after.request.quantity.0, after.remaining()) {
+            (0, _) => Err(RejectReason::InvalidQuantity),
+            (_, 0) => Err(RejectReason::QuantityNotAboveExecuted),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks 9 to 13, on a copy of the exchange that lacks the order.
+    fn check_modified(&self, before: &Order, after: &Order, keeps_priority: bool) -> CheckResult {
+        let mut without = self.clone();
+        without.orders.remove(&before.id);
+        // A list that has ended does not matter.
+        let mut new = Order { list: OrderListId::NONE, ..after.clone() };
+        without.check_rules(&mut new)?;
+        if after.request.client_order_id != before.request.client_order_id {
+            without.check_client_order_id(&after.request)?;
+        }
+        if keeps_priority {
+            return Ok(());
+        }
+        let open = OrderRequest { quantity: Quantity(after.remaining()), ..after.request };
+        self.check_value(&Order::new(open, after.terms), &[open.price])?;
+        if self.free(before) + before.held < after.need() {
+            return Err(RejectReason::InsufficientBalance);
+        }
+        self.check_would_match(after)
+    }
+}
