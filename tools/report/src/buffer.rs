@@ -116,6 +116,9 @@ impl TableBuffer {
                 self.cause = Some(Cause::Order(event.instrument, event.order));
                 self.change(event.order, |order| order.replace(event, stamp));
             }
+            Event::OrderRenamed(event) => {
+                self.change(event.order, |order| order.client_order_id = event.client_order_id);
+            }
             Event::OrderAmended(event) => self.amended(event, at),
             Event::OrderPegged(event) => {
                 self.change(event.order, |order| order.pegged_price = event.price);

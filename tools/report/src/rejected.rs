@@ -144,6 +144,8 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> Subject {
             of(it.account, it.instrument, it.order, it.client_order_id)
         }
         Command::AmendOrder(it) => of(it.account, it.instrument, it.order, it.client_order_id),
+        Command::ModifyOrder(it) => of(it.account, it.instrument, it.order, it.client_order_id),
+        Command::UpdateFixSession(it) => of(it.update.account, InstrumentId::NONE, none, unnamed),
         Command::ReplaceOrder(it) => of(it.account, it.instrument, it.order, unnamed),
         Command::CancelAllOrders(it) => of(it.account, it.instrument, none, unnamed),
         Command::MassCancel(it) => of(it.account, it.instrument, none, unnamed),

@@ -247,6 +247,7 @@ pub(super) fn subject(event: &Event) -> Option<OrderId> {
         Event::OrderFilled(it) => it.order,
         Event::OrderClosed(it) => it.order,
         Event::OrderAmended(it) => it.order,
+        Event::OrderRenamed(it) => it.order,
         Event::OrderReplaced(it) => it.order,
         Event::OrderActivated(it) => it.order,
         Event::OrderPegged(it) => it.order,

@@ -179,13 +179,21 @@ impl Search {
     fn observe_renamed(&mut self) {
         let OrderQuery::Named(name) = self.query else { return };
         for event in &self.events {
-            if let Event::OrderAmended(it) = event
-                && it.client_order_id == name
-                && it.client_order_id_before != name
-                && !self.also.contains(&it.order)
-                && !self.trails.iter().any(|trail| trail.order == it.order)
+            let (order, before, now) = match event {
+                Event::OrderAmended(it) => {
+                    (it.order, it.client_order_id_before, it.client_order_id)
+                }
+                Event::OrderRenamed(it) => {
+                    (it.order, it.client_order_id_before, it.client_order_id)
+                }
+                _ => continue,
+            };
+            if now == name
+                && before != name
+                && !self.also.contains(&order)
+                && !self.trails.iter().any(|trail| trail.order == order)
             {
-                self.renamed.insert(it.order);
+                self.renamed.insert(order);
                 if self.renamed.len() > TRAILS_MAX {
                     self.renamed.pop_first();
                 }

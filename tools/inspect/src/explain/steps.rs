@@ -189,6 +189,12 @@ impl AuditTrail {
                 ];
                 self.add_step(at, "amended", words, details);
             }
+            Event::OrderRenamed(it) => {
+                self.request.client_order_id = it.client_order_id;
+                let words = format!("renamed: client order id {}", it.client_order_id);
+                let details = [("clientOrderId", json!(it.client_order_id.as_str()))];
+                self.add_step(at, "renamed", words, details);
+            }
             Event::OrderReplaced(it) => {
                 (self.price, self.quantity) = (it.price, it.quantity);
                 self.last_position = self.position.take();
@@ -418,6 +424,7 @@ fn named(command: &Command) -> Option<(AccountId, OrderId, command::ClientOrderI
         Command::CancelOrder(it) => Some((it.account, it.order, Text::EMPTY)),
         Command::CancelNamedOrder(it) => Some((it.account, it.order, it.client_order_id)),
         Command::AmendOrder(it) => Some((it.account, it.order, it.client_order_id)),
+        Command::ModifyOrder(it) => Some((it.account, it.order, it.client_order_id)),
         Command::ReplaceOrder(it) => Some((it.account, it.order, Text::EMPTY)),
         Command::CancelReplace(it) => {
             let order = (it.cancel_order, it.cancel_original_client_order_id);
