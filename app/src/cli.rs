@@ -439,7 +439,13 @@ pub struct Load {
     /// the newest run here
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub env: Option<PathBuf>,
-    /// Connect with TLS, to BASE_HTTPS and BASE_WSS of that file
+    /// API through which the orders are sent; `fix` uses FIX_OE of that file
+    #[arg(long, default_value = "websocket", value_parser = ["websocket", "fix"])]
+    pub via: String,
+    /// Type of the keys with `--via fix`: `hmac` for standard FIX 4.4 (default), `ed25519` for Binance FIX
+    #[arg(long, value_name = "TYPE", value_parser = ["hmac", "ed25519"])]
+    pub key_type: Option<String>,
+    /// Connect with TLS, to BASE_HTTPS and BASE_WSS of that file, and to FIX_OE
     #[arg(long)]
     pub tls: bool,
     #[command(flatten)]

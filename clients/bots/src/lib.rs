@@ -1,8 +1,9 @@
 //! Client programs of the venue: the demo bots, the load generator, the round-trip probe, the stream
-//! subscribers, and a terminal dashboard.
+//! subscribers, a FIX client, and a terminal dashboard.
 //!
-//! They use only the venue's APIs and streams, and from this workspace only `tls` and the fixed-point numbers
-//! and enums of `protocol`. Nothing here prints: results are returned or passed to a callback.
+//! They use only the venue's APIs and streams, and from this workspace only `tls`, the codecs, and the
+//! fixed-point numbers and enums of `protocol`. Nothing here prints: results are returned or passed to a
+//! callback.
 
 pub mod audited;
 pub mod bots;
@@ -11,6 +12,7 @@ mod credentials;
 #[cfg(test)]
 mod fake;
 pub mod fanout;
+pub mod fix_client;
 mod handshake;
 pub mod http;
 mod latency;

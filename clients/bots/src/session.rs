@@ -32,6 +32,10 @@ pub enum SessionError {
     Wire(WireError),
     /// The server closed the connection.
     Closed,
+    /// The server ended a FIX session, with this text.
+    LoggedOut(String),
+    /// The server broke a rule of FIX.
+    Fix(String),
     /// The server rejected a setup request.
     Rejected {
         method: &'static str,
@@ -46,6 +50,8 @@ impl fmt::Display for SessionError {
             SessionError::Socket(error) => write!(f, "socket: {error}"),
             SessionError::Wire(error) => write!(f, "{error}"),
             SessionError::Closed => f.write_str("closed by the server"),
+            SessionError::LoggedOut(text) => write!(f, "logged out: {text}"),
+            SessionError::Fix(text) => f.write_str(text),
             SessionError::Rejected { method, response } => {
                 write!(f, "{method} rejected: {response}")
             }

@@ -69,7 +69,7 @@ impl Opcode {
 /// Data from the server that is not a frame which this client supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WireError {
-    /// A reserved bit, an unknown opcode or a masked server frame.
+    /// A reserved bit, an unknown opcode or a masked server frame; or a garbled FIX message.
     Malformed,
     /// A message in several frames.
     Fragmented,
@@ -189,6 +189,16 @@ impl FrameReader {
         let Some(payload) = unread.get(header..header + length) else { return Ok(None) };
         self.start += header + length;
         Ok(Some(Frame { opcode, payload }))
+    }
+
+    /// Returns the next message of a FIX connection, if it is complete.
+    #[inline]
+    pub(crate) fn next_fix_message(&mut self) -> Result<Option<&[u8]>, WireError> {
+        let unread = &self.buffer[self.start..self.end];
+        let length =
+            fix::frame::next(unread, FRAME_LENGTH_MAX).map_err(|_| WireError::Malformed)?;
+        self.start += length.unwrap_or(0);
+        Ok(length.map(|length| &unread[..length]))
     }
 
     /// Returns the head of an HTTP response, including its empty line, once it is complete.

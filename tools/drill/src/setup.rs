@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open::Variables;
+use clients::fix_client::{Ed25519Key, FixKey};
 use clients::load::LoadSymbol;
 use clients::{Credentials, http, http::Response};
 use protocol::{Price, Quantity, SCALE};
@@ -23,12 +24,14 @@ pub struct Venue {
     token: String,
     /// The symbol that nobody else trades.
     pub quiet: Option<String>,
+    /// The FIX port for order entry, as `host:port`.
+    pub fix: Option<String>,
 }
 
 impl Venue {
     pub fn new(http: &str, ws: &str, token: &str) -> Venue {
         let (http, ws, token) = (http.to_owned(), ws.to_owned(), token.to_owned());
-        Venue { http, ws, token, quiet: None }
+        Venue { http, ws, token, quiet: None, fix: None }
     }
 
     /// Reads a `demo.env`.
@@ -51,7 +54,8 @@ impl Venue {
         let quiet = values.get("SYMBOL").map(str::to_owned);
         values.get("CA_FILE").iter().for_each(|it| clients::trust(Path::new(it)));
         let (http, ws) = (values.need(http)?, values.need(ws)?);
-        Ok(Venue { quiet, ..Venue::new(http, ws, values.need("ADMIN_TOKEN")?) })
+        let fix = values.get("FIX_OE").map(str::to_owned);
+        Ok(Venue { quiet, fix, ..Venue::new(http, ws, values.need("ADMIN_TOKEN")?) })
     }
 
     fn admin(&self, method: &str, path: &str, body: &Value) -> Result<Response> {
@@ -84,15 +88,28 @@ impl Venue {
             let deposit = json!({ "id": id, "account": name, "asset": asset, "amount": OPENING });
             self.ensure("POST", "deposits", &deposit)?;
         }
-        let body = json!({ "permissions": ["TRADE", "USER_DATA", "UNLIMITED"] });
-        let (status, response) = self.admin("POST", &format!("accounts/{name}/keys"), &body)?;
-        ensure!(status == 200, "a key for {name}: {status} {response}");
-        let response: Value = serde_json::from_str(&response)?;
+        let response = self.add_key(name, json!({}))?;
         let text = |field: &str| response.get(field).and_then(Value::as_str);
         match (text("key"), text("secret")) {
             (Some(key), Some(secret)) => Ok(Credentials::new(key, secret)),
             _ => bail!("a key for {name}: {response}"),
         }
+    }
+
+    /// Gives an account a new Ed25519 key that has no rate limits.
+    pub fn ed25519_key(&self, name: &str) -> Result<FixKey> {
+        let private = Ed25519Key::generate()?;
+        let response = self.add_key(name, json!({ "publicKey": private.public_key() }))?;
+        let key =
+            response["key"].as_str().with_context(|| format!("a key for {name}: {response}"))?;
+        Ok(FixKey::Ed25519(key.to_owned(), private))
+    }
+
+    fn add_key(&self, name: &str, mut body: Value) -> Result<Value> {
+        body["permissions"] = json!(["TRADE", "USER_DATA", "UNLIMITED"]);
+        let (status, response) = self.admin("POST", &format!("accounts/{name}/keys"), &body)?;
+        ensure!(status == 200, "a key for {name}: {status} {response}");
+        Ok(serde_json::from_str(&response)?)
     }
 
     pub fn remove_key(&self, key: &str) -> Result<()> {

@@ -6,15 +6,19 @@ use std::io::{self, Read, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use fix::{Message, msg_type, tag};
+use protocol::{MILLISECOND_NS, Stamp};
 use serde::Deserialize;
 
 use super::error::LoadError;
-use super::flow::{Flow, Kind, push_number};
+use super::fix_link::{self, FixLink, FixResponse};
+use super::flow::{Flow, Kind, WrittenOrder, push_number};
 use super::options::LoadOptions;
 use super::report::{Counts, LoadReport, Progress};
 use super::schedule::Schedule;
 use tls::client::BlockingStream;
 
+use crate::fix_client::{self, FixConnection};
 use crate::handshake::{API_PATH, Endpoint};
 use crate::scan::{self, response_head};
 use crate::session::{Session, SessionError, shown, symbol_json, unix_ms};
@@ -47,6 +51,8 @@ struct Connection {
     account: usize,
     /// The first connection of its account. Its user data stream reports which orders have left the book.
     is_primary: bool,
+    /// `None` on the WebSocket API.
+    fix: Option<FixLink>,
 }
 
 /// An order in flight.
@@ -155,6 +161,7 @@ impl LoadDriver {
             options.seed,
             options.recorder.as_ref().map(|_| options.run),
         );
+        let flow = if options.fix.is_some() { flow.over_fix(&options.symbols) } else { flow };
         let receiver = Receiver::new(&options)?;
         let start = Instant::now();
         let (next, wake_ups) = (0, 0);
@@ -178,6 +185,9 @@ impl LoadDriver {
     ) -> Result<LoadReport, LoadError> {
         self.start = Instant::now();
         let sent = self.send_all(&mut progress, stop).and_then(|()| self.drain());
+        if sent.is_ok() {
+            self.log_out();
+        }
         if let Err(error) = sent {
             self.handle_disconnect(error)?;
         } else if self.options.cancel_at_end {
@@ -293,10 +303,8 @@ impl LoadDriver {
         if is_at_limit || entry.number != FREE || connection.out.len() >= UNWRITTEN_MAX {
             return false;
         }
-        let start = begin_frame(&mut connection.out);
         let account = connection.account;
-        let written = self.flow.write(account, number, timestamp_ms, &mut connection.out);
-        end_frame(&mut connection.out, start, Opcode::Text, wire::MASK);
+        let written = connection.write(&mut self.flow, number, timestamp_ms);
         let sent_ns = self.start.elapsed().as_nanos() as u64;
         let intended_ns = self.schedule.intended_ns(number);
         *entry = InFlightOrder {
@@ -339,6 +347,16 @@ impl LoadDriver {
             self.sleep();
         }
         Ok(())
+    }
+
+    /// Ends the FIX sessions. Without a Logout, Binance FIX keeps their SenderCompIDs in use for a while.
+    fn log_out(&mut self) {
+        for connection in &mut self.connections {
+            let Some(link) = &mut connection.fix else { continue };
+            link.session.send(msg_type::LOGOUT, fix_client::now(), &mut connection.out, |_| {});
+            // A failure does not affect the results.
+            let _ = connection.flush();
+        }
     }
 
     /// Handles a tolerated connection loss by reading what the other connections still have.
@@ -389,10 +407,32 @@ impl Connection {
                 session.cancel_all(&symbol_json(&symbol.symbol))?;
             }
         }
-        session.subscribe_user_data()?;
-        session.stream.socket().set_nonblocking(true)?;
-        let Session { stream, reader, .. } = session;
-        Ok(Connection { stream, reader, out: Vec::new(), written: 0, account, is_primary })
+        let (stream, reader, out, fix) = match &options.fix {
+            None => {
+                session.subscribe_user_data()?;
+                (session.stream, session.reader, Vec::new(), None)
+            }
+            Some(fix) => {
+                let (link, FixConnection { stream, reader, out }) =
+                    FixLink::open((&fix.address, &fix.keys[account]), index, options.run)?;
+                (stream, reader, out, Some(link))
+            }
+        };
+        stream.socket().set_nonblocking(true)?;
+        Ok(Connection { stream, reader, out, written: 0, account, is_primary, fix })
+    }
+
+    /// Puts the flow's next request into the buffer.
+    #[inline]
+    fn write(&mut self, flow: &mut Flow, number: u64, timestamp_ms: u64) -> WrittenOrder {
+        if let Some(link) = &mut self.fix {
+            let now = Stamp(timestamp_ms.saturating_mul(MILLISECOND_NS));
+            return link.write(flow, (self.account, number), now, &mut self.out);
+        }
+        let start = begin_frame(&mut self.out);
+        let written = flow.write(self.account, number, timestamp_ms, &mut self.out);
+        end_frame(&mut self.out, start, Opcode::Text, wire::MASK);
+        written
     }
 
     /// Writes as much as the socket accepts now.
@@ -467,6 +507,17 @@ impl Receiver {
         flow: &mut Flow,
         received_ns: u64,
     ) -> Result<(), SessionError> {
+        if let Some(link) = &mut connection.fix {
+            while let Some(bytes) = connection.reader.next_fix_message()? {
+                let message = Message::parse(bytes);
+                if link.session.handle(&message, fix_client::now, &mut connection.out)? {
+                    let account = connection.is_primary.then_some(connection.account);
+                    self.read_report(&message, account, flow);
+                    self.read_fix_response(link, &message, index, received_ns);
+                }
+            }
+            return Ok(());
+        }
         while let Some(frame) = connection.reader.next_frame()? {
             match frame.opcode {
                 Opcode::Text if scan::is_event(frame.payload) => {
@@ -494,13 +545,59 @@ impl Receiver {
             return self.counts.rejected(error_code(message), || shown(message));
         };
         if self.recorder.is_some() {
-            self.record(connection, entry, head.status, message);
+            self.record(connection, entry, recorded(entry.kind, head.status, message));
         }
         let outcome = match head.status {
             200 => accepted(entry.kind, message),
             _ => Outcome::Rejected { code: error_code(message), text: shown(message) },
         };
         self.responses.push(Response { number: head.id, received_ns, outcome });
+    }
+
+    /// Counts an execution report as a user event. `account` is set on the account's primary connection.
+    fn read_report(&mut self, message: &Message<'_>, account: Option<usize>, flow: &mut Flow) {
+        if message.msg_type() != msg_type::EXECUTION_REPORT {
+            return;
+        }
+        self.counts.report.user_events += 1;
+        if let (Some(account), "FILLED" | "EXPIRED") = (account, fix_link::status(message))
+            && let Ok(Some(order_id)) = message.number(tag::ORDER_ID)
+        {
+            flow.order_closed(account, order_id);
+        }
+    }
+
+    /// Like [`Receiver::read_response`], for a FIX message that may be a response.
+    fn read_fix_response(
+        &mut self,
+        link: &mut FixLink,
+        message: &Message<'_>,
+        connection: usize,
+        received_ns: u64,
+    ) {
+        let Some(response) = link.response(message) else { return };
+        let (FixResponse::Report(number) | FixResponse::Rejection { number, .. }) = response;
+        let Some(entry) = self.entry(number) else { return };
+        let field = |tag| message.get(tag).unwrap_or(b"-");
+        let order_id = message.number(tag::ORDER_ID).ok().flatten().unwrap_or(0);
+        let outcome = match response {
+            FixResponse::Rejection { code, .. } => {
+                Outcome::Rejected { code, text: shown(field(tag::TEXT)) }
+            }
+            _ if entry.kind.rests() && fix_link::is_open(message) => Outcome::Open(order_id),
+            _ => Outcome::Done(is_above_zero(field(tag::CUM_QTY))),
+        };
+        if self.recorder.is_some() {
+            let name =
+                if entry.kind == Kind::Cancel { tag::ORIG_CL_ORD_ID } else { tag::CL_ORD_ID };
+            let words = [field(name), fix_link::status(message).as_bytes(), field(tag::CUM_QTY)];
+            let result = match outcome {
+                Outcome::Rejected { code, .. } => Err(code),
+                _ => Ok((order_id, words)),
+            };
+            self.record(connection, entry, result);
+        }
+        self.responses.push(Response { number, received_ns, outcome });
     }
 
     /// The order in flight with this number.
@@ -510,7 +607,7 @@ impl Receiver {
         self.entries.get(position).copied().filter(|entry| entry.number == number && number != FREE)
     }
 
-    fn record(&mut self, connection: usize, entry: InFlightOrder, status: u64, message: &[u8]) {
+    fn record(&mut self, connection: usize, entry: InFlightOrder, result: Recorded<'_>) {
         let lines = &mut self.lines;
         push_number(lines, connection as u64);
         lines.push(b' ');
@@ -520,20 +617,16 @@ impl Receiver {
             lines.push(b' ');
             lines.extend_from_slice(word.as_bytes());
         }
-        if status != 200 {
+        let (order_id, words) = match result {
+            Ok(accepted) => accepted,
             // Writing to a Vec does not fail.
-            let _ = writeln!(lines, " - - {} -", error_code(message));
-            return;
-        }
-        lines.push(b' ');
-        push_number(lines, scan::number_after(message, b"\"orderId\":").unwrap_or(0));
-        let client_order_id: &[u8] = match entry.kind {
-            Kind::Cancel => b"\"origClientOrderId\":",
-            Kind::Rest | Kind::Near | Kind::Trade => b"\"clientOrderId\":",
+            Err(code) => return drop(writeln!(lines, " - - {code} -")),
         };
-        for key in [client_order_id, b"\"status\":", b"\"executedQty\":"] {
+        lines.push(b' ');
+        push_number(lines, order_id);
+        for word in words {
             lines.push(b' ');
-            lines.extend_from_slice(scan::text_after(message, key).unwrap_or(b"-"));
+            lines.extend_from_slice(word);
         }
         lines.push(b'\n');
     }
@@ -603,6 +696,22 @@ impl Receiver {
     }
 }
 
+/// The order id, client order id, status and executed quantity of a response, or its error code.
+type Recorded<'a> = Result<(u64, [&'a [u8]; 3]), i64>;
+
+fn recorded(kind: Kind, status: u64, message: &[u8]) -> Recorded<'_> {
+    if status != 200 {
+        return Err(error_code(message));
+    }
+    let client_order_id: &[u8] = match kind {
+        Kind::Cancel => b"\"origClientOrderId\":",
+        Kind::Rest | Kind::Near | Kind::Trade => b"\"clientOrderId\":",
+    };
+    let keys = [client_order_id, b"\"status\":", b"\"executedQty\":"];
+    let order_id = scan::number_after(message, b"\"orderId\":").unwrap_or(0);
+    Ok((order_id, keys.map(|key| scan::text_after(message, key).unwrap_or(b"-"))))
+}
+
 #[inline]
 fn accepted(kind: Kind, message: &[u8]) -> Outcome {
     match kind {
@@ -624,8 +733,12 @@ fn status_is(message: &[u8], words: &[&[u8]]) -> bool {
 
 #[inline]
 fn has_executed(message: &[u8]) -> bool {
-    let executed = scan::text_after(message, b"\"executedQty\":").unwrap_or_default();
-    executed.iter().any(|digit| (b'1'..=b'9').contains(digit))
+    is_above_zero(scan::text_after(message, b"\"executedQty\":").unwrap_or_default())
+}
+
+#[inline]
+fn is_above_zero(decimal: &[u8]) -> bool {
+    decimal.iter().any(|digit| (b'1'..=b'9').contains(digit))
 }
 
 /// The error's code; 0 when there is none.

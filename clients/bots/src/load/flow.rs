@@ -5,7 +5,8 @@
 use std::collections::VecDeque;
 use std::io::Write;
 
-use protocol::{Price, Quantity, Side};
+use fix::{Fields, tag};
+use protocol::{Price, Quantity, Side, TimeInForce};
 
 use crate::session::symbol_json;
 use protocol::random::Random;
@@ -93,7 +94,7 @@ pub(super) struct WrittenOrder {
     pub(super) order_id: u64,
 }
 
-/// The precomputed constant part of each request for one symbol.
+/// The precomputed constant part of each request for one symbol, as JSON or as FIX fields.
 struct RequestTemplates {
     /// By side and level: `,"method":"order.place",…,"timestamp":`.
     rest: [Vec<Vec<u8>>; 2],
@@ -158,6 +159,19 @@ impl Flow {
         }
     }
 
+    /// Makes [`Flow::template`] return FIX fields.
+    pub(super) fn over_fix(self, symbols: &[LoadSymbol]) -> Flow {
+        Flow { requests: symbols.iter().map(RequestTemplates::of_fix).collect(), ..self }
+    }
+
+    /// Chooses the next request of an account.
+    #[inline]
+    pub(super) fn choose(&mut self, account: usize) -> WrittenOrder {
+        let symbol = self.random.below(self.requests.len() as u64) as usize;
+        let wanted = self.mix.pick(self.random.below(self.mix.total()));
+        self.decide(account, symbol, wanted)
+    }
+
     /// Writes the request of order `number` for `account`.
     #[inline]
     pub(super) fn write(
@@ -167,12 +181,14 @@ impl Flow {
         timestamp_ms: u64,
         out: &mut Vec<u8>,
     ) -> WrittenOrder {
-        let symbol = self.random.below(self.requests.len() as u64) as usize;
-        let wanted = self.mix.pick(self.random.below(self.mix.total()));
-        let written = self.decide(account, symbol, wanted);
+        let written = self.choose(account);
         out.extend_from_slice(b"{\"id\":");
         push_number(out, number);
-        self.push_request(account, written, out);
+        out.extend_from_slice(self.template(account, written));
+        if written.kind == Kind::Cancel {
+            push_number(out, written.order_id);
+            out.extend_from_slice(b",\"timestamp\":");
+        }
         push_number(out, timestamp_ms);
         if let Some(prefix) = &self.names
             && written.kind != Kind::Cancel
@@ -210,7 +226,8 @@ impl Flow {
         WrittenOrder { kind, symbol, order_id: 0 }
     }
 
-    fn push_request(&mut self, account: usize, written: WrittenOrder, out: &mut Vec<u8>) {
+    /// Chooses the side and the price of a request, and returns its constant part.
+    pub(super) fn template(&mut self, account: usize, written: WrittenOrder) -> &[u8] {
         let requests = &self.requests[written.symbol];
         match written.kind {
             Kind::Rest | Kind::Near => {
@@ -220,18 +237,14 @@ impl Flow {
                 };
                 let random_pick = self.random.below(2 * count);
                 let levels = &requests.rest[(random_pick & 1) as usize];
-                out.extend_from_slice(&levels[(first + (random_pick >> 1)) as usize]);
+                &levels[(first + (random_pick >> 1)) as usize]
             }
             Kind::Trade => {
                 let trades = &mut self.accounts[account].trades;
                 *trades += 1;
-                out.extend_from_slice(&requests.trade[(*trades & 1) as usize]);
+                &requests.trade[(*trades & 1) as usize]
             }
-            Kind::Cancel => {
-                out.extend_from_slice(&requests.cancel);
-                push_number(out, written.order_id);
-                out.extend_from_slice(b",\"timestamp\":");
-            }
+            Kind::Cancel => &requests.cancel,
         }
     }
 
@@ -303,17 +316,31 @@ fn closed_index(order_id: u64) -> usize {
 
 impl RequestTemplates {
     fn new(symbol: &LoadSymbol) -> RequestTemplates {
-        let sides = [Side::Buy, Side::Sell];
-        let rest = sides.map(|side| {
-            let away = |level| price_at(symbol, side.opposite(), level + 1);
-            (0..LEVELS).map(|level| place(symbol, side, "GTC", away(level))).collect()
-        });
-        let trade =
-            sides.map(|side| place(symbol, side, "IOC", price_at(symbol, side, NEAR_LEVELS)));
         let name = symbol_json(&symbol.symbol);
         let cancel =
             format!(",\"method\":\"order.cancel\",\"params\":{{\"symbol\":{name},\"orderId\":");
-        RequestTemplates { rest, trade, cancel: cancel.into_bytes() }
+        RequestTemplates::of(symbol, place, cancel.into_bytes())
+    }
+
+    fn of_fix(symbol: &LoadSymbol) -> RequestTemplates {
+        let mut cancel = Vec::new();
+        Fields(&mut cancel).text(tag::SYMBOL, &symbol.symbol);
+        RequestTemplates::of(symbol, place_over_fix, cancel)
+    }
+
+    fn of(
+        symbol: &LoadSymbol,
+        place: fn(&LoadSymbol, Side, TimeInForce, Price) -> Vec<u8>,
+        cancel: Vec<u8>,
+    ) -> RequestTemplates {
+        let sides = [Side::Buy, Side::Sell];
+        let rest = sides.map(|side| {
+            let away = |level| price_at(symbol, side.opposite(), level + 1);
+            (0..LEVELS).map(|level| place(symbol, side, TimeInForce::Gtc, away(level))).collect()
+        });
+        let trade = sides
+            .map(|side| place(symbol, side, TimeInForce::Ioc, price_at(symbol, side, NEAR_LEVELS)));
+        RequestTemplates { rest, trade, cancel }
     }
 }
 
@@ -326,7 +353,24 @@ fn price_at(symbol: &LoadSymbol, side: Side, ticks: u64) -> Price {
     }
 }
 
-fn place(symbol: &LoadSymbol, side: Side, time_in_force: &str, price: Price) -> Vec<u8> {
+fn place_over_fix(
+    symbol: &LoadSymbol,
+    side: Side,
+    time_in_force: TimeInForce,
+    price: Price,
+) -> Vec<u8> {
+    let mut body = Vec::new();
+    Fields(&mut body)
+        .text(tag::SYMBOL, &symbol.symbol)
+        .char(tag::SIDE, if side == Side::Buy { b'1' } else { b'2' })
+        .char(tag::ORD_TYPE, b'2')
+        .char(tag::TIME_IN_FORCE, if time_in_force == TimeInForce::Gtc { b'1' } else { b'3' })
+        .decimal(tag::PRICE, price)
+        .decimal(tag::ORDER_QTY, symbol.quantity);
+    body
+}
+
+fn place(symbol: &LoadSymbol, side: Side, time_in_force: TimeInForce, price: Price) -> Vec<u8> {
     let name = symbol_json(&symbol.symbol);
     let quantity = symbol.quantity;
     format!(

@@ -4,6 +4,7 @@
 
 mod drive;
 mod error;
+mod fix_link;
 mod flow;
 mod options;
 mod report;
@@ -15,6 +16,7 @@ mod tests;
 use std::sync::atomic::AtomicBool;
 
 pub use error::LoadError;
+pub use fix_link::FixOptions;
 pub use flow::{LoadSymbol, Mix};
 pub use options::{IN_FLIGHT_MAX, LoadOptions, OPEN_ORDERS_MAX, POLL};
 pub use report::{LoadReport, Progress};

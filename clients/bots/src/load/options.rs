@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::error::LoadError;
+use super::fix_link::FixOptions;
 use super::flow::{LEVELS, LoadSymbol, Mix};
 use crate::credentials::Credentials;
 
@@ -22,6 +23,8 @@ pub struct LoadOptions {
     pub ws: String,
     /// Connection `i` uses number `i mod length`.
     pub credentials: Vec<Credentials>,
+    /// If it is set, the orders go over FIX. The WebSocket API then only cancels them before and after the run.
+    pub fix: Option<FixOptions>,
     pub connections: usize,
     pub symbols: Vec<LoadSymbol>,
     /// Orders per second on all connections together; cancels count too.
@@ -64,6 +67,7 @@ impl LoadOptions {
         LoadOptions {
             ws: ws.into(),
             credentials,
+            fix: None,
             connections: 8,
             symbols,
             rate: 10_000,
@@ -92,6 +96,9 @@ impl LoadOptions {
         };
         match self {
             _ if self.credentials.is_empty() => wrong("no credentials"),
+            LoadOptions { fix: Some(fix), .. } if fix.keys.len() != self.credentials.len() => {
+                wrong("not one FIX key for each account")
+            }
             _ if self.connections == 0 => wrong("no connections"),
             _ if self.symbols.is_empty() => wrong("no symbols"),
             _ if self.symbols.iter().any(is_off_tick) => wrong("a price is not on a tick"),

@@ -1,0 +1,171 @@
+//! The load generator's connections over FIX: requests, and the reports that count as their responses.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use fix::time::Precision;
+use fix::{Message, msg_type, parse_number, tag};
+use protocol::Stamp;
+
+use super::flow::{Flow, Kind, WrittenOrder, push_number};
+use crate::fix_client::{FixAddress, FixConnection, FixKey, FixSession};
+use crate::session::SessionError;
+
+/// The timeout of the Logon.
+const LOGON_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The FIX port through which the orders go.
+#[derive(Debug, Clone)]
+pub struct FixOptions {
+    pub address: FixAddress,
+    /// One for each of [`super::LoadOptions::credentials`], of the same account.
+    pub keys: Vec<FixKey>,
+}
+
+/// The FIX state of one connection.
+pub(super) struct FixLink {
+    pub(super) session: FixSession,
+    /// The beginning of each ClOrdID. The request's number follows.
+    prefix: String,
+    /// The requests without a response, oldest first: their number in the run, MsgSeqNum and kind.
+    in_flight: VecDeque<(u64, u32, Kind)>,
+}
+
+/// The message that counts as the response to a request.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum FixResponse {
+    Report(u64),
+    Rejection { number: u64, code: i64 },
+}
+
+impl FixLink {
+    /// Connects and logs on.
+    pub(super) fn open(
+        (address, key): (&FixAddress, &FixKey),
+        connection: usize,
+        run: u64,
+    ) -> Result<(FixLink, FixConnection), SessionError> {
+        let mut link =
+            FixLink::new(FixSession::new(key.clone(), &format!("LOAD{connection}")), run);
+        let mut socket = FixConnection::open(address, LOGON_TIMEOUT)?;
+        socket.log_on(&mut link.session)?;
+        Ok((link, socket))
+    }
+
+    fn new(session: FixSession, run: u64) -> FixLink {
+        FixLink { session, prefix: format!("load-{run}-"), in_flight: VecDeque::new() }
+    }
+
+    /// Writes the flow's next request.
+    #[inline]
+    pub(super) fn write(
+        &mut self,
+        flow: &mut Flow,
+        (account, number): (usize, u64),
+        now: Stamp,
+        out: &mut Vec<u8>,
+    ) -> WrittenOrder {
+        let written = flow.choose(account);
+        let kind = match written.kind {
+            Kind::Cancel => msg_type::ORDER_CANCEL_REQUEST,
+            _ => msg_type::NEW_ORDER_SINGLE,
+        };
+        let is_standard = self.session.is_standard();
+        let sequence = self.session.send(kind, now, out, |fields| {
+            fields.0.extend_from_slice(b"11=");
+            fields.0.extend_from_slice(self.prefix.as_bytes());
+            push_number(fields.0, number);
+            fields.0.push(fix::SOH);
+            fields.0.extend_from_slice(flow.template(account, written));
+            if written.kind == Kind::Cancel {
+                fields.number(tag::ORDER_ID, written.order_id);
+            }
+            if is_standard {
+                fields.time(tag::TRANSACT_TIME, now, Precision::Milliseconds);
+            }
+        });
+        self.in_flight.push_back((number, sequence, written.kind));
+        written
+    }
+
+    /// Returns the request that a message is the response to. For an order that trades at once, that is its last
+    /// report, which says as much as the response of the WebSocket API.
+    #[inline]
+    pub(super) fn response(&mut self, message: &Message<'_>) -> Option<FixResponse> {
+        let kind = message.msg_type();
+        let at = match kind {
+            msg_type::REJECT | msg_type::BUSINESS_MESSAGE_REJECT => {
+                let sequence = message.number(tag::REF_SEQ_NUM).ok()??;
+                self.in_flight.binary_search_by_key(&sequence, |it| it.1.into())
+            }
+            _ => {
+                let digits = message.get(tag::CL_ORD_ID)?.strip_prefix(self.prefix.as_bytes())?;
+                self.in_flight.binary_search_by_key(&parse_number(digits)?, |it| it.0)
+            }
+        };
+        let at = at.ok()?;
+        let (number, _, request) = *self.in_flight.get(at)?;
+        let is_report = kind == msg_type::EXECUTION_REPORT && status(message) != "REJECTED";
+        if is_report && request == Kind::Trade && is_open(message) {
+            return None;
+        }
+        self.in_flight.remove(at);
+        Some(match is_report {
+            true => FixResponse::Report(number),
+            false => FixResponse::Rejection { number, code: error_code(message) },
+        })
+    }
+}
+
+/// Returns OrdStatus as REST names it.
+pub(super) fn status(report: &Message<'_>) -> &'static str {
+    match report.get(tag::ORD_STATUS) {
+        Some(b"0") => "NEW",
+        Some(b"1") => "PARTIALLY_FILLED",
+        Some(b"2") => "FILLED",
+        Some(b"4") => "CANCELED",
+        Some(b"8") => "REJECTED",
+        Some(b"C") => "EXPIRED",
+        _ => "-",
+    }
+}
+
+pub(super) fn is_open(report: &Message<'_>) -> bool {
+    matches!(report.get(tag::ORD_STATUS), Some(b"0" | b"1"))
+}
+
+/// Binance FIX has a field for the code, and standard FIX begins Text with it. 0 if there is none.
+fn error_code(message: &Message<'_>) -> i64 {
+    let text = |tag| message.text(tag).ok().flatten();
+    let code = text(tag::ERROR_CODE).or_else(|| text(tag::TEXT)?.split(' ').next());
+    code.and_then(|it| it.parse().ok()).unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Credentials;
+
+    #[test]
+    fn each_request_gets_one_response() {
+        let key = FixKey::Hmac(Credentials::new("key", "secret"));
+        let mut link = FixLink::new(FixSession::new(key, "LOAD0"), 9);
+        let kinds = [Kind::Rest, Kind::Trade, Kind::Cancel, Kind::Near, Kind::Near];
+        link.in_flight.extend((0..5).map(|at| (10 * u64::from(at), at + 2, kinds[at as usize])));
+        let rejection = |number, code| Some(FixResponse::Rejection { number, code });
+        for (text, expected) in [
+            ("35=8|11=load-8-0|39=0", None),
+            ("35=8|11=load-9-0|39=0", Some(FixResponse::Report(0))),
+            ("35=8|11=load-9-0|39=2", None),
+            ("35=8|11=load-9-10|39=0", None),
+            ("35=j|45=6|58=The request was rejected.", rejection(40, 0)),
+            ("35=8|11=load-9-10|39=C", Some(FixResponse::Report(10))),
+            ("35=9|11=load-9-20|39=2|58=-2011 Unknown order sent.", rejection(20, -2011)),
+            ("35=8|11=load-9-30|39=8|25016=-2010|58=No funds.", rejection(30, -2010)),
+        ] {
+            let bytes = text.replace('|', "\x01");
+            assert_eq!(link.response(&Message::parse(bytes.as_bytes())), expected, "{text}");
+        }
+        assert!(link.in_flight.is_empty());
+    }
+}
