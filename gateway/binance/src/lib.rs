@@ -8,7 +8,9 @@
 //! ```
 
 mod api;
+mod api_response;
 mod audit_trail;
+mod binary;
 mod clock;
 mod console;
 mod credentials;
@@ -29,11 +31,14 @@ pub mod payload;
 mod rate_limit_key;
 mod rejection;
 mod reply;
+pub mod reports;
 pub mod request;
 mod responses;
 pub mod rest;
 pub mod routes;
 mod rows;
+mod sent_command;
+pub mod session_request;
 mod shutdown;
 pub mod socket_api;
 mod stale_query;
@@ -43,7 +48,12 @@ mod testing;
 mod trading;
 mod users;
 mod waiting;
+pub mod window;
 
 pub use api::Binance;
+pub use binary::Sbe;
+pub use executions::ResponseKind;
+pub use expect::Expect;
 pub use listen_keys::owner_of_listen_key;
 pub use reply::{ApiResponse, socket_response};
+pub use trading::readers;

@@ -48,6 +48,8 @@ targets! {
     socket_request: socket_request::TARGET, 10_000;
     stream_control: stream_control::TARGET, 10_000;
     websocket: websocket::TARGET, 20_000;
+    sbe_message: sbe_message::MESSAGE, 5_000;
+    sbe_fix_frame: sbe_message::FIX_FRAME, 5_000;
     public_key: public_key::TARGET, 5_000;
     pem: pem::TARGET, 2_000;
     feed_log: feed_log::TARGET, 20_000;
@@ -56,6 +58,9 @@ targets! {
     itch_packets: itch_feed::PACKETS, 3_000;
     itch_snapshot: itch_feed::SNAPSHOT, 3_000;
     itch_saved: itch_feed::SAVED, 500;
+    fix_standard: fix_standard::SESSION, 5_000;
+    fix_standard_saved: fix_standard::SAVED, 1_000;
+    fix_standard_faults: fix_standard::FAULTS, 150;
     peer_handshake: peer_handshake::TARGET, 1_000;
     peer_message: peer_message::TARGET, 300;
     feed_message: feed::MESSAGE, 2_000;

@@ -5,8 +5,8 @@ use gateway_core::testing::wire::drain;
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::*;
 use protocol::{
-    CloseReason, OrderKind, OrderListId, OrderListKind, PegPrice, Price, Quantity, RejectReason,
-    SCALE, Side,
+    CloseReason, ExecutionId, OrderId, OrderKind, OrderListId, OrderListKind, OrderStatus,
+    PegPrice, Price, Quantity, RejectReason, SCALE, Side,
 };
 use serde_json::{Value, json};
 
@@ -24,6 +24,7 @@ fn a_listen_key_is_a_stream_of_its_connection() {
         wrap: Wrapper::Stream { name: "listenKey".into(), is_combined: false },
         unit: TimeUnit::Millisecond,
         key: ApiKey::EMPTY,
+        is_sbe: false,
         is_of_logon: false,
         filter: Filter::default(),
     };

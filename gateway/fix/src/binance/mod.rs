@@ -1,0 +1,25 @@
+//! Binance FIX, as `fix-api.md` documents it. Nothing of a session outlives its connection.
+
+mod encoding;
+mod field_values;
+mod heartbeats;
+pub(crate) mod layout;
+mod limits;
+mod logon;
+mod new_order;
+mod order_list;
+pub(crate) mod reject;
+mod reports;
+mod requests;
+mod responses;
+mod sbe_reports;
+mod sender;
+mod session;
+mod sessions;
+
+pub use sender::Sender;
+pub use session::BinanceSession;
+pub use sessions::Sessions;
+
+/// The exchange's CompID.
+pub const COMP_ID: &str = "SPOT";
