@@ -4,6 +4,7 @@ use accounts::{Accounts, Order, OrderList};
 use gateway_core::facts::FillFacts;
 use marketdata::Market;
 use protocol::command::ClientOrderId;
+use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderClosed};
 use protocol::{Event, ExecutionId, OrderId, OrderStatus, Sequence, Stamp};
 
@@ -24,6 +25,8 @@ pub struct Reporter {
     deferred: Option<(OrderId, ExecutionId)>,
     /// A trigger that is reported once the order's peg has resolved to a price.
     triggered: Option<(OrderId, ExecutionId)>,
+    /// The earlier client order id of the order whose `OrderReplaced` comes next.
+    renamed_from: Option<ClientOrderId>,
 }
 
 impl Reporter {
@@ -68,9 +71,12 @@ impl Reporter {
                 let list = accounts.list_of(plain.order);
                 out.list(list.filter(|list| has_new_id && !list.is_done), ListStatus::Updated);
             }
+            Event::OrderRenamed(it) => self.renamed_from = Some(it.client_order_id_before),
             Event::OrderReplaced(it) => {
+                let before = self.renamed_from.take();
                 let Some(plain) = out.plain(it.order, it.execution, "REPLACED") else { return };
-                out.send(&Execution { original_client_order_id: plain.client_order_id, ..plain });
+                let original_client_order_id = before.as_ref().unwrap_or(plain.client_order_id);
+                out.send(&Execution { original_client_order_id, ..plain });
             }
             Event::ReplacementRejected(it) => {
                 out.send(&plain(&Order::rejected(it, stamp), ExecutionId(0), "REJECTED", stamp));

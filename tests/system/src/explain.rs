@@ -422,6 +422,21 @@ fn an_amended_client_order_id_finds_the_complete_audit_trail() {
 }
 
 #[test]
+fn a_moved_order_is_found_by_both_client_order_ids() {
+    let log = Log::of(
+        "alice buy 2 @ 100 id=first
+         alice modify id=first to 3 @ 99 as=second
+         alice modify id=second to 0 @ 99 as=third",
+    );
+    assert_eq!(log.trail("second")["orderId"], 1);
+    assert_eq!(log.trail("second")["steps"], log.trail("first")["steps"]);
+    check(
+        &log.text("second"),
+        &["accepted", "renamed: client order id second", "replaced", "ModifyOrder was rejected"],
+    );
+}
+
+#[test]
 fn what_is_not_there_is_an_error_that_says_so() {
     let log = Log::of("alice buy 2 @ 100");
     for (order, wrong) in [

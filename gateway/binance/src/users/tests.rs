@@ -245,7 +245,7 @@ fn a_replaced_order_is_published_with_its_new_price() {
     let order = request(Side::Buy, OrderKind::Limit, 5, "order");
     venue.command([accepted(1, OrderRequest { price: Price(SCALE), ..order }).into()]);
     venue.user_events();
-    venue.command([OrderReplaced {
+    let replaced = OrderReplaced {
         order: OrderId(1),
         account: ALICE,
         instrument: INSTRUMENT,
@@ -253,12 +253,27 @@ fn a_replaced_order_is_published_with_its_new_price() {
         price: Price(2 * SCALE),
         quantity: Quantity(3 * SCALE),
         price_before: Price(SCALE),
-    }
-    .into()]);
+    };
+    venue.command([replaced.into()]);
     let received = venue.user_events();
     assert_eq!(in_short(&received), ["1 REPLACED NEW", "position"]);
     let shown = json!([received[0]["p"], received[0]["q"], received[0]["c"], received[0]["C"]]);
     assert_eq!(shown, json!(["2.00000000", "3.00000000", "order", "order"]));
+    let renamed = protocol::event::OrderRenamed {
+        order: OrderId(1),
+        account: ALICE,
+        instrument: INSTRUMENT,
+        client_order_id: protocol::Text::new("moved").unwrap(),
+        client_order_id_before: order.client_order_id,
+    };
+    for (events, before) in
+        [(vec![renamed.into(), replaced.into()], "order"), (vec![replaced.into()], "moved")]
+    {
+        venue.command(events);
+        let received = venue.user_events();
+        assert_eq!(in_short(&received), ["1 REPLACED NEW", "position"]);
+        assert_eq!(json!([received[0]["c"], received[0]["C"]]), json!(["moved", before]));
+    }
 }
 
 #[test]

@@ -212,6 +212,10 @@ impl RequestSummary {
                 new_quantity: it.quantity,
                 ..known(it.instrument, it.order, it.client_order_id)
             },
+            Command::ModifyOrder(it) => RequestSummary {
+                new_quantity: it.quantity,
+                ..known(it.instrument, it.order, it.client_order_id)
+            },
             Command::CancelAllOrders(it) => {
                 known(it.instrument, OrderId::NONE, ClientOrderId::EMPTY)
             }

@@ -109,7 +109,7 @@ fn find_order(folder: &Folder, id: OrderId, progress: &mut Progress) -> Result<S
     Search::run(folder, first, query, BTreeSet::new(), progress)
 }
 
-/// Searches from the start of the log, and a second time if an order got the id by an amendment.
+/// Searches from the start of the log, and a second time if an order got the id by a change.
 fn find_named(folder: &Folder, query: OrderQuery, progress: &mut Progress) -> Result<Search> {
     let run = |also, progress: &mut Progress| {
         Search::run(folder, folder.beginning()?, query, also, progress)

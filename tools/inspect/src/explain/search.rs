@@ -25,7 +25,7 @@ pub(super) struct Search {
     query: OrderQuery,
     /// Orders that get the wanted client order id later.
     also: BTreeSet<OrderId>,
-    /// Orders that got it by an amendment and were not tracked.
+    /// Orders that got it by a change and were not tracked.
     renamed: BTreeSet<OrderId>,
     engine: Engine,
     facts: VenueFacts,
