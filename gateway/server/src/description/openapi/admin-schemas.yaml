@@ -1,7 +1,7 @@
     State:
       type: object
-      required: [isRunning, durability, serverTime, clockApartMs, sequence, stamp, stateHash, cursors,
-        connections, pending]
+      required: [isRunning, durability, serverTime, clockApartMs, sequence, stamp, rulesVersion, stateHash,
+        cursors, connections, pending]
       properties:
         isRunning: { type: boolean }
         durability: { type: string }
@@ -9,6 +9,7 @@
         clockApartMs: { type: integer }
         sequence: { type: integer }
         stamp: { $ref: "#/components/schemas/Time" }
+        rulesVersion: { type: integer }
         stateHash: { $ref: "#/components/schemas/StateHash" }
         cursors: { $ref: "#/components/schemas/Cursors" }
         connections: { type: integer }
