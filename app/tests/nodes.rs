@@ -47,6 +47,7 @@ fn killed_nodes_lose_nothing_and_a_drill_leaves_nothing_behind() {
     // At this load the drill waits for 200 orders before each fault.
     assert!(report["orders"].as_u64() > Some(1_000), "{text}");
     assert_feed_was_checked(&report);
+    assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
     let left = fs::read_dir(folder.path()).unwrap().count();
     assert_eq!(left, 1, "more than the report is left");
 }
@@ -65,7 +66,9 @@ fn report_of_passed_drill(fault: &str) -> Value {
     let ended = drill.args(["--fault", fault, "--report"]).arg(&report).output().unwrap();
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.success(), "{}{said}", String::from_utf8_lossy(&ended.stdout));
-    serde_json::from_slice(&fs::read(report).unwrap()).unwrap()
+    let report = serde_json::from_slice(&fs::read(report).unwrap()).unwrap();
+    assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
+    report
 }
 
 /// The result of one of the report's other checks.

@@ -6,16 +6,19 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use clients::Credentials;
+use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
 use drill::{
     ClusterClient, DrillCluster, FakeClock, Feed, InterruptCheck, Layout, Links, ManagedCluster,
     NodeAction, traders_on,
 };
+use gateway_fix::Role;
 use protocol::{Price, Quantity};
 use rustix::process::Signal;
 use toml::Table;
 
 use super::feed_ports::FeedPorts;
+use super::fix_ports::FixPorts;
 use super::node::{Node, ReservedPort};
 use super::nodes::{Nodes, wait_for};
 use super::venue::Venue;
@@ -35,10 +38,10 @@ pub fn start_drill_site(
     layout: Layout<'_>,
     may_wait: InterruptCheck<'_>,
 ) -> Result<Box<dyn ManagedCluster>> {
-    let Layout { folder, shared, count, faketime, encryption, has_feed } = layout;
+    let Layout { folder, shared, count, faketime, encryption, has_feed, has_fix } = layout;
     let mut venue = Venue::demo()?;
-    // The check of the feed has an account of its own.
-    for trader in 0..traders_on(count) + usize::from(has_feed) {
+    // The checks of the feed and of FIX each have an account of their own.
+    for trader in 0..traders_on(count) + usize::from(has_feed) + usize::from(has_fix) {
         venue.add_account(&account(trader), &["BTC", "USDT"])?;
     }
     let ports: Vec<ReservedPort> =
@@ -49,8 +52,8 @@ pub fn start_drill_site(
     let dialed = |from, to| links.proxy_address(from, to);
     let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_>>()?;
     let feed = if has_feed { FeedPorts::take(folder, count)? } else { None };
-    let mut nodes =
-        Nodes::new(folder, (clients, feed, Default::default()), venue, &settings, ports, dialed)?;
+    let fix = if has_fix { FixPorts::take(folder, count)? } else { FixPorts::default() };
+    let mut nodes = Nodes::new(folder, (clients, feed, fix), venue, &settings, ports, dialed)?;
     for node in &mut nodes.all {
         node.encryption = encryption;
         let file = node.config.with_extension("time");
@@ -117,6 +120,14 @@ impl DrillCluster for LocalSite {
         let addresses = self.nodes.feed.as_ref().map(|ports| ports.addresses.clone());
         addresses
             .ok_or_else(|| "this machine has no multicast on its loopback interface".to_owned())
+    }
+
+    fn fix_ports(&self) -> Option<drill::FixPorts> {
+        let all = self.nodes.fix.addresses.iter().flatten();
+        let ports = all.filter(|(role, _)| *role == Role::OrderEntry);
+        let addresses: Vec<FixAddress> =
+            ports.filter_map(|(_, it)| FixAddress::parse(&it.to_string(), false)).collect();
+        (!addresses.is_empty()).then_some(drill::FixPorts { addresses, comp_id: None })
     }
 
     fn links(&self) -> Option<&Links> {

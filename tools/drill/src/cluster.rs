@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clients::Credentials;
+use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
 use itch::receiver::Addresses;
 use replication::Encryption;
@@ -41,6 +42,15 @@ pub type InterruptCheck<'a> = &'a mut dyn FnMut() -> Result<()>;
 /// The addresses of a cluster's feed, or the reason why it cannot be checked.
 pub type Feed = Result<Addresses, String>;
 
+/// The FIX ports for order entry.
+#[derive(Debug, Clone)]
+pub struct FixPorts {
+    /// By node.
+    pub addresses: Vec<FixAddress>,
+    /// `fix.comp_id`, if it is not the default.
+    pub comp_id: Option<String>,
+}
+
 pub trait DrillCluster {
     fn client(&self) -> &ClusterClient;
 
@@ -54,6 +64,9 @@ pub trait DrillCluster {
     fn acts_immediately(&self) -> bool;
 
     fn feed(&self) -> Feed;
+
+    /// `None` unless every node has one.
+    fn fix_ports(&self) -> Option<FixPorts>;
 
     /// The proxies between the nodes, if the drill has started the nodes.
     fn links(&self) -> Option<&Links>;
@@ -95,6 +108,8 @@ pub struct Layout<'a> {
     pub encryption: Option<Encryption>,
     /// Whether they send the ITCH feed, if this machine has multicast.
     pub has_feed: bool,
+    /// Whether they have FIX ports for order entry.
+    pub has_fix: bool,
 }
 
 /// Starts nodes for a drill.

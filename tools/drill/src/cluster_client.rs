@@ -116,9 +116,17 @@ impl ClusterClient {
 
     /// The time of the newest command that a node has executed, in milliseconds since 1970.
     pub(crate) fn log_time_ms(&self, number: usize) -> Result<u64> {
-        let state: Value =
-            serde_json::from_str(&self.admin(REQUEST_TIMEOUT, number, "GET", "state", "")?)?;
-        state["stamp"].as_u64().with_context(|| format!("node {number} reports no log time"))
+        let stamp = self.state(number)?["stamp"].as_u64();
+        stamp.with_context(|| format!("node {number} reports no log time"))
+    }
+
+    /// The version of the rules in force on a node. `None` if the node is older than version 7.
+    pub(crate) fn rules_version(&self, number: usize) -> Result<Option<u64>> {
+        Ok(self.state(number)?["rulesVersion"].as_u64())
+    }
+
+    fn state(&self, number: usize) -> Result<Value> {
+        Ok(serde_json::from_str(&self.admin(REQUEST_TIMEOUT, number, "GET", "state", "")?)?)
     }
 
     /// The election term of a node that is up. A single node has none.

@@ -6,6 +6,7 @@
 //!
 //! [[node]]
 //! http = "http://10.0.0.1:8080"
+//! fix = "10.0.0.1:9000"      # optional
 //! logs = "rsync -a --exclude secret.key --exclude tls host1:/var/lib/outcry/ ."
 //! kill = "ssh host1 systemctl kill -s KILL outcry"
 //! start = "ssh host1 systemctl start outcry"
@@ -26,12 +27,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open;
+use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
 use clients::{Credentials, http};
 use itch::receiver::Addresses;
 use toml::{Table, Value};
 
-use crate::cluster::{DrillCluster, Feed, InterruptCheck, NodeAction};
+use crate::cluster::{DrillCluster, Feed, FixPorts, InterruptCheck, NodeAction};
 use crate::cluster_client::ClusterClient;
 use crate::fault::Fault;
 use crate::links::Links;
@@ -57,6 +59,7 @@ pub(super) struct ExternalCluster {
     /// The folder to which the logs of all nodes are copied.
     folder: PathBuf,
     feed: Option<Addresses>,
+    fix: Option<FixPorts>,
 }
 
 /// The commands that a fault needs, or `None` if it cannot be injected from outside.
@@ -82,12 +85,12 @@ impl ExternalCluster {
     }
 
     fn of(all: &Table, folder: &Path) -> Result<ExternalCluster> {
-        check_keys(all, &["token", "symbol", "node", "itch"])?;
+        check_keys(all, &["token", "symbol", "node", "itch", "fix_comp_id"])?;
         let nodes = all.get("node").and_then(Value::as_array).context("there is no [[node]]")?;
         let (mut http, mut commands) = (Vec::new(), Vec::new());
         for (node, number) in nodes.iter().zip(1..) {
             let node = node.as_table().context("a [[node]] is a table")?;
-            let known = [&["http"], &COMMANDS[..]].concat();
+            let known = [&["http", "fix"], &COMMANDS[..]].concat();
             check_keys(node, &known).with_context(|| format!("node {number}"))?;
             let base = text(node, "http").with_context(|| format!("node {number}"))?;
             let is_url = base.starts_with("http://") || base.starts_with("https://");
@@ -104,7 +107,8 @@ impl ExternalCluster {
         let venue = Venue::new(first, ws, &client.token);
         let (assets, keys, folder) = (Vec::new(), Vec::new(), folder.to_owned());
         let feed = all.get("itch").map(feed_addresses).transpose().context("[itch]")?;
-        Ok(ExternalCluster { client, symbol, commands, venue, assets, keys, folder, feed })
+        let fix = fix_ports(all, &commands)?;
+        Ok(ExternalCluster { client, symbol, commands, venue, assets, keys, folder, feed, fix })
     }
 
     /// Fails if a node lacks a command that one of the faults needs.
@@ -156,6 +160,23 @@ fn feed_addresses(section: &Value) -> Result<Addresses> {
     Ok(addresses)
 }
 
+/// Reads the FIX ports, which all nodes or none have. A node that is reached by HTTPS is reached by TLS.
+fn fix_ports(all: &Table, nodes: &[Table]) -> Result<Option<FixPorts>> {
+    if !nodes.iter().any(|node| node.contains_key("fix")) {
+        return Ok(None);
+    }
+    let address = |(node, number): (&Table, usize)| {
+        let is_tls = text(node, "http")?.starts_with("https://");
+        let address = text(node, "fix").ok().and_then(|it| FixAddress::parse(it, is_tls));
+        address.with_context(|| {
+            format!("node {number}: `fix` must be \"HOST:PORT\", for all nodes or none")
+        })
+    };
+    let addresses = nodes.iter().zip(1..).map(address).collect::<Result<_>>()?;
+    let comp_id = all.contains_key("fix_comp_id").then(|| text(all, "fix_comp_id")).transpose()?;
+    Ok(Some(FixPorts { addresses, comp_id: comp_id.map(str::to_owned) }))
+}
+
 fn address_list<T: FromStr>(table: &Table, name: &str) -> Result<Vec<T>> {
     let list = table.get(name).and_then(Value::as_array).filter(|list| !list.is_empty());
     let parsed = list.and_then(|list| list.iter().map(|it| it.as_str()?.parse().ok()).collect());
@@ -196,6 +217,10 @@ impl DrillCluster for ExternalCluster {
     fn feed(&self) -> Feed {
         let reason = "the cluster's file names no feed: add an [itch] section to it";
         self.feed.clone().ok_or_else(|| reason.to_owned())
+    }
+
+    fn fix_ports(&self) -> Option<FixPorts> {
+        self.fix.clone()
     }
 
     fn links(&self) -> Option<&Links> {
@@ -278,6 +303,23 @@ mod tests {
         cluster.check(&[Fault::Kill, Fault::Follower, Fault::Transfer]).unwrap();
         assert!(cluster.run(1, "kill", Path::new(".")).is_err(), "a command that fails is told");
         cluster.run(1, "start", Path::new(".")).unwrap();
+    }
+
+    #[test]
+    fn all_nodes_or_none_have_a_fix_port() {
+        let file = |first: &str, second: &str| {
+            let node = "[[node]]\nhttp = 'http://127.0.0.1:1'\nlogs = 'true'";
+            format!("token = 't'\nsymbol = 'X'\n{node}\n{first}\n{node}\n{second}")
+        };
+        let ports = |file: String| {
+            ExternalCluster::of(&file.parse().unwrap(), Path::new(".")).unwrap().fix_ports()
+        };
+        let port = "fix = '127.0.0.1:2'";
+        assert!(ports(file("", "")).is_none());
+        assert_eq!(ports(file(port, port)).unwrap().addresses.len(), 2);
+        for other in ["", "fix = '127.0.0.1'", "fix = 2"] {
+            rejected(&file(port, other), &[], "node 2: `fix` must be \"HOST:PORT\"");
+        }
     }
 
     #[test]

@@ -15,6 +15,7 @@ use crate::encryption::{Switch, check_traffic};
 use crate::external::ExternalCluster;
 use crate::fault::{Fault, FaultPlan};
 use crate::feed::FeedCheck;
+use crate::fix_check::{self, FixCheck};
 use crate::injector::{FaultInjector, interrupt_check};
 use crate::ledger::Evidence;
 use crate::links::Traffic;
@@ -75,6 +76,7 @@ pub(super) struct FailoverDrill<'a> {
     traders: Traders,
     role_poller: RolePoller,
     feed: FeedCheck,
+    fix: FixCheck,
     cluster: Box<dyn DrillCluster>,
     client: ClusterClient,
     /// The first part of all client order ids.
@@ -107,15 +109,17 @@ impl<'a> FailoverDrill<'a> {
             None => {
                 let layout = scratch.layout(usize::from(args.nodes), chosen.faketime.as_deref());
                 let encryption = args.encrypt.then_some(Encryption::Required);
-                start(Layout { encryption, has_feed: true, ..layout }, check)?
+                start(Layout { encryption, has_feed: true, has_fix: true, ..layout }, check)?
             }
         };
         let client = cluster.client().clone();
         client.wait_for_all(&mut *check)?;
         let (feed, symbol) = (cluster.feed(), cluster.symbol()?);
-        // The check of the feed has an account of its own.
-        let mut credentials =
-            cluster.credentials(traders::count(client.count()) + usize::from(feed.is_ok()))?;
+        let drill = format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
+        // The checks of the feed and of FIX each have an account of their own.
+        let fix_ports = fix_check::ports(&*cluster)?;
+        let others = usize::from(feed.is_ok()) + usize::from(fix_ports.is_ok());
+        let mut credentials = cluster.credentials(traders::count(client.count()) + others)?;
         let feed = match feed {
             Ok(addresses) => {
                 let own = credentials.pop().context("no account")?;
@@ -123,12 +127,14 @@ impl<'a> FailoverDrill<'a> {
             }
             Err(reason) => FeedCheck::LeftOut(reason),
         };
-        let options = TraderOptions {
-            drill: format!("drill{:x}", UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()),
-            credentials,
-            symbol,
-            rate: args.load,
+        let fix = match fix_ports {
+            Ok(ports) => {
+                let own = credentials.pop().context("no account")?;
+                FixCheck::start(ports, symbol.clone(), own, &drill)?
+            }
+            Err(reason) => FixCheck::LeftOut(reason),
         };
+        let options = TraderOptions { drill, credentials, symbol, rate: args.load };
         let epoch = Instant::now();
         let role_poller = RolePoller::start(&client, epoch);
         let traders = Traders::start(&client.ws(), &scratch.path, &options, epoch)?;
@@ -138,6 +144,7 @@ impl<'a> FailoverDrill<'a> {
             traders,
             role_poller,
             feed,
+            fix,
             cluster,
             client,
             drill,
@@ -167,6 +174,9 @@ impl<'a> FailoverDrill<'a> {
         let term = self.client.term(leader)?;
         let next = leader % self.count() + 1;
         let victim = if fault == Fault::Follower { next } else { leader };
+        // In two runs of three, the FIX session is on the node that fails.
+        let fix_node = if self.runs.len() % 3 == 2 { victim % self.count() + 1 } else { victim };
+        self.fix.trade_on(fix_node, &mut interrupt_check(self.signals))?;
         let hurried_us =
             if self.cluster.acts_immediately() { HURRY_US } else { UNTIL_IT_IS_OVER_US };
         self.traders.hurry(self.now_us() + hurried_us);
@@ -187,6 +197,7 @@ impl<'a> FailoverDrill<'a> {
         let later = accepted_after(&self.traders.requests, healed_us).map(|it| it.ended_us).min();
         let return_us = later.map_or(0, |at_us| at_us.saturating_sub(healed_us));
         self.feed.compare_retransmissions()?;
+        self.fix.trade_on(victim, &mut interrupt_check(self.signals))?;
         self.runs.push(Run {
             fault,
             victim,
@@ -291,6 +302,7 @@ impl<'a> FailoverDrill<'a> {
             traders,
             role_poller,
             feed,
+            fix,
             mut cluster,
             client,
             drill,
@@ -302,6 +314,7 @@ impl<'a> FailoverDrill<'a> {
         // The last run's timeline would otherwise end in what looks like an outage.
         thread::sleep(CALM);
         let requests = traders.finish()?;
+        let fix = fix.finish()?;
         let roles = role_poller.stop();
         let feed = feed.finish(runs.iter().map(|run| run.elections).sum())?;
         let nodes = 1..=client.count();
@@ -315,8 +328,9 @@ impl<'a> FailoverDrill<'a> {
         }
         let evidence = Evidence::read(&cluster.folders()?, &drill)?;
         let findings = check(&requests, &evidence.ledgers);
+        let fix = fix.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.fix_reports)));
         let Evidence { damages, commands, .. } = evidence;
-        let checks = check_traffic(&switches).into_iter().chain([feed]).collect();
+        let checks = check_traffic(&switches).into_iter().chain([feed, fix]).collect();
         Ok((Outcome { runs, requests, roles, findings, damages, commands, checks }, scratch))
     }
 }

@@ -10,6 +10,7 @@ use node::offline::Folder;
 use protocol::{Event, Records};
 use store::segment::LogKind;
 
+use crate::fix_check::LoggedReports;
 use crate::requests::OrderKey;
 
 /// The orders that one node has executed.
@@ -17,6 +18,7 @@ use crate::requests::OrderKey;
 pub(super) struct Ledger {
     /// The order ids under which each client order id was accepted. More than one is a violation.
     pub(super) orders: HashMap<OrderKey, Vec<u64>>,
+    pub(super) fix_reports: LoggedReports,
     /// The damage that was found in the folder. Empty if the folder is intact.
     pub(super) damage: String,
 }
@@ -25,7 +27,7 @@ impl Ledger {
     /// Reads this drill's orders from a data folder. `outcry verify` replays the command log and finds the same
     /// events, so what the events show holds for both logs.
     pub(super) fn read(data: &Path, drill: &str) -> Result<Ledger> {
-        let mut ledger = Ledger::default();
+        let mut ledger = Ledger { fix_reports: LoggedReports::new(drill), ..Ledger::default() };
         let mut report = Vec::new();
         if !verify(data, &mut report)? {
             ledger.damage = String::from_utf8_lossy(&report).into_owned();
@@ -44,7 +46,9 @@ impl Ledger {
 
     fn take(&mut self, payload: &[u8], drill: &str) -> Result<()> {
         for view in Records::new(payload) {
-            if let Event::OrderAccepted(accepted) = Event::decode(&view?)?
+            let event = Event::decode(&view?)?;
+            self.fix_reports.observe(&event);
+            if let Event::OrderAccepted(accepted) = event
                 && let Some(name) =
                     OrderKey::parse(drill, accepted.request.client_order_id.as_str())
             {

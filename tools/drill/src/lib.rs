@@ -7,7 +7,8 @@
 //!  their files ────────▶ check ◀──────── the logs of all nodes
 //! ```
 //!
-//! The check trusts only the traders' files and the nodes' logs. An ITCH receiver checks the feed meanwhile.
+//! The check trusts only the traders' files and the nodes' logs. An ITCH receiver checks the feed meanwhile,
+//! and a FIX trader its session.
 
 mod audit;
 mod bot;
@@ -20,6 +21,7 @@ mod external;
 mod failover;
 mod fault;
 mod feed;
+mod fix_check;
 mod injector;
 mod ledger;
 mod links;
@@ -44,7 +46,7 @@ use cli_support::Signals;
 pub use bot::bot;
 pub use clock::FakeClock;
 pub use cluster::{
-    DrillCluster, Feed, InterruptCheck, Layout, ManagedCluster, NodeAction, StartNodes,
+    DrillCluster, Feed, FixPorts, InterruptCheck, Layout, ManagedCluster, NodeAction, StartNodes,
 };
 pub use cluster_client::{ClusterClient, NodeStatus};
 pub use fault::{Fault, Faults};

@@ -38,6 +38,7 @@ impl Scratch {
             faketime,
             encryption: None,
             has_feed: false,
+            has_fix: false,
         }
     }
 }

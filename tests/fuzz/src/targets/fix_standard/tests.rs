@@ -224,7 +224,8 @@ fn reports_of_any_market_have_unique_ids_and_do_not_depend_on_retention() {
         let quantity = |tag| message.text(tag).unwrap().map(|it| Quantity::parse(it).unwrap().0);
         let id = message.required(tag::EXEC_ID).unwrap().to_owned();
         assert!(id == "0" || ids.insert(id), "{}", shown(&report));
-        let (executed, open) = (quantity(tag::CUM_QTY).unwrap(), quantity(tag::LEAVES_QTY).unwrap());
+        let (executed, open) =
+            (quantity(tag::CUM_QTY).unwrap(), quantity(tag::LEAVES_QTY).unwrap());
         // An amend over REST may go below the executed quantity, which leaves nothing open.
         let room = quantity(tag::ORDER_QTY).unwrap_or(0).saturating_sub(executed);
         assert!(open <= room, "{}", shown(&report));
