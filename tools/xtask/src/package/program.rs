@@ -67,6 +67,8 @@ fn flags(target_folder: &Path) -> Result<Vec<String>> {
     let home = home.context("no folder of cargo: set CARGO_HOME")?;
     Ok(vec![
         "-Ctarget-feature=+crt-static".to_owned(),
+        // A panic aborts, and a backtrace of the stripped program names nothing, so these tables are never used.
+        "-Cforce-unwind-tables=no".to_owned(),
         format!("--remap-path-prefix={}=cargo", home.display()),
         format!("--remap-path-prefix={}=target", target_folder.display()),
     ])
