@@ -30,3 +30,23 @@ pub(crate) fn message_length(bytes: &[u8]) -> Option<usize> {
     let body = usize::try_from(parse_number(&rest[..digits])?).ok()?;
     body.checked_add(TEXT_PREFIX.len() + digits + 1 + TEXT_TRAILER.len())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_sbe_frame_is_not_taken_for_tls() {
+        assert_eq!(is_plain(b"8"), Some(true));
+        assert_eq!(is_plain(b"\x16\x03\x00\x00\x50"), None);
+        assert_eq!(is_plain(b"\x16\x03\x00\x00\x50\xeb"), Some(true));
+        assert_eq!(is_plain(b"\x16\x03\x01\x00\x50\x01"), Some(false));
+    }
+
+    #[test]
+    fn the_length_of_a_message_is_known_from_its_header() {
+        assert_eq!(message_length(b"8=FIX.4.4\x019=5\x01"), Some(26));
+        assert_eq!(message_length(b"8=FIX.4.4\x019=5"), None);
+        assert_eq!(message_length(b"\x16\x01\x00\x00\x50\xeb"), Some(278));
+    }
+}

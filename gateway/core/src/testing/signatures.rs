@@ -1,6 +1,8 @@
 //! Example keys and signatures, for the tests of the verifiers and of each API's signed payload.
 
+use base64::Engine as _;
 use protocol::KeyKind;
+use ring::signature::{Ed25519KeyPair, KeyPair};
 
 use crate::state::signature::{Verifier, parse_public_key};
 
@@ -25,6 +27,21 @@ pub const RSA_REST_SIGNATURE: &str = "LL8jz8ru9jRonWdlxfqAnm81qbTLuji0kvaoHFKgRZ
     psCH2qDQduZaf7xonB36xZObyXZJWcb29kDKm6Ip/5luLobgHPnE3eAZUeK0+Ycr4Wrg275IpH5XI/825Qv2HahCCiSa\
     2qv18n7ati7qiXH//CIArVx++5UejyNBg4fA3dow7Lk8zcZZNi7ZS11js3PNNcnXeBLbY9WEf+k7iAFNiX/YRmDj/8ic\
     A/w==";
+
+fn ed25519_pair() -> Ed25519KeyPair {
+    Ed25519KeyPair::from_seed_unchecked(&[7; 32]).expect("a valid seed")
+}
+
+/// Returns the SubjectPublicKeyInfo of an example key, in DER.
+pub fn ed25519_public_key() -> Vec<u8> {
+    let prefix = b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00";
+    [prefix, ed25519_pair().public_key().as_ref()].concat()
+}
+
+/// Returns that key's signature, in base64.
+pub fn ed25519_signature(payload: &str) -> String {
+    base64::prelude::BASE64_STANDARD.encode(ed25519_pair().sign(payload.as_bytes()))
+}
 
 pub fn hmac_verifier() -> Verifier {
     Verifier::new(KeyKind::Hmac, HMAC_SECRET).expect("a valid key")

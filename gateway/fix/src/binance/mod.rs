@@ -14,6 +14,9 @@ mod responses;
 mod sender;
 mod session;
 mod sessions;
+pub mod testing;
+#[cfg(test)]
+mod tests;
 
 pub use sender::Sender;
 pub use session::BinanceSession;

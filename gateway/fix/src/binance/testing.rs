@@ -1,0 +1,150 @@
+//! A venue without an engine, and clients without sockets, for tests and fuzzing. Production code never uses them.
+//!
+//! Messages are written as text, with `|` for the separator.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use fix::{Message, frame};
+use gateway_binance::Binance;
+use gateway_core::Options;
+use gateway_core::state::limits::PeerId;
+use gateway_core::state::{GatewayCore, Views};
+use gateway_core::testing::signatures::{ed25519_public_key, ed25519_signature};
+use gateway_core::testing::{ALICE, FakeLink, INSTRUMENT, host};
+use gateway_core::wire::outbox::Outbox;
+use protocol::command::{CancelAllOrders, account_permission, key_permission};
+use protocol::event::{AccountDefined, AssetDefined, InstrumentDefined, KeyAdded};
+use protocol::{AssetId, Bytes, Command, Envelope, Event, InstrumentDefinition, KeyKind, Text};
+use tokio::time::Instant;
+
+use super::BinanceSession;
+use crate::Role;
+use crate::session::{Client, Session};
+
+/// The venue's time, which stands still.
+pub const TIME: &str = "20240315-06:53:28.839";
+/// The fields of a valid Logon, other than its signature.
+pub const LOGON: &str = "98=0|108=30|141=Y|553=key|25035=2";
+
+fn text<const N: usize>(text: &str) -> Text<N> {
+    Text::new(text).expect("a short text")
+}
+
+/// A core with the symbol LTCBTC, and an account whose Ed25519 key is `key`.
+pub struct Venue {
+    pub core: GatewayCore,
+    pub link: FakeLink,
+    connections: u64,
+}
+
+impl Default for Venue {
+    fn default() -> Venue {
+        let (options, link) = (Options::default(), FakeLink::default());
+        let binance = Binance::new(&options, &host()).expect("constant random bytes");
+        let mut core =
+            GatewayCore::new(Box::new(link.clone()), Views::new(&options, host()), options);
+        core.register(binance);
+        crate::register(&mut core).expect("constant random bytes");
+        let mut venue = Venue { core, link, connections: 0 };
+        let definition = InstrumentDefinition::open(text("LTCBTC"), text("LTC"), text("BTC"));
+        let (base, quote, permissions) = (AssetId(1), AssetId(2), account_permission::ALL);
+        venue.publish(&[
+            AssetDefined { asset: base, name: definition.base }.into(),
+            AssetDefined { asset: quote, name: definition.quote }.into(),
+            InstrumentDefined { instrument: INSTRUMENT, base, quote, definition }.into(),
+            AccountDefined { account: ALICE, name: text("alice"), trade_group: 0, permissions }
+                .into(),
+        ]);
+        venue.add_key("key", key_permission::TRADE | key_permission::USER_DATA);
+        venue
+    }
+}
+
+impl Venue {
+    /// Adds an Ed25519 key. All have the same private key.
+    pub fn add_key(&mut self, name: &str, permissions: u8) {
+        let material = Bytes::new(&ed25519_public_key()).expect("a short key");
+        let (account, key, kind) = (ALICE, text(name), KeyKind::Ed25519);
+        self.publish(&[KeyAdded { account, key, kind, permissions, material }.into()]);
+    }
+
+    /// Applies the events of a command that no request waits for.
+    pub fn publish(&mut self, events: &[Event]) {
+        let envelope = Envelope { session: u32::MAX, request: u32::MAX, ..Envelope::INTERNAL };
+        self.respond(
+            &CancelAllOrders { envelope, account: ALICE, instrument: INSTRUMENT }.into(),
+            events,
+        );
+    }
+
+    /// Applies the events of a command that a session has sent.
+    pub fn respond(&mut self, command: &Command, events: &[Event]) {
+        self.link.publish(command, events);
+        self.core.catch_up().expect("a fake link never fails");
+    }
+
+    /// Opens a connection from another machine.
+    pub fn connect(&mut self, role: Role, comp_id: &str) -> TestClient {
+        self.connections += 1;
+        let address = IpAddr::from([192, 0, 2, 1]);
+        let peer = PeerId { address, connection: self.connections, limits_by_address: false };
+        let outbox = Arc::new(Outbox::new(self.core.options.outbox));
+        let client =
+            Client { role, peer, is_local: false, is_tls: false, outbox: Arc::clone(&outbox) };
+        let session = BinanceSession::new(client, Arc::default(), None);
+        TestClient { session, outbox, comp_id: comp_id.to_owned(), number: 0, now: Instant::now() }
+    }
+}
+
+/// A session, and the state of its client.
+pub struct TestClient {
+    pub session: BinanceSession,
+    pub outbox: Arc<Outbox>,
+    pub comp_id: String,
+    /// The MsgSeqNum of its last message.
+    pub number: u32,
+    /// The time at which its messages arrive.
+    pub now: Instant,
+}
+
+impl TestClient {
+    /// Sends a Logon with these fields and a valid signature.
+    pub fn log_on(&mut self, venue: &mut Venue, fields: &str) {
+        let payload = format!("A\x01{}\x01SPOT\x01{}\x01{TIME}", self.comp_id, self.number + 1);
+        self.send(venue, "A", &format!("{fields}|95=88|96={}", ed25519_signature(&payload)));
+    }
+
+    /// Sends a message with a valid header.
+    pub fn send(&mut self, venue: &mut Venue, msg_type: &str, body: &str) {
+        self.number += 1;
+        let TestClient { comp_id, number, .. } = self;
+        let fields = format!("35={msg_type}|49={comp_id}|56=SPOT|34={number}|52={TIME}|{body}");
+        self.send_fields(venue, fields.trim_end_matches('|'));
+    }
+
+    /// Sends the fields between BodyLength and CheckSum. A session reads neither of those two.
+    pub fn send_fields(&mut self, venue: &mut Venue, fields: &str) {
+        let bytes = format!("8=FIX.4.4|9=0|{fields}|10=000|").replace('|', "\x01");
+        self.session.handle_message(&mut venue.core, &Message::parse(bytes.as_bytes()), self.now);
+        self.run_timer(venue);
+    }
+
+    /// Runs the session's timer if it is due at `now`.
+    pub fn run_timer(&mut self, venue: &mut Venue) {
+        if self.session.next_timeout().is_some_and(|due| due <= self.now) {
+            self.session.handle_timer(&mut venue.core, self.now);
+        }
+    }
+
+    /// Takes the messages that the session has sent. Their frames must be valid.
+    pub fn received(&mut self) -> Vec<String> {
+        let (mut bytes, mut messages) = (Vec::new(), Vec::new());
+        self.outbox.take(&mut bytes);
+        while !bytes.is_empty() {
+            let length = frame::next(&bytes, usize::MAX).ok().flatten().expect("a valid frame");
+            messages.push(fix::shown(bytes.drain(..length).as_slice()));
+        }
+        messages
+    }
+}
