@@ -48,6 +48,8 @@ targets! {
     socket_request: socket_request::TARGET, 10_000;
     stream_control: stream_control::TARGET, 10_000;
     websocket: websocket::TARGET, 20_000;
+    fix_codec: fix_codec::TARGET, 10_000;
+    fix_binance: fix_binance::TARGET, 2_000;
     public_key: public_key::TARGET, 5_000;
     pem: pem::TARGET, 2_000;
     feed_log: feed_log::TARGET, 20_000;

@@ -9,6 +9,8 @@ pub mod decimal;
 pub mod exchange_info;
 pub mod feed;
 pub mod feed_log;
+pub mod fix_binance;
+pub mod fix_codec;
 pub mod frame;
 pub mod itch_feed;
 pub mod market;
