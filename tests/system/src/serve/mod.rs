@@ -22,6 +22,7 @@ mod events;
 mod fanout;
 mod feed_live;
 mod feeds;
+mod fix_binance;
 #[cfg(debug_assertions)]
 mod halted;
 mod history;

@@ -1,0 +1,133 @@
+//! A blocking Binance FIX client. Messages are written as text, with `|` for the separator.
+
+use std::collections::VecDeque;
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+
+use base64::Engine as _;
+use fix::time::{self, Precision};
+use fix::{Header, frame};
+use protocol::{MILLISECOND_NS, Stamp};
+use ring::signature::Ed25519KeyPair;
+use tls::client::{config_trusting, connect_blocking_with};
+use tls::pem::PemFile;
+
+use crate::serve::api::now_ms;
+use crate::serve::child::{Server, TIMEOUT};
+
+trait Stream: Read + Write {}
+
+impl<T: Read + Write> Stream for T {}
+
+pub(super) struct Client {
+    stream: Box<dyn Stream>,
+    comp_id: &'static str,
+    sent: u32,
+    received: u32,
+    messages: VecDeque<String>,
+    unread: Vec<u8>,
+    is_tls: bool,
+}
+
+impl Client {
+    /// Logs on with the demo's key at the port in this variable, with TLS if the demo has it.
+    pub(super) fn log_on(server: &Server, port: &str, comp_id: &'static str, more: &str) -> Client {
+        let socket = TcpStream::connect(&server.env[port]).unwrap();
+        socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+        let config = server.env.get("CA_FILE").map(|ca| config_trusting(&[ca.into()]).unwrap());
+        let is_tls = config.is_some();
+        let stream: Box<dyn Stream> = match config {
+            Some(config) => Box::new(connect_blocking_with(config, "localhost", socket).unwrap()),
+            None => Box::new(socket),
+        };
+        let (messages, unread) = Default::default();
+        let mut client = Client { stream, comp_id, sent: 0, received: 0, messages, unread, is_tls };
+        let (now, mut payload) = (now(), format!("A\x01{comp_id}\x01SPOT\x011\x01").into_bytes());
+        time::write(now, Precision::Milliseconds, &mut payload);
+        let key = PemFile::read(Path::new(&server.env["PEM_ED"])).unwrap().key().unwrap();
+        let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(key.secret_der()).unwrap();
+        let signature = base64::prelude::BASE64_STANDARD.encode(pair.sign(&payload));
+        let key = &server.env["KEY_ED"];
+        let fields =
+            format!("25000=60000|98=0|108=60|141=Y|553={key}|25035=2|95=88|96={signature}{more}");
+        let logon = client.message("A", &fields, now);
+        client.write(&logon);
+        client.expect("35=A");
+        client
+    }
+
+    pub(super) fn message(&mut self, msg_type: &str, body: &str, sending_time: Stamp) -> Vec<u8> {
+        self.sent += 1;
+        let header = Header {
+            msg_type,
+            sender_comp_id: self.comp_id,
+            target_comp_id: "SPOT",
+            msg_seq_num: self.sent,
+            sending_time,
+            precision: Precision::Milliseconds,
+            orig_sending_time: None,
+        };
+        let mut bytes = Vec::new();
+        header.write(&mut bytes, |fields| {
+            for (tag, value) in body.split('|').filter_map(|it| it.split_once('=')) {
+                fields.text(tag.parse().unwrap(), value);
+            }
+        });
+        bytes
+    }
+
+    pub(super) fn write(&mut self, bytes: &[u8]) {
+        self.stream.write_all(bytes).and_then(|()| self.stream.flush()).unwrap();
+    }
+
+    pub(super) fn send(&mut self, msg_type: &str, body: &str) {
+        let message = self.message(msg_type, body, now());
+        self.write(&message);
+    }
+
+    /// Asserts that the next message has these fields, and returns it. Decimals match without trailing zeros.
+    #[track_caller]
+    pub(super) fn expect(&mut self, pattern: &str) -> String {
+        while self.messages.is_empty() {
+            self.read();
+        }
+        let message = self.messages.pop_front().unwrap();
+        self.received += 1;
+        let has = |field: &str| {
+            message.split('|').any(|it| {
+                it == field
+                    || it.contains('.') && it.trim_end_matches('0').trim_end_matches('.') == field
+            })
+        };
+        assert!(has(&format!("34={}", self.received)), "{message}");
+        assert!(pattern.split('|').all(has), "{message} instead of {pattern}");
+        message
+    }
+
+    /// Reads as Binance's Python client does, which needs whole messages in each read over TLS.
+    fn read(&mut self) {
+        let mut bytes = [0; 4_096];
+        let count = self.stream.read(&mut bytes).unwrap();
+        assert!(count > 0, "the connection has ended");
+        self.unread.extend(&bytes[..count]);
+        while let Some(length) = frame::next(&self.unread, usize::MAX).unwrap() {
+            self.messages.push_back(fix::shown(self.unread.drain(..length).as_slice()));
+        }
+        assert!(!self.is_tls || self.unread.is_empty(), "a message is cut");
+    }
+
+    #[track_caller]
+    pub(super) fn expect_end(&mut self) {
+        assert_eq!((self.messages.pop_front(), self.stream.read(&mut [0]).unwrap()), (None, 0));
+    }
+}
+
+pub(super) fn now() -> Stamp {
+    Stamp(now_ms() * MILLISECOND_NS)
+}
+
+/// Returns the first value of a tag.
+pub(super) fn value(message: &str, tag: u32) -> &str {
+    message.split('|').find_map(|it| it.strip_prefix(&format!("{tag}="))).unwrap()
+}
