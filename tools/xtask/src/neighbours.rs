@@ -17,6 +17,8 @@ use anyhow::{Context, Result, bail, ensure};
 const CONNECTIONS: usize = 4;
 /// Connections of a client that begins requests and never finishes them.
 const HALF_CONNECTIONS: usize = 400;
+/// Connections of a client that logs on again and again.
+const LOGON_CONNECTIONS: usize = 16;
 /// The duration and the orders per second of each measurement of the good client.
 const SECONDS: &str = "2";
 const RATE: &str = "100";
@@ -42,6 +44,8 @@ enum Behavior {
     Partial(Vec<u8>),
     /// Sends valid orders as fast as possible.
     Orders,
+    /// Sends FIX Logons with a wrong signature, each on a new connection.
+    FixLogons,
 }
 
 fn neighbours() -> Vec<(&'static str, Behavior)> {
@@ -70,6 +74,7 @@ fn neighbours() -> Vec<(&'static str, Behavior)> {
         ("asks, never reads", Behavior::NeverReads(None, get("/api/v3/exchangeInfo"))),
         ("pings, never reads", Behavior::NeverReads(api, frame(PING, &[b'x'; 125]))),
         ("orders without limits", Behavior::Orders),
+        ("FIX logons", Behavior::FixLogons),
     ]
 }
 
@@ -179,6 +184,7 @@ impl Demo {
             let count = match behavior {
                 Behavior::Nothing | Behavior::Orders => 0,
                 Behavior::Partial(_) => HALF_CONNECTIONS,
+                Behavior::FixLogons => LOGON_CONNECTIONS,
                 Behavior::Repeats(..) | Behavior::NeverReads(..) => CONNECTIONS,
             };
             for _ in 0..count {
@@ -238,11 +244,14 @@ impl Demo {
     /// Misbehaves until it is disconnected or stopped.
     fn misbehave(&self, behavior: &Behavior, stop: &AtomicBool) -> Result<()> {
         let goes_on = || !stop.load(Ordering::Relaxed);
+        if matches!(behavior, Behavior::FixLogons) {
+            return self.send_fix_logons(goes_on);
+        }
         let mut stream = self.connect()?;
         // Send many at once. Single writes would occupy the cores that the server needs.
         let crowd = |text: &[u8]| text.repeat(LARGE.div_ceil(text.len()));
         match behavior {
-            Behavior::Nothing | Behavior::Orders => {}
+            Behavior::Nothing | Behavior::Orders | Behavior::FixLogons => {}
             Behavior::Partial(begin) => {
                 stream.write_all(begin)?;
                 while goes_on() {
@@ -270,6 +279,31 @@ impl Demo {
                     let _ = stream.shutdown(Shutdown::Both);
                 });
             }
+        }
+        Ok(())
+    }
+
+    /// Each Logon is valid except for its signature, so the server has to check that.
+    fn send_fix_logons(&self, goes_on: impl Fn() -> bool) -> Result<()> {
+        let env = fs::read_to_string(self.folder.join("data/demo.env"))?;
+        let variable =
+            |name| env.lines().find_map(|it| it.strip_prefix(name)).context("no FIX in demo.env");
+        let time = Command::new("date").args(["-u", "+%Y%m%d-%H:%M:%S"]).output()?.stdout;
+        let (time, key, signature) =
+            (String::from_utf8(time)?, variable("KEY_ED=")?, "A".repeat(86));
+        let body = format!(
+            "35=A|49=A|56=SPOT|34=1|52={}|25000=60000|98=0|108=30|141=Y|553={key}|25035=2|95=88|96={signature}==|",
+            time.trim()
+        );
+        let content = format!("8=FIX.4.4|9={}|{body}", body.len()).replace('|', "\x01");
+        let logon = format!("{content}10={:03}\x01", content.bytes().fold(0, u8::wrapping_add));
+        while goes_on() {
+            let mut stream = TcpStream::connect(variable("FIX_OE=")?)?;
+            stream.set_read_timeout(Some(TIMEOUT))?;
+            stream.write_all(logon.as_bytes())?;
+            stream.read_to_end(&mut Vec::new())?;
+            // Without a pause, closed connections would use up the machine's ports.
+            thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
