@@ -16,6 +16,9 @@ mod sbe_reports;
 mod sender;
 mod session;
 mod sessions;
+pub mod testing;
+#[cfg(test)]
+mod tests;
 
 pub use sender::Sender;
 pub use session::BinanceSession;
