@@ -35,7 +35,7 @@ pub(crate) struct Scenario {
     pub(crate) needs: Vec<Need>,
     /// The fault cannot happen to orders that are sent in these dialects.
     #[serde(default)]
-    not_over: Vec<Dialect>,
+    pub(crate) not_over: Vec<Dialect>,
     /// Makes a waiting bot act, if the fault has not begun by itself.
     pub(crate) provoke: Option<Provocation>,
     /// The bot's account starts without the symbol's base asset.
