@@ -16,10 +16,10 @@ pub(crate) const LENGTH_64: u8 = 127;
 /// The maximum payload of a control frame.
 const CONTROL_MAX: usize = 125;
 
-pub(crate) mod opcode {
+pub mod opcode {
     pub(super) const CONTINUED: u8 = 0;
     pub(crate) const TEXT: u8 = 1;
-    pub(crate) const BINARY: u8 = 2;
+    pub const BINARY: u8 = 2;
     pub(super) const CLOSE: u8 = 8;
     pub(crate) const PING: u8 = 9;
     pub(crate) const PONG: u8 = 10;
