@@ -37,6 +37,8 @@ pub mod spot {
     pub const CANCEL_REPLACE: u16 = 307;
     pub const ORDERS: u16 = 308;
     pub const NEW_ORDER_LIST_ACK: u16 = 309;
+    pub const NEW_ORDER_LIST_RESULT: u16 = 310;
+    pub const NEW_ORDER_LIST_FULL: u16 = 311;
     pub const CANCEL_ORDER_LIST: u16 = 312;
     pub const ORDER_LIST: u16 = 313;
     pub const ORDER_LISTS: u16 = 314;

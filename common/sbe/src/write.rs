@@ -106,6 +106,15 @@ impl Writer<'_> {
         self
     }
 
+    /// A message inside another, after its 16-bit length. It must be shorter than 64 KiB.
+    pub fn message16(&mut self, write: impl FnOnce(&mut Self)) -> &mut Self {
+        let start = self.u16(0).0.len();
+        write(self);
+        let length = (self.0.len() - start) as u16;
+        self.0[start - 2..start].copy_from_slice(&length.to_le_bytes());
+        self
+    }
+
     /// A message inside another, after its 32-bit length.
     pub fn message32(&mut self, write: impl FnOnce(&mut Self)) -> &mut Self {
         let start = self.u32(0).0.len();

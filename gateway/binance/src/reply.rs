@@ -7,13 +7,11 @@ use gateway_core::latency::RequestTiming;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
 use gateway_core::wire::outbox::PendingResponse;
 use gateway_core::wire::websocket::codec::push_binary;
-use sbe::Writer;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 pub use crate::api_response::ApiResponse;
 use crate::binary::{self, Sbe};
-use crate::executions::OrderResult;
 
 /// The id of a request as it is echoed: JSON, a short text or a number.
 pub(crate) type RequestId = protocol::Text<160>;
@@ -66,9 +64,10 @@ impl SbeReply {
         }
     }
 
-    pub(crate) fn send_order(
+    /// Queues a result that is encoded already.
+    pub(crate) fn send_encoded(
         self,
-        result: &OrderResult,
+        result: &[u8],
         used: &RateLimitUsage,
         measured: Option<RequestTiming>,
     ) {
@@ -76,17 +75,9 @@ impl SbeReply {
         outbox.respond_framed(measured, |out| {
             binary::push_frame(out, |writer| {
                 let writer = sbe.envelope(writer, id.as_str(), 200, with_limits.then_some(used));
-                writer.message32(|writer| binary::orders::result(writer, result));
+                writer.message32(|writer| writer.0.extend_from_slice(result));
             });
         });
-    }
-}
-
-impl RestResponse {
-    pub(crate) fn of_order(result: &OrderResult, used: RateLimitUsage) -> RestResponse {
-        let mut body = Vec::with_capacity(ORDER_BYTES);
-        binary::orders::result(&mut Writer(&mut body), result);
-        RestResponse::Sbe(body, used)
     }
 }
 
@@ -100,13 +91,8 @@ impl Reply {
         )
     }
 
-    /// Whether the result of an order is wanted as an [`OrderResult`] and not as JSON.
-    pub(crate) fn wants_order_result(&self) -> bool {
-        match self {
-            Reply::Rest { is_sbe, .. } => *is_sbe,
-            Reply::Socket { outbox, .. } => outbox.prefers_deferred(),
-            Reply::SbeSocket(_) => true,
-        }
+    pub(crate) const fn is_sbe(&self) -> bool {
+        matches!(self, Reply::Rest { is_sbe: true, .. } | Reply::SbeSocket(_))
     }
 
     pub fn send(self, response: ApiResponse) {
@@ -131,8 +117,6 @@ impl Reply {
     }
 }
 
-/// Buffer capacity for the result of an order in SBE.
-const ORDER_BYTES: usize = 320;
 /// Buffer capacity for the envelope of a response, and for each rate limit in it.
 const ENVELOPE_BYTES: usize = 96;
 const LIMIT_BYTES: usize = 104;

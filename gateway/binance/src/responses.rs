@@ -1,12 +1,15 @@
 //! Responses to requests whose command was executed.
 
+mod in_sbe;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use in_sbe::sbe_result;
 
 use gateway_core::error::ApiError;
 use gateway_core::facts::{FillFacts, OrderFacts};
 use gateway_core::json::{Json, TimeUnit};
-use protocol::event::{OrderClosed, OrderFilled};
+use protocol::event::{MatchPrevented, OrderAmended, OrderClosed, OrderFilled};
 use protocol::instrument::Symbol;
 use protocol::rules::{DISCOUNT_ASSET, DISCOUNT_MULTIPLIER};
 use protocol::{
@@ -123,6 +126,13 @@ impl ResponseBuilder<'_> {
         gateway_core::state::placed_orders(self.events)
     }
 
+    fn accepted_list(&self) -> Option<&OrderList> {
+        self.events.iter().find_map(|event| match event {
+            Event::OrderListAccepted(it) => self.accounts.list(it.account, it.list),
+            _ => None,
+        })
+    }
+
     /// Builds the response for the order that the command placed.
     fn placed(&self, response: ResponseKind) -> Result<String, ApiError> {
         let placed = self.accepted().next().and_then(|id| self.accounts.order(id));
@@ -141,11 +151,7 @@ impl ResponseBuilder<'_> {
 
     /// Builds the response for the list that the command placed, with the current state of its orders.
     fn placed_list(&self, response: ResponseKind) -> Result<String, ApiError> {
-        let list = self.events.iter().find_map(|event| match event {
-            Event::OrderListAccepted(it) => self.accounts.list(it.account, it.list),
-            _ => None,
-        });
-        let list = list.ok_or_else(ApiError::timeout)?;
+        let list = self.accepted_list().ok_or_else(ApiError::timeout)?;
         Ok(Json::of(self.unit, |json| {
             executions::order_list(json, self.symbol(list.instrument), list);
             json.array_field("orderReports", |json| {
@@ -173,14 +179,16 @@ impl ResponseBuilder<'_> {
         })
     }
 
+    fn prevented_matches(&self, taker: OrderId) -> impl Iterator<Item = &MatchPrevented> {
+        self.events.iter().filter_map(move |event| match event {
+            Event::MatchPrevented(it) if it.taker_order == taker => Some(it),
+            _ => None,
+        })
+    }
+
     /// `preventedMatches` of this command (stp_faq.md); absent when there are none.
     fn prevented(&self, json: &mut Json, order: &Order) {
-        let prevented = || {
-            self.events.iter().filter_map(|event| match event {
-                Event::MatchPrevented(it) if it.taker_order == order.id => Some(it),
-                _ => None,
-            })
-        };
+        let prevented = || self.prevented_matches(order.id);
         if prevented().next().is_none() {
             return;
         }
@@ -210,15 +218,28 @@ impl ResponseBuilder<'_> {
 
     /// Builds one response for each canceled order, or for each canceled list with all its orders.
     fn canceled(&self) -> impl Iterator<Item = String> + '_ {
+        self.cancels().map(|(closed, order, list)| match list {
+            None => Json::of(self.unit, |json| self.canceled_order(json, closed, order)),
+            Some(list) => self.canceled_list(list),
+        })
+    }
+
+    /// The canceled orders. A list that ended appears once, with the first of its orders.
+    fn cancels(&self) -> impl Iterator<Item = (&OrderClosed, &Order, Option<&OrderList>)> {
         let mut reported = Vec::new();
         self.closed().filter_map(move |(closed, order)| match self.ended_list(order) {
-            None => Some(Json::of(self.unit, |json| self.canceled_order(json, closed, order))),
             Some(list) if reported.contains(&list.id) => None,
-            Some(list) => {
-                reported.push(list.id);
-                Some(self.canceled_list(list))
+            list => {
+                reported.extend(list.map(|it| it.id));
+                Some((closed, order, list))
             }
         })
+    }
+
+    fn closed_of(&self, list: &OrderList) -> Vec<(&OrderClosed, &Order)> {
+        let mut closed: Vec<_> = self.closed().filter(|(_, it)| it.list == list.id).collect();
+        closed.sort_by_key(|(_, order)| order.id);
+        closed
     }
 
     fn closed(&self) -> impl Iterator<Item = (&OrderClosed, &Order)> {
@@ -244,8 +265,7 @@ impl ResponseBuilder<'_> {
     }
 
     fn canceled_list(&self, list: &OrderList) -> String {
-        let mut closed: Vec<_> = self.closed().filter(|(_, it)| it.list == list.id).collect();
-        closed.sort_by_key(|(_, order)| order.id);
+        let closed = self.closed_of(list);
         Json::of(self.unit, |json| {
             executions::order_list(json, self.symbol(list.instrument), list);
             json.array_field("orderReports", |json| {
@@ -333,13 +353,16 @@ impl ResponseBuilder<'_> {
         self.canceled().next()
     }
 
-    fn amended(&self) -> Result<String, ApiError> {
+    fn amendment(&self) -> Option<(&OrderAmended, &Order)> {
         let amended = self.events.iter().find_map(|event| match event {
             Event::OrderAmended(amended) => Some(amended),
             _ => None,
-        });
-        let amended = amended.ok_or_else(ApiError::timeout)?;
-        let order = self.accounts.order(amended.order).ok_or_else(ApiError::timeout)?;
+        })?;
+        Some((amended, self.accounts.order(amended.order)?))
+    }
+
+    fn amended(&self) -> Result<String, ApiError> {
+        let (amended, order) = self.amendment().ok_or_else(ApiError::timeout)?;
         let (symbol, before) = (self.symbol(order.instrument), amended.client_order_id_before);
         Ok(Json::of(self.unit, |json| {
             executions::amended(json, symbol, order, amended.execution, &before);

@@ -6,7 +6,7 @@ use gateway_core::state::{ExecutedCommand, Failure, PendingRequest, Views};
 
 use super::deferred::OrderResponse;
 use super::reply::{ApiResponse, Reply, RestResponse};
-use super::responses::ResponseBuilder;
+use super::responses::{ResponseBuilder, sbe_result};
 use super::sent_command::SentCommand;
 
 /// A request whose command is in flight.
@@ -25,9 +25,12 @@ impl PendingRequest for PendingOrderRequest {
         let SentCommand { ref expect, account, ref client, .. } = sent;
         let (now, sequence) = (command.stamp, command.sequence);
         let facts = ResponseBuilder { events, accounts, market, unit, sequence };
-        let deferred = if reply.wants_order_result() { facts.order_result(expect) } else { None };
-        // A deferred result is a success, and is encoded later.
-        let result = if deferred.is_some() { Ok(String::new()) } else { facts.build(expect) };
+        let may_defer = matches!(&reply, Reply::Socket { outbox, .. } if outbox.prefers_deferred());
+        let deferred = if may_defer { facts.order_result(expect) } else { None };
+        let in_sbe = if reply.is_sbe() { sbe_result(&facts, expect) } else { None };
+        // Both are successes, and need no JSON now.
+        let needs_json = deferred.is_none() && in_sbe.is_none();
+        let result = if needs_json { facts.build(expect) } else { Ok(String::new()) };
         sent.record(executed, result.as_ref().err(), views);
         let limits = &mut views.limits;
         let mut used = RateLimitUsage::NOTHING;
@@ -39,18 +42,20 @@ impl PendingRequest for PendingOrderRequest {
                 used.weights = limits.usage.used(&limits.rules, client, now);
             }
         }
-        match (reply, deferred) {
-            (Reply::Socket { outbox, id, with_limits }, Some(result)) => {
+        match (reply, deferred, in_sbe) {
+            (Reply::Socket { outbox, id, with_limits }, Some(result), _) => {
                 let response =
                     OrderResponse { id, unit, result, used: with_limits.then_some(used) };
                 outbox.defer_response(Box::new(response), measured);
             }
-            (Reply::SbeSocket(reply), Some(result)) => reply.send_order(&result, &used, measured),
-            (Reply::Rest { sender, .. }, Some(result)) => {
-                // The client may have disconnected.
-                drop(sender.send((RestResponse::of_order(&result, used), measured)));
+            (Reply::SbeSocket(reply), _, Some(result)) => {
+                reply.send_encoded(&result, &used, measured)
             }
-            (reply, _) => reply.send_measured(ApiResponse { result, used }, measured),
+            (Reply::Rest { sender, .. }, _, Some(result)) => {
+                // The client may have disconnected.
+                drop(sender.send((RestResponse::Sbe(result, used), measured)));
+            }
+            (reply, ..) => reply.send_measured(ApiResponse { result, used }, measured),
         }
     }
 

@@ -2,8 +2,10 @@
 //!
 //! This costs about as much as a copy of the order, so it is never left to a writer thread.
 
-use accounts::Order;
-use gateway_core::facts::{BalanceFacts, FillFacts, OrderFacts};
+use accounts::{Order, OrderList};
+use gateway_core::facts::{BalanceFacts, FillFacts};
+use protocol::command::ClientOrderId;
+use protocol::event::{MatchPrevented, OrderAmended};
 use protocol::instrument::Symbol;
 use protocol::{
     Amount, OrderKind, OrderListId, OrderStatus, PegPrice, Side, Stamp, StpMode, TimeInForce,
@@ -13,7 +15,7 @@ use sbe::template::spot;
 use sbe::{EXPONENT, Scale, SchemaId, Writer};
 
 use super::NON_REPRESENTABLE;
-use crate::executions::{self, Execution, OrderResult, ResponseKind};
+use crate::executions::{self, Execution, ResponseKind};
 
 /// The only values of `orderCapacity`, `workingFloor`, `matchType` and `pegOffsetType`.
 const PRINCIPAL: u8 = 1;
@@ -21,53 +23,188 @@ const EXCHANGE: u8 = 1;
 const AUTO_MATCH: u8 = 1;
 const PRICE_LEVEL: u8 = 1;
 
-/// Writes the result of a request that placed or canceled one order.
-pub(crate) fn result(writer: &mut Writer<'_>, result: &OrderResult) {
-    match result {
-        OrderResult::Placed(OrderFacts { symbol, order }, kind, fills) => {
-            placed(writer, order, *kind, fills);
-            writer.text8(symbol.as_str()).text8(order.client_order_id.as_str());
-        }
-        OrderResult::Canceled(OrderFacts { symbol, order }, id) => {
-            canceled(writer, order);
-            writer.text8(symbol.as_str()).text8(order.client_order_id.as_str()).text8(id.as_str());
-        }
-    }
+/// A new order, with the fills and prevented matches that its response lists.
+pub(crate) struct Placed<'a> {
+    pub order: &'a Order,
+    pub fills: Vec<FillFacts>,
+    pub prevented: Vec<&'a MatchPrevented>,
 }
 
-fn placed(writer: &mut Writer<'_>, order: &Order, kind: ResponseKind, fills: &[FillFacts]) {
-    let template = match kind {
-        ResponseKind::Ack => {
-            return identity(writer.header(SchemaId::SPOT, spot::NEW_ORDER_ACK, 24), order);
+/// A canceled order, and the client order id of the cancel.
+pub(crate) type Canceled<'a> = (&'a Order, ClientOrderId);
+
+/// Writes the response to a new order.
+pub(crate) fn placed(writer: &mut Writer<'_>, symbol: &str, it: &Placed<'_>, kind: ResponseKind) {
+    let prices = Scale::fitting(it.order.executed_quote.0);
+    match kind {
+        ResponseKind::Ack => writer.header(SchemaId::SPOT, spot::NEW_ORDER_ACK, 24),
+        ResponseKind::Result => {
+            exponents(writer.header(SchemaId::SPOT, spot::NEW_ORDER_RESULT, 154), prices)
         }
-        ResponseKind::Result => spot::NEW_ORDER_RESULT,
-        ResponseKind::Full => spot::NEW_ORDER_FULL,
+        ResponseKind::Full => {
+            exponents(writer.header(SchemaId::SPOT, spot::NEW_ORDER_FULL, 154), prices)
+        }
     };
+    placed_order(writer, symbol, it, kind, prices);
+}
+
+/// Writes the response to a new order list.
+pub(crate) fn placed_list(
+    writer: &mut Writer<'_>,
+    (symbol, list): (&str, &OrderList),
+    orders: &[Placed<'_>],
+    kind: ResponseKind,
+) {
+    let prices =
+        Scale::fitting(orders.iter().map(|it| it.order.executed_quote.0).max().unwrap_or(0));
+    let (template, length, entry_length) = match kind {
+        ResponseKind::Ack => (spot::NEW_ORDER_LIST_ACK, 19, 24),
+        ResponseKind::Result => (spot::NEW_ORDER_LIST_RESULT, 21, 152),
+        ResponseKind::Full => (spot::NEW_ORDER_LIST_FULL, 21, 152),
+    };
+    list_state(writer.header(SchemaId::SPOT, template, length), list);
+    if kind != ResponseKind::Ack {
+        exponents(writer, prices);
+    }
+    legs(writer, symbol, list).group16(entry_length, orders.len() as u16);
+    orders.iter().for_each(|it| placed_order(writer, symbol, it, kind, prices));
+    writer.text8(list.client_order_id.as_str()).text8(symbol);
+}
+
+/// Writes the response to the cancel of an order.
+pub(crate) fn canceled(writer: &mut Writer<'_>, symbol: &str, it: &Canceled<'_>) {
+    let prices = Scale::fitting(it.0.executed_quote.0);
+    exponents(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER, 137), prices);
+    canceled_order(writer, symbol, it, prices);
+}
+
+/// Writes the response to the cancel of an order list.
+pub(crate) fn canceled_list(
+    writer: &mut Writer<'_>,
+    (symbol, list): (&str, &OrderList),
+    orders: &[Canceled<'_>],
+) {
+    let prices = Scale::fitting(orders.iter().map(|it| it.0.executed_quote.0).max().unwrap_or(0));
+    list_state(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER_LIST, 21), list);
+    legs(exponents(writer, prices), symbol, list).group16(135, orders.len() as u16);
+    orders.iter().for_each(|it| canceled_order(writer, symbol, it, prices));
+    writer.text8(list.client_order_id.as_str()).text8(symbol);
+}
+
+/// Writes the response to an amend.
+pub(crate) fn amended(
+    writer: &mut Writer<'_>,
+    (symbol, list): (&str, Option<&OrderList>),
+    order: &Order,
+    event: &OrderAmended,
+) {
     let prices = Scale::fitting(order.executed_quote.0);
-    order_state(writer.header(SchemaId::SPOT, template, 154), order, prices);
-    writer.optional_i64(order.working.map(time));
-    iceberg_and_labels(writer, order);
-    // Only a response with prevented matches has a trade group, and that is translated from JSON.
-    writer.optional_i64(None);
-    prevented_and_peg(writer, order, prices);
-    writer.optional_u8(expiry_reason(order));
+    writer.header(SchemaId::SPOT, spot::AMEND_KEEP_PRIORITY, 145);
+    exponents(writer.i64(time(order.updated)).i64(event.execution.0 as i64), prices);
+    writer.i64(order.id.0 as i64).optional_i64(self::list(order));
+    writer.i64(prices.mantissa(order.price.0)).i64(order.quantity.0 as i64);
+    writer.i64(order.executed.0 as i64).i64(order.prevented.0 as i64);
+    status_and_trigger(writer.i64(prices.mantissa(order.executed_quote.0)), order, prices);
+    writer
+        .optional_i64(nonzero(order.terms.iceberg.0 as i64))
+        .optional_i64(order.working.map(time));
+    labels(writer, order);
+    peg(writer.flag(false), order, prices);
+    writer.group16(10, list.is_some().into());
+    if let Some(list) = list {
+        writer.i64(list.id.0 as i64).u8(contingency(list)).u8(list_status(list));
+        legs(writer, symbol, list).text8(list.client_order_id.as_str()).text8(symbol);
+    }
+    // As in JSON, there are no related orders.
+    writer.group16(127, 0).text8(symbol);
+    writer.text8(event.client_order_id_before.as_str()).text8(order.client_order_id.as_str());
+}
+
+/// The fields of a new order, from `orderId` on.
+fn placed_order(
+    writer: &mut Writer<'_>,
+    symbol: &str,
+    it: &Placed<'_>,
+    kind: ResponseKind,
+    prices: Scale,
+) {
+    let order = it.order;
+    identity(writer, order);
+    if kind != ResponseKind::Ack {
+        order_state(writer, order, prices);
+        writer.optional_i64(order.working.map(time));
+        labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
+        writer.optional_i64(it.prevented.iter().find_map(|it| nonzero(it.trade_group.into())));
+        prevented_and_peg(writer, order, prices);
+        writer.optional_u8(expiry_reason(order));
+    }
     if kind == ResponseKind::Full {
-        writer.group32(42, fills.len());
-        for FillFacts { fill, commission_asset } in fills {
-            let commission = Scale::fitting(fill.commission.0);
-            writer.i8(commission.exponent).u8(AUTO_MATCH).i64(prices.mantissa(fill.price.0));
-            writer.i64(fill.quantity.0 as i64).i64(commission.mantissa(fill.commission.0));
-            writer.i64(fill.trade.0 as i64).optional_i64(None).text8(commission_asset.as_str());
-        }
-        writer.group32(40, 0);
+        fills_and_prevented_matches(writer, symbol, it, prices);
+    }
+    writer.text8(symbol).text8(order.client_order_id.as_str());
+}
+
+fn fills_and_prevented_matches(
+    writer: &mut Writer<'_>,
+    symbol: &str,
+    placed: &Placed<'_>,
+    prices: Scale,
+) {
+    writer.group32(42, placed.fills.len());
+    for FillFacts { fill, commission_asset } in &placed.fills {
+        let commission = Scale::fitting(fill.commission.0);
+        writer.i8(commission.exponent).u8(AUTO_MATCH).i64(prices.mantissa(fill.price.0));
+        writer.i64(fill.quantity.0 as i64).i64(commission.mantissa(fill.commission.0));
+        writer.i64(fill.trade.0 as i64).optional_i64(None).text8(commission_asset.as_str());
+    }
+    writer.group32(40, placed.prevented.len());
+    for it in &placed.prevented {
+        writer.i64(it.prevented_match.0 as i64).i64(it.maker_order.0 as i64);
+        writer.i64(prices.mantissa(it.price.0)).optional_i64(nonzero(it.taker_prevented.0 as i64));
+        writer.optional_i64(nonzero(it.maker_prevented.0 as i64)).text8(symbol);
     }
 }
 
-fn canceled(writer: &mut Writer<'_>, order: &Order) {
-    let prices = Scale::fitting(order.executed_quote.0);
-    order_state(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER, 137), order, prices);
-    iceberg_and_labels(writer, order);
+/// The fields of a canceled order, from `orderId` on.
+fn canceled_order(
+    writer: &mut Writer<'_>,
+    symbol: &str,
+    (order, id): &Canceled<'_>,
+    prices: Scale,
+) {
+    identity(writer, order);
+    order_state(writer, order, prices);
+    labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
     prevented_and_peg(writer, order, prices);
+    writer.text8(symbol).text8(order.client_order_id.as_str()).text8(id.as_str());
+}
+
+fn exponents<'a, 'b>(writer: &'a mut Writer<'b>, prices: Scale) -> &'a mut Writer<'b> {
+    writer.i8(prices.exponent).i8(EXPONENT)
+}
+
+/// The fields from `orderListId` to `transactionTime`.
+fn list_state(writer: &mut Writer<'_>, list: &OrderList) {
+    writer.i64(list.id.0 as i64).u8(contingency(list));
+    writer.u8(list_status(list)).u8(list_status(list)).i64(time(list.updated));
+}
+
+/// The group `orders` of a list.
+fn legs<'a, 'b>(writer: &'a mut Writer<'b>, symbol: &str, list: &OrderList) -> &'a mut Writer<'b> {
+    writer.group16(8, list.legs().count() as u16);
+    for leg in list.legs() {
+        writer.i64(leg.order.0 as i64).text8(symbol).text8(leg.client_order_id.as_str());
+    }
+    writer
+}
+
+const fn contingency(list: &OrderList) -> u8 {
+    if list.kind.has_working_order() { 2 } else { 1 }
+}
+
+/// `listStatusType` and `listOrderStatus` have the same codes for a list that is executing and one that is done.
+const fn list_status(list: &OrderList) -> u8 {
+    if list.is_done { 2 } else { 1 }
 }
 
 /// `orderId`, `orderListId` and `transactTime`.
@@ -75,20 +212,23 @@ fn identity(writer: &mut Writer<'_>, order: &Order) {
     writer.i64(order.id.0 as i64).optional_i64(list(order)).i64(time(order.updated));
 }
 
-/// The fields from `priceExponent` to `trailingTime`.
+/// The fields from `price` to `trailingTime`.
 fn order_state(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
-    identity(writer.i8(prices.exponent).i8(EXPONENT), order);
     writer.i64(prices.mantissa(order.price.0)).i64(order.shown_quantity().0 as i64);
     writer.i64(order.executed.0 as i64).i64(prices.mantissa(order.executed_quote.0));
+    status_and_trigger(writer, order, prices);
+}
+
+/// The fields from `status` to `trailingTime`.
+fn status_and_trigger(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
     writer.u8(status(order)).u8(time_in_force(order)).u8(kind(order)).u8(side(order));
     writer.optional_i64(order.kind.is_contingent().then(|| prices.mantissa(order.stop_price.0)));
     writer.optional_i64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
     writer.optional_i64(trailing_time(order));
 }
 
-/// The fields from `icebergQty` to `selfTradePreventionMode`.
-fn iceberg_and_labels(writer: &mut Writer<'_>, order: &Order) {
-    writer.optional_i64(nonzero(order.terms.iceberg.0 as i64));
+/// The fields from `strategyId` to `selfTradePreventionMode`.
+fn labels(writer: &mut Writer<'_>, order: &Order) {
     writer.optional_i64(nonzero(order.strategy_id)).optional_i32(strategy_type(order));
     writer.u8(PRINCIPAL).u8(EXCHANGE).u8(stp_mode(order));
 }

@@ -1,6 +1,6 @@
 use accounts::Balance;
 use axum::http::{HeaderMap, HeaderValue};
-use gateway_core::facts::{BalanceFacts, OrderFacts};
+use gateway_core::facts::BalanceFacts;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::testing::random_orders::*;
 use gateway_core::testing::wire::frames_of;
@@ -9,7 +9,7 @@ use protocol::random::Random;
 use serde_json::json;
 
 use super::*;
-use crate::executions::{self, Execution, OrderResult, ResponseKind};
+use crate::executions::{self, Execution, ResponseKind};
 use crate::request::{endpoints, session_methods};
 use crate::testing::text;
 
@@ -37,15 +37,18 @@ fn a_direct_order_response_equals_its_translated_json() {
         let fills: Vec<_> = (0..random.below(3)).map(|_| fill(random)).collect();
         let placed = json_of(|json| executions::new_order(json, &symbol, &order, kind, &fills));
         let canceled = json_of(|json| executions::canceled(json, &symbol, &order, &id));
-        let facts = || OrderFacts { symbol, order: order.clone() };
-        for (template, json, result) in [
-            (spot::NEW_ORDER_ACK, placed, OrderResult::Placed(facts(), kind, fills)),
-            (spot::CANCEL_ORDER, canceled, OrderResult::Canceled(facts(), id)),
-        ] {
-            let mut translated = Vec::new();
-            sbe::spot::encode_result(template, &json, &mut translated).unwrap();
-            check_direct(&translated, |writer| orders::result(writer, &result));
-        }
+        let translated = |template, json| {
+            let mut bytes = Vec::new();
+            sbe::spot::encode_result(template, json, &mut bytes).unwrap();
+            bytes
+        };
+        check_direct(&translated(spot::NEW_ORDER_ACK, &placed), |writer| {
+            let placed = orders::Placed { order: &order, fills, prevented: Vec::new() };
+            orders::placed(writer, symbol.as_str(), &placed, kind);
+        });
+        check_direct(&translated(spot::CANCEL_ORDER, &canceled), |writer| {
+            orders::canceled(writer, symbol.as_str(), &(&order, id));
+        });
     }
 }
 
