@@ -9,6 +9,7 @@ mod encode;
 mod error;
 mod float;
 pub mod frame;
+mod from_fields;
 mod json_rules;
 mod schema;
 pub mod spot;

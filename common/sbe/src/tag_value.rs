@@ -2,21 +2,20 @@
 //!
 //! Exponents exist only in SBE. The header of tag-value FIX has the CompIDs and RecvWindow, which SBE has in the Logon.
 
-use std::iter::Peekable;
 use std::ops::Range;
-use std::slice::Iter;
 
 use fix::time::{self, Precision};
 use fix::{Field as TextField, Fields, tag};
 use protocol::Stamp;
-use serde_json::{Map, Value as Json};
 
 use crate::error::{Error, FieldError};
 use crate::frame::{self, SOFH_BYTES};
-use crate::schema::{Block, FIX, Field, Kind};
+use crate::schema::{FIX, Field, Kind};
 use crate::template::fix as template;
 use crate::value::{Decimal, Entry, Header, Value};
-use crate::write::{EXPONENT, Writer, shortened};
+use crate::write::EXPONENT;
+
+pub use crate::from_fields::append_frame;
 
 /// The fields of a Logon that belong to the header of every tag-value message.
 const SESSION_TAGS: [u32; 3] = [tag::SENDER_COMP_ID, tag::TARGET_COMP_ID, tag::RECV_WINDOW];
@@ -225,87 +224,5 @@ pub fn template_of(msg_type: &str, message: &fix::Message<'_>) -> u16 {
         "X" if has(tag::FIRST_BOOK_UPDATE_ID) => template::INCREMENTAL_DEPTH,
         "X" if has(tag::LAST_BOOK_UPDATE_ID) => template::INCREMENTAL_BOOK_TICKER,
         _ => FIX.templates.iter().find(|it| it.msg_type == msg_type).map_or(0, |it| it.id),
-    }
-}
-
-/// Appends a frame with the fields of a message, for [`frame::finish`] to complete. Fields that the template lacks
-/// are left out. A required field that the message lacks is empty, 0 or `NonRepresentable`.
-pub fn append_frame(
-    template: u16,
-    message: &fix::Message<'_>,
-    out: &mut Vec<u8>,
-) -> Result<(), Error> {
-    let block = FIX.template(template)?;
-    let json = entry_json(block, &mut message.fields.iter().peekable(), true);
-    let start = out.len();
-    Writer(out).u32(0).u16(frame::ENCODING_TYPE);
-    FIX.encode(template, &json, out).inspect_err(|_| out.truncate(start))
-}
-
-/// Reads the fields of a message, or of a group's entry. An entry ends before a tag that is unknown or repeated.
-fn entry_json(
-    block: &Block,
-    fields: &mut Peekable<Iter<'_, TextField<'_>>>,
-    is_message: bool,
-) -> Json {
-    let mut object = Map::new();
-    while let Some(next) = fields.peek().copied() {
-        let field =
-            block.fields.iter().find(|it| it.tag == next.tag && !object.contains_key(it.name));
-        if field.is_none() && !is_message {
-            break;
-        }
-        fields.next();
-        let Some(field) = field else { continue };
-        let value = match &field.kind {
-            Kind::Group { entry, .. } => {
-                // Each entry has at least one field.
-                let count = fix::parse_number(next.value).unwrap_or(0).min(fields.len() as u64);
-                (0..count).map(|_| entry_json(entry, fields, false)).collect()
-            }
-            _ => field_json(field, next.value).unwrap_or_default(),
-        };
-        object.insert(field.name.to_owned(), value);
-    }
-    for field in block.fields.iter().filter(|it| !it.is_optional) {
-        let value = object.entry(field.name).or_insert(Json::Null);
-        if value.is_null() {
-            *value = absent_json(&field.kind);
-        }
-    }
-    Json::Object(object)
-}
-
-/// `None` if the field cannot hold the value.
-fn field_json(field: &Field, value: &[u8]) -> Option<Json> {
-    let text = String::from_utf8_lossy(value);
-    Some(match &field.kind {
-        Kind::Integer { .. } if field.tag == tag::RECV_WINDOW => {
-            u32::try_from(Decimal::parse(&text)?.mantissa_at(-3)?).ok()?.into()
-        }
-        Kind::Integer { .. } => {
-            let number = text.parse().ok().filter(|it| field.kind.holds(*it))?;
-            Value::Integer(number).to_json()
-        }
-        Kind::Time => (time::parse(value)?.0 / 1_000).into(),
-        Kind::Decimal { .. } => Decimal::parse(&text).map(|_| text)?.into(),
-        Kind::Bool => (value == b"Y").into(),
-        Kind::Enum(choices) => {
-            let code = if choices.is_char { value.first().copied() } else { text.parse().ok() };
-            code.and_then(|it| choices.name(it)).unwrap_or("NonRepresentable").into()
-        }
-        Kind::Text { length_size } => shortened(&text, (1 << (8 * length_size)) - 1).into(),
-        _ => return None,
-    })
-}
-
-fn absent_json(kind: &Kind) -> Json {
-    match kind {
-        Kind::Integer { .. } | Kind::Time => 0.into(),
-        Kind::Decimal { .. } => "0".into(),
-        Kind::Bool => false.into(),
-        Kind::Enum(_) => "NonRepresentable".into(),
-        Kind::Text { .. } => "".into(),
-        _ => Json::Null,
     }
 }
