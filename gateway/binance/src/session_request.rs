@@ -157,8 +157,18 @@ impl CommandErrors {
         };
         CommandErrors {
             whole: error(CommandPart::Whole, kind),
-            cancel: error(CommandPart::Cancel, RequestKind::Cancel),
+            cancel: events.iter().find_map(CommandErrors::of_cancel),
             new_order: error(CommandPart::New, kind),
+        }
+    }
+
+    /// Returns the error of an event that rejects the cancel of a cancel-replace.
+    pub fn of_cancel(event: &Event) -> Option<ApiError> {
+        match event {
+            Event::CommandRefused(it) if it.part == CommandPart::Cancel => {
+                Some(rejection(it.reason, RequestKind::Cancel))
+            }
+            _ => None,
         }
     }
 

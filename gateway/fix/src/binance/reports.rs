@@ -251,6 +251,7 @@ impl ListReport<'_> {
             ListStatus::Done => (5, 6),
         };
         fields
+            .text(tag::SYMBOL, self.symbol)
             .number(tag::LIST_ID, list.id.0)
             .text(tag::CL_LIST_ID, list.client_order_id.as_bytes())
             .text(tag::ORIG_CL_LIST_ID, list.client_order_id.as_bytes())

@@ -21,7 +21,7 @@ const REQUEST_BYTES: usize = 160;
 /// A request whose command is in flight.
 pub(super) struct PendingRequest {
     kind: RequestKind,
-    /// The fields of the request that a response may repeat.
+    /// See [`repeated_fields`].
     request: Vec<u8>,
     account: AccountId,
     sender: Sender,
@@ -35,24 +35,36 @@ impl PendingRequest {
         account: AccountId,
         sender: &Sender,
     ) -> PendingRequest {
-        let mut request = Vec::with_capacity(REQUEST_BYTES);
-        for field in &message.fields {
-            let is_repeated = !matches!(
-                field.tag,
-                tag::BEGIN_STRING
-                    | tag::BODY_LENGTH
-                    | tag::CHECK_SUM
-                    | tag::SENDER_COMP_ID
-                    | tag::TARGET_COMP_ID
-                    | tag::SENDING_TIME
-            );
-            if is_repeated {
-                Fields(&mut request).text(field.tag, field.value);
-            }
-        }
+        let request = repeated_fields(message);
         let response = PendingResponse::of(sender.outbox());
         PendingRequest { kind, request, account, sender: sender.clone(), response }
     }
+}
+
+/// Returns the fields of a request that a response may repeat.
+pub(super) fn repeated_fields(message: &Message<'_>) -> Vec<u8> {
+    let mut request = Vec::with_capacity(REQUEST_BYTES);
+    for field in &message.fields {
+        let is_repeated = !matches!(
+            field.tag,
+            tag::BEGIN_STRING
+                | tag::BODY_LENGTH
+                | tag::CHECK_SUM
+                | tag::SENDER_COMP_ID
+                | tag::TARGET_COMP_ID
+                | tag::SENDING_TIME
+        );
+        if is_repeated {
+            Fields(&mut request).text(field.tag, field.value);
+        }
+    }
+    request
+}
+
+/// Whether a request places its new order also after its cancel has failed. The rejection of that cancel must come
+/// before the order's reports, so [`Sessions`](super::Sessions) sends it.
+pub(super) fn allows_failure(request: &Message<'_>) -> bool {
+    request.get(tag::ORDER_CANCEL_REQUEST_AND_NEW_ORDER_SINGLE_MODE) == Some(b"2")
 }
 
 impl Responder for PendingRequest {
@@ -71,7 +83,13 @@ impl Responder for PendingRequest {
                     response.mass_canceled(executed.events.iter().filter(is_canceled).count());
                 }
                 None => {
-                    errors.cancel.iter().for_each(|error| response.cancel_rejected(error));
+                    let is_sent = allows_failure(request)
+                        && executed.events.iter().any(|it| CommandErrors::of_cancel(it).is_some());
+                    errors
+                        .cancel
+                        .iter()
+                        .filter(|_| !is_sent)
+                        .for_each(|error| response.cancel_rejected(error));
                     errors.new_order.iter().for_each(|error| response.order_rejected(error));
                 }
             }
@@ -134,7 +152,7 @@ impl Response<'_> {
     /// The dictionary has the error only in the entries of the orders.
     fn list_rejected(&self, error: &ApiError) {
         self.sender.send_reject(msg_type::LIST_STATUS, |fields| {
-            self.repeat(fields, &[tag::CL_LIST_ID, tag::CONTINGENCY_TYPE]);
+            self.repeat(fields, &[tag::SYMBOL, tag::CL_LIST_ID, tag::CONTINGENCY_TYPE]);
             fields
                 .number(tag::LIST_STATUS_TYPE, 2)
                 .number(tag::LIST_ORDER_STATUS, 7)
@@ -148,7 +166,7 @@ impl Response<'_> {
         });
     }
 
-    fn cancel_rejected(&self, error: &ApiError) {
+    pub(super) fn cancel_rejected(&self, error: &ApiError) {
         const REPEATED: &[u32] = &[
             tag::ORIG_CL_ORD_ID,
             tag::ORDER_ID,

@@ -25,9 +25,9 @@ use super::limits::{Limits, Usage, write_indicators};
 use super::logon::{self, Logon};
 use super::reject::Reject;
 use super::requests::RequestKind;
-use super::responses::{PendingRequest, Response, needs_reject};
+use super::responses::{PendingRequest, Response, allows_failure, needs_reject, repeated_fields};
 use super::sender::{Encoding, Sender};
-use super::sessions::{Entry, Sessions};
+use super::sessions::{AwaitedCommand, Entry, Sessions};
 use crate::Role;
 use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
@@ -435,9 +435,14 @@ impl Active {
             }
         };
         match sent {
-            Ok(id) if self.logon.wants_only_acks => {
-                let origin = core.link.origin();
-                core.apis.get_mut::<Sessions>().await_acks(origin, id, peer.connection);
+            Ok((session, number)) if self.logon.wants_only_acks || allows_failure(message) => {
+                let command = AwaitedCommand {
+                    origin: core.link.origin(),
+                    session,
+                    connection: peer.connection,
+                    replace: allows_failure(message).then(|| repeated_fields(message)),
+                };
+                core.apis.get_mut::<Sessions>().await_command(number, command);
             }
             Ok(_) => {}
             Err(error) => {

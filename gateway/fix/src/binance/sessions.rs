@@ -1,13 +1,13 @@
 //! The logged-on sessions of all accounts, and their handling of the core's notifications.
 
-use fix::{msg_type, tag};
+use fix::{Message, msg_type, tag};
 use gateway_binance::endpoint::Caller;
-use gateway_binance::reports::{Report, Reporter};
-use gateway_binance::session_request::CommandId;
+use gateway_binance::reports::{ListStatus, Report, Reporter};
+use gateway_binance::session_request::CommandErrors;
 use gateway_core::state::{ClientApi, Host, Views};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
-use protocol::{AccountId, ApiKey, Event, OrderStatus, Origin, Stamp};
+use protocol::{AccountId, ApiKey, Event, OrderId, OrderStatus, Origin, Stamp};
 use rustc_hash::FxHashMap;
 use tokio::time::Instant;
 
@@ -15,6 +15,7 @@ use super::limits::{Limits, Usage};
 use super::logon::may_use;
 use super::reject::Reject;
 use super::reports::{ListReport, execution_report};
+use super::responses::Response;
 use super::sbe_reports;
 use super::sender::Sender;
 use crate::Role;
@@ -42,18 +43,22 @@ pub struct Sessions {
     /// logons bounds their number.
     blocked: Vec<(AccountId, String, Instant)>,
     reporter: Reporter,
-    /// The commands of sessions that want only acknowledgments, by their request number. The core reuses these
-    /// numbers, so `server.pending_max` bounds the entries.
+    /// By their request number. The core reuses these numbers, so `server.pending_max` bounds the entries.
     awaited: FxHashMap<u32, AwaitedCommand>,
-    /// The connection that wants the acknowledgments of the current command.
-    acknowledged: Option<u64>,
+    /// The current command, if it was awaited, until its response is complete.
+    current: Option<AwaitedCommand>,
+    /// An order that the current command has amended.
+    amended: Option<OrderId>,
 }
 
+/// A command of a session that wants only acknowledgments, or a cancel-replace whose cancel may fail.
 #[derive(Debug)]
-struct AwaitedCommand {
-    origin: Origin,
-    session: u32,
-    connection: u64,
+pub(super) struct AwaitedCommand {
+    pub(super) origin: Origin,
+    pub(super) session: u32,
+    pub(super) connection: u64,
+    /// The fields of that cancel-replace.
+    pub(super) replace: Option<Vec<u8>>,
 }
 
 impl Sessions {
@@ -66,7 +71,16 @@ impl Sessions {
         let mut uuid = format!("{:032x}", u128::from_be_bytes(bytes));
         [20, 16, 12, 8].into_iter().for_each(|at| uuid.insert(at, '-'));
         let (by_account, logons, blocked, reporter, awaited) = Default::default();
-        Ok(Sessions { uuid, by_account, logons, blocked, reporter, awaited, acknowledged: None })
+        Ok(Sessions {
+            uuid,
+            by_account,
+            logons,
+            blocked,
+            reporter,
+            awaited,
+            current: None,
+            amended: None,
+        })
     }
 
     /// Counts a Logon with a valid signature.
@@ -128,14 +142,25 @@ impl Sessions {
         }
     }
 
-    /// Has the acknowledgments of a command sent to a session that wants no other reports.
-    pub(super) fn await_acks(
-        &mut self,
-        origin: Origin,
-        (session, request): CommandId,
-        connection: u64,
-    ) {
-        self.awaited.insert(request, AwaitedCommand { origin, session, connection });
+    /// Remembers a command that a session has sent with this request number.
+    pub(super) fn await_command(&mut self, request: u32, command: AwaitedCommand) {
+        self.awaited.insert(request, command);
+    }
+
+    /// Sends the OrderCancelReject of the current command, if that goes on to place an order.
+    fn reject_cancel(&self, event: &Event, now: Stamp) {
+        let Some(AwaitedCommand { connection, replace: Some(request), .. }) = &self.current else {
+            return;
+        };
+        let Some(error) = CommandErrors::of_cancel(event) else { return };
+        if let Some(Entry { sender, .. }) = self.all().find(|it| it.connection == *connection) {
+            Response { request: &Message::parse(request), sender, now }.cancel_rejected(&error);
+        }
+    }
+
+    /// The connection that wants the acknowledgments of the current command.
+    fn acknowledged(&self) -> Option<u64> {
+        self.current.as_ref().map(|it| it.connection)
     }
 
     /// Sends a report to its account's sessions. `acknowledged` gets it even if it wants only acknowledgments.
@@ -170,6 +195,20 @@ impl Sessions {
         }
     }
 
+    /// In FIX, every amend of a list's order ends with a ListStatus. A user data stream has one only for a new id.
+    fn publish_amended_list(&mut self, stamp: Stamp, views: &Views) {
+        let order = self.amended.take().and_then(|it| views.accounts.order(it));
+        if let Some(list) = order.and_then(|it| views.accounts.list_of(it)).filter(|it| !it.is_done)
+        {
+            self.publish(
+                Report::List(list, ListStatus::Updated),
+                self.acknowledged(),
+                stamp,
+                views,
+            );
+        }
+    }
+
     fn all(&self) -> impl Iterator<Item = &Entry> {
         self.by_account.values().flatten()
     }
@@ -200,11 +239,11 @@ fn is_acknowledgment(event: &Event) -> bool {
 impl ClientApi for Sessions {
     fn began(&mut self, command: &CommandBegan, _: &Views) {
         let sender = |it: Origin| (it.node, it.slot, it.incarnation);
-        let awaited = self.awaited.get(&command.request);
-        let awaited = awaited.filter(|it| {
+        let is_awaited = self.awaited.get(&command.request).is_some_and(|it| {
             (it.session, sender(it.origin)) == (command.session, sender(command.origin))
         });
-        self.acknowledged = awaited.map(|it| it.connection);
+        self.current = if is_awaited { self.awaited.remove(&command.request) } else { None };
+        self.amended = None;
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
@@ -214,14 +253,23 @@ impl ClientApi for Sessions {
         match event {
             Event::KeyRemoved(it) => self.key_changed(&it.key, views),
             Event::KeyAdded(it) => self.key_changed(&it.key, views),
-            Event::CommandAnswered(_) => self.acknowledged = None,
+            Event::CommandRefused(_) => self.reject_cancel(event, command.stamp),
+            Event::OrderAmended(it) => self.amended = Some(it.order),
+            Event::CommandAnswered(_) => {
+                self.publish_amended_list(command.stamp, views);
+                self.current = None;
+            }
             // Only the session that sent a rejected order is told, with the error.
             Event::ReplacementRejected(_) => return,
             _ => {}
         }
         let (mut reporter, stamp) = (self.reporter, command.stamp);
-        let acknowledged = self.acknowledged.filter(|_| is_acknowledgment(event));
-        let publish = &mut |report: Report<'_>| self.publish(report, acknowledged, stamp, views);
+        let acknowledged = self.acknowledged().filter(|_| is_acknowledgment(event));
+        let publish = &mut |report: Report<'_>| {
+            if !matches!(report, Report::List(_, ListStatus::Updated)) {
+                self.publish(report, acknowledged, stamp, views);
+            }
+        };
         reporter.apply(event, (command.sequence, stamp), &views.accounts, &views.market, publish);
         self.reporter = reporter;
     }
