@@ -52,6 +52,7 @@ targets! {
     sbe_fix_frame: sbe_message::FIX_FRAME, 5_000;
     fix_codec: fix_codec::TARGET, 10_000;
     fix_binance: fix_binance::TARGET, 2_000;
+    fix_binance_sbe: fix_binance::SBE_TARGET, 2_000;
     public_key: public_key::TARGET, 5_000;
     pem: pem::TARGET, 2_000;
     feed_log: feed_log::TARGET, 20_000;

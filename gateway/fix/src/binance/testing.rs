@@ -11,11 +11,12 @@ use gateway_core::Options;
 use gateway_core::state::limits::PeerId;
 use gateway_core::state::{GatewayCore, Views};
 use gateway_core::testing::signatures::{ed25519_public_key, ed25519_signature};
-use gateway_core::testing::{ALICE, FakeLink, INSTRUMENT, host};
+use gateway_core::testing::{ALICE, FakeLink, INSTRUMENT, NOW, host};
 use gateway_core::wire::outbox::Outbox;
 use protocol::command::{CancelAllOrders, account_permission, key_permission};
 use protocol::event::{AccountDefined, AssetDefined, InstrumentDefined, KeyAdded};
 use protocol::{AssetId, Bytes, Command, Envelope, Event, InstrumentDefinition, KeyKind, Text};
+use sbe::tag_value;
 use tokio::time::Instant;
 
 use super::BinanceSession;
@@ -93,7 +94,14 @@ impl Venue {
         let client =
             Client { role, peer, is_local: false, is_tls: false, outbox: Arc::clone(&outbox) };
         let session = BinanceSession::new(client, Arc::default(), None);
-        TestClient { session, outbox, comp_id: comp_id.to_owned(), number: 0, now: Instant::now() }
+        TestClient {
+            session,
+            outbox,
+            comp_id: comp_id.to_owned(),
+            sends_sbe: false,
+            number: 0,
+            now: Instant::now(),
+        }
     }
 }
 
@@ -102,6 +110,8 @@ pub struct TestClient {
     pub session: BinanceSession,
     pub outbox: Arc<Outbox>,
     pub comp_id: String,
+    /// Whether `send` and `log_on` encode in SBE.
+    pub sends_sbe: bool,
     /// The MsgSeqNum of its last message.
     pub number: u32,
     /// The time at which its messages arrive.
@@ -117,6 +127,10 @@ impl TestClient {
 
     /// Sends a message with a valid header.
     pub fn send(&mut self, venue: &mut Venue, msg_type: &str, body: &str) {
+        if self.sends_sbe {
+            let body = format!("49={}|56=SPOT|{body}", self.comp_id);
+            return self.send_frame(venue, sbe_frame(msg_type, &body));
+        }
         self.number += 1;
         let TestClient { comp_id, number, .. } = self;
         let fields = format!("35={msg_type}|49={comp_id}|56=SPOT|34={number}|52={TIME}|{body}");
@@ -130,6 +144,14 @@ impl TestClient {
         self.run_timer(venue);
     }
 
+    /// Sends a frame of FIX SBE, after setting its length, number and time.
+    pub fn send_frame(&mut self, venue: &mut Venue, mut frame: Vec<u8>) {
+        self.number += 1;
+        sbe::frame::finish(&mut frame, self.number, (NOW.0 / 1_000) as i64);
+        self.session.handle_sbe_frame(&mut venue.core, Ok(&frame), self.now);
+        self.run_timer(venue);
+    }
+
     /// Runs the session's timer if it is due at `now`.
     pub fn run_timer(&mut self, venue: &mut Venue) {
         if self.session.next_timeout().is_some_and(|due| due <= self.now) {
@@ -137,14 +159,36 @@ impl TestClient {
         }
     }
 
-    /// Takes the messages that the session has sent. Their frames must be valid.
+    /// Takes the messages that the session has sent, as text. Their frames must be valid.
     pub fn received(&mut self) -> Vec<String> {
-        let (mut bytes, mut messages) = (Vec::new(), Vec::new());
+        let as_text = |frame: Vec<u8>| match is_sbe(&frame) {
+            true => fix::shown(&tag_value::to_text(&frame).expect("a valid message")),
+            false => fix::shown(&frame),
+        };
+        self.received_frames().into_iter().map(as_text).collect()
+    }
+
+    /// Like `received`, in the encoding of the session.
+    pub fn received_frames(&mut self) -> Vec<Vec<u8>> {
+        let (mut bytes, mut frames) = (Vec::new(), Vec::new());
         self.outbox.take(&mut bytes);
         while !bytes.is_empty() {
-            let length = frame::next(&bytes, usize::MAX).ok().flatten().expect("a valid frame");
-            messages.push(fix::shown(bytes.drain(..length).as_slice()));
+            let length = match is_sbe(&bytes) {
+                true => sbe::frame::next(&bytes, usize::MAX).ok(),
+                false => frame::next(&bytes, usize::MAX).ok(),
+            };
+            frames.push(bytes.drain(..length.flatten().expect("a valid frame")).collect());
         }
-        messages
+        frames
     }
+}
+
+fn is_sbe(frame: &[u8]) -> bool {
+    !frame.starts_with(b"8=FIX")
+}
+
+/// Returns a message of FIX SBE, for [`TestClient::send_frame`] to number.
+pub fn sbe_frame(msg_type: &str, body: &str) -> Vec<u8> {
+    let text = format!("35={msg_type}|{body}").replace('|', "\x01");
+    tag_value::from_text(text.as_bytes()).expect("a message type of the schema")
 }

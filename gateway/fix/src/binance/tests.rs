@@ -1,5 +1,7 @@
 //! Tests of the session without sockets: Logon, timers, limits, and the checks of messages.
 
+mod sbe_sessions;
+
 use std::time::Duration;
 
 use fix::frame::FrameError;

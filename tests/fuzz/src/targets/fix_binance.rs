@@ -8,22 +8,37 @@
 //! | `TYPE FIELDS` | a message with a valid header; a Logon also gets a valid signature |
 //! | `!FIELDS` | a message with any header |
 //! | `+` | 20 seconds pass |
+//!
+//! The target for FIX SBE logs on by itself. Its input is the port's byte, and then messages between
+//! [`FRAME_END`]s, each without its framing header, number and time.
 
 use std::time::Duration;
 
 use fix::{Message, tag};
 use gateway_fix::Role;
-use gateway_fix::binance::testing::{LOGON, TIME, TestClient, Venue};
+use gateway_fix::binance::testing::{LOGON, TIME, TestClient, Venue, sbe_frame};
 use gateway_fix::session::Session;
 use protocol::event::CommandRefused;
-use protocol::{CommandPart, RejectReason};
+use protocol::{Command, CommandPart, RejectReason};
+use sbe::frame::{HEADER_BYTES, SOFH_BYTES};
+use sbe::{FIX, SchemaId};
 
 use crate::feedback::note;
 use crate::target::Target;
 
 pub const TARGET: Target =
     Target { name: "fix_binance", run: fix_binance, corpus, words: WORDS, length_max: 2_048 };
+pub const SBE_TARGET: Target = Target {
+    name: "fix_binance_sbe",
+    run: fix_binance_sbe,
+    corpus: sbe_corpus,
+    words: SBE_WORDS,
+    length_max: 2_048,
+};
 
+const FRAME_END: u8 = 0xfd;
+/// Nulls, the largest number, a field separator, and values of enums.
+const SBE_WORDS: &[&str] = &["\0", "\x7f\x7f\x7f\x7f\x7f\x7f\x7f\x7f", "\x0144=1", "~", "P", "4"];
 const WORDS: &[&str] = &[
     "|",
     "\n+\n",
@@ -41,13 +56,14 @@ const WORDS: &[&str] = &[
     "|25001=5",
     "|25002=1",
     "|25046=Y",
+    "|25050=1|25051=1",
     "|66=1",
     "|25010=1|25011=3|25012=0|25013=1",
     "99999999999999999999",
 ];
 const REQUESTS: [&str; 6] = ["D", "E", "F", "q", "XCN", "XAK"];
 
-fn corpus() -> Vec<Vec<u8>> {
+fn sample_steps() -> [String; 8] {
     let order = "11=a|55=LTCBTC|54=1|40=2|38=1|44=2|59=1";
     let pair = |filled: &str, first: u8| {
         let (count, second) = (first + 1, first + 1);
@@ -56,7 +72,7 @@ fn corpus() -> Vec<Vec<u8>> {
              11=c|55=LTCBTC|54=2|40=2|18=6|38=1|44=3|25010={count}|{filled}25011=1|25012={first}|25013=2"
         )
     };
-    let steps = [
+    [
         format!("D {order}|847=1000000|7940=-1"),
         format!("XCN 25033=2|25038=2|37=1|25034=c|{order}"),
         format!("E 25014=l|1385=1|73=2|{}", pair("", 0)),
@@ -65,11 +81,84 @@ fn corpus() -> Vec<Vec<u8>> {
         "XAK 11=c|55=LTCBTC|37=1|38=1\nq 11=c|55=LTCBTC|530=1".to_owned(),
         "XLQ 6136=a\n1 112=a\n+\n+\n0 112=1\n5 58=bye".to_owned(),
         format!("!35=D|49=A|56=SPOT|34=2|52={TIME}|25000=100.5|{order}"),
-    ];
+    ]
+}
+
+fn corpus() -> Vec<Vec<u8>> {
+    let steps = sample_steps();
     let mut inputs: Vec<String> = steps.iter().map(|it| format!("0A {LOGON}\n{it}")).collect();
     inputs.push(format!("1A {LOGON}|9406=Y|25036=2\n{}", steps[6]));
     inputs.push(format!("2A {LOGON}\n{}", steps[0]));
+    inputs.extend(steps.iter().map(|it| format!("0A {LOGON}|25050=1|25051=0\n{it}")));
     inputs.into_iter().map(String::into_bytes).collect()
+}
+
+fn sbe_corpus() -> Vec<Vec<u8>> {
+    let input = |port: u8, steps: &str| {
+        let mut input = vec![port];
+        for (msg_type, body) in steps.lines().filter_map(|it| it.split_once(' ')) {
+            let frame = sbe_frame(msg_type, body);
+            input.extend(&frame[SOFH_BYTES..SOFH_BYTES + SchemaId::HEADER_BYTES]);
+            input.extend(&frame[HEADER_BYTES..]);
+            input.push(FRAME_END);
+        }
+        input
+    };
+    let market_data =
+        "x 320=a|559=4\nV 262=a|263=1|264=5|146=1|55=LTCBTC|267=2|269=0|269=1\nV 262=a|263=2";
+    let steps = sample_steps();
+    let orders = steps.iter().flat_map(|it| [input(0, it), input(3, it)]);
+    orders.chain([input(1, &steps[6]), input(2, market_data)]).collect()
+}
+
+pub fn fix_binance_sbe(data: &[u8]) {
+    let Some((port, messages)) = data.split_first() else { return };
+    let (mut venue, role) = (Venue::default(), Role::ALL[usize::from(*port) % 3]);
+    let mut client = TestClient { sends_sbe: true, ..venue.connect(role, "A") };
+    let options = match role {
+        Role::OrderEntry if *port > 0 => "|25036=2|25045=2|25000=100",
+        Role::DropCopy => "|9406=Y",
+        _ => "",
+    };
+    client.log_on(&mut venue, &format!("{LOGON}{options}"));
+    assert!(client.received()[0].contains("|35=A|"));
+    let mut received = 1;
+    for (header, body) in messages
+        .split(|it| *it == FRAME_END)
+        .filter_map(|it| it.split_at_checked(SchemaId::HEADER_BYTES))
+    {
+        if client.outbox.is_closed() {
+            break;
+        }
+        let mut frame = [&[0; 4][..], &sbe::frame::ENCODING_TYPE.to_le_bytes(), header].concat();
+        frame.resize(HEADER_BYTES, 0);
+        frame.extend(body);
+        let decoded = FIX.decode(&frame[SOFH_BYTES..]).ok();
+        client.send_frame(&mut venue, frame);
+        let (mut frames, commands) = (client.received_frames(), venue.link.take_sent());
+        assert!(
+            commands.is_empty() || commands.len() == 1 && frames.is_empty() && decoded.is_some()
+        );
+        commands.iter().for_each(|command| reject(&mut venue, command));
+        frames.extend(client.received_frames());
+        let template = FIX.header(&[header, &[0; 12]].concat()).expect("a whole header").template;
+        let may_be_silent =
+            FIX.template(template).is_ok_and(|it| ["0", "3", "V"].contains(&it.msg_type));
+        assert!(!frames.is_empty() || may_be_silent && decoded.is_some(), "no response");
+        for frame in frames {
+            let message = FIX.decode(&frame[SOFH_BYTES..]).expect("a valid response");
+            received += 1;
+            assert_eq!(message.header.seq_num, received);
+            note((message.name(), message.get("ErrorCode").as_i64()));
+        }
+    }
+    client.session.closed(&mut venue.core, None);
+    assert!(venue.core.pending.is_empty());
+}
+
+fn reject(venue: &mut Venue, command: &Command) {
+    let rejected = CommandRefused { part: CommandPart::Whole, reason: RejectReason::KillSwitch };
+    venue.respond(command, &[rejected.into()]);
 }
 
 pub fn fix_binance(data: &[u8]) {
@@ -85,9 +174,7 @@ pub fn fix_binance(data: &[u8]) {
         let (mut messages, commands) = (client.received(), venue.link.take_sent());
         assert!(commands.len() + usize::from(!messages.is_empty()) <= 1, "{step}: {messages:?}");
         for command in &commands {
-            let rejected =
-                CommandRefused { part: CommandPart::Whole, reason: RejectReason::KillSwitch };
-            venue.respond(command, &[rejected.into()]);
+            reject(&mut venue, command);
             messages.extend(client.received());
         }
         assert!(!messages.is_empty() || !is_request && commands.is_empty(), "{step}: no response");
@@ -123,7 +210,7 @@ fn check_message(text: &str, number: u64) {
         (&None, Ok(Some(number))),
         "{text}"
     );
-    let has_group = ["N", "XLR"].contains(&message.msg_type());
+    let has_group = ["N", "XLR", "y"].contains(&message.msg_type());
     assert!(
         has_group || message.fields.iter().all(|it| message.all(it.tag).count() == 1),
         "{text}"

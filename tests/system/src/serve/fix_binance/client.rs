@@ -10,6 +10,7 @@ use fix::time::{self, Precision};
 use fix::{Header, frame};
 use protocol::{MILLISECOND_NS, Stamp};
 use ring::signature::Ed25519KeyPair;
+use sbe::tag_value;
 use tls::client::{config_trusting, connect_blocking_with};
 use tls::pem::PemFile;
 
@@ -28,11 +29,23 @@ pub(super) struct Client {
     messages: VecDeque<String>,
     unread: Vec<u8>,
     is_tls: bool,
+    sends_sbe: bool,
 }
 
 impl Client {
     /// Logs on with the demo's key at the port in this variable, with TLS if the demo has it.
     pub(super) fn log_on(server: &Server, port: &str, comp_id: &'static str, more: &str) -> Client {
+        Client::log_on_with(server, port, comp_id, more, false)
+    }
+
+    /// Like `log_on`. With `sends_sbe`, all requests are in FIX SBE.
+    pub(super) fn log_on_with(
+        server: &Server,
+        port: &str,
+        comp_id: &'static str,
+        more: &str,
+        sends_sbe: bool,
+    ) -> Client {
         let socket = TcpStream::connect(&server.env[port]).unwrap();
         socket.set_read_timeout(Some(TIMEOUT)).unwrap();
         let config = server.env.get("CA_FILE").map(|ca| config_trusting(&[ca.into()]).unwrap());
@@ -42,7 +55,8 @@ impl Client {
             None => Box::new(socket),
         };
         let (messages, unread) = Default::default();
-        let mut client = Client { stream, comp_id, sent: 0, received: 0, messages, unread, is_tls };
+        let mut client =
+            Client { stream, comp_id, sent: 0, received: 0, messages, unread, is_tls, sends_sbe };
         let (now, mut payload) = (now(), format!("A\x01{comp_id}\x01SPOT\x011\x01").into_bytes());
         time::write(now, Precision::Milliseconds, &mut payload);
         let key = PemFile::read(Path::new(&server.env["PEM_ED"])).unwrap().key().unwrap();
@@ -74,7 +88,7 @@ impl Client {
                 fields.text(tag.parse().unwrap(), value);
             }
         });
-        bytes
+        if self.sends_sbe { tag_value::from_text(&bytes).unwrap() } else { bytes }
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) {
@@ -111,10 +125,20 @@ impl Client {
         let count = self.stream.read(&mut bytes).unwrap();
         assert!(count > 0, "the connection has ended");
         self.unread.extend(&bytes[..count]);
-        while let Some(length) = frame::next(&self.unread, usize::MAX).unwrap() {
-            self.messages.push_back(fix::shown(self.unread.drain(..length).as_slice()));
+        while let Some(message) = self.take_message() {
+            self.messages.push_back(fix::shown(&message));
         }
         assert!(!self.is_tls || self.unread.is_empty(), "a message is cut");
+    }
+
+    /// Takes the next whole message of either encoding, as text.
+    fn take_message(&mut self) -> Option<Vec<u8>> {
+        if self.unread.get(..5)? == b"8=FIX" {
+            let length = frame::next(&self.unread, usize::MAX).unwrap()?;
+            return Some(self.unread.drain(..length).collect());
+        }
+        let length = sbe::frame::next(&self.unread, usize::MAX).unwrap()?;
+        Some(tag_value::to_text(self.unread.drain(..length).as_slice()).unwrap())
     }
 
     #[track_caller]

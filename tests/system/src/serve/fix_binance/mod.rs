@@ -149,6 +149,49 @@ fn only_acks_gets_its_own_acknowledgments_and_drop_copy_gets_everything() {
 }
 
 #[test]
+fn sbe_sessions_trade_and_get_the_reports_of_text_sessions() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = with_book(folder.path());
+    let mut clients = [
+        Client::log_on_with(&server, "FIX_OE", "A", "", true),
+        Client::log_on(&server, "FIX_DC", "B", "|9406=Y|25050=1|25051=1"),
+        Client::log_on(&server, "FIX_DC", "C", "|9406=Y"),
+    ];
+    let pair = format!(
+        "25014=l|1385=1|73=2|11=b|55={SYMBOL}|54=1|38=2|40=2|18=6|44=90|25010=1|25011=1|25012=1|25013=2|\
+         11=a|55={SYMBOL}|54=1|38=2|40=3|{TRIGGER}|1109=U|1102=110|25010=1|25011=2|25012=0|25013=2"
+    );
+    for (msg_type, body, reports) in [
+        (
+            "D",
+            format!("11=m|55={SYMBOL}|54=1|40=1|38=1.5"),
+            &["150=0|11=m", "150=F|39=2|32=1.5|31=101|138=LTC"][..],
+        ),
+        ("E", pair, &["150=0", "150=0", "35=N|25014=l|429=4|73=2|11=a|11=b"]),
+        // The order keeps its id.
+        (
+            "XAK",
+            format!("11=b|41=b|55={SYMBOL}|38=1"),
+            &["150=5|11=b|38=1", "150=5|11=a|38=1", "35=N|429=100"],
+        ),
+        (
+            "XCN",
+            format!("25033=1|41=b|11=n|55={SYMBOL}|54=1|40=2|38=1|44=91|59=1"),
+            &["150=4", "150=4", "35=N|429=5", "150=0|11=n|44=91"],
+        ),
+    ] {
+        clients[0].send(msg_type, &body);
+        for client in &mut clients {
+            reports.iter().for_each(|it| _ = client.expect(it));
+        }
+    }
+    // The cancel fails before the new order is placed, and only its sender is told.
+    clients[0].send("XCN", &format!("25033=2|41=none|11=o|55={SYMBOL}|54=1|40=2|38=1|44=91|59=1"));
+    clients[0].expect("35=9|41=none");
+    clients.iter_mut().for_each(|client| _ = client.expect("150=0|11=o"));
+}
+
+#[test]
 fn tls_records_hold_whole_messages_also_for_a_client_that_reads_late_under_load() {
     const ORDERS: usize = 1_500;
     let folder = tempfile::tempdir().unwrap();
