@@ -189,6 +189,6 @@ fn is_sbe(frame: &[u8]) -> bool {
 
 /// Returns a message of FIX SBE, for [`TestClient::send_frame`] to number.
 pub fn sbe_frame(msg_type: &str, body: &str) -> Vec<u8> {
-    let text = format!("35={msg_type}|{body}").replace('|', "\x01");
+    let text = format!("35={msg_type}|{body}|").replace('|', "\x01");
     tag_value::from_text(text.as_bytes()).expect("a message type of the schema")
 }

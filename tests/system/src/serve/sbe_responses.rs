@@ -55,6 +55,8 @@ const CURRENT_TIMES: [&str; 6] =
 #[track_caller]
 fn check(sbe: &Value, json: &Value, path: &str, is_twin: bool) {
     let is_time = |it: &Value| it.as_u64().is_some_and(|it| it > 1_000_000_000_000_000);
+    // JSON leaves out the trailing zeros of some decimals.
+    let units = |text: &str| sbe::Decimal::parse(text)?.mantissa_at(-12);
     let name = path.rsplit('.').next().unwrap();
     match (sbe, json) {
         (Value::Null, _) if JSON_ONLY.iter().any(|it| path.ends_with(it)) => {}
@@ -85,8 +87,8 @@ fn check(sbe: &Value, json: &Value, path: &str, is_twin: bool) {
         (Value::String(ours), Value::String(theirs)) if is_twin && theirs.len() == 22 => {
             assert_eq!(ours.len(), 22, "{path}");
         }
-        (Value::String(ours), Value::String(theirs)) if theirs == "0" => {
-            assert_eq!(ours, "0.00000000", "{path}");
+        (Value::String(ours), Value::String(theirs)) if units(theirs).is_some() => {
+            assert_eq!(units(ours), units(theirs), "{path}");
         }
         (Value::String(ours), _) if ours == "NON_REPRESENTABLE" => assert_eq!(json, "EXHAUSTED"),
         _ => assert_eq!(sbe, json, "{path}"),
@@ -291,7 +293,8 @@ fn sbe_has_the_values_of_json_in_random_states() {
             let all = all["result"].as_array().unwrap();
             let special = all.iter().rfind(|it| it["preventedMatchId"].is_number());
             for (method, params) in queries(special.unwrap_or(&all[0])) {
-                check_query(account, method, &params, round % 2 == 0);
+                // In REST, `exchangeInfo` has other rate limits than in the JSON of the WebSocket API.
+                check_query(account, method, &params, round % 2 == 0 && method != "exchangeInfo");
             }
             events += account.check_events();
         }

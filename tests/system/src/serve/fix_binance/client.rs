@@ -1,7 +1,7 @@
 //! A blocking Binance FIX client. Messages are written as text, with `|` for the separator.
 
 use std::collections::VecDeque;
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::path::Path;
 
@@ -11,24 +11,42 @@ use fix::{Header, frame};
 use protocol::{MILLISECOND_NS, Stamp};
 use ring::signature::Ed25519KeyPair;
 use sbe::tag_value;
-use tls::client::{config_trusting, connect_blocking_with};
+use tls::client::config_trusting;
 use tls::pem::PemFile;
+use tls::rustls::{ClientConnection, StreamOwned};
 
 use crate::serve::api::now_ms;
 use crate::serve::child::{Server, TIMEOUT};
 
-trait Stream: Read + Write {}
+enum Stream {
+    Plain(BufReader<TcpStream>),
+    Tls(Box<StreamOwned<ClientConnection, TcpStream>>),
+}
 
-impl<T: Read + Write> Stream for T {}
+impl Stream {
+    /// Over TLS, its buffer holds one record at a time.
+    fn reader(&mut self) -> &mut dyn BufRead {
+        match self {
+            Stream::Plain(stream) => stream,
+            Stream::Tls(stream) => stream,
+        }
+    }
+
+    fn writer(&mut self) -> &mut dyn Write {
+        match self {
+            Stream::Plain(stream) => stream.get_mut(),
+            Stream::Tls(stream) => stream,
+        }
+    }
+}
 
 pub(super) struct Client {
-    stream: Box<dyn Stream>,
+    stream: Stream,
     comp_id: &'static str,
     sent: u32,
     received: u32,
     messages: VecDeque<String>,
     unread: Vec<u8>,
-    is_tls: bool,
     sends_sbe: bool,
 }
 
@@ -49,14 +67,16 @@ impl Client {
         let socket = TcpStream::connect(&server.env[port]).unwrap();
         socket.set_read_timeout(Some(TIMEOUT)).unwrap();
         let config = server.env.get("CA_FILE").map(|ca| config_trusting(&[ca.into()]).unwrap());
-        let is_tls = config.is_some();
-        let stream: Box<dyn Stream> = match config {
-            Some(config) => Box::new(connect_blocking_with(config, "localhost", socket).unwrap()),
-            None => Box::new(socket),
+        let stream = match config {
+            Some(config) => {
+                let tls = ClientConnection::new(config, "localhost".try_into().unwrap()).unwrap();
+                Stream::Tls(Box::new(StreamOwned::new(tls, socket)))
+            }
+            None => Stream::Plain(BufReader::new(socket)),
         };
         let (messages, unread) = Default::default();
         let mut client =
-            Client { stream, comp_id, sent: 0, received: 0, messages, unread, is_tls, sends_sbe };
+            Client { stream, comp_id, sent: 0, received: 0, messages, unread, sends_sbe };
         let (now, mut payload) = (now(), format!("A\x01{comp_id}\x01SPOT\x011\x01").into_bytes());
         time::write(now, Precision::Milliseconds, &mut payload);
         let key = PemFile::read(Path::new(&server.env["PEM_ED"])).unwrap().key().unwrap();
@@ -92,7 +112,8 @@ impl Client {
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) {
-        self.stream.write_all(bytes).and_then(|()| self.stream.flush()).unwrap();
+        let writer = self.stream.writer();
+        writer.write_all(bytes).and_then(|()| writer.flush()).unwrap();
     }
 
     pub(super) fn send(&mut self, msg_type: &str, body: &str) {
@@ -121,14 +142,18 @@ impl Client {
 
     /// Reads as Binance's Python client does, which needs whole messages in each read over TLS.
     fn read(&mut self) {
-        let mut bytes = [0; 4_096];
-        let count = self.stream.read(&mut bytes).unwrap();
+        let bytes = self.stream.reader().fill_buf().unwrap();
+        let count = bytes.len().min(4_096);
         assert!(count > 0, "the connection has ended");
         self.unread.extend(&bytes[..count]);
+        self.stream.reader().consume(count);
         while let Some(message) = self.take_message() {
             self.messages.push_back(fix::shown(&message));
         }
-        assert!(!self.is_tls || self.unread.is_empty(), "a message is cut");
+        assert!(
+            matches!(self.stream, Stream::Plain(_)) || self.unread.is_empty(),
+            "a message is cut"
+        );
     }
 
     /// Takes the next whole message of either encoding, as text.
@@ -143,7 +168,10 @@ impl Client {
 
     #[track_caller]
     pub(super) fn expect_end(&mut self) {
-        assert_eq!((self.messages.pop_front(), self.stream.read(&mut [0]).unwrap()), (None, 0));
+        assert_eq!(
+            (self.messages.pop_front(), self.stream.reader().fill_buf().unwrap().len()),
+            (None, 0)
+        );
     }
 }
 

@@ -25,12 +25,13 @@ fn rest(server: &Server, account: &str) -> Trader {
     Trader::new(server, &server.demo_key(account))
 }
 
-/// Starts a demo whose last price is 100, with a bid at 99 and an ask at 101.
+/// Starts a demo whose last price is 100, with bids at 98 and 99 and an ask at 101.
 fn with_book(folder: &Path) -> Server {
     let server = demo(folder).start();
     let mut other = rest(&server, "B");
     other.limit(SYMBOL, "SELL", "1", "100").ok();
     rest(&server, "A").limit(SYMBOL, "BUY", "1", "100").ok();
+    other.limit(SYMBOL, "BUY", "9", "98").ok();
     other.limit(SYMBOL, "BUY", "9", "99").ok();
     other.limit(SYMBOL, "SELL", "9", "101").ok();
     server
