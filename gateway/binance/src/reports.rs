@@ -4,7 +4,6 @@ use accounts::{Accounts, Order, OrderList};
 use gateway_core::facts::FillFacts;
 use marketdata::Market;
 use protocol::command::ClientOrderId;
-use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderClosed};
 use protocol::{Event, ExecutionId, OrderId, OrderStatus, Sequence, Stamp};
 

@@ -25,7 +25,7 @@ impl Admin<'_> {
             json.number_field("clockApartMs", core.clock_apart_ms());
             json.number_field("sequence", core.views.sequence.0);
             json.time_field("stamp", core.views.stamp);
-            json.number_field("rulesVersion", core.views.controls.rules_version.into());
+            json.number_field("rulesVersion", core.views.controls.rules_version);
             json.object_field("stateHash", |json| {
                 json.number_field("sequence", core.views.state_hash.0.0);
                 json.text_field("hash", &format!("{:016x}", core.views.state_hash.1));

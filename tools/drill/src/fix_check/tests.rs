@@ -52,7 +52,7 @@ fn events() -> Vec<Event> {
 /// Returns the violations. `second_log` is that of node 2.
 fn violations(session: &[String], second_log: &[Event]) -> Vec<String> {
     let kinds = [exec_type::NEW, exec_type::NEW, exec_type::CANCELED, exec_type::REPLACED];
-    let request = |(exec_type, at)| Request {
+    let request = |(exec_type, at): (u8, u32)| Request {
         number: at + 2,
         client_order_id: format!("d-fix-{at}"),
         exec_type,
