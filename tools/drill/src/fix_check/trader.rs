@@ -63,8 +63,8 @@ pub(super) struct Trader {
 #[derive(Default)]
 struct State {
     record: Record,
-    /// The ClOrdID of each request without a response, by its number.
-    in_flight: BTreeMap<u32, String>,
+    /// The ClOrdID of each request without a response, and the order that it changes, by its number.
+    in_flight: BTreeMap<u32, (String, Option<OrderId>)>,
     /// The last report of each open order, and its Side.
     open: BTreeMap<OrderId, (Report, u8)>,
     /// The number of the last request that was confirmed.
@@ -239,9 +239,9 @@ impl Trader {
         let LoadSymbol { symbol, price, tick, quantity } = &self.symbol;
         let mut price = Price((price.0 + self.random.below(7) * tick.0).saturating_sub(3 * tick.0));
         let quantity = Quantity(quantity.0 * self.random.between(1, 3));
-        let oldest = self.state.open.first_key_value().map(|it| *it.1);
-        let choice =
-            if self.state.open.len() >= OPEN_ORDERS_MAX { 0 } else { self.random.below(10) };
+        let oldest = self.state.oldest_idle_order();
+        let is_full = self.state.open.len() >= OPEN_ORDERS_MAX;
+        let choice = self.random.below(if is_full { 3 } else { 10 });
         let (kind, exec_type, order, quantity) = match (choice, oldest) {
             (0, Some(_)) => (msg_type::ORDER_CANCEL_REQUEST, exec_type::CANCELED, oldest, quantity),
             (1..4, Some((report, _))) => {
@@ -275,7 +275,7 @@ impl Trader {
         if self.wanted_node() == Some(self.node) {
             self.first_wanted.get_or_insert(number);
         }
-        self.state.in_flight.insert(number, client_order_id.clone());
+        self.state.in_flight.insert(number, (client_order_id.clone(), order.map(|it| it.0.order)));
         self.state.record.requests.push(Request { number, client_order_id, exec_type });
     }
 }
@@ -293,6 +293,12 @@ fn is_violation(error: &SessionError) -> bool {
 }
 
 impl State {
+    /// Returns the oldest open order for which no request is in flight.
+    fn oldest_idle_order(&self) -> Option<(Report, u8)> {
+        let is_idle = |order| self.in_flight.values().all(|it| it.1 != Some(order));
+        self.open.values().copied().find(|(report, _)| is_idle(report.order))
+    }
+
     /// `is_next` is set for an application message in sequence.
     fn receive(&mut self, node: usize, message: &Message<'_>, is_next: bool) {
         let kind = message.msg_type();
@@ -309,9 +315,9 @@ impl State {
         }
         let (id, number) =
             (message.get(tag::CL_ORD_ID), message.number(tag::REF_SEQ_NUM).ok().flatten());
-        let is_it =
-            |it: &(&u32, &String)| id == Some(it.1.as_bytes()) || number == Some((*it.0).into());
-        let request = self.in_flight.iter().find(is_it).map(|it| *it.0);
+        let request = self.in_flight.iter().find_map(|(&own, (own_id, _))| {
+            (id == Some(own_id.as_bytes()) || number == Some(own.into())).then_some(own)
+        });
         if let Some(report) = Report::of(message)
             .filter(|it| it.client_order_id.as_str().starts_with(&self.record.prefix))
         {
