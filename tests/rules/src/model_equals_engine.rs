@@ -149,6 +149,7 @@ mod random_markets {
     #[test]
     fn reach_every_event_and_every_rejection() {
         let (mut reasons, mut kinds) = (Vec::new(), Vec::new());
+        let mut of_commands = std::collections::BTreeSet::new();
         for seed in 0..32 {
             let mut log = RandomLog::extended(seed, shape(seed));
             let (mut model, mut slots) = (Model::new(), slots());
@@ -157,6 +158,7 @@ mod random_markets {
                 for event in model.apply(Sequence(sequence), stamp, &command) {
                     if let Event::CommandRefused(rejected) = &event {
                         reasons.push((rejected.part, rejected.reason));
+                        of_commands.insert((command.kind(), rejected.reason));
                     }
                     if let Event::OrderClosed(closed) = &event {
                         kinds.push(format!("closed {}", closed.reason));
@@ -187,6 +189,39 @@ mod random_markets {
         assert!(missing.is_empty(), "never {missing:?}");
         let closings = kinds.iter().filter(|kind| kind.starts_with("closed ")).count();
         assert_eq!(kinds.len() - closings, 51, "{kinds:?}");
+        let missing: Vec<_> =
+            rejections_of_version_7().filter(|it| !of_commands.contains(it)).collect();
+        assert!(missing.is_empty(), "these commands were never rejected so: {missing:?}");
+    }
+
+    /// The rejections of §19, by the kind of command. Other commands have most of these reasons too.
+    fn rejections_of_version_7() -> impl Iterator<Item = (u16, RejectReason)> {
+        use RejectReason::*;
+        let of_modify = [
+            UnknownRules,
+            UnknownInstrument,
+            UnknownAccount,
+            AccountMayNotTrade,
+            KillSwitch,
+            UnknownOrder,
+            UnsupportedCombination,
+            AmendNotSupported,
+            NoChange,
+            TooManyAmends,
+            CancelReplaceNotSupported,
+            NotInBook,
+            InvalidQuantity,
+            QuantityNotAboveExecuted,
+            PriceFilter,
+            LotSize,
+            DuplicateClientOrderId,
+            InsufficientBalance,
+            WouldMatchImmediately,
+            NotLoggedOn,
+        ];
+        let of_update = [UnknownRules, UnknownAccount, InvalidDefinition, NotLoggedOn];
+        let of_modify = of_modify.map(|it| (command::ModifyOrder::KIND, it));
+        of_modify.into_iter().chain(of_update.map(|it| (fix_session::UpdateFixSession::KIND, it)))
     }
 }
 

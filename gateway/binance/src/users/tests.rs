@@ -266,14 +266,12 @@ fn a_replaced_order_is_published_with_its_new_price() {
         client_order_id: protocol::Text::new("moved").unwrap(),
         client_order_id_before: order.client_order_id,
     };
-    for (events, before) in
-        [(vec![renamed.into(), replaced.into()], "order"), (vec![replaced.into()], "moved")]
-    {
-        venue.command(events);
-        let received = venue.user_events();
-        assert_eq!(in_short(&received), ["1 REPLACED NEW", "position"]);
-        assert_eq!(json!([received[0]["c"], received[0]["C"]]), json!(["moved", before]));
-    }
+    venue.command([renamed.into(), replaced.into()]);
+    venue.command([replaced.into()]);
+    let received = venue.user_events();
+    assert_eq!(in_short(&received), ["1 REPLACED NEW", "position", "1 REPLACED NEW", "position"]);
+    let ids = [0, 2].map(|at| json!([received[at]["c"], received[at]["C"]]));
+    assert_eq!(ids, [json!(["moved", "order"]), json!(["moved", "moved"])]);
 }
 
 #[test]
