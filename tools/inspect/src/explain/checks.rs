@@ -3,6 +3,7 @@
 //! engine's reject reason identifies the failed one.
 
 use protocol::command::{NewOrder, NewOrderList, NewOrderWithTerms, OrderRequest, OrderTerms};
+use protocol::fix_session::is_fix_connection;
 use protocol::instrument::filter;
 use protocol::{
     Command, CommandPart, InstrumentDefinition, OrderKind, PegPrice, QuantityUnit, RejectReason,
@@ -44,6 +45,8 @@ struct Case<'a> {
     list: Option<&'a NewOrderList>,
     definition: Option<&'a InstrumentDefinition>,
     facts: &'a VenueFacts,
+    /// The command came from a standard FIX session.
+    is_of_fix_session: bool,
 }
 
 impl Case<'_> {
@@ -141,6 +144,7 @@ use RejectReason::*;
 const ENVELOPE: &[Check] = &[
     always("gateway", &[StaleIncarnation]),
     always("number", &[NumberGap]),
+    only("FIX logon", &[NotLoggedOn], |it| it.is_of_fix_session),
     always("deadline", &[DeadlinePassed]),
 ];
 
@@ -318,6 +322,7 @@ pub(super) fn checks(
     let orders = requested_orders(command);
     let instrument = orders.first().map(|it| it.request.instrument);
     let case = Case {
+        is_of_fix_session: is_fix_connection(command.envelope().session),
         orders: &orders,
         list: match command {
             Command::NewOrderList(list) => Some(list),
