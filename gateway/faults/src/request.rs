@@ -234,7 +234,11 @@ impl Request {
             (Some(Action::Fail { failure, .. }), real) => {
                 let injected = Injected::of(failure, self.plan.wait, self.now);
                 let injected = match self.client.via {
-                    Via::Fix => Injected::Api(injected.into_error()),
+                    // FIX cannot tell a client how long to wait.
+                    Via::Fix => {
+                        let ApiError { status, code, message, .. } = injected.into_error();
+                        Injected::Api(ApiError::new(code, message).with_status(status))
+                    }
                     Via::Socket if self.method != CONNECT => {
                         injected.for_socket(self.client.is_sbe)
                     }

@@ -296,6 +296,7 @@ impl<'a> Task<'a> {
         if frame.is_ok() {
             counts.received.increment();
         }
+        let is_injected = core.request_faults.rejection.is_some();
         let fault = match (&message, frame) {
             (Some(message), _) => session.handle_message(core, message, self.received_at),
             (None, Err(error)) if !is_sbe => {
@@ -304,6 +305,8 @@ impl<'a> Task<'a> {
             }
             (None, frame) => session.handle_sbe_frame(core, frame, self.received_at),
         };
+        // The client is not at fault for an injected error.
+        let fault = fault.filter(|_| !is_injected);
         if held.is_some() {
             core.request_faults = RequestFaults::default();
         }

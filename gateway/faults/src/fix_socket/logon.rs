@@ -25,6 +25,8 @@ pub(super) struct Logon {
     pub(super) has_reports: bool,
     /// The encoding of what the server sends.
     pub(super) encoding: Encoding,
+    /// In FIX SBE, the RecvWindow of the Logon applies to all orders.
+    pub(super) recv_window: String,
 }
 
 impl Logon {
@@ -45,6 +47,10 @@ impl Logon {
             has_reports: port != FixPort::MarketData
                 && text(message, tag::RESPONSE_MODE) != ONLY_ACKS,
             encoding: if wants_sbe { Encoding::Sbe } else { encoding },
+            recv_window: match encoding {
+                Encoding::Sbe => text(message, tag::RECV_WINDOW).chars().take(20).collect(),
+                Encoding::Text => String::new(),
+            },
         }
     }
 

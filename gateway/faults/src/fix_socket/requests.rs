@@ -104,9 +104,9 @@ impl FixRequest {
         if is_resent(message) || self.method.starts_with(|it: char| it.is_ascii_uppercase()) {
             return |_| false;
         }
-        match (logon.is_standard, has_window(message, logon)) {
-            (true, _) => |it| !needs_window(it) && !matches!(it, Action::Lag(_) | Action::Novelty),
-            (false, false) => |it| !needs_window(it) && !matches!(it, Action::Lag(_)),
+        match (logon.is_standard, window(message, logon).is_some()) {
+            (true, _) => |it| !is_late(it) && !matches!(it, Action::Lag(_) | Action::Novelty),
+            (false, false) => |it| !is_late(it) && !matches!(it, Action::Lag(_) | Action::Clock(_)),
             (false, true) => |it| !matches!(it, Action::Lag(_)),
         }
     }
@@ -131,10 +131,10 @@ impl FixRequest {
             add("side", side(message));
             add("type", order_type(message));
         }
-        if has_window(message, logon) {
+        if let Some(window) = window(message, logon) {
             let sent = message.time(tag::SENDING_TIME).ok().flatten().unwrap_or_default();
             add("timestamp", &(sent.0 / 1_000).to_string());
-            add("recvWindow", text(message, tag::RECV_WINDOW));
+            add("recvWindow", window);
         }
         params.into()
     }
@@ -228,17 +228,17 @@ fn id<'a>(message: &Message<'a>, tag: u32) -> &'a str {
     &id[..id.floor_char_boundary(ID_LENGTH_MAX)]
 }
 
-/// Whether the exchange checks the time of this order message, and so whether it can be too late.
-fn has_window(message: &Message<'_>, logon: &Logon) -> bool {
+/// Returns the RecvWindow of an order message of Binance FIX. Without one, the exchange does not check its time.
+fn window<'a>(message: &Message<'a>, logon: &'a Logon) -> Option<&'a str> {
     let is_order = ["D", "E", "F", "q", "XCN", "XAK"].contains(&message.msg_type());
-    is_order && !logon.is_standard && message.get(tag::RECV_WINDOW).is_some()
+    let windows = [text(message, tag::RECV_WINDOW), &logon.recv_window];
+    windows.into_iter().find(|it| is_order && !logon.is_standard && !it.is_empty())
 }
 
-const fn needs_window(action: &Action) -> bool {
+const fn is_late(action: &Action) -> bool {
     matches!(
         action,
-        Action::Clock(_)
-            | Action::Fail { executed: Executed::Late, .. }
+        Action::Fail { executed: Executed::Late, .. }
             | Action::Cut { executed: Executed::Late, .. }
     )
 }
