@@ -1,5 +1,6 @@
 """Tests of fault rules with FIX and SBE clients. They need the variables of a demo without bots.
 
+The class Latency needs one with `--latency 200ms`, and the other classes one without.
 QuickFIX is the standard client. It checks every message against its own dictionary.
 """
 
@@ -19,10 +20,11 @@ from pathlib import Path
 
 import quickfix
 import sbe_session as sbe
-from fix_session import BinanceSession, parse, sending_time
+from fix_session import BinanceSbeSession, BinanceSession, StandardSession, parse, sending_time
 
 SYMBOL = "BTCUSDT"
 PATIENCE = 60
+LATENCY = 0.2
 TERMS = {"symbol": SYMBOL, "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "quantity": "0.001"}
 TIMEOUT = {"on": "order.place", "do": "fail", "as": "timeout", "times": 1}
 
@@ -185,6 +187,14 @@ class StandardFix(LaneTest):
         self.assertEqual([engine.next()[11], engine.next()[11]], names)
         self.assertEqual([engine.sent.count(it) for it in "2A5"], [1, 1, 0])
 
+    def test_a_clock_that_is_far_off_ends_the_session(self):
+        self.rule({"on": "trade", "do": "clock", "by": "5m", "times": 1})
+        name = self.engine.place()
+        self.engine.logons.get(timeout=PATIENCE)
+        errors = [it["body"]["msg"] for it in self.record("response") if it["status"] == 400]
+        self.assertIn("SendingTime", errors[0])
+        self.assertFalse(exists(name))
+
     def test_the_report_of_an_order_whose_connection_was_cut_comes_after_the_next_logon(self):
         self.rule({"on": "order.place", "do": "cut", "executed": True, "times": 1})
         name = self.engine.place()
@@ -195,8 +205,8 @@ class StandardFix(LaneTest):
 class BinanceFix(LaneTest):
     """The session asserts that no MsgSeqNum is missing or repeated."""
 
-    def connect(self, address=None):
-        session = BinanceSession(address or self.lane["fix"]["orderEntry"], new_name()).connect()
+    def connect(self, address=None, kind=BinanceSession):
+        session = kind(address or self.lane["fix"]["orderEntry"], new_name()).connect()
         self.addCleanup(session.close)
         return session
 
@@ -228,6 +238,36 @@ class BinanceFix(LaneTest):
         self.rule({"on": "*", "do": "clock", "by": "70s"})
         self.place(session, (25000, 60000))
         self.assert_has(self.next(session), {35: "3", 25016: "-1021"})
+
+    def test_fix_sbe_gets_the_same_faults(self):
+        session = self.connect(kind=BinanceSbeSession)
+        for executed in True, False:
+            self.rule(TIMEOUT | {"executed": executed})
+            name = self.place(session)
+            self.assert_has(self.next(session), {35: "3", 45: str(session.sent), 25016: "-1007"})
+            self.assertEqual(exists(name), executed)
+        self.rule({"on": "trade", "do": "fail", "as": "forbidden", "times": 1})
+        name = self.place(session)
+        self.assert_has(self.next(session), {35: "8", 11: name})
+        self.assertFalse(exists(name))
+        self.rule({"on": "trade", "do": "clock", "by": "70s", "times": 1})
+        self.place(session)
+        self.assert_has(self.next(session), {35: "3", 25016: "-1021"})
+        self.rule({"on": "user", "do": "drop", "times": 1})
+        self.rule({"on": "user", "do": "novelty"})
+        names = [self.place(session), self.place(session)]
+        self.assertEqual((self.next(session)[11], exists(names[0])), (names[1], True))
+        self.rule({"on": "trade", "do": "cut", "executed": True})
+        name = self.place(session)
+        self.assertRaises(OSError, self.next, session)
+        self.assertTrue(exists(name))
+
+    def test_a_rate_limit_names_no_wait_and_never_ends_the_session(self):
+        session = self.connect()
+        self.rule({"on": "trade", "do": "fail", "as": "ban"})
+        for name in [self.place(session) for _ in range(300)]:
+            self.assert_has(self.next(session), {11: name, 25016: "-1003"})
+        self.assertFalse(any("retryAfter" in str(it) for it in self.record("response")))
 
     def test_an_action_without_an_effect_is_no_hit(self):
         session = self.connect()
@@ -277,6 +317,22 @@ class BinanceFix(LaneTest):
         admin("GET", f"faults/{rule}/hits?wait={PATIENCE}")
         rest("POST", "order", sbe.signed(TERMS | {"price": PRICE}))
         self.assertEqual(int(self.next(session)[25043]), int(snapshot[25044]) + 2)
+
+
+class Latency(LaneTest):
+    def test_orders_of_every_protocol_take_that_long(self):
+        standard = StandardSession(os.environ["FIX_OE"], new_name())
+        for session in standard, BinanceSession(standard.address, "text"), BinanceSbeSession(standard.address, "sbe"):
+            self.addCleanup(session.connect().close)
+            began, name = time.monotonic(), new_name()
+            session.send("D", order(name) + [(60, sending_time())] * (session is standard))
+            self.assert_has(session.read(PATIENCE), {35: "8", 11: name})
+            self.assertGreaterEqual(time.monotonic() - began, LATENCY)
+        session = sbe.SbeSession(os.environ["BASE_WS"])
+        self.addCleanup(session.socket.shutdown)
+        began, _ = time.monotonic(), session.send("order.place", TERMS | {"price": PRICE})
+        self.assertNotEqual(sbe.read(session.socket, PATIENCE).unwrap()[1].template, sbe.ERROR)
+        self.assertGreaterEqual(time.monotonic() - began, LATENCY)
 
 
 class Sbe(LaneTest):

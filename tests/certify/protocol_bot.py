@@ -120,7 +120,7 @@ class Standard(Fix):
         orders, prices = StandardSession(os.environ["FIX_OE"], "BOT"), StandardSession(os.environ["FIX_MD"], "")
         super().__init__(orders, prices)
         prices.resets = True
-        if DEFECT == "resend":
+        if DEFECT in ("resend", "blind"):
             orders.handle_gap = lambda number: setattr(orders, "expected", number)
 
     def timed(self, *field):
