@@ -70,7 +70,7 @@ fn shift_server_time(message: &mut [u8], ahead_ms: i64) -> Option<()> {
         _ => return None,
     };
     let time = message.get_mut(SchemaId::HEADER_BYTES + offset..)?.first_chunk_mut()?;
-    *time = (i64::from_le_bytes(*time) + ahead_ms * 1_000).to_le_bytes();
+    *time = i64::from_le_bytes(*time).saturating_add(ahead_ms * 1_000).to_le_bytes();
     Some(())
 }
 
@@ -116,4 +116,55 @@ impl SocketResponse {
 
 fn u16_at(bytes: &[u8], at: usize) -> Option<u16> {
     bytes.get(at..)?.first_chunk().copied().map(u16::from_le_bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::random::Random;
+
+    use super::*;
+
+    fn server_time(id: &str) -> Vec<u8> {
+        let limit = json!({
+            "rateLimitType": "REQUEST_WEIGHT", "interval": "MINUTE", "intervalNum": 1, "limit": 9, "count": 2,
+        });
+        let response = json!({ "id": id, "status": 200, "result": { "serverTime": 5_000 }, "rateLimits": [limit] });
+        let mut bytes = Vec::new();
+        sbe::spot::encode_socket_message(&response, spot::SERVER_TIME, false, &mut bytes).unwrap();
+        bytes
+    }
+
+    #[test]
+    fn a_response_gets_the_id_of_the_client_and_the_changes_of_the_plan() {
+        let own = server_time("fault:1");
+        let join = |plan| SocketResponse::split(&own).unwrap().join("42", 200, &plan);
+        assert_eq!(join(Plan::default()), server_time("42"));
+        let changed = join(Plan { clock_ms: 2, adds_fields: true, ..Plan::default() });
+        assert_eq!(changed.len(), server_time("42").len() + NEW_FIELD.len());
+        let Some(Binary::Response(json)) = read(&changed) else { panic!("it is not a response") };
+        assert_eq!(json["result"], json!({ "serverTime": 7_000 }));
+        assert_eq!((&json["id"], &json["rateLimits"][0]["count"]), (&json!("42"), &json!(2)));
+    }
+
+    #[test]
+    fn a_damaged_message_is_changed_or_left_alone() {
+        let (seed, mut joined) = (test_support::seed(), 0);
+        let mut random = Random::new(seed);
+        let plan = Plan { clock_ms: i64::from(i32::MAX), adds_fields: true, ..Plan::default() };
+        for _ in 0..5_000 {
+            let mut bytes = server_time("fault:1");
+            for _ in 0..random.between(1, 4) {
+                let (at, any) = (random.place(bytes.len()), random.number() as u8);
+                bytes[at] = random.pick(&[0, 0x7f, 0xff, any]);
+            }
+            if random.chance(1, 4) {
+                bytes.truncate(random.place(bytes.len()));
+            }
+            let _ = (read(&bytes), body_json(&bytes));
+            let added = add_field(&bytes, 0, SchemaId::HEADER_BYTES).len() - bytes.len();
+            assert!([0, NEW_FIELD.len()].contains(&added), "seed {seed}");
+            joined += SocketResponse::split(&bytes).map(|it| it.join("1", 200, &plan)).iter().len();
+        }
+        assert!(joined > 1_000, "seed {seed}");
+    }
 }

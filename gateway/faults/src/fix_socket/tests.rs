@@ -1,5 +1,7 @@
 //! Tests of the translation of FIX messages. `tests/certify/fault_rules.py` tests the rules with real clients.
 
+mod interceptor;
+
 use fix::time::Precision;
 use fix::{Header, Message, tag};
 use protocol::Stamp;
@@ -95,9 +97,7 @@ fn an_action_is_allowed_only_where_it_has_an_effect() {
         request(text).allows(&Message::parse(&message(text)), &logon(is_standard))(&action)
     };
     assert!(allows("D|25000=100", false, Action::Clock(1)) && allows("D", false, Action::Novelty));
-    assert!(
-        !allows("D", false, Action::Clock(1)) && !allows("D|25000=100", true, Action::Clock(1))
-    );
+    assert!(!allows("D", false, Action::Clock(1)) && allows("D", true, Action::Clock(1)));
     assert!(!allows("D", true, Action::Novelty));
     assert!(!allows("H", true, Action::Lag(std::time::Duration::from_secs(1))));
     let delay = || Action::Delay { before: None, after: None };

@@ -108,7 +108,8 @@ fn a_rule_that_contradicts_itself_or_cannot_match_is_rejected_with_the_cause() {
     check(json!({"symbol": "BTC/USDT"}), "did you mean BTCUSDT?");
     check(json!({"on": "depth", "account": "bot"}), "depth has no account");
     check(json!({"on": "account.status", "symbol": "BTCUSDT"}), "has no symbol");
-    check(json!({"on": "session.logon", "via": "rest"}), "only on WebSockets");
+    check(json!({"on": "session.logon", "via": "rest"}), "does not exist over REST");
+    check(json!({"on": "account.status", "via": "fix"}), "does not exist in FIX");
     check(json!({"on": "/api/v3/order", "via": "socket"}), "is a REST path");
     check(json!({"on": "connect"}), "only a request can be executed");
     check(json!({"on": "user", "executed": null}), "use do = \"drop\"");
