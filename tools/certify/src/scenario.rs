@@ -33,7 +33,7 @@ pub(crate) struct Scenario {
     pub(crate) checks: Vec<Check>,
     #[serde(default)]
     pub(crate) needs: Vec<Need>,
-    /// The fault cannot happen to orders that are sent in these dialects.
+    /// The fault cannot happen in these dialects.
     #[serde(default)]
     pub(crate) not_over: Vec<Dialect>,
     /// Makes a waiting bot act, if the fault has not begun by itself.
@@ -260,8 +260,8 @@ impl Scenario {
     pub(crate) fn obstacle(&self, habits: &Habits) -> Option<String> {
         let unmet = self.needs.iter().find_map(|it| it.unmet(habits)).map(str::to_owned);
         unmet.or_else(|| {
-            let dialect = self.not_over.iter().find(|it| habits.order_dialects.contains(it))?;
-            Some(format!("the bot places orders over {}, where this cannot happen", dialect.name()))
+            let dialect = self.not_over.iter().find(|it| habits.dialects.contains(it))?;
+            Some(format!("the bot uses {}, where this cannot happen", dialect.name()))
         })
     }
 

@@ -121,7 +121,8 @@ fn life(order: &Order) -> Vec<(Millis, String)> {
     let id = order.id;
     let mut events = vec![(order.accepted, format!("#{id} is accepted: {}", order.terms()))];
     events.extend(order.fills.iter().map(|it| {
-        let verb = if it.cumulative == order.quantity { "filled" } else { "partly filled" };
+        let verb =
+            if it.cumulative == order.current_quantity() { "filled" } else { "partly filled" };
         (it.time, format!("#{id} is {verb}: {} at {}", decimal(it.quantity), decimal(it.price)))
     }));
     let closed = order.closed.filter(|_| order.status != "FILLED");

@@ -20,9 +20,11 @@ pub struct Order {
     pub is_buy: bool,
     /// Whether it waits in the book, unlike a market, IOC or stop order.
     pub rests: bool,
-    /// Zero for a market order.
+    /// As it was placed, like the quantity. Zero for a market order.
     pub price: Price,
     pub quantity: Quantity,
+    /// The price and the quantity after its last amendment.
+    pub amended: Option<(Price, Quantity)>,
     pub accepted: Millis,
     pub fills: Vec<Fill>,
     pub closed: Option<Millis>,
@@ -43,6 +45,14 @@ pub struct Fill {
 impl Order {
     pub fn is_open_at(&self, time: Millis) -> bool {
         self.closed.is_none_or(|closed| closed > time)
+    }
+
+    pub(crate) fn current_price(&self) -> Price {
+        self.amended.map_or(self.price, |it| it.0)
+    }
+
+    pub(crate) fn current_quantity(&self) -> Quantity {
+        self.amended.map_or(self.quantity, |it| it.1)
     }
 
     pub(crate) fn filled(&self) -> Quantity {
@@ -96,7 +106,7 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
         // An amendment can give the order a new client order id, and standard FIX can move it.
         "REPLACED" => {
             text("c")?.clone_into(&mut order.client_id);
-            (order.price, order.quantity) = (price_of(&report["p"])?, quantity_of(&report["q"])?);
+            order.amended = Some((price_of(&report["p"])?, quantity_of(&report["q"])?));
         }
         _ => {}
     }

@@ -63,8 +63,8 @@ pub(super) fn gap(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
 pub struct Habits {
     pub(crate) orders: usize,
     pub(crate) symbols: BTreeSet<String>,
-    /// The FIX dialects in which it places orders.
-    pub(crate) order_dialects: BTreeSet<Dialect>,
+    /// The FIX dialects in which it places orders. If it places none, those in which it logs on.
+    pub(crate) dialects: BTreeSet<Dialect>,
     /// It gets reports on a standard FIX session.
     pub(crate) uses_standard_session: bool,
     pub(crate) uses_user_stream: bool,
@@ -91,7 +91,10 @@ impl Habits {
         let mut habits = Habits {
             orders: placed.len(),
             symbols: placed.iter().map(|it| it.order.symbol.clone()).collect(),
-            order_dialects: placed.iter().filter_map(|it| dialect(it.call.entry)).collect(),
+            dialects: match placed.is_empty() {
+                true => dialects.values().copied().collect(),
+                false => placed.iter().filter_map(|it| dialect(it.call.entry)).collect(),
+            },
             orders_regularly: is_regular(placed, end),
             ..Habits::default()
         };

@@ -99,7 +99,7 @@ impl<'a> Knowledge<'a> {
             let content = match trade {
                 Some((order, fill)) => Content::Exists {
                     filled: fill.cumulative,
-                    is_closed: fill.cumulative == order.quantity,
+                    is_closed: fill.cumulative == order.current_quantity(),
                 },
                 None => exists(&fields["executedQty"], &fields["status"]),
             };

@@ -377,7 +377,10 @@ fn any_signed_request_after_an_outage_shows_that_a_bot_is_back() {
 
 #[test]
 fn a_lost_report_of_a_standard_session_must_be_resent() {
-    let report = |number: u64, is_resent: bool| json!({ "e": "executionReport", "i": 1, "z": number.to_string(), "msgSeqNum": number, "possDup": is_resent });
+    let report = |number: u64, is_resent: bool| {
+        let filled = number.to_string();
+        json!({ "e": "executionReport", "i": 1, "z": filled, "msgSeqNum": number, "possDup": is_resent })
+    };
     let after_loss = |path| {
         let mut script = Script::new();
         script.open(path).event("user", report(2, false), false);
@@ -411,4 +414,42 @@ fn a_fix_request_that_changes_or_cancels_an_order_is_no_new_order_and_no_surpris
     script.close_order(1, "CANCELED");
     script.report(1, "CANCELED", true).place(2, "b", "90").acknowledged().wait(61_000);
     check(&script, Check::Ghost, NotTried, "");
+}
+
+#[test]
+fn an_order_that_is_moved_later_still_counts_as_a_second_one() {
+    let mut script = after_timeout();
+    script.wait(1_000).place(2, "b", "100").acknowledged();
+    let moved = json!({
+        "i": 2, "s": "BTCUSDT", "c": "c", "S": "BUY", "o": "LIMIT", "f": "GTC", "p": "80", "q": "5",
+        "x": "REPLACED", "X": "NEW",
+    });
+    crate::truth::apply(&mut script.orders, 0, 0, &moved).unwrap();
+    assert_eq!(Ok(script.orders[&2].current_price()), Price::parse("80"));
+    check(&script, Check::Twice, Failed, "the same order");
+}
+
+#[test]
+fn a_scenario_is_not_tried_in_a_dialect_that_its_fault_cannot_reach() {
+    let scenarios = crate::catalog::built_in().unwrap();
+    let is_tried = |name: &str, script: &Script| {
+        scenarios
+            .iter()
+            .find(|it| it.name == name)
+            .unwrap()
+            .obstacle(&script.own_habits())
+            .is_none()
+    };
+    for (path, tried) in [
+        ("/ws-api/v3", [true, true, false]),
+        ("fix:binance/orderEntry", [true, false, false]),
+        ("fix:standard/orderEntry", [false, false, true]),
+    ] {
+        let mut script = Script::new();
+        script.open(path);
+        assert_eq!(is_tried("new-words", &script), tried[0], "{path} without orders");
+        script.place(1, "a", "100").acknowledged().report(1, "NEW", true);
+        let names = ["new-words", "report-first", "sequence-gap"];
+        assert_eq!(names.map(|it| is_tried(it, &script)), tried, "{path}");
+    }
 }

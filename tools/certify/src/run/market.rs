@@ -110,13 +110,13 @@ impl Market {
         let depth = self.socket.call(query)?;
         let levels =
             depth[if order.is_buy { "bids" } else { "asks" }].as_array().into_iter().flatten();
+        let price = order.current_price();
         let is_reached = |it: &&Value| {
-            price_of(&it[0])
-                .is_some_and(|it| if order.is_buy { it >= order.price } else { it <= order.price })
+            price_of(&it[0]).is_some_and(|it| if order.is_buy { it >= price } else { it <= price })
         };
         let sizes = levels.filter(is_reached).filter_map(|it| quantity_of(&it[1]));
         let through = sizes.fold(0, |sum: u64, it| sum.saturating_add(it.0));
-        let remaining = order.quantity.0.saturating_sub(order.filled().0);
+        let remaining = order.current_quantity().0.saturating_sub(order.filled().0);
         let quantity = match share {
             // The surplus expires. It keeps the order above the minimum notional.
             WHOLE => through
@@ -125,7 +125,7 @@ impl Market {
             _ => through.saturating_sub(share_of(remaining, WHOLE - share)),
         };
         let quantity = self.instrument.on_step(quantity.min(self.instrument.quantity_max.0));
-        let sweep = self.take(!order.is_buy, order.price, quantity);
+        let sweep = self.take(!order.is_buy, price, quantity);
         self.renew(vec![sweep], order.is_buy)
     }
 

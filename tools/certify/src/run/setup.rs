@@ -79,7 +79,7 @@ impl Setup {
         let orders = self.observer.orders.values();
         let resting =
             orders.filter(|it| it.rests && it.closed.is_none() && it.symbol == instrument.symbol);
-        resting.min_by_key(|it| it.price.0.abs_diff(instrument.price.0))
+        resting.min_by_key(|it| it.current_price().0.abs_diff(instrument.price.0))
     }
 
     /// Fills a share of the order `wanted`, or else of the nearest one. Returns false if that is not possible.

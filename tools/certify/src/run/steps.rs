@@ -173,7 +173,10 @@ impl<'a> Steps<'a> {
             Condition::Resting => {
                 setup.resting_order().map(|it| Trigger::at(it.accepted.max(self.last)))
             }
-            Condition::Cancel => request(&Request::cancels_order),
+            // The cancel/replace of standard FIX counts too, although its order stays.
+            Condition::Cancel => {
+                request(&|it| it.cancels_order() || it.method == "order.cancelReplace")
+            }
             Condition::MarketBuy => request(&|it| {
                 it.places_order() && is(it, "type", "MARKET") && is(it, "side", "BUY")
             }),

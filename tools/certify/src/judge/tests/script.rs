@@ -22,7 +22,7 @@ pub(super) fn order(id: u64, status: &str, filled: &str) -> Value {
 #[derive(Default)]
 pub(super) struct Script {
     record: Vec<Entry>,
-    orders: Orders,
+    pub(super) orders: Orders,
     last_request: u64,
     last_order: u64,
     pub(super) now: Millis,
