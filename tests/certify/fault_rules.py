@@ -310,7 +310,9 @@ class BinanceFix(LaneTest):
 
     def test_a_depth_update_is_lost(self):
         session = self.connect(self.lane["fix"]["marketData"])
-        session.send("V", [(262, "book"), (263, 1), (264, 5), (266, "Y"), (267, 2), (269, 0), (269, 1), (146, 1), (55, SYMBOL)])
+        session.send(
+            "V", [(262, "book"), (263, 1), (264, 5), (266, "Y"), (267, 2), (269, 0), (269, 1), (146, 1), (55, SYMBOL)]
+        )
         snapshot = self.next(session)
         rule = self.rule({"on": "stream:btcusdt@depth", "do": "drop", "times": 1})
         rest("POST", "order", sbe.signed(TERMS | {"price": PRICE}))
