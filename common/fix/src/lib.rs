@@ -7,6 +7,7 @@
 pub mod frame;
 mod message;
 pub mod msg_type;
+mod number;
 mod reject;
 pub mod tag;
 #[cfg(test)]
@@ -14,7 +15,8 @@ mod tests;
 pub mod time;
 mod write;
 
-pub use message::{Field, Message, parse_number, shown};
+pub use message::{Field, Message, shown};
+pub use number::parse_number;
 pub use reject::{Reject, RejectReason};
 pub use write::{Decimal, Fields, Header};
 

@@ -2,7 +2,7 @@
 
 use protocol::Stamp;
 
-use crate::{Reject, RejectReason, SOH, tag, time};
+use crate::{Reject, RejectReason, SOH, parse_number, tag, time};
 
 /// A tag and its value, which is not empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -125,16 +125,6 @@ impl<'a> Message<'a> {
     ) -> Result<Option<T>, Reject> {
         self.get(tag).map(|it| parse(it).ok_or_else(|| Reject::format(tag, expected))).transpose()
     }
-}
-
-/// Parses digits, which may begin with zeros.
-#[inline]
-pub fn parse_number(digits: &[u8]) -> Option<u64> {
-    let add = |sum: u64, digit: &u8| {
-        let digit = digit.is_ascii_digit().then(|| digit - b'0')?;
-        sum.checked_mul(10)?.checked_add(digit.into())
-    };
-    digits.iter().try_fold(0, add).filter(|_| !digits.is_empty())
 }
 
 /// Returns a message as text for people, with `|` for the separator.
