@@ -7,12 +7,13 @@ use fix::Message;
 use protocol::fix_session::{CompId, FixSessionAction, FixSessionUpdate};
 use protocol::{AccountId, RejectReason, Stamp};
 
+use crate::connection_id::ConnectionId;
 use crate::logon::Logon;
 use crate::message::{CompIds, Outgoing};
 use crate::rejection::Rejection;
 use crate::request::{Request, RequestIds};
 use crate::session::{Clocks, Output, Session};
-use crate::store::{ConnectionId, SESSIONS_PER_ACCOUNT_MAX, Store, is_same_kind};
+use crate::store::{SESSIONS_PER_ACCOUNT_MAX, Store, is_same_kind};
 use crate::transmitter::{Transmit, Transmitter};
 
 #[derive(Debug)]

@@ -11,20 +11,23 @@
 #![deny(clippy::float_arithmetic)]
 
 mod connection;
+mod connection_id;
 mod logon;
 mod message;
 mod rejection;
 mod reports;
 mod request;
+mod responses;
 mod session;
 mod store;
 mod transmitter;
 
 pub use connection::{Connection, Update};
+pub use connection_id::ConnectionId;
 pub use logon::Logon;
 pub use message::{CompIds, Outgoing, StoredMessage};
 pub use rejection::Rejection;
 pub use request::{Modification, Parameters, Request, RequestIds, RequestKind};
 pub use session::{Clocks, Output, Session};
-pub use store::{ConnectionId, Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};
+pub use store::{Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};
 pub use transmitter::Transmit;

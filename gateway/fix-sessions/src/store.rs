@@ -17,12 +17,13 @@ use protocol::event::CommandBegan;
 use protocol::fix_session::{
     CompId, FixSessionAction, FixSessionUpdate, UpdateFixSession, is_fix_connection,
 };
-use protocol::{AccountId, Event, Origin, Record, RejectReason, Sequence, Stamp};
+use protocol::{AccountId, Event, Record, RejectReason, Sequence, Stamp};
 use rustc_hash::FxHashMap;
 
+use crate::connection_id::ConnectionId;
 use crate::message::{Outgoing, StoredMessage};
-use crate::rejection::lost_mass_cancel_report;
 use crate::reports::{self, Reporter};
+use crate::responses::lost_mass_cancel_report;
 use crate::session::too_low;
 
 /// The limit on an account's sessions for order entry, and on those for drop copy. One more replaces the session that
@@ -35,23 +36,6 @@ pub(crate) const DROP_COPY_SUFFIX: &str = " (drop copy)";
 /// Whether the sessions with these names count toward the same limit.
 pub(crate) fn is_same_kind(name: &CompId, other: &CompId) -> bool {
     name.as_str().ends_with(DROP_COPY_SUFFIX) == other.as_str().ends_with(DROP_COPY_SUFFIX)
-}
-
-/// Identifies a connection among those of all gateways.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct ConnectionId {
-    pub node: u8,
-    pub slot: u8,
-    pub incarnation: u32,
-    /// The `session` of its commands' envelopes.
-    pub number: u32,
-}
-
-impl ConnectionId {
-    pub const fn new(origin: Origin, number: u32) -> ConnectionId {
-        let Origin { node, slot, incarnation, .. } = origin;
-        ConnectionId { node, slot, incarnation, number }
-    }
 }
 
 /// The connection that is logged on to a session.

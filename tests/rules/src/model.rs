@@ -40,7 +40,7 @@ pub struct Model {
     /// The time of the last tick, if there was one.
     last_tick: Option<u64>,
     slots: BTreeMap<(u8, u8), Slot>,
-    fix_connections: Vec<fix::FixConnection>,
+    fix_connections: Vec<FixConnection>,
     /// In these lists, an entry's id is its index plus 1.
     assets: Vec<AssetName>,
     instruments: Vec<Instrument>,
@@ -261,6 +261,15 @@ enum DueEntry {
     Order(OrderId),
     /// Its pending orders are to be activated.
     List(OrderListId),
+}
+
+/// A FIX connection that is logged on.
+#[derive(Clone, Copy, PartialEq)]
+struct FixConnection {
+    /// Node and slot.
+    slot: (u8, u8),
+    id: u32,
+    session: (AccountId, fix_session::CompId),
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)

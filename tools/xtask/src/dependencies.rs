@@ -60,7 +60,7 @@ const ROWS: &[Row] = &[
         "protocol marketdata accounts gateway-core gateway-binance gateway-faults gateway-fix",
     ),
     row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
-    row("clients/bots", "clients", "protocol tls fix sbe"),
+    row("clients/bots", "clients", "protocol tls fix"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("tools/performance", "performance", "protocol"),
     row("tools/report", "report", "protocol store bus marketdata accounts performance"),

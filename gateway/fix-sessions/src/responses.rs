@@ -1,0 +1,175 @@
+//! Responses that the events alone cannot give, because they repeat fields of the request: rejections, and the report
+//! of a mass cancel.
+
+use accounts::{Accounts, Order};
+use fix::time::Precision;
+use fix::{Fields, msg_type, tag};
+use marketdata::Market;
+use protocol::command::{ClientOrderId, MassCancel};
+use protocol::event::CommandBegan;
+use protocol::fix_session::FixSessionAction;
+use protocol::{AccountId, OrderId, OrderStatus, Record, Stamp};
+
+use crate::connection_id::ConnectionId;
+use crate::message::{Outgoing, write_text};
+use crate::rejection::{Rejection, UNKNOWN_SYMBOL, UNSUPPORTED};
+use crate::reports::{NO_ORDER_ID, exec_type, ord_status, write_rejected_state};
+use crate::request::{FOR_ALL, FOR_SYMBOL, RequestIds};
+
+impl RequestIds {
+    pub(crate) fn is_mass_cancel(&self) -> bool {
+        self.msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST
+    }
+
+    /// Returns the order that the request refers to, or for a new order the one that has its ClOrdID.
+    pub fn order<'a>(
+        &self,
+        account: AccountId,
+        accounts: &'a Accounts,
+        market: &Market,
+    ) -> Option<&'a Order> {
+        let instrument = market.by_symbol(self.symbol.as_str())?.id;
+        let named =
+            |id: &str| accounts.find_named(account, instrument, &ClientOrderId::new(id).ok()?);
+        match self.order_id {
+            _ if self.msg_type == msg_type::NEW_ORDER_SINGLE => {
+                named(self.client_order_id.as_str())
+            }
+            Some(id) => accounts.find(account, instrument, OrderId(id)),
+            None => named(self.original_id.as_str()),
+        }
+    }
+
+    /// Returns a request for the status of the order that has this request's ClOrdID.
+    pub fn status_request(&self) -> Outgoing {
+        let request = Outgoing::new("", |fields| {
+            fields.text(tag::CL_ORD_ID, self.client_order_id.as_bytes());
+            fields.text(tag::SYMBOL, self.symbol.as_bytes());
+        });
+        Outgoing { action: FixSessionAction::OrderStatus, ..request }
+    }
+
+    /// Returns the message that rejects this request. `order` is the result of [`RequestIds::order`].
+    pub(crate) fn rejected(
+        &self,
+        rejection: &Rejection,
+        order: Option<&Order>,
+        connection: ConnectionId,
+        now: Stamp,
+    ) -> Outgoing {
+        let text = format!("{} {}", rejection.code, rejection.text);
+        let mut response = match self.msg_type {
+            msg_type::NEW_ORDER_SINGLE => self.rejected_order(rejection, connection),
+            msg_type::ORDER_CANCEL_REQUEST | msg_type::ORDER_CANCEL_REPLACE_REQUEST => {
+                self.cancel_reject(rejection, order)
+            }
+            msg_type::ORDER_MASS_CANCEL_REQUEST => self.mass_cancel_report(connection, |fields| {
+                let reason = match rejection.code {
+                    UNSUPPORTED => 0,
+                    UNKNOWN_SYMBOL => 1,
+                    _ => 99,
+                };
+                fields.char(tag::MASS_CANCEL_RESPONSE, b'0');
+                // The dictionary gives the field one character, which 99 does not fit.
+                if reason < 10 {
+                    fields.number(tag::MASS_CANCEL_REJECT_REASON, reason);
+                }
+            }),
+            _ => return Outgoing::failed(self.number, self.msg_type, &text),
+        };
+        let mut fields = Fields(&mut response.body);
+        write_text(fields.time(tag::TRANSACT_TIME, now, Precision::Milliseconds), &text);
+        Outgoing { responds_to: self.number, ..response }
+    }
+
+    fn rejected_order(&self, rejection: &Rejection, connection: ConnectionId) -> Outgoing {
+        Outgoing::new(msg_type::EXECUTION_REPORT, |fields| {
+            fields
+                .text(tag::ORDER_ID, NO_ORDER_ID)
+                .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
+                .text(tag::EXEC_ID, unique_id(connection, self.number))
+                .char(tag::EXEC_TYPE, exec_type::REJECTED)
+                .number(tag::ORD_REJ_REASON, rejection.order_reason())
+                .text(tag::SYMBOL, self.symbol.as_bytes())
+                .char(tag::SIDE, self.code);
+            if let Some(quantity) = self.quantity {
+                fields.decimal(tag::ORDER_QTY, quantity);
+            }
+            write_rejected_state(fields);
+        })
+    }
+
+    fn cancel_reject(&self, rejection: &Rejection, order: Option<&Order>) -> Outgoing {
+        let original_id = match (self.original_id.as_str(), order) {
+            ("", Some(order)) => order.client_order_id.as_str(),
+            ("", None) => NO_ORDER_ID,
+            (sent, _) => sent,
+        };
+        let is_cancel = self.msg_type == msg_type::ORDER_CANCEL_REQUEST;
+        Outgoing::new(msg_type::ORDER_CANCEL_REJECT, |fields| {
+            match order {
+                Some(order) => fields.number(tag::ORDER_ID, order.id.0),
+                None => fields.text(tag::ORDER_ID, NO_ORDER_ID),
+            };
+            fields
+                .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
+                .text(tag::ORIG_CL_ORD_ID, original_id)
+                .char(
+                    tag::ORD_STATUS,
+                    ord_status(order.map_or(OrderStatus::Rejected, |it| it.status)),
+                )
+                .char(tag::CXL_REJ_RESPONSE_TO, if is_cancel { b'1' } else { b'2' })
+                .number(tag::CXL_REJ_REASON, rejection.cancel_reason(order));
+        })
+    }
+
+    /// Returns the response to a request that was executed, if it needs one beyond its execution reports.
+    pub(crate) fn executed(
+        &self,
+        closed_orders: usize,
+        connection: ConnectionId,
+    ) -> Option<Outgoing> {
+        self.is_mass_cancel().then(|| {
+            self.mass_cancel_report(connection, |fields| {
+                fields.char(tag::MASS_CANCEL_RESPONSE, self.code);
+                fields.number(tag::TOTAL_AFFECTED_ORDERS, closed_orders);
+            })
+        })
+    }
+
+    fn mass_cancel_report(
+        &self,
+        connection: ConnectionId,
+        result: impl FnOnce(&mut Fields<'_>),
+    ) -> Outgoing {
+        let report = Outgoing::new(msg_type::ORDER_MASS_CANCEL_REPORT, |fields| {
+            fields
+                .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
+                .text(tag::ORDER_ID, unique_id(connection, self.number))
+                .char(tag::MASS_CANCEL_REQUEST_TYPE, self.code);
+            result(fields);
+            fields.text(tag::SYMBOL, self.symbol.as_bytes());
+        });
+        Outgoing { responds_to: self.number, ..report }
+    }
+}
+
+/// The report of a mass cancel whose gateway did not send one. The log does not have the request's ClOrdID.
+pub(crate) fn lost_mass_cancel_report(command: &CommandBegan, closed_orders: u32) -> Outgoing {
+    let scope = if command.kind == MassCancel::KIND { FOR_ALL } else { FOR_SYMBOL };
+    let connection = ConnectionId::new(command.origin, command.session);
+    Outgoing::new(msg_type::ORDER_MASS_CANCEL_REPORT, |fields| {
+        fields
+            .text(tag::ORDER_ID, unique_id(connection, command.request))
+            .char(tag::MASS_CANCEL_REQUEST_TYPE, scope)
+            .char(tag::MASS_CANCEL_RESPONSE, scope)
+            .number(tag::TOTAL_AFFECTED_ORDERS, closed_orders);
+        write_text(fields, &format!("The response to message {}.", command.request));
+    })
+}
+
+/// Returns an id that no other request has, on any node.
+fn unique_id(connection: ConnectionId, request: u32) -> String {
+    let ConnectionId { node, slot, incarnation, number } = connection;
+    format!("R{node}.{slot}.{incarnation}.{number:x}-{request}")
+}
