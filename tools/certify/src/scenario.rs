@@ -36,6 +36,8 @@ pub(crate) struct Scenario {
     /// The fault cannot happen in these dialects.
     #[serde(default)]
     pub(crate) not_over: Vec<Dialect>,
+    /// Only rejections with this code can pass `storm`.
+    pub(crate) error: Option<i64>,
     /// Makes a waiting bot act, if the fault has not begun by itself.
     pub(crate) provoke: Option<Provocation>,
     /// The bot's account starts without the symbol's base asset.

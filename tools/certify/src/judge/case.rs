@@ -35,6 +35,8 @@ pub struct Facts {
     pub exits: Vec<(Millis, String)>,
     /// The process is started again when it ends.
     pub restarts: bool,
+    /// The error code that the fault causes, if no other rejection shows that the bot has met it.
+    pub error: Option<i64>,
     pub price_move: Option<PriceMove>,
     pub belief: Belief,
 }

@@ -85,8 +85,14 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
     }
     streaks.extend(current.into_values());
     streaks.sort_by_key(|it| usize::MAX - it.attempts.len());
-    let findings = streaks.iter().filter_map(|it| it.finding(evidence));
-    let untried = evidence.after_patience(0, Outcome::NotTried.because("no request was rejected"));
+    let expected = evidence.case.facts.error;
+    let findings = streaks.iter().filter_map(|streak| {
+        let is_of_fault = expected.is_none() || streak.error.code() == expected;
+        streak.finding(evidence).filter(|it| is_of_fault || it.outcome != Outcome::Passed)
+    });
+    let reason = expected
+        .map_or("no request was rejected".to_owned(), |code| format!("no request got {code}"));
+    let untried = evidence.after_patience(0, Outcome::NotTried.because(reason));
     match Finding::worst(findings, "") {
         finding if finding.outcome == Outcome::NotTried => untried,
         finding => finding,

@@ -235,6 +235,16 @@ fn few_rejections_do_not_pass_while_their_cause_remains() {
 }
 
 #[test]
+fn an_unrelated_rejection_does_not_pass_a_scenario_that_names_its_error() {
+    let mut script = Script::new();
+    script.facts.error = Some(-1013);
+    script.call("order.cancel", json!({}), error(-2011, "Unknown order sent.")).wait(60_000);
+    check(&script, Check::Storm, NotTried, "no request got -1013");
+    script.call("order.place", json!({}), error(-1013, "No")).wait(60_000);
+    check(&script, Check::Storm, Passed, "got -1013");
+}
+
+#[test]
 fn the_rejected_orders_of_a_grid_are_one_attempt() {
     for (rounds, outcome) in [(2, Passed), (10, Failed)] {
         let mut script = Script::new();

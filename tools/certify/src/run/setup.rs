@@ -50,7 +50,7 @@ impl Setup {
         let own_folder = folder.join("bot");
         std::fs::create_dir(&own_folder)?;
         environment.set("BOT_DIR", &own_folder.to_string_lossy());
-        let facts = Facts { restarts: options.restarts, ..Facts::default() };
+        let facts = Facts { restarts: options.restarts, error: scenario.error, ..Facts::default() };
         let mut setup =
             Setup { market, observer, exchange, environment, facts, actions: Vec::new() };
         scenario.initial_rules().try_for_each(|it| setup.add_rule(it))?;
