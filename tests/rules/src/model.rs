@@ -40,7 +40,7 @@ pub struct Model {
     /// The time of the last tick, if there was one.
     last_tick: Option<u64>,
     slots: BTreeMap<(u8, u8), Slot>,
-    fix_connections: Vec<fix::FixConnection>,
+    fix_connections: Vec<FixConnection>,
     /// In these lists, an entry's id is its index plus 1.
     assets: Vec<AssetName>,
     instruments: Vec<Instrument>,
@@ -99,6 +99,15 @@ struct Slot {
     incarnation: u32,
     last_number: u64,
     keys_seen: u64,
+}
+
+/// A FIX connection that is logged on. (§19)
+#[derive(Clone, Copy, PartialEq)]
+struct FixConnection {
+    /// Node and slot.
+    slot: (u8, u8),
+    id: u32,
+    session: (AccountId, fix_session::CompId),
 }
 
 #[derive(Clone)]

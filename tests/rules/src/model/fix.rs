@@ -5,15 +5,6 @@ use super::*;
 use protocol::fix_session::*;
 use protocol::instrument::flag;
 
-/// A connection that is logged on.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) struct FixConnection {
-    /// Node and slot.
-    pub(super) slot: (u8, u8),
-    id: u32,
-    session: (AccountId, CompId),
-}
-
 impl FixConnection {
     fn has_sent(&self, envelope: &Envelope) -> bool {
         (self.slot, self.id) == ((envelope.origin.node, envelope.origin.slot), envelope.session)
