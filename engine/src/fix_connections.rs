@@ -36,20 +36,13 @@ pub(crate) fn is_logon(command: &Command) -> bool {
 #[derive(Debug, Default)]
 pub(crate) struct FixConnections {
     pub(crate) all: Registry<ConnectionKey, FixConnectionState>,
-    by_session: BTreeMap<(AccountId, CompId), ConnectionKey>,
+    pub(crate) by_session: BTreeMap<(AccountId, CompId), ConnectionKey>,
 }
 
 impl FixConnections {
     #[inline(never)]
     pub(crate) fn is_logged_on(&self, envelope: &Envelope) -> bool {
         self.all.get(&key_of(envelope)).is_some()
-    }
-
-    /// Whether the index by session has this connection, and no more entries than there are connections.
-    pub(crate) fn is_indexed(&self, it: &FixConnectionState) -> bool {
-        self.by_session.len() == self.all.len()
-            && self.by_session.get(&(it.account, it.comp_id))
-                == Some(&(it.node, it.slot, it.connection))
     }
 
     /// Adds a connection. It replaces the earlier owner of its session, and its own earlier logon.

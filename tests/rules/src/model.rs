@@ -101,6 +101,15 @@ struct Slot {
     keys_seen: u64,
 }
 
+/// A FIX connection that is logged on. (§19)
+#[derive(Clone, Copy, PartialEq)]
+struct FixConnection {
+    /// Node and slot.
+    slot: (u8, u8),
+    id: u32,
+    session: (AccountId, fix_session::CompId),
+}
+
 #[derive(Clone)]
 struct Account {
     name: AccountName,
@@ -261,15 +270,6 @@ enum DueEntry {
     Order(OrderId),
     /// Its pending orders are to be activated.
     List(OrderListId),
-}
-
-/// A FIX connection that is logged on.
-#[derive(Clone, Copy, PartialEq)]
-struct FixConnection {
-    /// Node and slot.
-    slot: (u8, u8),
-    id: u32,
-    session: (AccountId, fix_session::CompId),
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)

@@ -1,7 +1,7 @@
-//! The command that changes a FIX session (docs/internals/rules-venue.md §19).
+//! The command that logs a FIX connection on, or updates its session (docs/internals/rules-venue.md §19).
 
 use crate::engine::{CheckResult, Engine, require};
-use crate::fix_connections::{FixConnectionState, key_of};
+use crate::fix_connections::{FixConnectionState, FixConnections, key_of};
 use crate::sink::EventSink;
 use protocol::fix_session::*;
 use protocol::rules::RULES_FIX;
@@ -43,12 +43,15 @@ impl Engine {
 
     /// Returns a connection that no command could have logged on, or that the index by session lacks.
     pub(crate) fn invalid_fix_connection(&self) -> Option<&FixConnectionState> {
-        self.fix_connections.all.values().find(|it| {
+        let FixConnections { all, by_session } = &self.fix_connections;
+        all.values().find(|it| {
             let slots = self.gateways.all();
             let is_valid = self.rules >= RULES_FIX
                 && self.check_fix_logon(it).is_ok()
                 && slots.iter().any(|held| (held.node, held.slot) == (it.node, it.slot))
-                && self.fix_connections.is_indexed(it);
+                && by_session.len() == all.len()
+                && by_session.get(&(it.account, it.comp_id))
+                    == Some(&(it.node, it.slot, it.connection));
             !is_valid
         })
     }
