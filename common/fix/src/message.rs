@@ -34,12 +34,49 @@ const fn data_tag(length_tag: u32) -> Option<u32> {
     }
 }
 
+/// Reads a well-formed field with a tag of up to five digits, in one pass. Returns it, and what follows it.
+#[inline]
+fn plain_field(bytes: &[u8]) -> Option<(Field<'_>, &[u8])> {
+    let (mut tag, mut digits) = (0, 0);
+    while let digit @ b'0'..=b'9' = *bytes.get(digits)?
+        && digits < 5
+    {
+        (tag, digits) = (tag * 10 + u32::from(digit - b'0'), digits + 1);
+    }
+    let rest = bytes[digits..].strip_prefix(b"=").filter(|_| tag != 0)?;
+    let end = separator(rest).filter(|it| *it > 0)?;
+    Some((Field { tag, value: &rest[..end] }, &rest[end + 1..]))
+}
+
+/// Finds the first separator, eight bytes at a time.
+#[inline]
+fn separator(bytes: &[u8]) -> Option<usize> {
+    const ONES: u64 = u64::from_le_bytes([1; 8]);
+    let (words, rest) = bytes.as_chunks::<8>();
+    for (at, word) in words.iter().enumerate() {
+        // A separator becomes 0, and the lowest 0 is the lowest byte that the subtraction gives a new top bit.
+        let word = u64::from_le_bytes(*word) ^ (ONES * u64::from(SOH));
+        let zeros = word.wrapping_sub(ONES) & !word & (ONES << 7);
+        if zeros != 0 {
+            return Some(8 * at + zeros.trailing_zeros() as usize / 8);
+        }
+    }
+    rest.iter().position(|it| *it == SOH).map(|at| 8 * words.len() + at)
+}
+
 impl<'a> Message<'a> {
     /// Splits a complete message, or only a body, into its fields.
     pub fn parse(bytes: &'a [u8]) -> Message<'a> {
         let mut message = Message { fields: Vec::with_capacity(FIELDS_EXPECTED), error: None };
         let mut rest = bytes;
         while !rest.is_empty() {
+            if let Some((field, after)) = plain_field(rest)
+                && message.fields.last().is_none_or(|it| data_tag(it.tag).is_none())
+            {
+                message.fields.push(field);
+                rest = after;
+                continue;
+            }
             let mut end = rest.iter().position(|it| *it == SOH).unwrap_or(rest.len());
             match message.field(rest, &mut end) {
                 Ok(field) => message.fields.push(field),

@@ -1,5 +1,7 @@
 //! UTCTimestamp: `20260131-12:00:00`, with up to 12 decimals.
 
+use std::cell::Cell;
+
 use protocol::date::{date, days};
 use protocol::{SECOND_NS, Stamp};
 
@@ -42,24 +44,34 @@ pub fn parse(text: &[u8]) -> Option<Stamp> {
 
 /// Appends a time.
 pub fn write(stamp: Stamp, precision: Precision, out: &mut Vec<u8>) {
-    let seconds = stamp.0 / SECOND_NS;
-    let (year, month, day) = date(seconds / 86_400);
-    let micros = stamp.0 % SECOND_NS / 1_000;
+    thread_local! {
+        /// The last second that was written, and its text. A report has several times, nearly always of one second.
+        static LAST: Cell<(u64, [u8; SECONDS_LENGTH])> = const { Cell::new((0, *b"19700101-00:00:00")) };
+    }
+    let (seconds, micros) = (stamp.0 / SECOND_NS, stamp.0 % SECOND_NS / 1_000);
+    if LAST.get().0 != seconds {
+        LAST.set((seconds, whole_seconds(seconds)));
+    }
     let mut text = *b"00000000-00:00:00.000000";
-    for (at, pair) in [
-        (0, year / 100),
-        (2, year % 100),
-        (4, month),
-        (6, day),
-        (9, seconds / 3_600 % 24),
-        (12, seconds / 60 % 60),
-        (15, seconds % 60),
-        (18, micros / 10_000),
-        (20, micros / 100 % 100),
-        (22, micros % 100),
-    ] {
+    text[..SECONDS_LENGTH].copy_from_slice(&LAST.get().1);
+    put_pairs(&mut text, [(18, micros / 10_000), (20, micros / 100 % 100), (22, micros % 100)]);
+    out.extend_from_slice(&text);
+    out.truncate(out.len() - (Precision::Microseconds as usize - precision as usize));
+}
+
+fn whole_seconds(seconds: u64) -> [u8; SECONDS_LENGTH] {
+    let (year, month, day) = date(seconds / 86_400);
+    let mut text = *b"00000000-00:00:00";
+    put_pairs(&mut text, [(0, year / 100), (2, year % 100), (4, month), (6, day)]);
+    put_pairs(&mut text, [(9, seconds / 3_600 % 24), (12, seconds / 60 % 60), (15, seconds % 60)]);
+    text
+}
+
+/// Writes numbers below 100 as two digits, each at its position.
+#[inline(always)]
+fn put_pairs<const N: usize>(text: &mut [u8], pairs: [(usize, u64); N]) {
+    for (at, pair) in pairs {
         let pair = pair as u8;
         (text[at], text[at + 1]) = (b'0' + pair / 10, b'0' + pair % 10);
     }
-    out.extend_from_slice(&text[..SECONDS_LENGTH + 1 + precision as usize]);
 }

@@ -48,6 +48,10 @@ impl Fields<'_> {
             100..1_000 => {
                 self.0.extend_from_slice(&[digit(tag / 100), digit(tag / 10), digit(tag), b'=']);
             }
+            10_000..100_000 => {
+                let [a, b, c, d, e] = [10_000, 1_000, 100, 10, 1].map(|it| digit(tag / it));
+                self.0.extend_from_slice(&[a, b, c, d, e, b'=']);
+            }
             _ => {
                 integer(tag, self.0);
                 self.0.push(b'=');
@@ -128,10 +132,14 @@ fn decimal(value: Amount, out: &mut Vec<u8>) {
             (units % u128::from(SCALE)) as u64
         }
     };
-    // The leading 1 keeps the zeros, and becomes the point.
-    let point = out.len();
-    integer((SCALE + fraction) as u32, out);
-    out[point] = b'.';
+    let mut text = *b".00000000";
+    if fraction != 0 {
+        let mut rest = fraction as u32;
+        for place in text[1..].iter_mut().rev() {
+            (*place, rest) = (digit(rest), rest / 10);
+        }
+    }
+    out.extend_from_slice(&text);
 }
 
 /// The header of a message that is sent.

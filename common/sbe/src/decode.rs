@@ -174,7 +174,22 @@ fn constant(field: &Field) -> Value {
 }
 
 /// A little-endian number of at most 16 bytes.
+#[inline]
 fn integer(bytes: &[u8], is_signed: bool) -> i128 {
+    // The usual sizes need no copy of variable length.
+    match (bytes, is_signed) {
+        (&[byte], false) => byte.into(),
+        (&[byte], true) => byte.cast_signed().into(),
+        (&[low, high], false) => u16::from_le_bytes([low, high]).into(),
+        _ => match (bytes.try_into(), is_signed) {
+            (Ok(word), false) => u64::from_le_bytes(word).into(),
+            (Ok(word), true) => i64::from_le_bytes(word).into(),
+            (Err(_), _) => integer_of_any_size(bytes, is_signed),
+        },
+    }
+}
+
+fn integer_of_any_size(bytes: &[u8], is_signed: bool) -> i128 {
     let is_negative = is_signed && bytes.last().is_some_and(|it| it & 0x80 != 0);
     let mut wide = [if is_negative { 0xff } else { 0 }; 16];
     wide[..bytes.len()].copy_from_slice(bytes);

@@ -23,7 +23,7 @@ use crate::latency::{Latency, RequestTiming};
 use crate::options::OutboxLimits;
 use crate::wire::fan_out::WakeList;
 use crate::wire::pool::{Pool, Share};
-use crate::wire::websocket::codec::{push_binary, push_text};
+use crate::wire::websocket::codec::push_text;
 
 /// This many bytes of shared messages are copied for one write. It is also the capacity that a connection
 /// keeps.
@@ -152,9 +152,9 @@ impl Queue {
 
     #[inline]
     fn push_binary(&mut self, message: &BinaryMessage<'_>) {
-        match message.short().filter(|_| self.shared.is_empty()) {
-            Some(bytes) => {
-                push_binary(&mut self.frames, &[bytes]);
+        match message.short_frame().filter(|_| self.shared.is_empty()) {
+            Some(frame) => {
+                self.frames.extend_from_slice(frame);
                 self.frames_count += 1;
             }
             None => self.push_shared(message.share(), SHARED_BYTES),

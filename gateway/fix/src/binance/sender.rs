@@ -6,6 +6,7 @@ use fix::time::Precision;
 use fix::{Fields, Header, Message, RejectReason, msg_type, tag};
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{Close, Outbox};
+use protocol::{MILLISECOND_NS, Stamp};
 use sbe::template::fix as template;
 use sbe::{Writer, frame, tag_value};
 use tokio::time::Instant;
@@ -34,6 +35,8 @@ struct State {
     client_comp_id: String,
     last_number: u32,
     last_sent: Instant,
+    /// The same moment on the machine's clock.
+    last_sent_at: Stamp,
     encoding: Encoding,
 }
 
@@ -60,6 +63,7 @@ impl Sender {
             client_comp_id,
             last_number: 0,
             last_sent: Instant::now(),
+            last_sent_at: Stamp(0),
             encoding: Encoding::Text,
         });
         Sender(Arc::new(Shared { outbox, counts, state }))
@@ -122,12 +126,13 @@ impl Sender {
         if let Encoding::Sbe { is_mini, .. } = state.encoding {
             return self.write_sbe(state, out, |out| translate(out, msg_type, body, is_mini));
         }
+        let (msg_seq_num, sending_time) = self.next_message(state);
         let header = Header {
-            msg_seq_num: self.next_number(state),
+            msg_seq_num,
             msg_type,
             sender_comp_id: COMP_ID,
             target_comp_id: &state.client_comp_id,
-            sending_time: machine_time(),
+            sending_time,
             precision: Precision::Microseconds,
             orig_sending_time: None,
         };
@@ -138,17 +143,20 @@ impl Sender {
     fn write_sbe(&self, state: &mut State, out: &mut Vec<u8>, append: impl FnOnce(&mut Vec<u8>)) {
         let start = out.len();
         append(out);
-        frame::finish(
-            &mut out[start..],
-            self.next_number(state),
-            (machine_time().0 / 1_000) as i64,
-        );
+        let (number, sending_time) = self.next_message(state);
+        frame::finish(&mut out[start..], number, (sending_time.0 / 1_000) as i64);
     }
 
-    fn next_number(&self, state: &mut State) -> u32 {
-        (state.last_number, state.last_sent) = (state.last_number.wrapping_add(1), Instant::now());
+    /// Returns the number and the SendingTime of the next message.
+    fn next_message(&self, state: &mut State) -> (u32, Stamp) {
+        let now = machine_time();
+        // Heartbeats need no finer time, so a burst reads only one clock for each message.
+        if now.0.abs_diff(state.last_sent_at.0) > MILLISECOND_NS {
+            (state.last_sent, state.last_sent_at) = (Instant::now(), now);
+        }
+        state.last_number = state.last_number.wrapping_add(1);
         self.0.counts.sent.increment();
-        state.last_number
+        (state.last_number, now)
     }
 
     pub(super) fn encoding(&self) -> Encoding {

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::sync::Arc;
 
-use crate::wire::websocket::codec::{opcode, push_header};
+use crate::wire::websocket::codec::{opcode, push_binary, push_header};
 
 /// A binary message up to this size is copied to each connection, which costs less than sharing it.
 const COPIED_BYTES_MAX: usize = 128;
@@ -32,23 +32,29 @@ impl Payload {
     }
 }
 
-/// A binary message that is published to many connections. It is allocated only if one of them shares it.
+/// A binary message that is published to many connections. It is framed or shared once, when first needed.
 #[derive(Debug)]
 pub struct BinaryMessage<'a> {
     bytes: &'a [u8],
+    frame: OnceCell<Vec<u8>>,
     shared: OnceCell<Arc<[u8]>>,
 }
 
 impl<'a> BinaryMessage<'a> {
     #[inline]
     pub fn new(bytes: &'a [u8]) -> BinaryMessage<'a> {
-        BinaryMessage { bytes, shared: OnceCell::new() }
+        BinaryMessage { bytes, frame: OnceCell::new(), shared: OnceCell::new() }
     }
 
-    /// Returns its bytes if it is short enough to be copied.
+    /// Returns its complete frame if it is short enough to be copied.
     #[inline]
-    pub(super) fn short(&self) -> Option<&'a [u8]> {
-        (self.bytes.len() <= COPIED_BYTES_MAX).then_some(self.bytes)
+    pub(super) fn short_frame(&self) -> Option<&[u8]> {
+        let frame = || {
+            let mut frame = Vec::with_capacity(2 * COPIED_BYTES_MAX);
+            push_binary(&mut frame, &[self.bytes]);
+            frame
+        };
+        (self.bytes.len() <= COPIED_BYTES_MAX).then(|| self.frame.get_or_init(frame).as_slice())
     }
 
     pub(super) fn share(&self) -> Payload {
