@@ -20,6 +20,9 @@ const PAIRS: usize = 4;
 const ORDERS: usize = 100;
 const CYCLE_REQUESTS: u64 = (PAIRS * 2 * ORDERS) as u64;
 const WARM_UP_CYCLES: u64 = 5;
+/// What a variant does before the next one has its turn.
+const CYCLES_PER_TURN: u64 = 5;
+const ORDERS_PER_TURN: u64 = 25;
 const SUBSCRIBERS: usize = 32;
 /// The time that the readers of the log get to finish their work, which counts too.
 const SETTLING: Duration = Duration::from_millis(50);
@@ -86,7 +89,7 @@ pub(super) fn run(
     orders: u64,
     print: &mut dyn FnMut(&str),
 ) -> Result<()> {
-    let cycles = requests.div_ceil(CYCLE_REQUESTS);
+    let cycles = requests.div_ceil(CYCLE_REQUESTS).next_multiple_of(CYCLES_PER_TURN);
     let requests = cycles * CYCLE_REQUESTS;
     print(&format!(
         "server CPU of {} orders and cancels, and p50 from order to report, medians of {rounds} rounds",
@@ -96,12 +99,9 @@ pub(super) fn run(
         "Every client gets its execution reports. The WebSocket API also sends responses (ACK) and balances.",
     );
     let mut runs: [Runs; VARIANTS.len()] = Default::default();
-    for (number, (round, at)) in interleaved(rounds, VARIANTS.len()).enumerate() {
-        if number % VARIANTS.len() == 0 {
-            eprintln!("round {} of {rounds}", round + 1);
-        }
-        measure(&VARIANTS[at], cycles, orders, &mut runs[at])
-            .map_err(|error| format!("{}: {error}", VARIANTS[at].name))?;
+    for round in 1..=rounds {
+        eprintln!("round {round} of {rounds}");
+        measure(cycles, orders, &mut runs)?;
     }
     let [order_runs @ .., json, sbe] = &runs;
     print_orders(order_runs, requests, print);
@@ -149,23 +149,38 @@ fn print_streams(without: &Runs, runs: [&Runs; 2], print: &mut dyn FnMut(&str)) 
     print(&format!("{:<24}{:>10}   {}", "SBE", each(&sbe), verdict(ratio, STREAM_TARGET)));
 }
 
-fn measure(variant: &Variant, cycles: u64, orders: u64, runs: &mut Runs) -> Result<()> {
-    // A process's memory layout makes it a few percent slower or faster, so each run starts a new one.
-    let server = Server::start_with("serve", "async", variant.settings)?;
-    let mut clients = Clients::connect(&server, variant)?;
-    (0..WARM_UP_CYCLES).try_for_each(|_| clients.cycle())?;
-    thread::sleep(SETTLING);
-    let before = server.cpu_of_threads(None)?;
-    clients.messages = 0;
-    (0..cycles).try_for_each(|_| clients.cycle())?;
-    thread::sleep(SETTLING);
-    runs.cpu_ns.push(server.cpu_of_threads(None)?.saturating_sub(before).as_nanos() as u64);
-    runs.messages = clients.messages;
-    if variant.streams == Streams::None {
-        let delays: Result<Vec<u64>> =
-            (0..orders).map(|_| order_delay_ns(&mut clients.makers[0])).collect();
-        runs.p50_ns.push(percentile(&delays?, 50));
+/// Runs one round. The machine's speed changes within seconds, so the variants take many short turns.
+fn measure(cycles: u64, orders: u64, runs: &mut [Runs]) -> Result<()> {
+    // A process's memory layout makes it a few percent slower or faster, so each round starts new ones.
+    let start = |variant: &Variant| {
+        let server = Server::start_with("serve", "async", variant.settings)?;
+        let mut clients = Clients::connect(&server, variant)?;
+        (0..WARM_UP_CYCLES).try_for_each(|_| clients.cycle())?;
+        clients.messages = 0;
+        Ok((clients, server))
+    };
+    let mut all: Vec<(Clients, Server)> = VARIANTS.iter().map(start).collect::<Result<_>>()?;
+    let cpu = |all: &[(Clients, Server)]| -> Result<Vec<Duration>> {
+        thread::sleep(SETTLING);
+        all.iter().map(|it| it.1.cpu_of_threads(None)).collect()
+    };
+    let named = |at: usize, error| format!("{}: {error}", VARIANTS[at].name);
+    let before = cpu(&all)?;
+    for (_, at) in interleaved(cycles / CYCLES_PER_TURN, all.len()) {
+        (0..CYCLES_PER_TURN).try_for_each(|_| all[at].0.cycle()).map_err(|it| named(at, it))?;
     }
+    for (at, after) in cpu(&all)?.into_iter().enumerate() {
+        runs[at].cpu_ns.push(after.saturating_sub(before[at]).as_nanos() as u64);
+        runs[at].messages = all[at].0.messages;
+    }
+    all.retain(|it| it.0.streams == Streams::None);
+    let mut delays = vec![Vec::new(); all.len()];
+    for (_, at) in interleaved(orders.div_ceil(ORDERS_PER_TURN), all.len()) {
+        for _ in 0..ORDERS_PER_TURN {
+            delays[at].push(order_delay_ns(&mut all[at].0.makers[0]).map_err(|it| named(at, it))?);
+        }
+    }
+    runs.iter_mut().zip(delays).for_each(|(runs, it)| runs.p50_ns.push(percentile(&it, 50)));
     Ok(())
 }
 
