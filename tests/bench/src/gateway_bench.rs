@@ -16,6 +16,7 @@ use clients::load::{LoadOptions, LoadSymbol, Mix, run as run_load};
 use clients::probe::{self, ProbeOptions};
 use clients::{Credentials, Percentiles};
 use drill::Venue;
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::pipeline_bench::Folders;
 use crate::{Result, machine};
@@ -183,6 +184,12 @@ impl Server {
     pub(crate) fn cpu_of_threads(&self, name: Option<&str>) -> Result<Duration> {
         let threads = self.cpu_by_thread()?.into_iter();
         Ok(threads.filter(|it| name.is_none_or(|name| it.0 == name)).map(|it| it.1).sum())
+    }
+
+    /// Stops its process, or lets it continue.
+    pub(crate) fn set_paused(&self, is_paused: bool) -> Result<()> {
+        let signal = if is_paused { Signal::STOP } else { Signal::CONT };
+        Ok(kill_process(Pid::from_child(&self.child), signal)?)
     }
 
     pub(crate) fn ws(&self) -> &str {

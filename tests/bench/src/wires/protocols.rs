@@ -21,8 +21,8 @@ const ORDERS: usize = 100;
 const CYCLE_REQUESTS: u64 = (PAIRS * 2 * ORDERS) as u64;
 const WARM_UP_CYCLES: u64 = 5;
 /// What a variant does before the next one has its turn.
-const CYCLES_PER_TURN: u64 = 5;
-const ORDERS_PER_TURN: u64 = 25;
+const CYCLES_PER_TURN: u64 = 10;
+const ORDERS_PER_TURN: u64 = 50;
 const SUBSCRIBERS: usize = 32;
 /// The time that the readers of the log get to finish their work, which counts too.
 const SETTLING: Duration = Duration::from_millis(50);
@@ -160,28 +160,45 @@ fn measure(cycles: u64, orders: u64, runs: &mut [Runs]) -> Result<()> {
         Ok((clients, server))
     };
     let mut all: Vec<(Clients, Server)> = VARIANTS.iter().map(start).collect::<Result<_>>()?;
-    let cpu = |all: &[(Clients, Server)]| -> Result<Vec<Duration>> {
-        thread::sleep(SETTLING);
-        all.iter().map(|it| it.1.cpu_of_threads(None)).collect()
-    };
-    let named = |at: usize, error| format!("{}: {error}", VARIANTS[at].name);
-    let before = cpu(&all)?;
-    for (_, at) in interleaved(cycles / CYCLES_PER_TURN, all.len()) {
-        (0..CYCLES_PER_TURN).try_for_each(|_| all[at].0.cycle()).map_err(|it| named(at, it))?;
-    }
-    for (at, after) in cpu(&all)?.into_iter().enumerate() {
+    let before = settled_cpu(&all)?;
+    take_turns(&mut all, cycles / CYCLES_PER_TURN, |_, clients| {
+        (0..CYCLES_PER_TURN).try_for_each(|_| clients.cycle())
+    })?;
+    for (at, after) in settled_cpu(&all)?.into_iter().enumerate() {
         runs[at].cpu_ns.push(after.saturating_sub(before[at]).as_nanos() as u64);
         runs[at].messages = all[at].0.messages;
     }
     all.retain(|it| it.0.streams == Streams::None);
     let mut delays = vec![Vec::new(); all.len()];
-    for (_, at) in interleaved(orders.div_ceil(ORDERS_PER_TURN), all.len()) {
-        for _ in 0..ORDERS_PER_TURN {
-            delays[at].push(order_delay_ns(&mut all[at].0.makers[0]).map_err(|it| named(at, it))?);
-        }
-    }
+    take_turns(&mut all, orders.div_ceil(ORDERS_PER_TURN), |at, clients| {
+        (0..ORDERS_PER_TURN)
+            .try_for_each(|_| order_delay_ns(&mut clients.makers[0]).map(|it| delays[at].push(it)))
+    })?;
     runs.iter_mut().zip(delays).for_each(|(runs, it)| runs.p50_ns.push(percentile(&it, 50)));
     Ok(())
+}
+
+/// Gives each variant this many turns. Only its server runs meanwhile, because the idle time of the others would move
+/// every ratio toward 1.
+fn take_turns(
+    all: &mut [(Clients, Server)],
+    turns: u64,
+    mut run: impl FnMut(usize, &mut Clients) -> Result<()>,
+) -> Result<()> {
+    all.iter().try_for_each(|it| it.1.set_paused(true))?;
+    for (_, at) in interleaved(turns, all.len()) {
+        let (clients, server) = &mut all[at];
+        server.set_paused(false)?;
+        run(at, clients).map_err(|error| format!("{}: {error}", VARIANTS[at].name))?;
+        server.set_paused(true)?;
+    }
+    all.iter().try_for_each(|it| it.1.set_paused(false))
+}
+
+/// Returns each server's CPU time so far.
+fn settled_cpu(all: &[(Clients, Server)]) -> Result<Vec<Duration>> {
+    thread::sleep(SETTLING);
+    all.iter().map(|it| it.1.cpu_of_threads(None)).collect()
 }
 
 /// Places an order and cancels it. Returns the time from the order's write to the read of its report.
