@@ -83,6 +83,7 @@ struct Runs {
 }
 
 /// `requests` are sent while CPU time is measured, and `orders` one at a time for their delay.
+#[allow(clippy::print_stderr, reason = "progress, not a log line")]
 pub(super) fn run(
     rounds: u64,
     requests: u64,

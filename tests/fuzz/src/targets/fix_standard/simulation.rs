@@ -15,6 +15,7 @@ const STEPS: usize = 1_500;
 
 /// What a run has exercised.
 #[derive(Debug, Default)]
+#[cfg_attr(not(test), expect(dead_code, reason = "only a test reads the counts"))]
 pub(super) struct Outcome {
     /// Messages that the client got only by a resend, and requests that it resent.
     pub(super) resends: (u32, u32),
