@@ -69,6 +69,9 @@ impl Identity {
             .with_no_client_auth()
             .with_cert_resolver(Arc::new(resolver));
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
+        // Tickets arrive while a client writes its first request. One that reads on another thread, as Python's
+        // `websockets` does, can then hang inside OpenSSL.
+        config.send_tls13_tickets = 0;
         Ok(Identity { config: Arc::new(config), certificate, names: names_of(&parsed), not_after })
     }
 

@@ -276,8 +276,7 @@ mod tests {
         let client = tokio::task::spawn_blocking(move || {
             let mut client =
                 ClientConnection::new(config, "localhost".try_into().unwrap()).unwrap();
-            // Until the session tickets have arrived, which end the server's handshake.
-            while client.tls13_tickets_received() < 2 {
+            while client.is_handshaking() || client.wants_write() {
                 client.complete_io(&mut socket).unwrap();
             }
             client
