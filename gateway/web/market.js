@@ -126,9 +126,9 @@ export function step(step) {
 }
 
 /** Loads recent trades, including those missed while disconnected. */
-export async function loadTrades() {
+export async function loadTrades(isPoll = S.isPolling) {
   // Trades between two polls are skipped, not missing.
-  if (S.isPolling) forgetTradeIds();
+  if (isPoll) forgetTradeIds();
   const [{ symbol }, shown] = [S, new Set(M.trades)];
   try {
     const trades = await get(`/api/v3/trades?symbol=${symbol}&limit=${seen.first ? 1000 : TRADES_KEPT}`);

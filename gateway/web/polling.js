@@ -36,7 +36,7 @@ async function poll() {
   for (let left = LAST_POLLS; left > 0; left = S.isPolling ? LAST_POLLS : left - 1) {
     setPolling(performance.now() - fastAt < CALM_MS);
     if (S.isLive && !S.isFrozen) {
-      await Promise.allSettled([loadBook(), loadTrades(), loadTickers(), loadCandles()]);
+      await Promise.allSettled([loadBook(), loadTrades(true), loadTickers(), loadCandles()]);
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
