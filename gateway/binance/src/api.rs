@@ -53,7 +53,7 @@ impl Binance {
     }
 
     /// Generates a client order id for an order that has none.
-    pub(crate) fn generate_client_order_id(&self) -> ClientOrderId {
+    pub fn generate_client_order_id(&self) -> ClientOrderId {
         let (seed, count) = self.ids.get();
         self.ids.set((seed, count.wrapping_add(1)));
         accounts::ids::id_from(seed, count)

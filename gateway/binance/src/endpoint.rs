@@ -4,7 +4,7 @@ use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::RateLimitUsage;
-use gateway_core::state::{GatewayCore, Reader};
+use gateway_core::state::{ExecutedCommand, GatewayCore, Reader, Views};
 use protocol::{AccountId, ApiKey, Command, Stamp};
 
 use super::expect::Expect;
@@ -87,6 +87,28 @@ pub type HistoryQuery = fn(&GatewayCore, &Call<'_>) -> Result<HistoryResponse, A
 /// A job that builds a response on a thread that may block.
 pub type Blocking = Box<dyn FnOnce() -> Result<String, ApiError> + Send>;
 
+/// Builds the JSON result of a command from its events and the views, which have applied them.
+pub type BuildResult =
+    Box<dyn FnOnce(&ExecutedCommand<'_>, &Views, TimeUnit) -> Result<String, ApiError> + Send>;
+
+/// A command of a futures request.
+pub struct Action {
+    pub command: Command,
+    /// Whether it counts towards the account's order limits.
+    pub counts_as_order: bool,
+    pub build_result: BuildResult,
+}
+
+/// The commands of a futures request.
+pub enum Actions {
+    One(Box<Action>),
+    /// The response is a list with the result or the error of each item. It must not be empty.
+    Batch(Vec<Result<Action, ApiError>>),
+}
+
+/// A handler that gets the API key which the request names, or that of its session.
+pub type KeyedHandler = fn(&mut GatewayCore, Option<&str>, &Call<'_>) -> Result<String, ApiError>;
+
 /// The handler of an endpoint.
 #[derive(Clone, Copy)]
 pub enum Handler {
@@ -102,6 +124,10 @@ pub enum Handler {
     Snapshot(fn(&GatewayCore, &Call<'_>) -> Result<Blocking, ApiError>),
     /// Sends a command and responds from its events.
     Command(fn(&GatewayCore, &Call<'_>) -> CommandResult),
+    /// Sends the commands of a futures request, and responds when all are executed.
+    Actions(fn(&GatewayCore, &Call<'_>) -> Result<Actions, ApiError>),
+    /// Needs an API key but no signature, and checks the key itself.
+    Keyed(KeyedHandler),
 }
 
 /// One endpoint of the API.
@@ -113,13 +139,21 @@ pub struct Endpoint {
     pub security: Security,
     /// Mandatory parameters. They are checked first, before the signature.
     pub mandatory: &'static [&'static str],
-    /// Optional parameters. A parameter that is in neither list is rejected (-1104).
+    /// Optional parameters. Spot rejects a parameter that is in neither list (-1104), and futures ignore it.
     pub optional: &'static [&'static str],
     pub weight: fn(&Params<'_>) -> u32,
     pub handler: Handler,
 }
 
 impl Endpoint {
+    /// Returns its name in the list of rejected requests: its method, or for futures without one, its path.
+    pub fn name(&self) -> &'static str {
+        match (self.method, self.handler) {
+            ("", Handler::Actions(_)) => self.rest.1,
+            (method, _) => method,
+        }
+    }
+
     /// Defines an endpoint of another API that sends a command. Its weight is 1, and `method` names it in the
     /// list of rejected requests.
     pub const fn command(

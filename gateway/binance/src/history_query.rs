@@ -54,7 +54,7 @@ pub(super) fn point_after(core: &GatewayCore, stamp: Stamp) -> HistoryPoint {
 }
 
 /// Returns the first or the last `limit` items, in their order.
-pub(super) fn bounded<T>(items: impl Iterator<Item = T>, from_start: bool, limit: usize) -> Vec<T> {
+pub fn bounded<T>(items: impl Iterator<Item = T>, from_start: bool, limit: usize) -> Vec<T> {
     let mut items: Vec<T> = match from_start {
         true => items.take(limit).collect(),
         false => items.collect(),

@@ -7,6 +7,7 @@
 //!                                                             └────→ streams, users → outbox
 //! ```
 
+mod actions;
 mod api;
 mod api_response;
 mod audit_trail;
@@ -29,7 +30,7 @@ mod operators;
 pub mod params;
 pub mod payload;
 mod rate_limit_key;
-mod rejection;
+pub mod rejection;
 mod reply;
 pub mod reports;
 pub mod request;
@@ -43,6 +44,7 @@ mod shutdown;
 pub mod socket_api;
 mod stale_query;
 pub mod streams;
+pub mod table;
 #[cfg(test)]
 mod testing;
 mod trading;
@@ -52,8 +54,10 @@ pub mod window;
 
 pub use api::Binance;
 pub use binary::Sbe;
+pub use credentials::session_key;
 pub use executions::ResponseKind;
 pub use expect::Expect;
-pub use listen_keys::owner_of_listen_key;
+pub use listen_keys::{generate_listen_key, owner_of_listen_key};
+pub use market::parts as market_parts;
 pub use reply::{ApiResponse, socket_response};
 pub use trading::readers;

@@ -5,14 +5,14 @@ use protocol::{OrderKind, RejectReason};
 
 /// The kind of request that was rejected. The same reason has different codes for a cancel and a new order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum RequestKind {
+pub enum RequestKind {
     Place(OrderKind),
     Cancel,
     Amend,
 }
 
 /// Maps the engine's reason to Binance's error.
-pub(super) fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
+pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
     use RejectReason as R;
     let rejected = match request_kind {
         RequestKind::Cancel => -2011,
@@ -175,6 +175,24 @@ pub(super) fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiE
         | R::InvalidAmount
         | R::TransferNotPermitted
         | R::NotInBook => ApiError::plain(reason),
+        // Futures have their own codes for these.
+        R::PositionSideMismatch
+        | R::PriceAboveMarkLimit
+        | R::PriceBelowMarkLimit
+        | R::NothingToReduce
+        | R::PositionCovered
+        | R::PositionTooLarge
+        | R::InsufficientMargin
+        | R::WouldNotFill
+        | R::InvalidLeverage
+        | R::LeverageNotCovered
+        | R::IsolatedLeverageReduction
+        | R::HasOpenOrders
+        | R::HasPosition
+        | R::NoPosition
+        | R::NotIsolated
+        | R::HouseAccount
+        | R::InvalidCallbackRate => ApiError::plain(reason),
     }
 }
 

@@ -4,29 +4,28 @@
 //! The checks run in this order: weight, key format, mandatory parameters, unknown parameters, timestamp,
 //! key, signature, permission, and then the endpoint's own checks.
 
-use std::collections::HashMap;
-use std::sync::OnceLock;
 use std::time::Instant;
 
 use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::GatewayCore;
-use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage, Statuses};
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage, Statuses};
 use gateway_core::wire::fairness::TIME_SLICE;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
-use rustc_hash::FxHashMap;
 
+use super::actions::ActionRequest;
 use super::console;
 use super::credentials::{Credentials, session_key};
 use super::endpoint::{Blocking, COMMON, Call, Caller, Endpoint, Handler, SIGNED, Security};
 use super::history_query::{self, HistoryResponse};
 use super::params::Params;
-use super::rate_limit_key::rate_limit_key;
+use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply};
 use super::rows::Rows;
 use super::sent_command::SentCommand;
+use super::table::EndpointTable;
 use super::waiting::PendingOrderRequest;
 use super::window::{Clocks, Window};
 use super::{feeds, market, stale_query, trading};
@@ -35,44 +34,26 @@ use accounts::Key;
 /// The maximum length of an API key.
 const KEY_LENGTH_MAX: usize = 64;
 
-/// Returns all endpoints.
+/// The endpoints of spot.
+pub static SPOT: EndpointTable = EndpointTable::new(
+    LimitScope::Spot,
+    &[trading::ENDPOINTS, trading::WALLET_ENDPOINTS, market::ENDPOINTS, feeds::ENDPOINTS],
+    &[],
+);
+
+/// Returns all endpoints of spot.
 pub fn endpoints() -> impl Iterator<Item = &'static Endpoint> {
-    trading::ENDPOINTS
-        .iter()
-        .chain(trading::WALLET_ENDPOINTS)
-        .chain(market::ENDPOINTS)
-        .chain(feeds::ENDPOINTS)
+    SPOT.endpoints()
 }
 
-/// Looks up the endpoint of a REST request. Returns `Err` if the path exists only with other HTTP methods.
-pub fn of_rest(method: &Method, path: &str) -> Option<Result<&'static Endpoint, ()>> {
-    type Verbs = Vec<(Method, &'static Endpoint)>;
-    static TABLE: OnceLock<HashMap<&'static str, Verbs>> = OnceLock::new();
-    let table = TABLE.get_or_init(|| {
-        let mut table: HashMap<&'static str, Verbs> = HashMap::new();
-        for endpoint in endpoints().filter(|it| !it.rest.1.is_empty()) {
-            let verbs = table.entry(endpoint.rest.1).or_default();
-            verbs.push((endpoint.rest.0.clone(), endpoint));
-        }
-        table
-    });
-    let verbs = table.get(path)?;
-    let found = verbs.iter().find(|(verb, _)| verb == method);
-    Some(found.map(|(_, endpoint)| *endpoint).ok_or(()))
-}
-
-/// The endpoint of a method of the WebSocket API; a prefix `v3/` is allowed.
+/// Looks up the endpoint of a method of spot's WebSocket API.
 pub fn of_method(method: &str) -> Option<&'static Endpoint> {
-    static TABLE: OnceLock<FxHashMap<&'static str, &'static Endpoint>> = OnceLock::new();
-    let table = TABLE.get_or_init(|| {
-        let named = endpoints().filter(|it| !it.method.is_empty());
-        named.map(|endpoint| (endpoint.method, endpoint)).collect()
-    });
-    table.get(method.strip_prefix("v3/").unwrap_or(method)).copied()
+    SPOT.of_method(method)
 }
 
 /// One request, ready to be run.
 pub struct Request<'a> {
+    pub scope: LimitScope,
     pub endpoint: &'static Endpoint,
     pub params: &'a Params<'a>,
     pub credentials: Credentials<'a>,
@@ -111,15 +92,15 @@ impl Request<'_> {
         let weight = (self.endpoint.weight)(self.params);
         let charged = match is_unlimited {
             true => Ok(Statuses::EMPTY),
-            false => core.charge(&client, weight, now),
+            false => core.charge_in(self.scope, &client, weight, now),
         };
         let mut used = match charged {
             Ok(weights) => RateLimitUsage { weights, ..RateLimitUsage::NOTHING },
             Err(error) => {
-                let weights = core.weights_used(&client, now);
+                let weights = core.weights_used_in(self.scope, &client, now);
                 let used = RateLimitUsage { weights, ..RateLimitUsage::NOTHING };
-                let error = error.into();
-                if matches!(self.endpoint.handler, Handler::Command(_)) {
+                let error = over_the_limit(self.scope, error);
+                if matches!(self.endpoint.handler, Handler::Command(_) | Handler::Actions(_)) {
                     record_rejection(core, self, &error);
                 }
                 return Dispatch::Now(ApiResponse { result: Err(error), used });
@@ -158,7 +139,10 @@ impl Request<'_> {
         if self.endpoint.security != Security::None {
             self.check_key()?;
         }
-        check_names(self.endpoint, self.params, self.is_socket)?;
+        match self.scope {
+            LimitScope::Spot => check_names(self.endpoint, self.params, self.is_socket)?,
+            LimitScope::Futures => check_mandatory(self.endpoint, self.params)?,
+        }
         let (caller, deadline) = match self.endpoint.security {
             Security::None => (None, Stamp::NEVER),
             security => {
@@ -235,6 +219,19 @@ impl Request<'_> {
                     waiting.reply.send(ApiResponse { result: Err(why.into()), used: *used });
                 }
                 Ok(Dispatch::AwaitsCommand)
+            }
+            Handler::Actions(handler) => {
+                let actions = handler(core, &call)?;
+                let (method, received_at) = (self.endpoint.name(), self.received_at);
+                let is_limited = client.is_some();
+                let request = ActionRequest { call: &call, method, is_limited, received_at };
+                request.send(core, actions, used, reply).map(|()| Dispatch::AwaitsCommand)
+            }
+            Handler::Keyed(handler) => {
+                let session = self.credentials.session;
+                let key = self.credentials.key.or(session.as_ref().map(|it| it.key.as_str()));
+                let call = Call { caller: session, ..call };
+                Ok(Dispatch::Now(ApiResponse { result: handler(core, key, &call), used: *used }))
             }
         }
     }
@@ -315,7 +312,7 @@ fn record_rejection(core: &mut GatewayCore, request: &Request<'_>, error: &ApiEr
     let session = request.credentials.session.map(|caller| caller.account);
     console::record_rejection(
         core,
-        request.endpoint.method,
+        request.endpoint.name(),
         request.params,
         (request.credentials.key, session),
         error,
@@ -342,6 +339,10 @@ fn still_allowed(core: &GatewayCore, call: &Call<'_>) -> Result<(), ApiError> {
     call.caller.map_or(Ok(()), |caller| session_key(core, caller).map(drop))
 }
 
+fn check_mandatory(endpoint: &Endpoint, params: &Params<'_>) -> Result<(), ApiError> {
+    endpoint.mandatory.iter().try_for_each(|name| params.required(name).map(drop))
+}
+
 /// Checks that all mandatory parameters are present, that there are no more parameters than the endpoint has,
 /// and that none is unknown.
 pub(crate) fn check_names(
@@ -350,9 +351,7 @@ pub(crate) fn check_names(
     is_socket: bool,
 ) -> Result<(), ApiError> {
     let Endpoint { mandatory, optional, security, .. } = endpoint;
-    for name in *mandatory {
-        params.required(name)?;
-    }
+    check_mandatory(endpoint, params)?;
     let (read, sent) = (params.count_of(&[mandatory, optional, SIGNED, COMMON]), params.len());
     if read == sent {
         return Ok(());
@@ -463,6 +462,7 @@ pub fn sign_in(
     peer: PeerId,
 ) -> Result<Caller, ApiError> {
     let request = Request {
+        scope: LimitScope::Spot,
         endpoint,
         params,
         credentials,

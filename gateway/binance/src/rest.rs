@@ -12,7 +12,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::host::Cluster;
-use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
 use gateway_core::wire::http::{empty, read_full_body, with_cors};
@@ -29,9 +29,11 @@ use super::listen_keys;
 use super::market::other_apis;
 use super::params::Params;
 use super::payload::payload_of_rest;
+use super::rate_limit_key::over_the_limit;
 use super::reply::{ApiResponse, Reply, RestResponse};
-use super::request::{Dispatch, Request, of_rest};
+use super::request::{Dispatch, Request, SPOT};
 use super::rows::Rows;
+use super::table::EndpointTable;
 
 pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
@@ -40,8 +42,22 @@ const KEY_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The maximum number of characters of an unknown path that are echoed.
 const PATH_SHOWN_MAX: usize = 200;
 
-/// Handles one request.
-pub async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: HttpRequest) -> Response {
+/// Handles one request to spot, or to a path that no API has.
+pub fn handle(
+    gateway: Arc<Gateway>,
+    peer: &Peer,
+    request: HttpRequest,
+) -> impl Future<Output = Response> {
+    handle_with(&SPOT, gateway, peer, request)
+}
+
+/// Handles one request to the endpoints of this table.
+pub async fn handle_with(
+    table: &'static EndpointTable,
+    gateway: Arc<Gateway>,
+    peer: &Peer,
+    request: HttpRequest,
+) -> Response {
     if request.method() == Method::OPTIONS {
         let mut response = empty(StatusCode::NO_CONTENT);
         // A browser sends one CORS preflight before a real request.
@@ -53,10 +69,13 @@ pub async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: HttpRequest) ->
     let peer_id = peer.id();
     let (method, headers, fairness) = (&parts.method, &parts.headers, &*peer.fairness);
     let faults = parts.extensions.get().cloned().unwrap_or_default();
-    let format = Sbe::of_headers(headers);
+    let format = match table.scope {
+        LimitScope::Spot => Sbe::of_headers(headers),
+        LimitScope::Futures => Ok(None),
+    };
     let sbe = *format.as_ref().unwrap_or(&Some(Sbe::CURRENT));
     let rest_request =
-        RestRequest { method, path, query, headers, peer: peer_id, fairness, faults, sbe };
+        RestRequest { table, method, path, query, headers, peer: peer_id, fairness, faults, sbe };
     let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;
     with_cors(match format.and(body) {
         Ok(body) => rest_request.handle(&gateway, &body).await,
@@ -66,6 +85,7 @@ pub async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: HttpRequest) ->
 
 /// The parts of an HTTP request, without its body.
 struct RestRequest<'a> {
+    table: &'static EndpointTable,
     method: &'a Method,
     path: &'a str,
     query: &'a str,
@@ -89,7 +109,7 @@ impl RestRequest<'_> {
             let error = ApiError::new(-1100, "The request is too large.");
             return self.reject_early(gateway, error.with_status(414));
         }
-        match of_rest(self.method, self.path) {
+        match self.table.of_rest(self.method, self.path) {
             Some(Ok(endpoint)) => match Params::of_rest(self.query, body) {
                 Ok(params) => self.run(gateway, endpoint, &params, body).await,
                 Err(error) => self.reject_early(gateway, error),
@@ -149,6 +169,7 @@ impl RestRequest<'_> {
         let (sender, receiver) = oneshot::channel();
         let dispatch = {
             let request = Request {
+                scope: self.table.scope,
                 endpoint,
                 params,
                 credentials: Credentials {
@@ -230,10 +251,12 @@ impl RestRequest<'_> {
         let mut core = gateway.core();
         let (now, named) = (core.now(), self.key().and_then(|key| ApiKey::new(key).ok()));
         let client = ClientId::unproven(self.peer, named);
+        let scope = self.table.scope;
+        let charged = core.charge_in(scope, &client, 1, now);
         let result =
-            core.charge(&client, 1, now).map_err(ApiError::from).and_then(|_| respond(&mut core));
-        let used =
-            RateLimitUsage { weights: core.weights_used(&client, now), ..RateLimitUsage::NOTHING };
+            charged.map_err(|it| over_the_limit(scope, it)).and_then(|_| respond(&mut core));
+        let weights = core.weights_used_in(scope, &client, now);
+        let used = RateLimitUsage { weights, ..RateLimitUsage::NOTHING };
         drop(core);
         match sbe {
             Some(sbe) => sbe.to_http(ApiResponse { result, used }),

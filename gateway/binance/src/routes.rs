@@ -13,7 +13,7 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::limits::ClientId;
+use gateway_core::state::limits::{ClientId, LimitScope};
 use gateway_core::wire::http::{decode, error_response, with_cors};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{check_client_origin, check_operator};
@@ -22,8 +22,11 @@ use gateway_core::wire::websocket::codec::Codec;
 use protocol::{ApiKey, KeyKind};
 
 use super::binary::Sbe;
+use super::listen_keys::ListenKeyStreams;
+use super::request::SPOT;
 use super::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
-use super::streams::Encoding;
+use super::streams::{Encoding, Route, Start};
+use super::table::EndpointTable;
 use super::{rest, streams};
 
 /// Bytes read from a socket at once, before other connections get their time slice. API requests come in
@@ -73,10 +76,15 @@ pub fn query_value(query: &str, name: &str) -> Option<String> {
 
 /// Returns the names of the streams that an address subscribes to.
 pub fn stream_names(uri: &Uri) -> Vec<String> {
-    let requested = match stream_path(uri).starts_with("/stream") {
-        true => query_value(uri.query().unwrap_or(""), "streams").unwrap_or_default(),
+    stream_names_of(stream_path(uri), uri.query().unwrap_or(""))
+}
+
+/// Like [`stream_names`], for a path that begins with `/ws` or `/stream`.
+pub fn stream_names_of(path: &str, query: &str) -> Vec<String> {
+    let requested = match path.starts_with("/stream") {
+        true => query_value(query, "streams").unwrap_or_default(),
         false => {
-            let names = stream_path(uri).strip_prefix("/ws/").unwrap_or("").replace('+', "%2B");
+            let names = path.strip_prefix("/ws/").unwrap_or("").replace('+', "%2B");
             // A name that cannot be decoded is treated like any unknown stream: it gets no messages.
             decode(&names).map(Cow::into_owned).unwrap_or_default()
         }
@@ -154,13 +162,23 @@ fn admit(
     peer: &Peer,
     weight: u32,
 ) -> Result<ConnectionPermit, Box<Response>> {
+    admit_in(LimitScope::Spot, gateway, peer, weight)
+}
+
+/// Like `admit`, for the rate limits of either API.
+fn admit_in(
+    scope: LimitScope,
+    gateway: &Arc<Gateway>,
+    peer: &Peer,
+    weight: u32,
+) -> Result<ConnectionPermit, Box<Response>> {
     count_connect(gateway, peer)?;
     let client = ClientId::of(peer.id(), None);
     // A local client is counted per connection by default, so a new one has no counter to charge.
     if weight > 0 && matches!(client, ClientId::Address(_)) && gateway.options.rate_limits {
         let mut core = gateway.core();
         let now = core.now();
-        core.charge(&client, weight, now).map_err(|it| reject(it.into()))?;
+        core.charge_in(scope, &client, weight, now).map_err(|it| reject(it.into()))?;
     }
     gateway.admit().ok_or_else(|| {
         let max = gateway.options.connections_max;
@@ -176,7 +194,19 @@ async fn socket_api_route(
     upgrade: UpgradeRequest,
     uri: Uri,
 ) -> Response {
-    if let Err(error) = check_client_origin(&gateway.options, &peer, &headers) {
+    open_socket_api(&SPOT, gateway, peer, &headers, upgrade, &uri)
+}
+
+/// Accepts a connection to the WebSocket API that has the methods of this table.
+pub fn open_socket_api(
+    table: &'static EndpointTable,
+    gateway: Arc<Gateway>,
+    peer: Peer,
+    headers: &HeaderMap,
+    upgrade: UpgradeRequest,
+    uri: &Uri,
+) -> Response {
+    if let Err(error) = check_client_origin(&gateway.options, &peer, headers) {
         return *reject(error);
     }
     let query = uri.query().unwrap_or("");
@@ -185,7 +215,7 @@ async fn socket_api_route(
         Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
     };
     let sbe = match Sbe::of_query(query) {
-        Ok(sbe) => sbe,
+        Ok(sbe) => sbe.filter(|_| table.scope == LimitScope::Spot),
         Err(error) => return *reject(error),
     };
     let cancel_on_disconnect = match query_value(query, "cancelOnDisconnect").as_deref() {
@@ -198,13 +228,14 @@ async fn socket_api_route(
         }
     };
     let return_rate_limits = query_value(query, "returnRateLimits").as_deref() != Some("false");
-    let admitted = match admit(&gateway, &peer, CONNECT_WEIGHT) {
+    let admitted = match admit_in(table.scope, &gateway, &peer, CONNECT_WEIGHT) {
         Ok(admitted) => admitted,
         Err(response) => return *response,
     };
     let connection = gateway.next_connection();
-    let is_operator_allowed = check_operator(&gateway.options, &peer, &headers).is_ok();
+    let is_operator_allowed = check_operator(&gateway.options, &peer, headers).is_ok();
     let opened = ConnectParams {
+        table,
         peer: peer.id(),
         unit: if sbe.is_some() { TimeUnit::Microsecond } else { unit },
         sbe,
@@ -244,11 +275,42 @@ async fn streams_route(
     {
         return *reject(error);
     }
-    let codec = Codec::new(gateway.options.request_bytes_max, SUBSCRIPTION_READ_BYTES);
     let start = streams::socket::Start { is_combined, names, unit, encoding };
+    let has_listen_keys = gateway.options.listen_keys && encoding == Encoding::Json;
+    let route = Route {
+        streams: streams::spot_streams,
+        stream_of: |name| name.stream.clone(),
+        user_data: has_listen_keys.then(|| Box::new(ListenKeyStreams) as _),
+        messages_per_second: gateway.options.stream_messages_per_second,
+    };
+    serve_streams(gateway, peer, upgrade, (start, route), admitted)
+}
+
+/// Accepts a connection to the streams of another API.
+pub fn open_streams(
+    gateway: Arc<Gateway>,
+    peer: Peer,
+    upgrade: UpgradeRequest,
+    start: Start,
+    route: Route,
+) -> Response {
+    match admit(&gateway, &peer, 0) {
+        Ok(admitted) => serve_streams(gateway, peer, upgrade, (start, route), admitted),
+        Err(response) => *response,
+    }
+}
+
+fn serve_streams(
+    gateway: Arc<Gateway>,
+    peer: Peer,
+    upgrade: UpgradeRequest,
+    (start, route): (Start, Route),
+    admitted: ConnectionPermit,
+) -> Response {
+    let codec = Codec::new(gateway.options.request_bytes_max, SUBSCRIPTION_READ_BYTES);
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
-        streams::socket::serve(gateway, socket, start, &peer.fairness, admitted).await;
+        streams::socket::serve(gateway, socket, start, route, &peer.fairness, admitted).await;
     })
 }
 

@@ -13,7 +13,7 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::scan::Scanner;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::disconnect::DisconnectProtection;
-use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
 use gateway_core::wire::intercept::Interceptor;
@@ -24,6 +24,7 @@ use gateway_core::wire::socket::{
 use gateway_core::wire::websocket::ClientSocket;
 use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
 use gateway_core::wire::writers::Traffic;
+use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -35,12 +36,11 @@ use super::credentials::{Credentials, may_listen, session_key};
 use super::endpoint::Caller;
 use super::params::Params;
 use super::payload::payload_of_ws;
-use super::rate_limit_key::rate_limit_key;
+use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
-use super::request::{
-    Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, of_method, sign_in,
-};
+use super::request::{Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, sign_in};
 use super::rows::Rows;
+use super::table::EndpointTable;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrapper};
 use super::{clock, console, listen_keys};
 
@@ -60,8 +60,9 @@ const ID_LENGTH_MAX: usize = 36;
 const REQUEST_ID_BYTES_MAX: usize = 4 * ID_LENGTH_MAX + 2;
 
 /// The parameters with which a connection was opened.
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub struct ConnectParams {
+    pub table: &'static EndpointTable,
     pub peer: PeerId,
     pub unit: TimeUnit,
     /// `None` for JSON.
@@ -302,6 +303,7 @@ pub fn parse(text: &str) -> Result<(), ApiError> {
 /// Charges the rate-limit key, unless it is exempt.
 fn charge(
     core: &mut GatewayCore,
+    scope: LimitScope,
     limit_key: (ClientId, bool),
     weight: u32,
 ) -> Result<RateLimitUsage, ApiError> {
@@ -309,7 +311,8 @@ fn charge(
     match limit_key {
         (_, true) => Ok(RateLimitUsage::NOTHING),
         (client, false) => {
-            let weights = core.charge(&client, weight, now)?;
+            let charged = core.charge_in(scope, &client, weight, now);
+            let weights = charged.map_err(|it| over_the_limit(scope, it))?;
             Ok(RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
         }
     }
@@ -409,7 +412,8 @@ impl Session<'_> {
             Some(_) => rate_limit_key(core, self.connect_params.peer, &self.session_credentials()),
             None => (ClientId::unproven(self.connect_params.peer, None), false),
         };
-        let error = charge(core, limit_key, 1).err().unwrap_or(error);
+        let scope = self.connect_params.table.scope;
+        let error = charge(core, scope, limit_key, 1).err().unwrap_or(error);
         self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
     }
 
@@ -439,7 +443,8 @@ impl Session<'_> {
         let Some(method) = frame.method.as_deref() else {
             return self.reject(core, id, ApiError::mandatory("method"));
         };
-        let method = method.strip_prefix("v3/").unwrap_or(method);
+        let table = self.connect_params.table;
+        let method = table.without_version(method);
         self.sbe = self.sbe.map(|sbe| sbe.for_method(method, &params));
         if method == "clock.move" {
             return self.move_clock(core, id, &params);
@@ -457,8 +462,10 @@ impl Session<'_> {
             self.is_unidentified = false;
             self.fairness.interceptor().into_iter().for_each(|it| it.identify(core, key, None));
         }
-        if let Some(endpoint) = of_method(method) {
+        let is_allowed = !table.is_console_method(method) || self.is_console(core);
+        if let Some(endpoint) = table.of_method(method).filter(|_| is_allowed) {
             let request = Request {
+                scope: table.scope,
                 endpoint,
                 params: &params,
                 credentials,
@@ -486,6 +493,7 @@ impl Session<'_> {
         }
         let used = match charge(
             core,
+            table.scope,
             rate_limit_key(core, self.connect_params.peer, &credentials),
             SESSION_WEIGHT,
         ) {
@@ -500,6 +508,12 @@ impl Session<'_> {
             console::record_rejection(core, signed, &params, (params.get("apiKey"), None), error);
         }
         self.respond(id, ApiResponse { result, used }, with_limits);
+    }
+
+    /// Whether the session is that of the web UI or of another tool with an unlimited key.
+    fn is_console(&self, core: &GatewayCore) -> bool {
+        let key = self.logged_on.and_then(|(caller, _)| session_key(core, caller).ok());
+        key.is_some_and(|key| key.may(key_permission::UNLIMITED))
     }
 
     fn move_clock(&mut self, core: &mut GatewayCore, id: &str, params: &Params<'_>) {
@@ -543,6 +557,10 @@ impl Session<'_> {
         params: &Params<'_>,
         credentials: Credentials<'_>,
     ) -> Result<String, ApiError> {
+        // Futures send user data only to listen keys.
+        if self.connect_params.table.scope == LimitScope::Futures && method.contains("subscri") {
+            return Err(ApiError::new(-1020, "This operation is not supported."));
+        }
         check_session_names(method, params)?;
         core.catch_up().map_err(|_| ApiError::shutting_down())?;
         let now = core.now();

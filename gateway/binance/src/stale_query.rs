@@ -28,7 +28,11 @@ pub(super) fn respond(
         Handler::Rows(query) => query(core, call)
             .map(|mut rows| rows.write(&core.views.market, Duration::MAX))
             .transpose(),
-        Handler::Blocking(_) | Handler::Snapshot(_) | Handler::Command(_) => None,
+        Handler::Blocking(_)
+        | Handler::Snapshot(_)
+        | Handler::Command(_)
+        | Handler::Actions(_)
+        | Handler::Keyed(_) => None,
     })?
 }
 

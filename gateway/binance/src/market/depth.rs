@@ -37,7 +37,7 @@ pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<String, ApiError>
 }
 
 /// The best levels of one side as `["price","quantity"]`.
-fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
+pub fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
     for level in depth.levels(side).take(limit) {
         json.array(|json| {
             json.decimal(level.price);

@@ -63,7 +63,8 @@ impl Venue<'_> {
     }
 }
 
-fn rate_limit(json: &mut Json, kind: &str, interval: &str, interval_count: u32, limit: u32) {
+/// Writes the fields of one entry of `rateLimits`.
+pub fn rate_limit(json: &mut Json, kind: &str, interval: &str, interval_count: u32, limit: u32) {
     json.text_field("rateLimitType", kind);
     json.text_field("interval", interval);
     json.number_field("intervalNum", interval_count);

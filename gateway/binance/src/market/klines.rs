@@ -3,7 +3,7 @@
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::GatewayCore;
-use marketdata::{Candle, Interval, Market};
+use marketdata::{Candle, Instrument, Interval, Market};
 use protocol::Stamp;
 
 use super::read;
@@ -20,15 +20,27 @@ pub(super) fn candles(core: &GatewayCore, call: &Call<'_>) -> Result<HistoryResp
     let span = (read::from(call.params, "startTime")?, read::until(call.params, "endTime")?);
     let offset = read::time_zone(call.params)?;
     let instrument = read::instrument(&core.views.market, call.params)?;
+    candles_of(core, call, instrument, (interval, offset), span, limit)
+}
+
+/// Returns the candles of an interval in a time zone, which is given in minutes east of UTC.
+pub fn candles_of(
+    core: &GatewayCore,
+    call: &Call<'_>,
+    instrument: &Instrument,
+    (interval, offset): (Interval, i32),
+    span: (Option<Stamp>, Option<Stamp>),
+    limit: usize,
+) -> Result<HistoryResponse, ApiError> {
     if instrument.is_delisted {
-        return Ok(HistoryResponse::Complete(rows(call.unit, &[])));
+        return Ok(HistoryResponse::Complete(candle_rows(call.unit, &[])));
     }
     let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
     let page = || candles.older_page(interval, span, limit, now, offset);
     let Some(page) = core.history.as_ref().and_then(|_| page()) else {
         let (start, end) = span;
         let candles = candles.candles(interval, start, end, limit, now, offset);
-        return Ok(HistoryResponse::Complete(rows(unit, &candles)));
+        return Ok(HistoryResponse::Complete(candle_rows(unit, &candles)));
     };
     let symbol = instrument.definition.symbol;
     let moment = point_after(core, Stamp(page.kept_from().0.saturating_sub(1)));
@@ -39,11 +51,11 @@ pub(super) fn candles(core: &GatewayCore, call: &Call<'_>) -> Result<HistoryResp
             Some(span) => store.bars(symbol, page.source(), span)?,
             None => (None, Vec::new()),
         };
-        Ok(rows(unit, &page.whole(first, close, older)))
+        Ok(candle_rows(unit, &page.whole(first, close, older)))
     })))
 }
 
-fn rows(unit: TimeUnit, candles: &[Candle]) -> String {
+pub fn candle_rows(unit: TimeUnit, candles: &[Candle]) -> String {
     Json::list(unit, |json| {
         for candle in candles {
             json.array(|json| row(json, candle));
@@ -51,7 +63,7 @@ fn rows(unit: TimeUnit, candles: &[Candle]) -> String {
     })
 }
 
-fn interval(text: &str) -> Result<Interval, ApiError> {
+pub fn interval(text: &str) -> Result<Interval, ApiError> {
     Interval::parse(text).ok_or_else(|| ApiError::new(-1120, "Invalid interval."))
 }
 

@@ -14,6 +14,16 @@ mod trades;
 #[cfg(test)]
 mod tests;
 
+/// The parts of market data responses that futures share with spot.
+pub mod parts {
+    pub use super::depth::levels;
+    pub use super::general::rate_limit;
+    pub use super::klines::{candle_rows, candles_of, interval};
+    pub use super::read::{from, until};
+    pub use super::tickers::{best, change, prices, volumes};
+    pub use super::trades::{aggregates_of, trades_of};
+}
+
 use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::state::GatewayCore;

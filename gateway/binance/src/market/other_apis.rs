@@ -17,10 +17,8 @@ fn constant(path: &str, now: Stamp) -> Option<String> {
         | "/sapi/v1/margin/allPairs"
         | "/sapi/v1/margin/isolated/allPairs" => "[]",
         "/sapi/v1/system/status" => "{\"status\":0,\"msg\":\"normal\"}",
-        "/fapi/v1/ping" | "/dapi/v1/ping" | "/eapi/v1/ping" => "{}",
-        "/fapi/v1/exchangeInfo" | "/dapi/v1/exchangeInfo" => {
-            return Some(no_contracts(now, "symbols"));
-        }
+        "/dapi/v1/ping" | "/eapi/v1/ping" => "{}",
+        "/dapi/v1/exchangeInfo" => return Some(no_contracts(now, "symbols")),
         "/eapi/v1/exchangeInfo" => return Some(no_contracts(now, "optionSymbols")),
         _ => return None,
     };
@@ -50,7 +48,6 @@ mod tests {
         }
         let expected = "{\"timezone\":\"UTC\",\"serverTime\":1499827319559,\"rateLimits\":[],\
                         \"exchangeFilters\":[],\"assets\":[],\"symbols\":[]}";
-        assert_eq!(text("/fapi/v1/exchangeInfo").unwrap(), expected);
         assert_eq!(text("/dapi/v1/exchangeInfo").unwrap(), expected);
         let normal = "{\"status\":0,\"msg\":\"normal\"}";
         assert_eq!(text("/sapi/v1/system/status").unwrap(), normal);

@@ -135,7 +135,7 @@ fn all_named<'a>(market: &'a Market, symbols: &[String]) -> Result<Vec<&'a Instr
         return Err(ApiError::illegal("symbols", SYMBOLS_RANGE));
     }
     let mut seen: BTreeSet<InstrumentId> = BTreeSet::new();
-    let mut list = Vec::with_capacity(symbols.len().min(market.instruments().len()));
+    let mut list = Vec::with_capacity(symbols.len().min(market.all_instruments().len()));
     for symbol in symbols {
         let instrument = named(market, "symbols", symbol)?;
         if !seen.insert(instrument.id) {
@@ -183,13 +183,13 @@ pub(super) fn symbols_count(params: &Params<'_>) -> Option<u32> {
 }
 
 /// Returns the first nanosecond of a time that is given in milliseconds or microseconds.
-pub(super) fn from(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
+pub fn from(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
     Ok(span(params, name)?.map(|(first, _)| first))
 }
 
 /// Returns the last nanosecond of a time that is given in milliseconds or microseconds, so that the range
 /// includes everything that is displayed with that time.
-pub(super) fn until(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
+pub fn until(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
     Ok(span(params, name)?.map(|(_, last)| last))
 }
 

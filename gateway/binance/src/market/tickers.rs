@@ -123,20 +123,20 @@ fn parse_window(text: &str) -> Option<u64> {
     Some(count * unit_ns)
 }
 
-fn change(json: &mut Json, ticker: &Ticker) {
+pub fn change(json: &mut Json, ticker: &Ticker) {
     json.decimal_field("priceChange", ticker.change);
     json.fixed_field("priceChangePercent", ticker.change_percent_thousandths, 3);
     json.decimal_field("weightedAvgPrice", ticker.weighted_average);
 }
 
-fn prices(json: &mut Json, ticker: &Ticker) {
+pub fn prices(json: &mut Json, ticker: &Ticker) {
     json.decimal_field("openPrice", ticker.open);
     json.decimal_field("highPrice", ticker.high);
     json.decimal_field("lowPrice", ticker.low);
     json.decimal_field("lastPrice", ticker.last);
 }
 
-fn volumes(json: &mut Json, ticker: &Ticker) {
+pub fn volumes(json: &mut Json, ticker: &Ticker) {
     json.decimal_field("volume", ticker.volume);
     json.decimal_field("quoteVolume", ticker.quote);
     json.time_field("openTime", ticker.open_stamp);
@@ -167,7 +167,7 @@ pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
 }
 
 /// Best bid and ask; an empty side is all zeros.
-fn best(json: &mut Json, instrument: &Instrument) {
+pub fn best(json: &mut Json, instrument: &Instrument) {
     let none = Level { price: Price::ZERO, quantity: Amount::ZERO, orders: 0 };
     let best = |side| instrument.depth.best(side).unwrap_or(none);
     let (bid, ask) = (best(Side::Buy), best(Side::Sell));

@@ -16,20 +16,34 @@ type HistoryResult = Result<HistoryResponse, ApiError>;
 const LIMIT_DEFAULT: usize = 500;
 const LIMIT_MAX: usize = 1_000;
 
+/// What the fields of a row depend on.
+#[derive(Clone, Copy)]
+struct Format {
+    unit: TimeUnit,
+    is_contract: bool,
+}
+
+impl Format {
+    const fn of(call: &Call<'_>, instrument: &Instrument) -> Format {
+        Format { unit: call.unit, is_contract: instrument.contract.is_some() }
+    }
+}
+
 /// `trades`: the newest.
 pub(super) fn recent(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
-    Ok(trades(core, call, read::instrument(&core.views.market, call.params)?, None, limit))
+    Ok(trades_of(core, call, read::instrument(&core.views.market, call.params)?, None, limit))
 }
 
 /// `historicalTrades`: from an id on.
 pub(super) fn historical(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let from = call.params.integer("fromId")?;
-    Ok(trades(core, call, read::instrument(&core.views.market, call.params)?, from, limit))
+    Ok(trades_of(core, call, read::instrument(&core.views.market, call.params)?, from, limit))
 }
 
-fn trades(
+/// Returns the trades from an id on, or the newest.
+pub fn trades_of(
     core: &GatewayCore,
     call: &Call<'_>,
     instrument: &Instrument,
@@ -43,9 +57,9 @@ fn trades(
     };
     let first = trades.first().map(|first| (first.id.0, first.stamp));
     let is_complete = is_complete(first, from) || from.is_none() && kept.len() == limit;
-    let unit = call.unit;
+    let format = Format::of(call, instrument);
     if is_complete || core.history.is_none() {
-        return HistoryResponse::Complete(rows(unit, kept));
+        return HistoryResponse::Complete(rows(format, kept));
     }
     let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
     let kept: Vec<TradeRow> = kept.into_iter().copied().collect();
@@ -53,7 +67,7 @@ fn trades(
     HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.trades(symbol, &page)?;
-        Ok(rows(unit, &merge(&page, older, kept, |trade| trade.id)))
+        Ok(rows(format, &merge(&page, older, kept, |trade| trade.id)))
     }))
 }
 
@@ -81,31 +95,42 @@ pub(super) fn blocks(market: &Market, call: &Call<'_>) -> Result<String, ApiErro
     Ok("[]".to_owned())
 }
 
-fn rows<'a>(unit: TimeUnit, trades: impl IntoIterator<Item = &'a TradeRow>) -> String {
-    Json::list(unit, |json| {
+fn rows<'a>(format: Format, trades: impl IntoIterator<Item = &'a TradeRow>) -> String {
+    Json::list(format.unit, |json| {
         for trade in trades {
-            json.object(|json| row(json, trade));
+            json.object(|json| row(json, trade, format));
         }
     })
 }
 
-fn row(json: &mut Json, trade: &TradeRow) {
+fn row(json: &mut Json, trade: &TradeRow, format: Format) {
     json.number_field("id", trade.id.0);
     json.decimal_field("price", trade.price);
     json.decimal_field("qty", trade.quantity);
     json.decimal_field("quoteQty", trade.quote);
     json.time_field("time", trade.stamp);
     json.flag_field("isBuyerMaker", trade.buyer_is_maker);
-    json.flag_field("isBestMatch", TradeRow::IS_BEST_MATCH);
+    if !format.is_contract {
+        json.flag_field("isBestMatch", TradeRow::IS_BEST_MATCH);
+    }
 }
 
 /// `aggTrades`: from an id on, of a span of time, or the newest.
 pub(super) fn aggregates(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+    aggregates_of(core, call, read::instrument(&core.views.market, call.params))
+}
+
+/// Like `aggregates`. An error of `instrument` comes after those of the other parameters.
+pub fn aggregates_of(
+    core: &GatewayCore,
+    call: &Call<'_>,
+    instrument: Result<&Instrument, ApiError>,
+) -> HistoryResult {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let from = call.params.integer("fromId")?;
     let start = read::from(call.params, "startTime")?;
     let end = read::until(call.params, "endTime")?;
-    let instrument = read::instrument(&core.views.market, call.params)?;
+    let instrument = instrument?;
     let trades: &Trades = &instrument.trades;
     let kept: Vec<&AggregateTrade> = match (from, start.is_some() || end.is_some()) {
         (Some(_), true) => return Err(ApiError::bad_combination()),
@@ -116,9 +141,9 @@ pub(super) fn aggregates(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     let is_complete = is_complete(first, from)
         || first.is_some_and(|(_, stamp)| start.is_some_and(|start| start > stamp))
         || from.is_none() && start.is_none() && kept.len() == limit;
-    let unit = call.unit;
+    let format = Format::of(call, instrument);
     if is_complete || core.history.is_none() {
-        return Ok(HistoryResponse::Complete(aggregate_rows(unit, kept)));
+        return Ok(HistoryResponse::Complete(aggregate_rows(format, kept)));
     }
     let page = Page {
         from: from.unwrap_or(0),
@@ -132,22 +157,22 @@ pub(super) fn aggregates(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.aggregate_trades(symbol, &page)?;
-        Ok(aggregate_rows(unit, &merge(&page, older, kept, |trade| trade.id)))
+        Ok(aggregate_rows(format, &merge(&page, older, kept, |trade| trade.id)))
     })))
 }
 
 fn aggregate_rows<'a>(
-    unit: TimeUnit,
+    format: Format,
     trades: impl IntoIterator<Item = &'a AggregateTrade>,
 ) -> String {
-    Json::list(unit, |json| {
+    Json::list(format.unit, |json| {
         for trade in trades {
-            json.object(|json| aggregate_row(json, trade));
+            json.object(|json| aggregate_row(json, trade, format));
         }
     })
 }
 
-fn aggregate_row(json: &mut Json, trade: &AggregateTrade) {
+fn aggregate_row(json: &mut Json, trade: &AggregateTrade, format: Format) {
     json.number_field("a", trade.id.0);
     json.decimal_field("p", trade.price);
     json.decimal_field("q", trade.quantity);
@@ -155,5 +180,9 @@ fn aggregate_row(json: &mut Json, trade: &AggregateTrade) {
     json.number_field("l", trade.last_trade.0);
     json.time_field("T", trade.stamp);
     json.flag_field("m", trade.buyer_is_maker);
-    json.flag_field("M", TradeRow::IS_BEST_MATCH);
+    match format.is_contract {
+        // The quantity without that of retail price improvement orders, which do not exist here.
+        true => json.decimal_field("nq", trade.quantity),
+        false => json.flag_field("M", TradeRow::IS_BEST_MATCH),
+    }
 }

@@ -21,6 +21,7 @@ pub(crate) use wallet::WALLET_ENDPOINTS;
 /// The parameter readers of the order endpoints, for the command endpoints of other APIs.
 pub mod readers {
     pub use super::identifiers::{client_order_id, instrument, new_client_order_id};
+    pub use super::not_found::not_found;
     pub use super::orders::{envelope, order_identifiers};
     pub use super::precision::check_precision;
 }

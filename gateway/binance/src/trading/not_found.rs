@@ -11,7 +11,7 @@ use crate::endpoint::Call;
 const HISTORY_GAP_NS: u64 = 24 * 3_600 * SECOND_NS;
 
 /// -2013, or -1008 if this node cannot know.
-pub(super) fn not_found(core: &GatewayCore, call: &Call<'_>) -> ApiError {
+pub fn not_found(core: &GatewayCore, call: &Call<'_>) -> ApiError {
     let known_from = call.account().map(|account| core.views.accounts.known_from(account));
     let has_gap = known_from
         .is_ok_and(|from| from.0 > 0 && call.now.0 < from.0.saturating_add(HISTORY_GAP_NS));

@@ -83,7 +83,7 @@ fn trade_fees(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
     }))
 }
 
-/// The permissions of the key that signed. No key can move funds.
+/// The permissions of the key that signed. Funds can move only between the spot and the futures wallet.
 fn api_restrictions(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
     let key = call.caller.and_then(|caller| core.views.accounts.keys.get(&caller.key));
     let key = key.ok_or_else(ApiError::key)?;
@@ -92,12 +92,14 @@ fn api_restrictions(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiEr
         json.time_field("createTime", key.added);
         json.flag_field("enableReading", key.may(key_permission::USER_DATA));
         json.flag_field("enableSpotAndMarginTrading", key.may(key_permission::TRADE));
+        let has_contracts = core.views.market.contracts().next().is_some();
+        for name in ["enableFutures", "permitsUniversalTransfer"] {
+            json.flag_field(name, has_contracts && key.may(key_permission::TRADE));
+        }
         for never in [
             "enableWithdrawals",
             "enableInternalTransfer",
-            "permitsUniversalTransfer",
             "enableMargin",
-            "enableFutures",
             "enableVanillaOptions",
             "enablePortfolioMarginTrading",
             "enableFixApiTrade",

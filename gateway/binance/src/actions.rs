@@ -1,0 +1,170 @@
+//! Sends the commands of a futures request, and responds when all of them are executed.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
+
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::latency::RequestTiming;
+use gateway_core::state::limits::{LimitScope, RateLimitUsage, TooManyOrders};
+use gateway_core::state::rejections::{Rejection, RequestSummary};
+use gateway_core::state::{
+    CommandSender, ExecutedCommand, Failure, GatewayCore, PendingRequest, Views,
+};
+use protocol::{AccountId, Event, RateLimitInterval};
+
+use crate::console;
+use crate::endpoint::{Action, Actions, BuildResult, Call};
+use crate::reply::{ApiResponse, Reply};
+
+/// A request whose handler has built its commands.
+pub(crate) struct ActionRequest<'a> {
+    pub call: &'a Call<'a>,
+    /// Names the request in the list of rejected requests.
+    pub method: &'static str,
+    /// Whether the account's order limits apply.
+    pub is_limited: bool,
+    pub received_at: Instant,
+}
+
+impl ActionRequest<'_> {
+    /// Counts the orders and sends the commands. `reply` is called only if this succeeds.
+    ///
+    /// Errors: nothing was sent.
+    pub(crate) fn send(
+        &self,
+        core: &mut GatewayCore,
+        actions: Actions,
+        used: &mut RateLimitUsage,
+        reply: impl FnOnce() -> Reply,
+    ) -> Result<(), ApiError> {
+        let (account, now) = (self.call.account()?, self.call.now);
+        let (items, is_batch) = match actions {
+            Actions::One(action) => (vec![Ok(*action)], false),
+            Actions::Batch(items) => (items, true),
+        };
+        let orders = items.iter().flatten().filter(|it| it.counts_as_order).count() as u32;
+        if orders > 0 && self.is_limited {
+            let counted = core.count_futures_orders(account, orders, now);
+            used.orders = core.views.order_counts_in(LimitScope::Futures, account, now);
+            counted.map_err(too_many_orders)?;
+        }
+        let results = vec![None; items.len()];
+        let response = Response { reply: Some(reply()), used: *used, results, is_batch };
+        self.send_each(core, account, items, &Arc::new(Mutex::new(response)));
+        Ok(())
+    }
+
+    fn send_each(
+        &self,
+        core: &mut GatewayCore,
+        account: AccountId,
+        items: Vec<Result<Action, ApiError>>,
+        response: &Arc<Mutex<Response>>,
+    ) {
+        let sender = CommandSender { account, orders: 0, received_at: Some(self.received_at) };
+        for (index, item) in items.into_iter().enumerate() {
+            let slot = ResultSlot { response: Arc::clone(response), index };
+            match item {
+                Ok(Action { command, build_result, .. }) => {
+                    let summary = RequestSummary::of(self.method, &command);
+                    let unit = self.call.unit;
+                    let pending = PendingAction { slot, build_result, summary, account, unit };
+                    if let Err((why, pending)) = core.send(command, sender, pending) {
+                        pending.slot.fill(Err(why.into()), None);
+                    }
+                }
+                Err(error) => {
+                    let sender = (None, Some(account));
+                    console::record_rejection(core, self.method, self.call.params, sender, &error);
+                    slot.fill(Err(error), None);
+                }
+            }
+        }
+    }
+}
+
+fn too_many_orders(exceeded: TooManyOrders) -> ApiError {
+    let TooManyOrders { limit, interval, interval_count, retry_after_seconds, .. } = exceeded;
+    let window = match (interval, interval_count) {
+        (RateLimitInterval::Second, 10) => "TEN_SECONDS",
+        _ => interval.as_str(),
+    };
+    let text = format!("Too many new orders; current limit is {limit} orders per {window}.");
+    ApiError { retry_after: Some(retry_after_seconds), ..ApiError::new(-1015, text) }
+        .with_status(429)
+}
+
+/// A response that waits for the results of its commands.
+struct Response {
+    /// `None` once it is sent.
+    reply: Option<Reply>,
+    used: RateLimitUsage,
+    results: Vec<Option<Result<String, ApiError>>>,
+    is_batch: bool,
+}
+
+/// The position of one command's result in its response.
+struct ResultSlot {
+    response: Arc<Mutex<Response>>,
+    index: usize,
+}
+
+impl ResultSlot {
+    /// Stores the result, and sends the response if it was the last one.
+    fn fill(self, result: Result<String, ApiError>, measured: Option<RequestTiming>) {
+        let mut response = self.response.lock().unwrap_or_else(PoisonError::into_inner);
+        response.results[self.index] = Some(result);
+        if response.results.iter().any(Option::is_none) {
+            return;
+        }
+        let mut results = std::mem::take(&mut response.results).into_iter().flatten();
+        let result = match response.is_batch {
+            false => results.next(),
+            true => Some(Ok(Json::list(TimeUnit::Millisecond, |json| {
+                results.for_each(|result| json.raw(&result.unwrap_or_else(|error| error.body())));
+            }))),
+        };
+        if let (Some(reply), Some(result)) = (response.reply.take(), result) {
+            reply.send_measured(ApiResponse { result, used: response.used }, measured);
+        }
+    }
+}
+
+/// A command in flight.
+struct PendingAction {
+    slot: ResultSlot,
+    build_result: BuildResult,
+    summary: RequestSummary,
+    account: AccountId,
+    unit: TimeUnit,
+}
+
+impl PendingRequest for PendingAction {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, views: &mut Views) {
+        let PendingAction { slot, build_result, summary, account, unit } = *self;
+        let result = build_result(&executed, views, unit);
+        if let Err(error) = &result {
+            let symbol = views.market.any_instrument(summary.instrument()).map(|it| it.symbol());
+            let check = executed.events.iter().find_map(|event| match event {
+                Event::CommandRefused(it) => Some(it.reason),
+                _ => None,
+            });
+            views.rejections.record(Rejection {
+                number: 0,
+                stamp: executed.command.stamp,
+                account,
+                method: summary.method,
+                params: summary.parameters(symbol),
+                code: error.code,
+                text: error.message.to_string(),
+                check,
+            });
+        }
+        slot.fill(result, executed.measured);
+    }
+
+    fn fail(self: Box<Self>, why: Failure) {
+        self.slot.fill(Err(why.into()), None);
+    }
+}
