@@ -203,6 +203,7 @@ fn routes(gateway: Arc<Gateway>) -> Router {
         .route("/page/{*name}", any(web_ui_route))
         .route("/openapi.yaml", get(openapi_route))
         .route("/asyncapi.yaml", get(asyncapi_route))
+        .merge(gateway_futures::routes())
         .merge(gateway_binance::routes::routes())
         .with_state(gateway);
     match role {
@@ -216,7 +217,9 @@ async fn within_role(State(role): State<Role>, request: Request, next: Next) -> 
     let needed = match (request.uri().path().split('/').nth(1), role) {
         (Some("healthz" | "readyz" | "metrics" | "openapi.yaml" | "asyncapi.yaml"), _) => None,
         (Some("" | "page"), _) => Some("all"),
-        (Some("ws" | "stream"), role) => (role == Role::Api).then_some("streams or all"),
+        (Some("ws" | "stream" | "public" | "market"), role) => {
+            (role == Role::Api).then_some("streams or all")
+        }
         (_, role) => (role == Role::Streams).then_some("api or all"),
     };
     let Some(needed) = needed else { return next.run(request).await };

@@ -1,0 +1,266 @@
+//! Requests that become commands: orders, algo orders, settings and transfers.
+
+use gateway_binance::endpoint::{Action, Actions, Call};
+use gateway_binance::params::Params;
+use gateway_binance::readers::envelope;
+use gateway_core::error::ApiError;
+use gateway_core::state::GatewayCore;
+use gateway_core::wire::QUOTE_SUBSTITUTE;
+use protocol::command::{CancelAllOrders, CancelNamedOrder, ClientOrderId};
+use protocol::futures::*;
+use protocol::{AlgoId, Amount, CancelRestrictions, Command, OrderId};
+use serde_json::value::RawValue;
+
+use crate::order_params::OrderParams;
+use crate::{read, results};
+
+type ActionsResult = Result<Actions, ApiError>;
+/// Builds the command of one order from that order's parameters.
+type OrderAction = fn(&GatewayCore, &Call<'_>, &Params<'_>) -> Result<Action, ApiError>;
+
+/// The most orders that a batch may place or modify, and the most that it may cancel.
+const BATCH_ORDERS_MAX: usize = 5;
+const BATCH_CANCELS_MAX: usize = 10;
+
+/// `is_ack`: the response shows a new order as it was accepted.
+fn action(command: Command, is_ack: bool) -> Action {
+    let counts_as_order = match &command {
+        Command::NewContractOrder(it) => !it.dry_run,
+        Command::ModifyContractOrder(_) | Command::NewAlgoOrder(_) => true,
+        _ => false,
+    };
+    let sent = command.clone();
+    Action {
+        command,
+        counts_as_order,
+        build_result: Box::new(move |executed, views, unit| {
+            results::build(&sent, is_ack, executed, views, unit)
+        }),
+    }
+}
+
+fn one(command: impl Into<Command>) -> ActionsResult {
+    Ok(Actions::One(Box::new(action(command.into(), false))))
+}
+
+fn single(core: &GatewayCore, call: &Call<'_>, build: OrderAction) -> ActionsResult {
+    Ok(Actions::One(Box::new(build(core, call, call.params)?)))
+}
+
+fn new_order(
+    core: &GatewayCore,
+    call: &Call<'_>,
+    params: &Params<'_>,
+    dry_run: bool,
+) -> Result<Action, ApiError> {
+    let order = OrderParams::new(core, params, call.account()?)?;
+    let (request, (position_side, is_reduce_only)) = (order.order()?, order.position()?);
+    let envelope = envelope(call);
+    let command = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
+    Ok(action(command.into(), order.wants_ack()?))
+}
+
+fn modification(
+    core: &GatewayCore,
+    call: &Call<'_>,
+    params: &Params<'_>,
+) -> Result<Action, ApiError> {
+    let account = call.account()?;
+    let changes = OrderParams::new(core, params, account)?;
+    let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
+    let command = ModifyContractOrder {
+        envelope: envelope(call),
+        account,
+        instrument: changes.instrument.id,
+        order: OrderId(order),
+        client_order_id,
+        side: changes.side()?,
+        price: changes.price("price")?,
+        quantity: changes.quantity()?,
+    };
+    Ok(action(command.into(), false))
+}
+
+fn cancellation(
+    core: &GatewayCore,
+    call: &Call<'_>,
+    params: &Params<'_>,
+) -> Result<Action, ApiError> {
+    let instrument = read::contract(core, call.params)?.0.id;
+    let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
+    let command = CancelNamedOrder {
+        envelope: envelope(call),
+        account: call.account()?,
+        instrument,
+        order: OrderId(order),
+        client_order_id,
+        cancel_client_order_id: ClientOrderId::EMPTY,
+        restrictions: CancelRestrictions::None,
+    };
+    Ok(action(command.into(), false))
+}
+
+pub(crate) fn place(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    single(core, call, |core, call, params| new_order(core, call, params, false))
+}
+
+pub(crate) fn test(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    single(core, call, |core, call, params| new_order(core, call, params, true))
+}
+
+pub(crate) fn modify(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    single(core, call, modification)
+}
+
+pub(crate) fn cancel(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    single(core, call, cancellation)
+}
+
+pub(crate) fn cancel_all(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    one(CancelAllOrders { envelope: envelope(call), account, instrument })
+}
+
+/// Parses a parameter that is a JSON list, and passes each item to `build`.
+fn batch(
+    params: &Params<'_>,
+    name: &str,
+    (max, too_many): (usize, ApiError),
+    build: &dyn Fn(&RawValue) -> Result<Action, ApiError>,
+) -> ActionsResult {
+    let text = params.required(name)?.replace(QUOTE_SUBSTITUTE, "\"");
+    let items: Vec<&RawValue> = serde_json::from_str(&text).map_err(|_| ApiError::invalid(name))?;
+    match items.len() {
+        0 => Err(ApiError::invalid(name)),
+        count if count > max => Err(too_many),
+        _ => Ok(Actions::Batch(items.into_iter().map(build).collect())),
+    }
+}
+
+fn batch_of_orders(core: &GatewayCore, call: &Call<'_>, build: OrderAction) -> ActionsResult {
+    let too_many = ApiError::new(-4082, "Invalid number of batch place orders.");
+    batch(call.params, "batchOrders", (BATCH_ORDERS_MAX, too_many), &|item| {
+        build(core, call, &Params::of_json(item).map_err(|_| ApiError::invalid("batchOrders"))?)
+    })
+}
+
+pub(crate) fn place_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    batch_of_orders(core, call, |core, call, params| new_order(core, call, params, false))
+}
+
+pub(crate) fn modify_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    batch_of_orders(core, call, modification)
+}
+
+pub(crate) fn cancel_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    read::contract(core, call.params)?;
+    // ccxt writes these names in lower case.
+    let sent = |name: &str| {
+        call.params.pairs().map(|(sent, _)| sent).find(|sent| sent.eq_ignore_ascii_case(name))
+    };
+    let (list, id_name) = match (sent("orderIdList"), sent("origClientOrderIdList")) {
+        (Some(list), None) => (list, "orderId"),
+        (None, Some(list)) => (list, "origClientOrderId"),
+        (None, None) => return Err(ApiError::either("orderIdList", "origClientOrderIdList")),
+        (Some(_), Some(_)) => return Err(ApiError::bad_combination()),
+    };
+    let too_many = ApiError::new(-4032, "Exceed maximum cancel order size.");
+    batch(call.params, list, (BATCH_CANCELS_MAX, too_many), &|item| {
+        let mut params = Params::default();
+        let text = serde_json::from_str(item.get()).unwrap_or_else(|_| item.get().to_owned());
+        params.add(id_name, text);
+        cancellation(core, call, &params)
+    })
+}
+
+pub(crate) fn set_countdown(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    let duration_ms = call.params.integer("countdownTime")?.unwrap_or(0);
+    one(SetCountdown { envelope: envelope(call), account, instrument, duration_ms })
+}
+
+pub(crate) fn place_algo(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let request = OrderParams::new(core, call.params, call.account()?)?.algo_order()?;
+    one(NewAlgoOrder { envelope: envelope(call), request })
+}
+
+pub(crate) fn cancel_algo(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (algo, client_algo_id) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
+    // Until a contract exists, some nodes of a cluster may not know this command.
+    if core.views.market.contracts().next().is_none() {
+        return Err(ApiError::new(-2011, "Unknown order sent."));
+    }
+    let (envelope, account) = (envelope(call), call.account()?);
+    one(CancelAlgoOrder { envelope, account, algo: AlgoId(algo), client_algo_id })
+}
+
+pub(crate) fn cancel_all_algos(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    one(CancelAllAlgoOrders { envelope: envelope(call), account, instrument })
+}
+
+pub(crate) fn set_leverage(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    // Some clients send a whole number with decimals, such as 5.0.
+    let units = read::decimal(call.params, "leverage", protocol::SCALE);
+    let whole = units.map_err(|_| ApiError::mandatory("leverage"))?.unwrap_or(0) / protocol::SCALE;
+    let leverage = u16::try_from(whole)
+        .map_err(|_| ApiError::new(-4028, format!("Leverage {whole} is not valid")))?;
+    one(SetLeverage { envelope: envelope(call), account, instrument, leverage })
+}
+
+pub(crate) fn set_margin_type(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    let error = (-4044, "The margin type must be ISOLATED or CROSSED.");
+    let sent = read::word(call.params, "marginType", (MarginType::ALL, MarginType::as_str), error)?;
+    let margin_type = sent.ok_or_else(|| ApiError::mandatory("marginType"))?;
+    one(SetMarginType { envelope: envelope(call), account, instrument, margin_type })
+}
+
+pub(crate) fn set_position_mode(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    // In a cluster, a contract exists only after all nodes know the commands of futures.
+    if core.views.market.contracts().next().is_none() {
+        return Err(ApiError::new(-1020, "This exchange has no futures contract."));
+    }
+    let is_hedged = call.params.boolean("dualSidePosition")?.unwrap_or(false);
+    one(SetPositionMode { envelope: envelope(call), account: call.account()?, is_hedged })
+}
+
+/// Multi-assets mode is always off.
+pub(crate) fn set_multi_assets_mode(_: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    Err(match call.params.boolean("multiAssetsMargin")? {
+        Some(true) => ApiError::new(-1020, "This exchange has no Multi-Assets mode."),
+        _ => ApiError::new(
+            -4171,
+            "Adjusted asset mode is currently set and does not need to be adjusted repeatedly.",
+        ),
+    })
+}
+
+pub(crate) fn move_margin(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    let (position_side, amount) = (read::position_side(call.params)?, read::amount(call.params)?);
+    let amount = match call.params.required("type")? {
+        "1" => amount,
+        "2" => Amount(-amount.0),
+        _ => return Err(ApiError::invalid("type")),
+    };
+    one(MoveMargin { envelope: envelope(call), account, instrument, position_side, amount })
+}
+
+pub(crate) fn transfer(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+    let (market, name) = (&core.views.market, call.params.required("asset")?);
+    let is_to_futures = match call.params.required("type")? {
+        "MAIN_UMFUTURE" => true,
+        "UMFUTURE_MAIN" => false,
+        _ => {
+            let text = "This exchange has only the types MAIN_UMFUTURE and UMFUTURE_MAIN.";
+            return Err(ApiError::new(-1130, text));
+        }
+    };
+    let spot = market.assets().find(|(_, it)| it.as_str() == name).map(|(id, _)| id);
+    let (spot, wallet) = spot.zip(market.wallet_by_name(name)).ok_or_else(ApiError::asset)?;
+    let (from, to) = if is_to_futures { (spot, wallet) } else { (wallet, spot) };
+    let (account, amount) = (call.account()?, read::amount(call.params)?);
+    one(MoveFunds { envelope: envelope(call), account, from, to, amount })
+}

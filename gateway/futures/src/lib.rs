@@ -1,0 +1,24 @@
+//! Binance's API for USD-M perpetual futures: `/fapi`, `/ws-fapi/v1`, the streams, and transfers between the spot
+//! and the futures wallet. Parsing, authentication and the transports are those of `gateway-binance`.
+//!
+//! The API shows a contract and its wallet by the names of their definition (`BTCUSDT`, `USDT`), not by the names
+//! under which they are stored.
+
+mod account;
+mod commands;
+mod endpoints;
+mod exchange_info;
+mod fields;
+mod market;
+mod names;
+mod order_json;
+mod order_params;
+mod orders;
+mod read;
+mod rejection;
+mod results;
+mod routes;
+pub mod streams;
+
+pub use endpoints::FUTURES;
+pub use routes::{routes, table_of};

@@ -1,0 +1,147 @@
+//! Queries of an account's orders, algo orders and trades.
+
+use accounts::{Account, Order};
+use gateway_binance::endpoint::Call;
+use gateway_binance::history_query::bounded;
+use gateway_binance::readers::not_found;
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
+use gateway_core::state::GatewayCore;
+use protocol::{AlgoId, InstrumentId, OrderId, Side};
+
+use crate::fields::{Fields, list};
+use crate::order_json::{queried_algo_order, queried_order};
+use crate::read;
+
+type QueryResult = Result<String, ApiError>;
+
+/// Returns the order that the request names. If it sends both ids, they must belong to the same order.
+fn named_order<'a>(core: &'a GatewayCore, call: &Call<'_>) -> Result<&'a Order, ApiError> {
+    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+    let (id, name) = read::identifiers(call.params, "orderId", "origClientOrderId")?;
+    let found = match id {
+        0 => core.views.accounts.find_named(account, instrument, &name),
+        id => core.views.accounts.find(account, instrument, OrderId(id)),
+    };
+    let found = found.filter(|order| name.is_empty() || order.client_order_id == name);
+    found.ok_or_else(|| not_found(core, call))
+}
+
+pub(crate) fn order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let order = named_order(core, call)?;
+    Ok(Json::of(call.unit, |json| queried_order(json, &core.views, order)))
+}
+
+pub(crate) fn open_order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    match named_order(core, call)?.is_open() {
+        true => order(core, call),
+        false => Err(ApiError::no_such_order()),
+    }
+}
+
+fn order_list(core: &GatewayCore, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
+    Ok(list(call.unit, orders, |json, order| queried_order(json, &core.views, order)))
+}
+
+pub(crate) fn open_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let (account, mut ids) = (read::account(core, call)?, Vec::new());
+    for (instrument, _) in read::contracts(core, call.params)? {
+        ids.extend(account.on(instrument.id).into_iter().flat_map(|activity| activity.open()));
+    }
+    ids.sort_unstable();
+    let orders = ids.into_iter().filter_map(|id| core.views.accounts.any_order(id));
+    order_list(core, call, orders.collect())
+}
+
+pub(crate) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let (account, instrument) = (read::account(core, call)?, read::contract(core, call.params)?.0);
+    let page = read::week_page(call, "orderId")?;
+    let ids = account.on(instrument.id).into_iter().flat_map(|activity| activity.orders());
+    let orders = ids.filter_map(|id| core.views.accounts.any_order(id));
+    let orders = orders.filter(|order| page.holds(order.id.0, order.created));
+    order_list(core, call, bounded(orders, page.is_from_start, page.limit))
+}
+
+/// Returns the account, and a test of whether the request selects a contract.
+fn selection<'a>(
+    core: &'a GatewayCore,
+    call: &Call<'_>,
+) -> Result<(&'a Account, impl Fn(InstrumentId) -> bool + use<>), ApiError> {
+    let named = call.params.has("symbol").then(|| read::contract(core, call.params)).transpose()?;
+    let named = named.map(|(instrument, _)| instrument.id);
+    Ok((read::account(core, call)?, move |id| named.is_none_or(|named| named == id)))
+}
+
+/// `forceOrders`. There is no auto-deleveraging, so all are liquidations.
+pub(crate) fn liquidation_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let (account, is_selected) = selection(core, call)?;
+    let page = read::recent_page(call, None, read::limit(call.params, 50, 100)?)?;
+    let wants_liquidations = match call.params.get("autoCloseType") {
+        None | Some("LIQUIDATION") => true,
+        Some("ADL") => false,
+        Some(_) => return Err(ApiError::invalid("autoCloseType")),
+    };
+    let orders = account.futures.liquidations.iter().filter(|order| {
+        wants_liquidations && is_selected(order.instrument) && page.holds(0, order.created)
+    });
+    order_list(core, call, bounded(orders, page.is_from_start, page.limit))
+}
+
+pub(crate) fn algo_order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let futures = &read::account(core, call)?.futures;
+    let (id, name) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
+    let found = if id == 0 { futures.algo_named(&name) } else { futures.algo(AlgoId(id)) };
+    let found = found.filter(|algo| name.is_empty() || algo.request.client_algo_id == name);
+    let algo = found.ok_or_else(|| not_found(core, call))?;
+    Ok(Json::of(call.unit, |json| queried_algo_order(json, &core.views, algo)))
+}
+
+pub(crate) fn open_algo_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let ((account, is_selected), id) = (selection(core, call)?, call.params.integer("algoId")?);
+    let algos = account
+        .futures
+        .open_algos()
+        .filter(|algo| is_selected(algo.request.instrument) && id.is_none_or(|id| id == algo.id.0));
+    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, &core.views, algo)))
+}
+
+pub(crate) fn all_algo_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let ((account, is_selected), page) = (selection(core, call)?, read::week_page(call, "algoId")?);
+    let algos = account
+        .futures
+        .algos()
+        .filter(|algo| is_selected(algo.request.instrument) && page.holds(algo.id.0, algo.created));
+    let algos = bounded(algos, page.is_from_start, page.limit);
+    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, &core.views, algo)))
+}
+
+pub(crate) fn trades(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+    let (params, account) = (call.params, read::account(core, call)?);
+    let (instrument, contract) = read::contract(core, params)?;
+    if params.has("fromId") && (params.has("startTime") || params.has("endTime")) {
+        return Err(ApiError::bad_combination());
+    }
+    let (page, order) = (read::week_page(call, "fromId")?, params.integer("orderId")?);
+    let fills = account.on(instrument.id).into_iter().flat_map(|it| it.contract_fills());
+    let fills = fills.filter(|(fill, _)| {
+        order.is_none_or(|order| fill.order.0 == order) && page.holds(fill.trade.0, fill.stamp)
+    });
+    let asset = contract.definition.margin_asset.as_str();
+    Ok(list(call.unit, bounded(fills, page.is_from_start, page.limit), |json, (fill, result)| {
+        json.word("symbol", contract.symbol());
+        json.count("id", fill.trade.0);
+        json.count("orderId", fill.order.0);
+        json.word("side", fill.side.as_str());
+        json.amount("price", fill.price);
+        json.amount("qty", fill.quantity);
+        json.amount("realizedPnl", result.realised);
+        json.word("marginAsset", asset);
+        json.amount("quoteQty", fill.quote);
+        json.amount("commission", fill.commission);
+        json.word("commissionAsset", asset);
+        json.stamp("time", fill.stamp);
+        json.word("positionSide", result.position_side.as_str());
+        json.flag("buyer", fill.side == Side::Buy);
+        json.flag("maker", fill.is_maker);
+    }))
+}
