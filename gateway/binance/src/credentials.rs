@@ -47,7 +47,7 @@ impl Credentials<'_> {
 }
 
 /// Returns the key that a session logged on with, unless it has been deleted or replaced.
-pub(crate) fn session_key(core: &GatewayCore, session: Caller) -> Result<&Key, ApiError> {
+pub fn session_key(core: &GatewayCore, session: Caller) -> Result<&Key, ApiError> {
     let key = core.views.accounts.keys.get(&session.key);
     let key = key.or_else(|| core.apis.get::<Binance>().console.key(&session.key));
     key.filter(|it| it.added == session.since).ok_or_else(ApiError::key)

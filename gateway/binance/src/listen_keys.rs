@@ -7,19 +7,20 @@ use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::{GatewayCore, Host};
-use gateway_core::wire::outbox::{Close, Outbox};
+use gateway_core::wire::outbox::Close;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 use protocol::ids::MINUTE_NS;
 
 use super::Binance;
-use super::streams::{Name, Request};
+use super::streams::{Name, Request, Subscriber, UserData};
 use super::users::{Filter, Listener, Wrapper};
 
 /// A key expires this long after it was created or last kept alive.
 const LIFETIME_NS: u64 = 60 * MINUTE_NS;
 /// The maximum number of open keys.
 const KEYS_MAX: usize = 4_096;
+const KEY_LENGTH: usize = 60;
 
 fn unknown() -> ApiError {
     ApiError::new(-1125, "This listenKey does not exist.")
@@ -55,7 +56,7 @@ pub(crate) fn listen_key(
         if keys.len() >= KEYS_MAX {
             return Err(ApiError::busy());
         }
-        let listen_key = generate_listen_key(core.views.host.as_ref())?;
+        let listen_key = generate_listen_key(core.views.host.as_ref(), KEY_LENGTH)?;
         let text = shown(&listen_key);
         core.apis.get_mut::<Binance>().users.listen_keys.insert(listen_key, (account, key, ends));
         return Ok(text);
@@ -80,67 +81,64 @@ fn shown(listen_key: &str) -> String {
     Json::of(TimeUnit::Millisecond, |json| json.text_field("listenKey", listen_key))
 }
 
-/// A stream connection. A stream name that is a listen key subscribes it to an account's events.
-pub(crate) struct Subscriber {
-    pub outbox: Arc<Outbox>,
-    /// Number of the connection.
-    pub connection: u64,
-    pub unit: TimeUnit,
-}
+/// On a stream connection, a name that is a listen key subscribes to an account's events.
+pub(crate) struct ListenKeyStreams;
 
-impl Subscriber {
-    /// Subscribes to the accounts whose listen keys are among the names.
-    pub(crate) fn join(&self, core: &mut GatewayCore, names: &[Name], is_combined: bool) {
-        let now = core.link.now();
-        for name in names {
-            let Some((account, key, ends)) =
-                core.apis.get::<Binance>().users.listen_keys.get(&*name.text).copied()
-            else {
-                continue;
-            };
-            let listener = Listener {
-                outbox: Arc::clone(&self.outbox),
-                connection: self.connection,
-                wrap: Wrapper::Stream { name: Arc::clone(&name.text), is_combined },
-                unit: self.unit,
-                key,
-                is_sbe: false,
-                is_of_logon: false,
-                filter: Filter::default(),
-            };
-            if core.is_cut_off() {
-                self.outbox.close(Close::CutOff);
-            } else if ends > now {
-                // It may be subscribed to this account already.
-                let _ = core.apis.get_mut::<Binance>().users.subscribe(account, listener);
-            }
-        }
-    }
-
-    /// Applies a control message, which the streams have already executed, to the listen key subscriptions.
-    pub(crate) fn follow(&self, core: &mut GatewayCore, request: &Request, is_combined: bool) {
+impl UserData for ListenKeyStreams {
+    fn follow(
+        &self,
+        core: &mut GatewayCore,
+        to: &Subscriber,
+        request: &Request,
+        is_combined: bool,
+    ) {
+        let users = &mut core.apis.get_mut::<Binance>().users;
         match request {
-            Request::Subscribe(names) => self.join(core, names, is_combined),
+            Request::Subscribe(names) => join(core, to, names, is_combined),
             Request::Unsubscribe(names) => {
-                for name in names {
-                    core.apis.get_mut::<Binance>().users.leave_stream(self.connection, &name.text);
-                }
+                names.iter().for_each(|name| users.leave_stream(to.connection, &name.text));
             }
-            Request::SetCombined(_) => {
-                core.apis.get_mut::<Binance>().users.set_combined(self.connection, is_combined)
-            }
+            Request::SetCombined(_) => users.set_combined(to.connection, is_combined),
             Request::List | Request::GetCombined => {}
         }
     }
 
-    pub(crate) fn disconnect(&self, core: &mut GatewayCore) {
-        core.apis.get_mut::<Binance>().users.disconnected(self.connection);
+    fn disconnect(&self, core: &mut GatewayCore, subscriber: &Subscriber) {
+        core.apis.get_mut::<Binance>().users.disconnected(subscriber.connection);
     }
 }
 
-/// Generates a listen key of 60 letters and digits.
-fn generate_listen_key(host: &Host) -> Result<String, ApiError> {
-    let mut bytes = [0u8; 60];
+/// Subscribes to the accounts whose listen keys are among the names.
+fn join(core: &mut GatewayCore, subscriber: &Subscriber, names: &[Name], is_combined: bool) {
+    let now = core.link.now();
+    for name in names {
+        let Some((account, key, ends)) =
+            core.apis.get::<Binance>().users.listen_keys.get(&*name.text).copied()
+        else {
+            continue;
+        };
+        let listener = Listener {
+            outbox: Arc::clone(&subscriber.outbox),
+            connection: subscriber.connection,
+            wrap: Wrapper::Stream { name: Arc::clone(&name.text), is_combined },
+            unit: subscriber.unit,
+            key,
+            is_sbe: false,
+            is_of_logon: false,
+            filter: Filter::default(),
+        };
+        if core.is_cut_off() {
+            subscriber.outbox.close(Close::CutOff);
+        } else if ends > now {
+            // It may be subscribed to this account already.
+            let _ = core.apis.get_mut::<Binance>().users.subscribe(account, listener);
+        }
+    }
+}
+
+/// Generates a listen key of letters and digits.
+pub fn generate_listen_key(host: &Host, length: usize) -> Result<String, ApiError> {
+    let mut bytes = vec![0u8; length];
     host.secrets.random(&mut bytes).map_err(|_| ApiError::new(-1000, "no randomness"))?;
     const ALPHABET: &[u8; 64] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyzXZ";
     Ok(bytes.iter().map(|byte| char::from(ALPHABET[usize::from(byte & 63)])).collect())

@@ -345,25 +345,25 @@ impl Users {
             Event::OrderAmended(it) => self.touch(it.account, it.instrument, market),
             Event::OrderReplaced(it) => self.touch(it.account, it.instrument, market),
             Event::OrderClosed(it) => self.touch(it.account, it.instrument, market),
-            Event::BalanceChanged(it) if self.listeners.contains_key(&it.account) => {
+            Event::BalanceChanged(it)
+                if self.listeners.contains_key(&it.account) && market.is_spot_asset(it.asset) =>
+            {
                 self.touched.push((it.account, it.asset));
             }
             Event::TransferExecuted(it) => {
-                let name = market.asset(it.asset).map_or("", |name| name.as_str());
                 let delta = match it.direction {
                     TransferDirection::Deposit => it.amount,
                     TransferDirection::Withdrawal => Amount(-it.amount.0),
                 };
-                let assets = &[it.asset];
-                let about = EventAttributes {
-                    event: "balanceUpdate",
-                    assets,
-                    ..EventAttributes::default()
-                };
-                self.send(it.account, about, |json| {
-                    executions::balance_update(json, name, delta, stamp);
-                });
+                self.publish_delta(it.account, it.asset, delta, stamp, market);
             }
+            // Only the spot side of a transfer to or from a futures wallet is shown.
+            Event::FundsMoved(it) => match market.is_wallet(it.to) {
+                true => {
+                    self.publish_delta(it.account, it.from, Amount(-it.amount.0), stamp, market)
+                }
+                false => self.publish_delta(it.account, it.to, it.amount, stamp, market),
+            },
             Event::KeyRemoved(it) => self.key_removed(&it.key, stamp),
             // The key was replaced by another with the same text, or may no longer read user data.
             Event::KeyAdded(it) => {
@@ -375,6 +375,24 @@ impl Users {
             }
             _ => {}
         }
+    }
+
+    /// Publishes a deposit or a withdrawal, unless it is one of a futures wallet.
+    fn publish_delta(
+        &self,
+        account: AccountId,
+        asset: AssetId,
+        delta: Amount,
+        stamp: Stamp,
+        market: &Market,
+    ) {
+        let Some(name) = market.asset(asset).filter(|_| !market.is_wallet(asset)) else { return };
+        let assets = &[asset];
+        let about =
+            EventAttributes { event: "balanceUpdate", assets, ..EventAttributes::default() };
+        self.send(account, about, |json| {
+            executions::balance_update(json, name.as_str(), delta, stamp)
+        });
     }
 
     fn publish_execution(&self, execution: &Execution<'_>, market: &Market) {

@@ -32,7 +32,7 @@ use gateway_core::wire::outbox::SHARED_BYTES;
 use gateway_core::wire::pool::Share;
 use tokio::time::sleep;
 
-use super::connected::ConnectionGuard;
+use super::connected::{ConnectionGuard, spot_streams};
 use super::event_queue::{CHUNK_BYTES, End, EventQueue, write_event};
 use super::history::EventId;
 use super::missed::{Backlog, SubscriptionStart};
@@ -89,7 +89,7 @@ async fn open(
         let (views, streams) = (&core.views, &mut core.apis.get_mut::<Binance>().streams);
         streams.listen(&names, unit, resume, Arc::clone(&queue), &views.market)?
     };
-    let _connected = ConnectionGuard::new(Arc::clone(gateway), id);
+    let _connected = ConnectionGuard::new(Arc::clone(gateway), spot_streams, id);
     let unsent = gateway.unsent.share();
     while !gateway.core().apis.get::<Binance>().streams.gather(id, &mut start, TIME_SLICE) {
         fairness.yield_now().await;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use marketdata::{Instrument, Market, Ticker};
 use protocol::{InstrumentId, SECOND_NS, Stamp};
 
+use super::dialect::shown_symbol;
 use super::elapsed::Elapsed;
 use super::name::{MarketTopic, TickerKind};
 use super::payload::{self, Top};
@@ -38,20 +39,18 @@ impl MarketStream {
         let mark = |instrument: &Instrument| {
             let top = Top::of(&instrument.depth);
             let ticker = match topic {
-                MarketTopic::BookTickers | MarketTopic::State | MarketTopic::Latency => {
-                    TickerMark::default()
-                }
                 MarketTopic::Tickers(kind) => {
                     let ticker = instrument.rolling(kind.window().length_ns(), now);
                     TickerMark::of(kind, &ticker, &top)
                 }
+                _ => TickerMark::default(),
             };
             Mark { ticker, top }
         };
         MarketStream {
             topic,
             subscribers: Subscribers::default(),
-            marks: market.instruments().map(mark).collect(),
+            marks: market.all_instruments().map(mark).collect(),
             touched: BTreeSet::new(),
             minute: now.minute(),
         }
@@ -80,18 +79,19 @@ impl MarketStream {
     }
 
     /// Called when the command's events are complete.
-    pub(super) fn settle(&mut self, market: &Market, publisher: &mut Publisher) {
+    pub(super) fn settle(&mut self, stamp: Stamp, market: &Market, publisher: &mut Publisher) {
         if self.topic != MarketTopic::BookTickers {
             return;
         }
+        let dialect = publisher.dialect;
         for id in std::mem::take(&mut self.touched) {
-            let Some(instrument) = market.instrument(id) else { continue };
+            let Some(instrument) = dialect.instrument(market, id) else { continue };
             let top = Top::of(&instrument.depth);
             let Some(mark) = self.mark(id).filter(|mark| mark.top != top) else { continue };
             mark.top = top;
-            let (symbol, update) = (instrument.symbol(), instrument.depth.last_update());
+            let (symbol, update) = (shown_symbol(instrument), instrument.depth.last_update());
             publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| payload::book_ticker(json, symbol, update, &top));
+                json.object(|json| (dialect.book_ticker)(json, symbol, update, &top, stamp));
             });
         }
     }
@@ -104,13 +104,16 @@ impl MarketStream {
         publisher: &mut Publisher,
     ) {
         let MarketTopic::Tickers(kind) = self.topic else { return };
+        let dialect = publisher.dialect;
         for boundary in elapsed.ends(SECOND_NS) {
             let touched = std::mem::take(&mut self.touched);
             let changed: Vec<_> = if self.minute == boundary.minute() {
-                let instruments = touched.into_iter().filter_map(|id| market.instrument(id));
+                let instruments =
+                    touched.into_iter().filter_map(|id| dialect.instrument(market, id));
                 instruments.filter_map(|it| self.changed(kind, it, boundary)).collect()
             } else {
-                market.instruments().filter_map(|it| self.changed(kind, it, boundary)).collect()
+                let instruments = market.all_instruments().filter(|it| dialect.shows(it));
+                instruments.filter_map(|it| self.changed(kind, it, boundary)).collect()
             };
             self.minute = boundary.minute();
             if changed.is_empty() {
@@ -119,7 +122,7 @@ impl MarketStream {
             publisher.publish(&mut self.subscribers, |json| {
                 json.array(|json| {
                     for (instrument, ticker, top) in &changed {
-                        let symbol = instrument.symbol();
+                        let symbol = shown_symbol(instrument);
                         json.object(|json| {
                             payload::ticker(json, symbol, kind, ticker, top, boundary);
                         });

@@ -13,7 +13,7 @@ use protocol::Sequence;
 use super::event_queue::EventQueue;
 use super::history::{EventId, ReplayBuffer, SentMessage};
 use super::name::{Name, Stream};
-use super::registry::{Streams, find};
+use super::registry::Streams;
 use super::subscribers::{ConnectionId, Sink};
 
 /// Id, name of the stream and raw payload.
@@ -71,7 +71,8 @@ impl Streams {
         if self.stopped.is_some() {
             return Err(ApiError::shutting_down());
         }
-        if names.iter().filter_map(symbol_of).any(|symbol| find(symbol, market).is_none()) {
+        let is_unknown = |symbol| self.publisher.dialect.find(symbol, market).is_none();
+        if names.iter().filter_map(symbol_of).any(is_unknown) {
             return Err(ApiError::symbol());
         }
         let id = self.add(Sink::Events(Arc::clone(&queue)), unit, true);

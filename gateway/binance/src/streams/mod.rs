@@ -4,8 +4,10 @@
 //! sends the same bytes; it reads no clock and never blocks. A stream without subscribers costs nothing:
 //! nothing is encoded and no change is kept.
 
+mod ccxt_symbols;
 mod connected;
 mod control;
+mod dialect;
 mod elapsed;
 mod event_queue;
 pub mod events;
@@ -13,28 +15,35 @@ mod history;
 mod market_stream;
 mod message_buffer;
 mod missed;
-pub(crate) mod name;
+pub mod name;
 mod order_feed;
 mod order_stream;
-mod payload;
+pub mod payload;
 mod registry;
 mod relay;
+mod route;
 mod sbe_payload;
 mod sbe_stream;
 pub mod socket;
+mod source;
 mod subscribers;
 mod symbol_stream;
 #[cfg(test)]
 mod tests;
 mod venue_stream;
 
+pub use connected::StreamsOf;
+pub(crate) use connected::spot_streams;
 pub use control::{Control, Rejection, Request, parse_control};
+pub use dialect::{BookHistory, Dialect};
+pub use elapsed::Elapsed;
 pub use history::{EventId, REPLAY_BYTES_MAX};
 pub use message_buffer::StreamPayload;
 pub use name::{MalformedName, Name, Stream};
 pub use registry::{Streams, TooManyStreams};
 pub use relay::Relay;
+pub use route::{Route, Subscriber, UserData};
 pub use socket::Start;
 pub use subscribers::{ConnectionId, Encoding};
 
-pub(crate) use subscribers::combined_parts;
+pub use subscribers::combined_parts;

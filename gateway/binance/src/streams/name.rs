@@ -12,13 +12,16 @@ use protocol::{MILLISECOND_NS, MINUTE_NS};
 /// Longer than any name with the longest symbol, and than the listen keys that old clients send.
 const NAME_LENGTH_MAX: usize = 128;
 
-/// How often a book is sent.
+/// How often a stream sends. Spot has only the first two.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Speed {
     /// Every 100 ms.
     Fast,
     /// Every second; the default for a name without a speed.
     Slow,
+    Every250Ms,
+    Every500Ms,
+    Every3Seconds,
 }
 
 impl Speed {
@@ -26,6 +29,9 @@ impl Speed {
         match self {
             Speed::Fast => 100 * MILLISECOND_NS,
             Speed::Slow => 1_000 * MILLISECOND_NS,
+            Speed::Every250Ms => 250 * MILLISECOND_NS,
+            Speed::Every500Ms => 500 * MILLISECOND_NS,
+            Speed::Every3Seconds => 3_000 * MILLISECOND_NS,
         }
     }
 
@@ -40,7 +46,8 @@ impl Speed {
     const fn suffix(self) -> &'static str {
         match self {
             Speed::Fast => "@100ms",
-            Speed::Slow => "",
+            Speed::Every500Ms => "@500ms",
+            Speed::Slow | Speed::Every250Ms | Speed::Every3Seconds => "",
         }
     }
 }
@@ -62,7 +69,7 @@ impl Levels {
         }
     }
 
-    fn parse(text: &str) -> Option<Levels> {
+    pub fn parse(text: &str) -> Option<Levels> {
         match text {
             "5" => Some(Levels::Five),
             "10" => Some(Levels::Ten),
@@ -140,13 +147,15 @@ pub enum TickerKind {
     Mini,
     /// 24 hours, everything.
     Full,
+    /// 24 hours of a contract, without the best bid and ask.
+    Contract,
     Rolling(Window),
 }
 
 impl TickerKind {
     pub const fn window(self) -> Window {
         match self {
-            TickerKind::Mini | TickerKind::Full => Window::Day1,
+            TickerKind::Mini | TickerKind::Full | TickerKind::Contract => Window::Day1,
             TickerKind::Rolling(window) => window,
         }
     }
@@ -164,7 +173,7 @@ impl fmt::Display for TickerKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             TickerKind::Mini => f.write_str("miniTicker"),
-            TickerKind::Full => f.write_str("ticker"),
+            TickerKind::Full | TickerKind::Contract => f.write_str("ticker"),
             TickerKind::Rolling(window) => write!(f, "ticker_{}", window.as_str()),
         }
     }
@@ -190,6 +199,11 @@ pub enum Topic {
     /// *Ours*: the changes of single orders.
     Orders,
     Sbe(SbeTopic),
+    /// Only contracts have this and the following topics.
+    ContinuousKline(Interval),
+    /// The futures API writes the messages of this and the next topic, with `Streams::publish`.
+    MarkPrice(Speed),
+    Liquidation,
 }
 
 /// The content of an SBE stream. Only SBE connections have these, and they have no others.
@@ -268,6 +282,10 @@ impl fmt::Display for Topic {
             Topic::Auction => f.write_str("auction"),
             Topic::Orders => f.write_str("orders"),
             Topic::Sbe(topic) => f.write_str(topic.as_str()),
+            Topic::ContinuousKline(interval) => write!(f, "continuousKline_{interval}"),
+            Topic::MarkPrice(Speed::Slow) => f.write_str("markPrice@1s"),
+            Topic::MarkPrice(_) => f.write_str("markPrice"),
+            Topic::Liquidation => f.write_str("forceOrder"),
         }
     }
 }
@@ -283,6 +301,9 @@ pub enum MarketTopic {
     State,
     /// *Ours*: order latency.
     Latency,
+    /// The futures API writes the messages of this and the next topic, with `Streams::publish_to_market`.
+    MarkPrices(Speed),
+    Liquidations,
 }
 
 impl MarketTopic {
@@ -311,6 +332,9 @@ impl fmt::Display for MarketTopic {
             MarketTopic::Latency => f.write_str("!latency"),
             MarketTopic::Tickers(kind) => write!(f, "!{kind}@arr"),
             MarketTopic::State => f.write_str("!state"),
+            MarketTopic::MarkPrices(Speed::Slow) => f.write_str("!markPrice@arr@1s"),
+            MarketTopic::MarkPrices(_) => f.write_str("!markPrice@arr"),
+            MarketTopic::Liquidations => f.write_str("!forceOrder@arr"),
         }
     }
 }

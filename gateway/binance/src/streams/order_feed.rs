@@ -4,7 +4,8 @@ use marketdata::Market;
 use marketdata::orders::OrderBooks;
 use protocol::Stamp;
 
-use super::registry::{Streams, streams_mut};
+use super::registry::Streams;
+use super::source::streams_mut;
 use super::symbol_stream::SymbolStream;
 
 impl Streams {

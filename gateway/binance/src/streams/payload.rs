@@ -10,9 +10,9 @@ use super::name::{TickerKind, Window};
 
 /// Best price and quantity of both sides; zeros for a side that is empty.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Top {
-    pub(super) bid: (Price, Amount),
-    pub(super) ask: (Price, Amount),
+pub struct Top {
+    pub bid: (Price, Amount),
+    pub ask: (Price, Amount),
 }
 
 impl Top {
@@ -23,7 +23,8 @@ impl Top {
     }
 }
 
-pub(super) fn head(json: &mut Json, event: &str, time: Stamp, symbol: &str) {
+/// Writes the type, the time and the symbol of an event.
+pub fn head(json: &mut Json, event: &str, time: Stamp, symbol: &str) {
     json.text_field("e", event);
     json.time_field("E", time);
     json.text_field("s", symbol);
@@ -57,7 +58,7 @@ pub(super) fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: 
     top_fields(json, top);
 }
 
-fn top_fields(json: &mut Json, top: &Top) {
+pub fn top_fields(json: &mut Json, top: &Top) {
     json.decimal_field("b", top.bid.0);
     json.decimal_field("B", top.bid.1);
     json.decimal_field("a", top.ask.0);
@@ -82,7 +83,7 @@ pub(super) fn partial_depth(json: &mut Json, depth: &Depth, count: usize) {
     json.array_field("asks", |json| levels(json, Side::Sell));
 }
 
-fn level(json: &mut Json, (price, quantity): (Price, Amount)) {
+pub fn level(json: &mut Json, (price, quantity): (Price, Amount)) {
     json.array(|json| {
         json.decimal(price);
         json.decimal(quantity);
@@ -98,10 +99,36 @@ pub(super) fn kline(
     is_closed: bool,
 ) {
     head(json, "kline", time, symbol);
+    candle_field(json, Some(symbol), interval, candle, is_closed);
+}
+
+/// Like [`kline`], for the stream of a pair's perpetual contract.
+pub(super) fn continuous_kline(
+    json: &mut Json,
+    symbol: &str,
+    interval: &str,
+    candle: &Candle,
+    time: Stamp,
+    is_closed: bool,
+) {
+    json.text_field("e", "continuous_kline");
+    json.time_field("E", time);
+    json.text_field("ps", symbol);
+    json.text_field("ct", "PERPETUAL");
+    candle_field(json, None, interval, candle, is_closed);
+}
+
+fn candle_field(
+    json: &mut Json,
+    symbol: Option<&str>,
+    interval: &str,
+    candle: &Candle,
+    is_closed: bool,
+) {
     json.object_field("k", |json| {
         json.time_field("t", candle.open_stamp);
         json.time_field("T", candle.close_stamp);
-        json.text_field("s", symbol);
+        symbol.into_iter().for_each(|symbol| json.text_field("s", symbol));
         json.text_field("i", interval);
         id_field(json, "f", candle.first_trade);
         id_field(json, "L", candle.last_trade);
@@ -137,7 +164,8 @@ pub(super) fn ticker(
 ) {
     match kind {
         TickerKind::Mini => mini_ticker(json, symbol, ticker, time),
-        TickerKind::Full => full_ticker(json, symbol, ticker, top, time),
+        TickerKind::Full => full_ticker(json, symbol, ticker, Some(top), time),
+        TickerKind::Contract => full_ticker(json, symbol, ticker, None, time),
         TickerKind::Rolling(window) => rolling_ticker(json, symbol, window, ticker, time),
     }
 }
@@ -152,14 +180,17 @@ fn mini_ticker(json: &mut Json, symbol: &str, ticker: &Ticker, time: Stamp) {
     json.decimal_field("q", ticker.quote);
 }
 
-fn full_ticker(json: &mut Json, symbol: &str, ticker: &Ticker, top: &Top, time: Stamp) {
+/// A contract's ticker has no `top`, and no previous close either.
+fn full_ticker(json: &mut Json, symbol: &str, ticker: &Ticker, top: Option<&Top>, time: Stamp) {
     head(json, "24hrTicker", time, symbol);
     change_fields(json, ticker);
     json.decimal_field("w", ticker.weighted_average);
-    json.decimal_field("x", ticker.previous_close);
+    if top.is_some() {
+        json.decimal_field("x", ticker.previous_close);
+    }
     json.decimal_field("c", ticker.last);
     json.decimal_field("Q", ticker.last_quantity);
-    top_fields(json, top);
+    top.into_iter().for_each(|top| top_fields(json, top));
     json.decimal_field("o", ticker.open);
     json.decimal_field("h", ticker.high);
     json.decimal_field("l", ticker.low);

@@ -14,12 +14,14 @@ use protocol::event::InstrumentDefined;
 use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
 use super::control::{self, Control, Request};
+use super::dialect::{Dialect, SPOT, shown_symbol};
 use super::elapsed::Elapsed;
 use super::event_queue::End;
 use super::history::{REPLAY_BYTES_MAX, ReplayBudget};
 use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
 use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
+use super::source::{Source, id_of, index_of, source_of, streams_mut, subscribers_mut};
 use super::subscribers::{
     ConnectionId, Encoding, MessageFormat, Publisher, Sink, Subscribers, combined,
 };
@@ -34,19 +36,7 @@ const _: () = assert!(
         && SNAPSHOT_INTERVAL_NS.is_multiple_of(INTERVAL_MIN_NS)
 );
 /// The same for JSON streams alone.
-const JSON_INTERVAL_MIN_NS: u64 = 100 * MILLISECOND_NS;
-
-/// The source of the messages for a stream name.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Source {
-    /// There is no such stream.
-    Silent,
-    /// The instrument is not defined yet.
-    Awaited(Box<str>),
-    Of(InstrumentId, Topic),
-    Market(MarketTopic),
-    Venues(Box<str>, VenueTopic),
-}
+const JSON_INTERVAL_MIN_NS: u64 = 50 * MILLISECOND_NS;
 
 /// One connection and its subscriptions.
 #[derive(Debug)]
@@ -55,6 +45,8 @@ pub(super) struct Connection {
     pub(super) unit: TimeUnit,
     is_combined: bool,
     encoding: Encoding,
+    /// Returns the stream that a name stands for on this connection.
+    stream_of: fn(&Name) -> Option<Stream>,
     /// Each with its position in the order of subscribing.
     pub(super) names: HashMap<Arc<str>, (u64, Source)>,
     subscribed: u64,
@@ -104,14 +96,19 @@ pub struct Streams {
 }
 
 impl Streams {
+    /// Creates the streams of spot.
     pub fn new(options: &Options) -> Streams {
+        Streams::with_dialect(options, &SPOT)
+    }
+
+    pub fn with_dialect(options: &Options, dialect: &'static Dialect) -> Streams {
         let records = ReplayBudget::new(options.resume_messages, REPLAY_BYTES_MAX);
         let resume_kept_ns = u64::try_from(options.resume_kept.as_nanos()).unwrap_or(u64::MAX);
         Streams {
             streams_max: options.streams_max,
             now: Stamp(0),
             ahead: BTreeMap::new(),
-            publisher: Publisher::new(records, resume_kept_ns),
+            publisher: Publisher::new(dialect, records, resume_kept_ns),
             connections: BTreeMap::new(),
             connections_made: 0,
             sbe_connections: 0,
@@ -160,7 +157,9 @@ impl Streams {
             return;
         }
         for index in &self.active {
-            let Some(instrument) = market.instrument(id_of(*index)) else { continue };
+            let Some(instrument) = self.publisher.dialect.instrument(market, id_of(*index)) else {
+                continue;
+            };
             let before =
                 self.ahead.get(&instrument.id).map_or(elapsed.before, |it| elapsed.before.max(*it));
             let elapsed = Elapsed { before, now: elapsed.now.max(before) };
@@ -183,9 +182,10 @@ impl Streams {
 
     /// Like [`Streams::advance`] for one instrument, before a trade that is later than its command.
     pub fn advance_instrument(&mut self, id: InstrumentId, now: Stamp, market: &Market) {
-        let (Some(streams), Some(instrument)) =
-            (streams_mut(&mut self.symbol_streams, id), market.instrument(id))
-        else {
+        let (Some(streams), Some(instrument)) = (
+            streams_mut(&mut self.symbol_streams, id),
+            self.publisher.dialect.instrument(market, id),
+        ) else {
             return;
         };
         let before = self.ahead.get(&id).map_or(self.now, |it| self.now.max(*it));
@@ -243,9 +243,10 @@ impl Streams {
             Event::Trade(trade) => {
                 let id = trade.instrument;
                 self.market_streams.iter_mut().for_each(|stream| stream.trade(id));
-                let (Some(streams), Some(instrument)) =
-                    (streams_mut(&mut self.symbol_streams, id), market.instrument(id))
-                else {
+                let (Some(streams), Some(instrument)) = (
+                    streams_mut(&mut self.symbol_streams, id),
+                    self.publisher.dialect.instrument(market, id),
+                ) else {
                     return;
                 };
                 for stream in streams {
@@ -284,9 +285,10 @@ impl Streams {
             self.own_changed.insert(id);
         }
         self.market_streams.iter_mut().for_each(|stream| stream.book_changed(id));
-        if let (Some(streams), Some(instrument)) =
-            (streams_mut(&mut self.symbol_streams, id), market.instrument(id))
-        {
+        if let (Some(streams), Some(instrument)) = (
+            streams_mut(&mut self.symbol_streams, id),
+            self.publisher.dialect.instrument(market, id),
+        ) {
             for change in changes(&instrument.depth).as_ref() {
                 for stream in streams.iter_mut() {
                     stream.book_changed(change, stamp, instrument, &mut self.publisher);
@@ -297,9 +299,10 @@ impl Streams {
     }
 
     fn auction_changed(&mut self, id: InstrumentId, stamp: Stamp, market: &Market) {
-        if let (Some(streams), Some(instrument)) =
-            (streams_mut(&mut self.symbol_streams, id), market.instrument(id))
-        {
+        if let (Some(streams), Some(instrument)) = (
+            streams_mut(&mut self.symbol_streams, id),
+            self.publisher.dialect.instrument(market, id),
+        ) {
             for stream in streams {
                 stream.auction_changed(stamp, instrument, &mut self.publisher);
             }
@@ -311,9 +314,10 @@ impl Streams {
         self.publisher.sequence = sequence;
         self.now = self.now.max(stamp);
         for id in self.touched.drain(..) {
-            let (Some(streams), Some(instrument)) =
-                (streams_mut(&mut self.symbol_streams, id), market.instrument(id))
-            else {
+            let (Some(streams), Some(instrument)) = (
+                streams_mut(&mut self.symbol_streams, id),
+                self.publisher.dialect.instrument(market, id),
+            ) else {
                 continue;
             };
             for stream in streams {
@@ -321,17 +325,29 @@ impl Streams {
             }
         }
         for stream in &mut self.market_streams {
-            stream.settle(market, &mut self.publisher);
+            stream.settle(stamp, market, &mut self.publisher);
+        }
+    }
+
+    /// Sends a message to the subscribers of an instrument's stream. `write` is called only if it has some.
+    pub fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json)) {
+        let mut streams = streams_mut(&mut self.symbol_streams, id).into_iter().flatten();
+        if let Some(stream) = streams.find(|it| it.topic == topic) {
+            self.publisher.publish(&mut stream.subscribers, write);
+        }
+    }
+
+    /// Like [`Streams::publish`], for a stream of all instruments.
+    pub fn publish_to_market(&mut self, topic: MarketTopic, write: &dyn Fn(&mut Json)) {
+        if let Some(stream) = self.market_streams.iter_mut().find(|it| it.topic == topic) {
+            self.publisher.publish(&mut stream.subscribers, write);
         }
     }
 
     /// Publishes the exchange's status to `!state`. This follows the system clock, so it also works without a
     /// leader.
     pub fn publish_state(&mut self, write: impl Fn(&mut Json)) {
-        let stream = self.market_streams.iter_mut().find(|it| it.topic == MarketTopic::State);
-        if let Some(stream) = stream {
-            self.publisher.publish(&mut stream.subscribers, write);
-        }
+        self.publish_to_market(MarketTopic::State, &write);
     }
 
     /// Publishes the fidelity of the mirrors, if it has subscribers.
@@ -377,7 +393,9 @@ impl Streams {
         }
     }
 
-    pub(super) fn is_idle(&self) -> bool {
+    /// Whether no stream has a subscriber.
+    #[inline]
+    pub fn is_idle(&self) -> bool {
         self.active.is_empty() && self.market_streams.is_empty() && self.venue_streams.is_empty()
     }
 
@@ -411,7 +429,10 @@ impl Streams {
         if self.awaited.is_empty() {
             return;
         }
-        let symbol = defined.definition.symbol.as_str().to_lowercase();
+        let Some(instrument) = self.publisher.dialect.instrument(market, defined.instrument) else {
+            return;
+        };
+        let symbol = shown_symbol(instrument).to_lowercase();
         for (id, name) in self.awaited.remove(symbol.as_str()).unwrap_or_default() {
             if let Ok(name) = Name::parse(&name) {
                 self.leave(id, &name.text);
@@ -441,16 +462,29 @@ impl Streams {
     ) -> ConnectionId {
         let id = self.connect(outbox, unit, is_combined);
         self.connections.entry(id).and_modify(|connection| connection.encoding = Encoding::Sbe);
+        self.read_names_with(id, Name::sbe_stream);
         self.sbe_connections += 1;
         id
+    }
+
+    /// Sets which streams a new connection has, and by which names.
+    pub fn read_names_with(&mut self, id: ConnectionId, stream_of: fn(&Name) -> Option<Stream>) {
+        self.connections.entry(id).and_modify(|connection| connection.stream_of = stream_of);
     }
 
     pub(super) fn add(&mut self, sink: Sink, unit: TimeUnit, is_combined: bool) -> ConnectionId {
         self.connections_made += 1;
         let id = ConnectionId(self.connections_made);
         let names = HashMap::new();
-        let connection =
-            Connection { sink, unit, is_combined, encoding: Encoding::Json, names, subscribed: 0 };
+        let connection = Connection {
+            sink,
+            unit,
+            is_combined,
+            encoding: Encoding::Json,
+            stream_of: |name| name.stream.clone(),
+            names,
+            subscribed: 0,
+        };
         if let Some(now) = self.stopped {
             send_shutdown(&connection, now);
         }
@@ -558,10 +592,8 @@ impl Streams {
         if connection.names.contains_key(&name.text) {
             return;
         }
-        let source = match connection.encoding {
-            Encoding::Json => source_of(name.stream.as_ref(), market),
-            Encoding::Sbe => source_of(name.sbe_stream().as_ref(), market),
-        };
+        let dialect = self.publisher.dialect;
+        let source = source_of((connection.stream_of)(name).as_ref(), dialect, market);
         connection.subscribed += 1;
         connection.names.insert(Arc::clone(&name.text), (connection.subscribed, source.clone()));
         let (form, sink) = (connection.form(&name.text), connection.sink.clone());
@@ -571,7 +603,7 @@ impl Streams {
                 self.awaited.entry(symbol).or_default().push((id, form.name));
             }
             Source::Of(instrument, topic) => {
-                let Some(instrument) = market.instrument(instrument) else { return };
+                let Some(instrument) = dialect.instrument(market, instrument) else { return };
                 if topic == Topic::Orders {
                     self.new_order_streams.insert(instrument.id);
                 }
@@ -687,72 +719,9 @@ impl Streams {
     }
 }
 
-/// The streams of single instruments, of the whole market, and across venues.
-type AllStreams<'a> = (&'a mut [Vec<SymbolStream>], &'a mut [MarketStream], &'a mut [VenueStream]);
-
-fn subscribers_mut<'a>(
-    (streams, market_streams, venue_streams): AllStreams<'a>,
-    source: &Source,
-) -> Option<&'a mut Subscribers> {
-    match source {
-        Source::Silent | Source::Awaited(_) => None,
-        Source::Of(id, topic) => {
-            let streams = streams.get_mut(index_of(*id)?)?;
-            let at = streams.binary_search_by_key(topic, |stream| stream.topic).ok()?;
-            streams.get_mut(at).map(|stream| &mut stream.subscribers)
-        }
-        Source::Market(topic) => {
-            let stream = market_streams.iter_mut().find(|stream| stream.topic == *topic)?;
-            Some(&mut stream.subscribers)
-        }
-        Source::Venues(symbol, topic) => {
-            let is_it =
-                |stream: &&mut VenueStream| (&stream.symbol, &stream.topic) == (symbol, topic);
-            venue_streams.iter_mut().find(is_it).map(|stream| &mut stream.subscribers)
-        }
-    }
-}
-
-#[inline]
-pub(super) fn streams_mut(
-    streams: &mut [Vec<SymbolStream>],
-    id: InstrumentId,
-) -> Option<&mut Vec<SymbolStream>> {
-    streams.get_mut(index_of(id)?).filter(|streams| !streams.is_empty())
-}
-
 fn is_wanted(subscribers: &mut Subscribers, publisher: &mut Publisher, now: Stamp) -> bool {
     publisher.drop_expired(subscribers, now);
     !subscribers.is_empty()
-}
-
-/// Returns the index of an instrument's streams.
-fn index_of(id: InstrumentId) -> Option<usize> {
-    id.0.checked_sub(1).map(|index| index as usize)
-}
-
-fn id_of(index: usize) -> InstrumentId {
-    // The index came from an id, so it fits.
-    InstrumentId(index as u32 + 1)
-}
-
-fn source_of(stream: Option<&Stream>, market: &Market) -> Source {
-    match stream {
-        None => Source::Silent,
-        Some(Stream::Market(topic)) => Source::Market(*topic),
-        Some(Stream::Venues { symbol, topic }) => Source::Venues(symbol.clone(), *topic),
-        Some(Stream::Of { symbol, topic }) => match find(symbol, market) {
-            Some(instrument) => Source::Of(instrument.id, *topic),
-            None => Source::Awaited(symbol.clone()),
-        },
-    }
-}
-
-/// Finds an instrument by its lower-case symbol.
-pub(super) fn find<'m>(symbol: &str, market: &'m Market) -> Option<&'m Instrument> {
-    let upper = symbol.to_uppercase();
-    let found = market.by_symbol(&upper).or_else(|| market.by_symbol(symbol))?;
-    (found.symbol().to_lowercase() == symbol).then_some(found)
 }
 
 /// Sends `serverShutdown` and closes the connection.
@@ -763,7 +732,7 @@ fn send_shutdown(connection: &Connection, now: Stamp) {
         false => payload.into(),
     };
     match &connection.sink {
-        Sink::Socket(outbox) => {
+        Sink::Socket(outbox) | Sink::CcxtSocket(outbox, _) => {
             outbox.push_shared(&message);
             outbox.close(Close::ShuttingDown);
         }

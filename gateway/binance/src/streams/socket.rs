@@ -5,7 +5,6 @@ use std::sync::Arc;
 use gateway_core::Gateway;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
-use gateway_core::options::Options;
 use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::MessageLimiter;
 use gateway_core::wire::fairness::Fairness;
@@ -19,11 +18,12 @@ use gateway_core::wire::writers::Traffic;
 use protocol::Stamp;
 use tokio::time::Instant;
 
+use super::ccxt_symbols::CcxtSymbols;
 use super::connected::ConnectionGuard;
-use super::control::{Rejection, parse_control};
+use super::control::{Rejection, Request, parse_control};
+use super::route::{Route, Subscriber};
+use super::subscribers::Sink;
 use super::{Encoding, Name, TooManyStreams};
-use crate::Binance;
-use crate::listen_keys::Subscriber;
 
 /// The parameters from a connection's URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -40,22 +40,22 @@ pub async fn serve(
     gateway: Arc<Gateway>,
     mut socket: ClientSocket,
     start: Start,
+    route: Route,
     fairness: &Fairness,
     admitted: ConnectionPermit,
 ) {
     let outbox = Arc::new(gateway.outbox());
-    let has_listen_keys = gateway.options.listen_keys && start.encoding == Encoding::Json;
-    let subscriber = has_listen_keys.then(|| Subscriber {
+    let subscriber = route.user_data.is_some().then(|| Subscriber {
         outbox: Arc::clone(&outbox),
         connection: gateway.next_connection(),
         unit: start.unit,
     });
-    let connected = connect(&gateway, &outbox, &start, subscriber.as_ref());
+    let connected = connect(&gateway, &outbox, &start, &route, subscriber.as_ref());
     let control = |text: &str| {
         fairness.interceptor().into_iter().for_each(|it| it.control(&gateway.core(), text));
-        handle_control(&gateway, &connected, &outbox, subscriber.as_ref(), text);
+        handle_control(&gateway, &connected, &outbox, &route, subscriber.as_ref(), text);
     };
-    let mut listener = Listener::new(&gateway.options, &outbox, control);
+    let mut listener = Listener::new(route.messages_per_second, &outbox, control);
     let read =
         |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
     let ended =
@@ -63,8 +63,8 @@ pub async fn serve(
             .await;
     // Unsubscribe, so that nothing more is sent to it.
     drop(connected);
-    if let Some(subscriber) = subscriber {
-        subscriber.disconnect(&mut gateway.core());
+    if let Some((user_data, subscriber)) = route.user_data.as_ref().zip(subscriber) {
+        user_data.disconnect(&mut gateway.core(), &subscriber);
     }
     close_handshake(&mut socket, &outbox, ended).await;
     drop(admitted);
@@ -75,23 +75,34 @@ fn connect(
     gateway: &Arc<Gateway>,
     outbox: &Arc<Outbox>,
     start: &Start,
+    route: &Route,
     subscriber: Option<&Subscriber>,
 ) -> ConnectionGuard {
     let names: Vec<Name> = start.names.iter().filter_map(|name| Name::parse(name).ok()).collect();
     let mut core = gateway.core();
     let GatewayCore { views, apis, .. } = &mut *core;
-    let streams = &mut apis.get_mut::<Binance>().streams;
+    let streams = (route.streams)(apis);
     let id = match start.encoding {
-        Encoding::Json => streams.connect(Arc::clone(outbox), start.unit, start.is_combined),
+        Encoding::Json => {
+            let sink = match CcxtSymbols::of(&start.names, streams.publisher.dialect, &views.market)
+            {
+                Some(symbols) => Sink::CcxtSocket(Arc::clone(outbox), Arc::new(symbols)),
+                None => Sink::Socket(Arc::clone(outbox)),
+            };
+            streams.add(sink, start.unit, start.is_combined)
+        }
         Encoding::Sbe => streams.connect_sbe(Arc::clone(outbox), start.unit, start.is_combined),
     };
+    if start.encoding == Encoding::Json {
+        streams.read_names_with(id, route.stream_of);
+    }
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {
         close_for_too_many_streams(outbox, None);
     }
-    if let Some(subscriber) = subscriber {
-        subscriber.join(&mut core, &names, start.is_combined);
+    if let Some((user_data, subscriber)) = route.user_data.as_ref().zip(subscriber) {
+        user_data.follow(&mut core, subscriber, &Request::Subscribe(names), start.is_combined);
     }
-    ConnectionGuard::new(Arc::clone(gateway), id)
+    ConnectionGuard::new(Arc::clone(gateway), route.streams, id)
 }
 
 fn close_for_too_many_streams(outbox: &Outbox, id: Option<&str>) {
@@ -104,6 +115,7 @@ fn handle_control(
     gateway: &Gateway,
     connected: &ConnectionGuard,
     outbox: &Outbox,
+    route: &Route,
     subscriber: Option<&Subscriber>,
     text: &str,
 ) {
@@ -111,15 +123,15 @@ fn handle_control(
         Ok(control) => {
             let mut core = gateway.core();
             let GatewayCore { views, apis, .. } = &mut *core;
-            let streams = &mut apis.get_mut::<Binance>().streams;
+            let streams = (route.streams)(apis);
             let Ok(response) = streams.control(connected.id, &control, &views.market) else {
                 return close_for_too_many_streams(outbox, Some(control.id));
             };
             // Queued under the lock, so that a later event cannot overtake it.
             outbox.push(&[response.as_bytes()]);
-            if let Some(subscriber) = subscriber {
-                let is_combined = core.apis.get::<Binance>().streams.is_combined(connected.id);
-                subscriber.follow(&mut core, &control.request, is_combined);
+            if let Some((user_data, subscriber)) = route.user_data.as_ref().zip(subscriber) {
+                let is_combined = streams.is_combined(connected.id);
+                user_data.follow(&mut core, subscriber, &control.request, is_combined);
             }
             return;
         }
@@ -138,8 +150,8 @@ struct Listener<'a, C> {
 }
 
 impl<'a, C: FnMut(&str)> Listener<'a, C> {
-    fn new(options: &Options, outbox: &'a Outbox, control: C) -> Listener<'a, C> {
-        let pace = MessageLimiter::new(options.stream_messages_per_second);
+    fn new(messages_per_second: u32, outbox: &'a Outbox, control: C) -> Listener<'a, C> {
+        let pace = MessageLimiter::new(messages_per_second);
         Listener { outbox, control, pace, opened_at: Instant::now() }
     }
 
@@ -186,7 +198,7 @@ mod tests {
     use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
     use super::*;
-    use gateway_core::options::OutboxLimits;
+    use gateway_core::options::{Options, OutboxLimits};
     use gateway_core::testing::wire::fairness;
     use gateway_core::testing::wire::{client_frame, frames_of, texts_of};
     use gateway_core::wire::websocket::Socket;
@@ -267,7 +279,9 @@ mod tests {
     async fn run(options: &Options, outbox: &Arc<Outbox>, peer: &mut Peer) -> EndReason {
         let mut socket = Socket::new(peer, Codec::new(options.request_bytes_max, 2_048));
         let mut listener =
-            Listener::new(options, outbox, |text: &str| outbox.push(&[text.as_bytes()]));
+            Listener::new(options.stream_messages_per_second, outbox, |text: &str| {
+                outbox.push(&[text.as_bytes()])
+            });
         let read =
             |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
         let ended =
@@ -378,7 +392,8 @@ mod tests {
             let (mut codec, pong) = (Codec::new(100, 100), frame(PONG, payload));
             codec.read_buffer()[..pong.len()].copy_from_slice(&pong);
             codec.advance(pong.len());
-            let mut listener = Listener::new(&options, &outbox, |_: &str| {});
+            let mut listener =
+                Listener::new(options.stream_messages_per_second, &outbox, |_: &str| {});
             assert!(listener.read(&mut codec, &mut liveness, pinged).is_ok());
             assert_eq!(liveness.check(pinged + options.pong_timeout).err(), expected);
         }

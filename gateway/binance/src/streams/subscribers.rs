@@ -7,6 +7,8 @@ use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::{BinaryMessage, Outbox};
 use protocol::{Sequence, Stamp};
 
+use super::ccxt_symbols::CcxtSymbols;
+use super::dialect::Dialect;
 use super::event_queue::EventQueue;
 use super::history::{ReplayBudget, ReplayBuffer, SentMessage};
 use super::message_buffer::MessageBuffer;
@@ -27,6 +29,7 @@ pub enum Encoding {
 #[derive(Debug, Clone)]
 pub(super) enum Sink {
     Socket(Arc<Outbox>),
+    CcxtSocket(Arc<Outbox>, Arc<CcxtSymbols>),
     Events(Arc<EventQueue>),
     Buffer(MessageBuffer),
 }
@@ -41,6 +44,9 @@ impl Sink {
     ) {
         match self {
             Sink::Socket(outbox) => outbox.publish(message, wake_list),
+            Sink::CcxtSocket(outbox, symbols) => {
+                outbox.publish(&symbols.rename(message), wake_list)
+            }
             Sink::Events(queue) => queue.push(sequence, Arc::clone(message), wake_list),
             Sink::Buffer(basket) => basket.put(name, message),
         }
@@ -82,7 +88,7 @@ impl Group {
 }
 
 /// Returns the payload in the combined-stream wrapper, in parts. A well-formed name needs no escaping.
-pub(crate) fn combined_parts<'a>(name: &'a str, payload: &'a [u8]) -> [&'a [u8]; 5] {
+pub fn combined_parts<'a>(name: &'a str, payload: &'a [u8]) -> [&'a [u8]; 5] {
     [b"{\"stream\":\"", name.as_bytes(), b"\",\"data\":", payload, b"}"]
 }
 
@@ -168,6 +174,7 @@ impl Subscribers {
 /// Sends messages: encodes each at most once per time unit, and once more per wrapper.
 #[derive(Debug)]
 pub(super) struct Publisher {
+    pub(super) dialect: &'static Dialect,
     /// The command whose messages are sent.
     pub(super) sequence: Sequence,
     /// The ordinal of the newest message.
@@ -180,9 +187,14 @@ pub(super) struct Publisher {
 }
 
 impl Publisher {
-    pub(super) fn new(replay_budget: ReplayBudget, resume_kept_ns: u64) -> Publisher {
+    pub(super) fn new(
+        dialect: &'static Dialect,
+        replay_budget: ReplayBudget,
+        resume_kept_ns: u64,
+    ) -> Publisher {
         let wake_list = WakeList::default();
         Publisher {
+            dialect,
             sequence: Sequence::NONE,
             ordinal: 0,
             wake_list,

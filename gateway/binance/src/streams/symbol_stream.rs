@@ -2,8 +2,9 @@
 
 use marketdata::{AggregateTrade, DepthDiff, Instrument, Interval};
 use protocol::event::{BookChanged, Trade};
-use protocol::{Amount, Price, SECOND_NS, Side, Stamp, TradeId};
+use protocol::{Amount, MILLISECOND_NS, Price, SECOND_NS, Side, Stamp, TradeId};
 
+use super::dialect::{BookHistory, shown_symbol};
 use super::elapsed::Elapsed;
 use super::name::{Levels, Speed, TickerKind, Topic, Zone};
 use super::order_stream::OrderStream;
@@ -13,6 +14,8 @@ use super::subscribers::{Publisher, Subscribers};
 
 /// The maximum number of closed candles that a stream sends when stored time jumps. Older ones are skipped.
 const CLOSED_CANDLES_MAX: usize = 1_000;
+/// How often the current candle of a contract is sent.
+const CONTRACT_CANDLE_STEP_NS: u64 = 250 * MILLISECOND_NS;
 
 /// The values that distinguish two tickers, apart from their times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -39,12 +42,14 @@ enum State {
     /// The aggregate trade in progress.
     AggregateTrade(Option<AggregateTrade>),
     BookTicker {
-        is_touched: bool,
+        /// When the current command changed the book, if it did.
+        touched: Option<Stamp>,
         sent: Top,
     },
-    Depth(DepthDiff),
+    Depth(DepthDiff, BookHistory),
     PartialDepth {
         is_due: bool,
+        history: BookHistory,
     },
     Kline {
         /// There was a trade since the last message.
@@ -71,6 +76,8 @@ enum State {
     },
     Orders(OrderStream),
     Sbe(SbeStream),
+    /// Its messages come from outside, through `Streams::publish`.
+    Published,
 }
 
 /// One stream that has subscribers.
@@ -83,21 +90,25 @@ pub(super) struct SymbolStream {
 
 impl SymbolStream {
     pub(super) fn new(topic: Topic, instrument: &Instrument) -> SymbolStream {
+        let history = BookHistory { previous: instrument.depth.last_update(), changed: None };
         let state = match topic {
             Topic::Trade => State::Trade,
             Topic::AggregateTrade => State::AggregateTrade(None),
             Topic::BookTicker => {
-                State::BookTicker { is_touched: false, sent: Top::of(&instrument.depth) }
+                State::BookTicker { touched: None, sent: Top::of(&instrument.depth) }
             }
-            Topic::Depth(_) => State::Depth(DepthDiff::new()),
-            Topic::PartialDepth(..) => State::PartialDepth { is_due: true },
-            Topic::Kline(..) => State::Kline { is_due: false, next_close: None },
+            Topic::Depth(_) => State::Depth(DepthDiff::new(), history),
+            Topic::PartialDepth(..) => State::PartialDepth { is_due: true, history },
+            Topic::Kline(..) | Topic::ContinuousKline(_) => {
+                State::Kline { is_due: false, next_close: None }
+            }
             Topic::Ticker(_) => State::Ticker { is_due: true, minute: 0, sent: None },
             Topic::AveragePrice => State::AveragePrice { is_due: true, minute: 0, sent: None },
             Topic::ReferencePrice => State::ReferencePrice(None),
             Topic::Auction => State::Auction { is_due: true },
             Topic::Orders => State::Orders(OrderStream::default()),
             Topic::Sbe(topic) => State::Sbe(SbeStream::new(topic, instrument)),
+            Topic::MarkPrice(_) | Topic::Liquidation => State::Published,
         };
         SymbolStream { topic, subscribers: Subscribers::default(), state }
     }
@@ -112,7 +123,7 @@ impl SymbolStream {
     /// unchanged.
     pub(super) fn on_subscribe(&mut self) {
         match &mut self.state {
-            State::PartialDepth { is_due } => *is_due = true,
+            State::PartialDepth { is_due, .. } => *is_due = true,
             State::Ticker { is_due, sent, .. } => (*is_due, *sent) = (true, None),
             State::AveragePrice { is_due, sent, .. } => (*is_due, *sent) = (true, None),
             State::ReferencePrice(sent) => *sent = None,
@@ -129,9 +140,10 @@ impl SymbolStream {
         instrument: &Instrument,
         publisher: &mut Publisher,
     ) {
+        let dialect = publisher.dialect;
         match &mut self.state {
             State::Trade => publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| payload::trade(json, instrument.symbol(), trade, stamp));
+                json.object(|json| (dialect.trade)(json, shown_symbol(instrument), trade, stamp));
             }),
             State::AggregateTrade(run) => match run {
                 Some(run) if run.id == trade.aggregate => {
@@ -152,7 +164,8 @@ impl SymbolStream {
                 Output { instrument, subscribers: &self.subscribers, publisher },
             ),
             State::BookTicker { .. }
-            | State::Depth(_)
+            | State::Depth(..)
+            | State::Published
             | State::PartialDepth { .. }
             | State::ReferencePrice(_)
             | State::Auction { .. }
@@ -185,8 +198,9 @@ impl SymbolStream {
         publisher: &mut Publisher,
     ) {
         if let Some(run) = run {
+            let write = publisher.dialect.aggregate_trade;
             publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| payload::aggregate_trade(json, instrument.symbol(), &run));
+                json.object(|json| write(json, shown_symbol(instrument), &run));
             });
         }
     }
@@ -204,9 +218,14 @@ impl SymbolStream {
                 stamp,
                 Output { instrument, subscribers: &self.subscribers, publisher },
             ),
-            State::Depth(diff) => diff.add(change),
-            State::PartialDepth { is_due } => *is_due = true,
-            State::BookTicker { is_touched, .. } => *is_touched = true,
+            State::Depth(diff, history) => {
+                diff.add(change);
+                history.changed = Some(stamp);
+            }
+            State::PartialDepth { is_due, history } => {
+                (*is_due, history.changed) = (true, Some(stamp));
+            }
+            State::BookTicker { touched, .. } => *touched = Some(stamp),
             State::Ticker { is_due, .. } => {
                 *is_due |= self.topic == Topic::Ticker(TickerKind::Full)
             }
@@ -224,14 +243,15 @@ impl SymbolStream {
             State::Sbe(stream) => {
                 stream.settle(Output { instrument, subscribers: &self.subscribers, publisher })
             }
-            State::BookTicker { is_touched, sent } if *is_touched => {
-                let top = Top::of(&instrument.depth);
-                *is_touched = false;
+            State::BookTicker { touched, sent } => {
+                let Some(stamp) = touched.take() else { return };
+                let (top, write) = (Top::of(&instrument.depth), publisher.dialect.book_ticker);
                 if top != *sent {
                     *sent = top;
-                    let (symbol, update) = (instrument.symbol(), instrument.depth.last_update());
+                    let (symbol, update) =
+                        (shown_symbol(instrument), instrument.depth.last_update());
                     publisher.publish(&mut self.subscribers, |json| {
-                        json.object(|json| payload::book_ticker(json, symbol, update, &top));
+                        json.object(|json| write(json, symbol, update, &top, stamp));
                     });
                 }
             }
@@ -248,12 +268,16 @@ impl SymbolStream {
     ) {
         match self.topic {
             Topic::Trade | Topic::AggregateTrade | Topic::BookTicker | Topic::Orders => {}
+            Topic::MarkPrice(_) | Topic::Liquidation => {}
             Topic::Depth(speed) => self.send_due_depth(speed, elapsed, instrument, publisher),
             Topic::PartialDepth(levels, speed) => {
                 self.send_due_partial_depth(levels, speed, elapsed, instrument, publisher);
             }
             Topic::Kline(interval, zone) => {
                 self.send_due_kline(interval, zone, elapsed, instrument, publisher);
+            }
+            Topic::ContinuousKline(interval) => {
+                self.send_due_kline(interval, Zone::Utc, elapsed, instrument, publisher);
             }
             Topic::Ticker(kind) => self.send_due_ticker(kind, elapsed, instrument, publisher),
             Topic::AveragePrice => self.send_due_average_price(elapsed, instrument, publisher),
@@ -277,12 +301,14 @@ impl SymbolStream {
         instrument: &Instrument,
         publisher: &mut Publisher,
     ) {
-        let State::Depth(diff) = &mut self.state else { return };
+        let State::Depth(diff, history) = &mut self.state else { return };
         let Some(boundary) = elapsed.first(speed.interval_ns()) else { return };
         if !diff.is_empty() {
+            let write = publisher.dialect.depth;
             publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| payload::depth(json, instrument.symbol(), diff, boundary));
+                json.object(|json| write(json, shown_symbol(instrument), diff, *history, boundary));
             });
+            history.previous = diff.last_update();
             diff.clear();
         }
     }
@@ -295,11 +321,15 @@ impl SymbolStream {
         instrument: &Instrument,
         publisher: &mut Publisher,
     ) {
-        let State::PartialDepth { is_due } = &mut self.state else { return };
-        if elapsed.first(speed.interval_ns()).is_some() && std::mem::take(is_due) {
+        let State::PartialDepth { is_due, history } = &mut self.state else { return };
+        let Some(boundary) = elapsed.first(speed.interval_ns()) else { return };
+        if std::mem::take(is_due) {
+            let (write, depth) = (publisher.dialect.partial_depth, &instrument.depth);
+            let symbol = shown_symbol(instrument);
             publisher.publish(&mut self.subscribers, |json| {
-                json.object(|json| payload::partial_depth(json, &instrument.depth, levels.count()));
+                json.object(|json| write(json, symbol, depth, levels.count(), *history, boundary));
             });
+            history.previous = depth.last_update();
         }
     }
 
@@ -312,18 +342,26 @@ impl SymbolStream {
         publisher: &mut Publisher,
     ) {
         let State::Kline { is_due, next_close } = &mut self.state else { return };
-        let (offset, symbol) = (zone.offset_minutes(), instrument.symbol());
+        let (offset, symbol) = (zone.offset_minutes(), shown_symbol(instrument));
+        let write = match self.topic {
+            Topic::ContinuousKline(_) => payload::continuous_kline,
+            _ => payload::kline,
+        };
+        let step = match interval {
+            _ if publisher.dialect.is_futures => CONTRACT_CANDLE_STEP_NS,
+            Interval::Seconds1 => SECOND_NS,
+            _ => 2 * SECOND_NS,
+        };
         // There is no boundary between the subscription and the start of the first span.
         let next_close =
             next_close.get_or_insert_with(|| interval.next_open(elapsed.before, offset));
         let mut send = |candle: &marketdata::Candle, time, is_closed| {
             publisher.publish(&mut self.subscribers, |json| {
                 json.object(|json| {
-                    payload::kline(json, symbol, interval.as_str(), candle, time, is_closed);
+                    write(json, symbol, interval.as_str(), candle, time, is_closed);
                 });
             });
         };
-        let step = if interval == Interval::Seconds1 { SECOND_NS } else { 2 * SECOND_NS };
         // A message at the end of the candle is the closed one.
         if let Some(boundary) = elapsed.first(step).filter(|it| it < next_close)
             && std::mem::take(is_due)
@@ -365,7 +403,7 @@ impl SymbolStream {
             let mark = Some(TickerMark::of(kind, &ticker, &top));
             if *sent != mark {
                 *sent = mark;
-                let symbol = instrument.symbol();
+                let symbol = shown_symbol(instrument);
                 publisher.publish(&mut self.subscribers, |json| {
                     json.object(|json| {
                         payload::ticker(json, symbol, kind, &ticker, &top, boundary)

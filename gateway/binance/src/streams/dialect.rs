@@ -1,0 +1,71 @@
+//! The differences between the market streams of spot and those of futures.
+
+use gateway_core::json::Json;
+use marketdata::{AggregateTrade, Depth, DepthDiff, Instrument, Market};
+use protocol::event::Trade;
+use protocol::{InstrumentId, Stamp, UpdateId};
+
+use super::payload::{self, Top};
+
+/// The instruments that streams show, and the payloads that differ. Each function gets the symbol, and writes the
+/// fields of one object. A `Stamp` at the end is the time of the message.
+#[derive(Debug)]
+pub struct Dialect {
+    /// Whether it shows the contracts, or the spot instruments.
+    pub is_futures: bool,
+    pub trade: fn(&mut Json, &str, &Trade, Stamp),
+    pub aggregate_trade: fn(&mut Json, &str, &AggregateTrade),
+    pub book_ticker: fn(&mut Json, &str, UpdateId, &Top, Stamp),
+    pub depth: fn(&mut Json, &str, &DepthDiff, BookHistory, Stamp),
+    /// The number is that of the levels of each side.
+    pub partial_depth: fn(&mut Json, &str, &Depth, usize, BookHistory, Stamp),
+}
+
+/// What a depth stream remembers between its messages.
+#[derive(Debug, Clone, Copy)]
+pub struct BookHistory {
+    /// The book's update id at the previous message, or when the stream began.
+    pub previous: UpdateId,
+    /// The time of the last change; `None` if there was none since the stream began.
+    pub changed: Option<Stamp>,
+}
+
+pub(super) static SPOT: Dialect = Dialect {
+    is_futures: false,
+    trade: payload::trade,
+    aggregate_trade: payload::aggregate_trade,
+    book_ticker: |json, symbol, update, top, _| payload::book_ticker(json, symbol, update, top),
+    depth: |json, symbol, diff, _, time| payload::depth(json, symbol, diff, time),
+    partial_depth: |json, _, depth, count, _, _| payload::partial_depth(json, depth, count),
+};
+
+impl Dialect {
+    pub(super) fn shows(&self, instrument: &Instrument) -> bool {
+        instrument.contract.is_some() == self.is_futures
+    }
+
+    #[inline]
+    pub(super) fn instrument<'m>(
+        &self,
+        market: &'m Market,
+        id: InstrumentId,
+    ) -> Option<&'m Instrument> {
+        market.any_instrument(id).filter(|it| self.shows(it))
+    }
+
+    /// Finds an instrument by its lower-case symbol.
+    pub(super) fn find<'m>(&self, symbol: &str, market: &'m Market) -> Option<&'m Instrument> {
+        let by_symbol = |symbol: &str| match self.is_futures {
+            true => market.contract_by_symbol(symbol).map(|it| it.0),
+            false => market.by_symbol(symbol),
+        };
+        let found = by_symbol(&symbol.to_uppercase()).or_else(|| by_symbol(symbol))?;
+        (shown_symbol(found).to_lowercase() == symbol).then_some(found)
+    }
+}
+
+/// Returns the symbol that messages show. That of a contract differs from the stored one.
+#[inline]
+pub(super) fn shown_symbol(instrument: &Instrument) -> &str {
+    instrument.contract.as_ref().map_or(instrument.symbol(), |contract| contract.symbol())
+}
