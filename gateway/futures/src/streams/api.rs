@@ -1,0 +1,122 @@
+//! The state of the futures streams, and its handling of the core's notifications.
+
+use gateway_binance::streams::name::{MarketTopic, Speed, Topic};
+use gateway_binance::streams::{Elapsed, Streams};
+use gateway_core::json::Json;
+use gateway_core::state::{ClientApi, GatewayCore, Views};
+use marketdata::Market;
+use protocol::event::{CommandBegan, OrderFilled};
+use protocol::{Event, InstrumentId, OrderStatus, Price, Stamp};
+
+use super::listen_keys::ListenKeys;
+use super::market_payload::{self, DIALECT};
+use super::user_data::UserEvents;
+
+/// Guarded by the core's lock.
+pub(super) struct FuturesStreams {
+    pub(super) streams: Streams,
+    pub(super) keys: ListenKeys,
+    user_events: UserEvents,
+}
+
+/// Adds the futures streams to a gateway.
+pub fn register(core: &mut GatewayCore) {
+    let streams = Streams::with_dialect(&core.options, &DIALECT);
+    core.register(FuturesStreams {
+        streams,
+        keys: ListenKeys::default(),
+        user_events: UserEvents::default(),
+    });
+}
+
+impl FuturesStreams {
+    /// Sends the mark prices at the last interval boundary that was passed, whether or not they have changed.
+    fn send_mark_prices(&mut self, elapsed: Elapsed, market: &Market) {
+        for speed in [Speed::Slow, Speed::Every3Seconds] {
+            let Some(time) = elapsed.ends(speed.interval_ns()).last() else { continue };
+            let priced = || market.contracts().filter(|it| it.1.mark != Price::ZERO);
+            for (instrument, contract) in priced() {
+                self.streams.publish(instrument.id, Topic::MarkPrice(speed), &|json| {
+                    json.object(|json| market_payload::mark_price(json, contract, time));
+                });
+            }
+            if priced().next().is_some() {
+                self.streams.publish_to_market(MarketTopic::MarkPrices(speed), &|json| {
+                    json.array(|json| {
+                        for (_, contract) in priced() {
+                            json.object(|json| market_payload::mark_price(json, contract, time));
+                        }
+                    });
+                });
+            }
+        }
+    }
+
+    /// Publishes a liquidation order when its last fill has come.
+    fn send_liquidation(&mut self, fill: &OrderFilled, time: Stamp, views: &Views) {
+        let Some((_, contract)) = views.market.contract(fill.instrument) else { return };
+        let order = views.accounts.any_order(fill.order);
+        let Some(order) =
+            order.filter(|it| it.is_liquidation() && it.status == OrderStatus::Filled)
+        else {
+            return;
+        };
+        let write = |json: &mut Json| {
+            json.object(|json| {
+                market_payload::liquidation(json, contract.symbol(), order, fill, time);
+            });
+        };
+        self.streams.publish(fill.instrument, Topic::Liquidation, &write);
+        self.streams.publish_to_market(MarketTopic::Liquidations, &write);
+    }
+}
+
+impl ClientApi for FuturesStreams {
+    fn start(&mut self, views: &Views) {
+        self.streams.begin(views.stamp, views.sequence);
+    }
+
+    fn began(&mut self, command: &CommandBegan, views: &Views) {
+        self.streams.advance(command.stamp, command.sequence, &views.market, &views.venues);
+        if !self.streams.is_idle() {
+            let elapsed = Elapsed { before: views.stamp, now: command.stamp };
+            self.send_mark_prices(elapsed, &views.market);
+        }
+    }
+
+    fn trade_began(&mut self, instrument: InstrumentId, command: &CommandBegan, views: &Views) {
+        self.streams.advance_instrument(instrument, command.stamp, &views.market);
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        self.streams.apply(event, command.stamp, command.sequence, &views.market);
+        if let Event::OrderFilled(fill) = event
+            && !self.streams.is_idle()
+        {
+            self.send_liquidation(fill, command.stamp, views);
+        }
+        if !self.keys.is_empty() {
+            self.user_events.apply(event, command.stamp, views, &mut self.keys);
+        }
+    }
+
+    fn settle(&mut self, views: &Views) {
+        self.streams.settle(views.stamp, views.sequence, &views.market);
+    }
+
+    fn wake_subscribers(&mut self) {
+        self.streams.wake_subscribers();
+    }
+
+    fn sweep(&mut self, now: Stamp, views: &Views) {
+        self.keys.end_expired(now, views.stamp);
+    }
+
+    fn end_user_streams(&mut self, _: Stamp) {
+        self.keys.close_connections();
+    }
+
+    fn shut_down(&mut self, now: Stamp) {
+        self.streams.shut_down(now);
+    }
+}

@@ -1,0 +1,111 @@
+//! The payloads of market streams that differ from spot's.
+
+use accounts::Order;
+use gateway_binance::streams::payload::{Top, head, level, top_fields};
+use gateway_binance::streams::{BookHistory, Dialect};
+use gateway_core::json::Json;
+use marketdata::{AggregateTrade, Contract, Depth, DepthDiff};
+use protocol::event::{OrderFilled, Trade};
+use protocol::{Side, Stamp, UpdateId};
+
+use crate::fields::Fields;
+use crate::names;
+
+pub(super) static DIALECT: Dialect =
+    Dialect { is_futures: true, trade, aggregate_trade, book_ticker, depth, partial_depth };
+
+fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
+    head(json, "trade", stamp, symbol);
+    json.stamp("T", stamp);
+    json.count("t", trade.trade.0);
+    json.amount("p", trade.price);
+    json.amount("q", trade.quantity);
+    json.word("X", "MARKET");
+    json.flag("m", trade.taker_side == Side::Sell);
+}
+
+fn aggregate_trade(json: &mut Json, symbol: &str, run: &AggregateTrade) {
+    head(json, "aggTrade", run.stamp, symbol);
+    json.count("a", run.id.0);
+    json.amount("p", run.price);
+    json.amount("q", run.quantity);
+    json.amount("nq", run.quantity);
+    json.count("f", run.first_trade.0);
+    json.count("l", run.last_trade.0);
+    json.stamp("T", run.stamp);
+    json.flag("m", run.buyer_is_maker);
+}
+
+fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: &Top, time: Stamp) {
+    head(json, "bookTicker", time, symbol);
+    json.stamp("T", time);
+    json.count("u", update.0);
+    top_fields(json, top);
+}
+
+/// `U` is the id of the book to which the changes apply, not that of the first change. Binance's procedure waits
+/// for an event with `U <= lastUpdateId <= u`, which otherwise would never come after a snapshot of a quiet book.
+fn depth_head(json: &mut Json, symbol: &str, last: UpdateId, history: BookHistory, time: Stamp) {
+    head(json, "depthUpdate", time, symbol);
+    json.stamp("T", history.changed.unwrap_or(time));
+    json.count("U", history.previous.0);
+    json.count("u", last.0);
+    json.count("pu", history.previous.0);
+}
+
+fn depth(json: &mut Json, symbol: &str, diff: &DepthDiff, history: BookHistory, time: Stamp) {
+    depth_head(json, symbol, diff.last_update(), history, time);
+    for (name, levels) in [("b", diff.bids()), ("a", diff.asks())] {
+        json.array_field(name, |json| levels.into_iter().for_each(|it| level(json, it)));
+    }
+}
+
+fn partial_depth(
+    json: &mut Json,
+    symbol: &str,
+    depth: &Depth,
+    count: usize,
+    history: BookHistory,
+    time: Stamp,
+) {
+    depth_head(json, symbol, depth.last_update(), history, time);
+    for (name, side) in [("b", Side::Buy), ("a", Side::Sell)] {
+        let best = depth.levels(side).take(count);
+        json.array_field(name, |json| best.for_each(|it| level(json, (it.price, it.quantity))));
+    }
+}
+
+pub(super) fn mark_price(json: &mut Json, contract: &Contract, time: Stamp) {
+    head(json, "markPriceUpdate", time, contract.symbol());
+    json.amount("p", contract.mark);
+    json.amount("ap", contract.mark);
+    json.amount("i", contract.index);
+    json.amount("P", contract.index);
+    json.rate("r", contract.funding_rate);
+    json.stamp("T", contract.next_funding);
+}
+
+/// `fill` is the last fill of the liquidation order.
+pub(super) fn liquidation(
+    json: &mut Json,
+    symbol: &str,
+    order: &Order,
+    fill: &OrderFilled,
+    time: Stamp,
+) {
+    json.word("e", "forceOrder");
+    json.stamp("E", time);
+    json.object_field("o", |json| {
+        json.word("s", symbol);
+        json.word("S", order.side.as_str());
+        json.word("o", "LIMIT");
+        json.word("f", "IOC");
+        json.amount("q", order.quantity);
+        json.amount("p", order.price);
+        json.amount("ap", names::average_price(order));
+        json.word("X", "FILLED");
+        json.amount("l", fill.quantity);
+        json.amount("z", order.executed);
+        json.stamp("T", time);
+    });
+}

@@ -1,0 +1,22 @@
+//! The streams of futures (docs/reference/futures-streams.md): market data on `/public` and `/market`, and user
+//! data on `/private`.
+//!
+//! Market streams are a second instance of spot's registry, with their own names and payloads. They follow log
+//! time, like spot's. Listen keys belong to one gateway.
+
+mod address;
+mod api;
+mod key_requests;
+mod listen_keys;
+mod market_payload;
+mod routes;
+mod user_data;
+mod user_payload;
+
+pub use address::{Address, Category};
+pub use api::register;
+pub use key_requests::{
+    close_listen_key, expire_listen_key, is_like_listen_key, keep_listen_key, owner_of_listen_key,
+    start_listen_key,
+};
+pub use routes::routes;

@@ -1,0 +1,160 @@
+//! The user data events that each event of the log causes.
+
+use accounts::Key;
+use gateway_core::state::Views;
+use protocol::command::key_permission;
+use protocol::event::OrderFilled;
+use protocol::futures::{PositionCause, PositionChanged};
+use protocol::{
+    AccountId, AlgoId, Amount, ApiKey, AssetId, Event, OrderId, OrderStatus, Stamp,
+    TransferDirection,
+};
+
+use crate::fields::Fields;
+
+use super::listen_keys::ListenKeys;
+use super::user_payload::{self, AccountUpdate, FUNDING_FEE, OrderUpdate};
+
+/// What an event says that is reported only with a later event of the same command.
+#[derive(Debug, Default)]
+pub(super) struct UserEvents {
+    /// The profit of the fill that comes next, and whose it is.
+    realised: Option<(AccountId, Amount)>,
+    /// A transfer into or out of a wallet, whose new balance comes next.
+    transfer: Option<(AccountId, AssetId, Amount)>,
+}
+
+impl UserEvents {
+    /// Publishes an event to the listeners of its account. The views have already applied it.
+    pub(super) fn apply(
+        &mut self,
+        event: &Event,
+        time: Stamp,
+        views: &Views,
+        keys: &mut ListenKeys,
+    ) {
+        let out = Output { time, views, keys };
+        match event {
+            Event::OrderAccepted(it) => out.order(it.order, "NEW", None),
+            Event::OrderFilled(it) => {
+                let realised = self.realised.take().filter(|of| of.0 == it.account);
+                out.order(it.order, "TRADE", Some((it, realised.map_or(Amount::ZERO, |it| it.1))));
+            }
+            Event::OrderAmended(it) => out.order(it.order, "AMENDMENT", None),
+            Event::OrderReplaced(it) => out.order(it.order, "AMENDMENT", None),
+            Event::OrderClosed(it) => match it.status {
+                OrderStatus::Canceled => out.order(it.order, "CANCELED", None),
+                _ => out.order(it.order, "EXPIRED", None),
+            },
+            Event::PositionChanged(it) => {
+                self.realised =
+                    (it.cause == PositionCause::Fill).then_some((it.account, it.realised));
+                out.position(it);
+            }
+            Event::TransferExecuted(it) if views.market.is_wallet(it.asset) => {
+                let is_deposit = it.direction == TransferDirection::Deposit;
+                self.expect_transfer(it.account, it.asset, it.amount, is_deposit);
+            }
+            Event::FundsMoved(it) => {
+                let is_deposit = views.market.is_wallet(it.to);
+                let wallet = if is_deposit { it.to } else { it.from };
+                self.expect_transfer(it.account, wallet, it.amount, is_deposit);
+            }
+            Event::BalanceChanged(it) => {
+                let transfer = self.transfer.take_if(|of| (of.0, of.1) == (it.account, it.asset));
+                if let Some((account, wallet, change)) = transfer {
+                    let reason = if change > Amount::ZERO { "DEPOSIT" } else { "WITHDRAW" };
+                    out.account(&AccountUpdate { account, wallet, reason, change, position: None });
+                }
+            }
+            Event::AlgoAccepted(it) => out.algo(it.request.account, it.algo),
+            Event::AlgoChanged(it) => out.algo(it.account, it.algo),
+            Event::PositionSettingsSet(it) => {
+                let Some((_, contract)) = views.market.contract(it.instrument) else { return };
+                out.keys.send(it.account, "ACCOUNT_CONFIG_UPDATE", time, &|json| {
+                    json.object_field("ac", |json| {
+                        json.word("s", contract.symbol());
+                        json.count("l", it.leverage);
+                    });
+                });
+            }
+            Event::KeyRemoved(it) => end_keys_of(&it.key, time, keys),
+            // The API key was replaced by another with the same text, or may no longer read user data.
+            Event::KeyAdded(it) => {
+                let listens = |key: &Key| key.may(key_permission::USER_DATA) && key.added != time;
+                if !views.accounts.keys.get(&it.key).is_some_and(listens) {
+                    end_keys_of(&it.key, time, keys);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn expect_transfer(
+        &mut self,
+        account: AccountId,
+        wallet: AssetId,
+        amount: Amount,
+        is_deposit: bool,
+    ) {
+        self.transfer = Some((account, wallet, if is_deposit { amount } else { -amount }));
+    }
+}
+
+fn end_keys_of(api_key: &ApiKey, time: Stamp, keys: &mut ListenKeys) {
+    keys.end(&|key| key.api_keys.contains(api_key), time);
+}
+
+/// The destination of one event's messages.
+struct Output<'a> {
+    time: Stamp,
+    views: &'a Views,
+    keys: &'a ListenKeys,
+}
+
+impl Output<'_> {
+    /// `fill` is a fill with the profit that it has realised. Spot orders are left out.
+    fn order(&self, id: OrderId, execution: &str, fill: Option<(&OrderFilled, Amount)>) {
+        let Some(order) = self.views.accounts.any_order(id) else { return };
+        let Some((_, contract)) = self.views.market.contract(order.instrument) else { return };
+        let update = OrderUpdate { order, contract, execution, fill, time: self.time };
+        self.keys.send(order.account, "ORDER_TRADE_UPDATE", self.time, &|json| {
+            json.object_field("o", |json| user_payload::order(json, &update, &self.views.accounts));
+        });
+    }
+
+    fn position(&self, changed: &PositionChanged) {
+        let Some((instrument, _)) = self.views.market.contract(changed.instrument) else { return };
+        let (reason, change) = match changed.cause {
+            PositionCause::Fill | PositionCause::Takeover | PositionCause::Delisting => {
+                ("ORDER", Amount::ZERO)
+            }
+            PositionCause::Funding => (FUNDING_FEE, changed.payment),
+            PositionCause::Margin => ("MARGIN_TRANSFER", Amount::ZERO),
+            PositionCause::Insurance => ("INSURANCE_CLEAR", changed.payment),
+            PositionCause::Operator => ("ADJUSTMENT", changed.payment),
+        };
+        let (account, wallet) = (changed.account, instrument.quote);
+        self.account(&AccountUpdate { account, wallet, reason, change, position: Some(changed) });
+    }
+
+    fn account(&self, update: &AccountUpdate<'_>) {
+        self.keys.send(update.account, "ACCOUNT_UPDATE", self.time, &|json| {
+            json.object_field("a", |json| user_payload::account(json, update, self.views));
+        });
+    }
+
+    fn algo(&self, account: AccountId, id: AlgoId) {
+        let accounts = &self.views.accounts;
+        let Some(algo) = accounts.account(account).and_then(|it| it.futures.algo(id)) else {
+            return;
+        };
+        let Some((_, contract)) = self.views.market.contract(algo.request.instrument) else {
+            return;
+        };
+        self.keys.send(account, "ALGO_UPDATE", self.time, &|json| {
+            let order = accounts.any_order(algo.order);
+            json.object_field("o", |json| user_payload::algo(json, contract, algo, order));
+        });
+    }
+}

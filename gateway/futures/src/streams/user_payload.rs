@@ -1,0 +1,172 @@
+//! The payloads of user data, field by field. Each function writes the object inside its event.
+
+use accounts::{Accounts, AlgoOrder, Order};
+use gateway_core::json::Json;
+use gateway_core::state::Views;
+use marketdata::Contract;
+use protocol::event::OrderFilled;
+use protocol::futures::{AlgoStatus, ContractTerms, MarginType, PositionChanged, WorkingType};
+use protocol::{AccountId, Amount, AssetId, CloseReason, OrderId, OrderStatus, Stamp};
+
+use crate::fields::Fields;
+use crate::{names, rejection};
+
+/// A change of an order.
+pub(super) struct OrderUpdate<'a> {
+    pub(super) order: &'a Order,
+    pub(super) contract: &'a Contract,
+    pub(super) execution: &'a str,
+    /// With the profit that it has realised.
+    pub(super) fill: Option<(&'a OrderFilled, Amount)>,
+    pub(super) time: Stamp,
+}
+
+/// A change of a wallet, and of the position that caused it.
+pub(super) struct AccountUpdate<'a> {
+    pub(super) account: AccountId,
+    pub(super) wallet: AssetId,
+    pub(super) reason: &'static str,
+    /// The change of the wallet other than by profit and commission.
+    pub(super) change: Amount,
+    pub(super) position: Option<&'a PositionChanged>,
+}
+
+pub(super) fn order(json: &mut Json, update: &OrderUpdate<'_>, accounts: &Accounts) {
+    let &OrderUpdate { order, contract, execution, fill, time } = update;
+    let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
+    let algo = accounts.algo_of(order).map(|it| &it.request);
+    let kind = if order.is_liquidation() { "LIQUIDATION" } else { names::order_type(order.kind) };
+    let open = accounts.open_notionals(order.account, order.instrument, terms.position_side);
+    let (fill, realised) = fill.unzip();
+    json.word("s", contract.symbol());
+    json.word("c", order.client_order_id.as_str());
+    json.word("S", order.side.as_str());
+    json.word("o", kind);
+    json.word("f", names::time_in_force(order.kind, order.time_in_force));
+    json.amount("q", order.quantity);
+    json.amount("p", order.price);
+    json.amount("ap", names::average_price(order));
+    json.amount("sp", Amount::ZERO);
+    json.word("x", execution);
+    json.word("X", order.status.as_str());
+    json.count("i", order.id.0);
+    json.amount("l", fill.map(|it| it.quantity).unwrap_or_default());
+    json.amount("z", order.executed);
+    json.amount("L", fill.map(|it| it.price).unwrap_or_default());
+    json.amount("n", fill.map_or(Amount::ZERO, |it| it.commission));
+    json.word("N", contract.margin_asset());
+    json.stamp("T", time);
+    json.count("t", fill.map_or(0, |it| it.trade.0));
+    json.amount("b", open.bids);
+    json.amount("a", open.asks);
+    json.flag("m", fill.is_some_and(|it| it.is_maker));
+    json.flag("R", terms.is_reduce_only);
+    json.word("wt", algo.map_or(WorkingType::LastPrice, |it| it.working_type).as_str());
+    json.word("ot", kind);
+    json.word("ps", terms.position_side.as_str());
+    json.flag("cp", algo.is_some_and(|it| it.closes_position));
+    json.amount("rp", realised.unwrap_or(Amount::ZERO));
+    json.flag("pP", algo.is_some_and(|it| it.protects_price));
+    json.count("si", 0);
+    json.count("ss", 0);
+    json.word("V", if order.is_liquidation() { "NONE" } else { order.stp_mode.as_str() });
+    json.word("pm", "NONE");
+    json.count("gtd", 0);
+    json.word("er", expiry_reason(order));
+}
+
+/// Returns Binance's number for the reason why an order has expired; 0 if it has not.
+fn expiry_reason(order: &Order) -> &'static str {
+    match order.close_reason.filter(|_| order.status != OrderStatus::Canceled) {
+        Some(CloseReason::SelfTrade) => "1",
+        Some(CloseReason::ImmediateOrCancel) => "2",
+        Some(CloseReason::ReduceOnly) => "4",
+        Some(CloseReason::Liquidation) => "5",
+        Some(CloseReason::NoLiquidity | CloseReason::PriceRange) => "9",
+        _ => "0",
+    }
+}
+
+pub(super) fn account(json: &mut Json, update: &AccountUpdate<'_>, views: &Views) {
+    let Views { accounts, market, .. } = views;
+    let wallets = accounts.account(update.account).map(|it| &it.futures.wallets);
+    let wallet = wallets.and_then(|it| it.get(&update.wallet)).copied().unwrap_or_default();
+    let contract = market.contracts().find(|it| it.1.wallet == update.wallet);
+    json.word("m", update.reason);
+    json.array_field("B", |json| {
+        json.object(|json| {
+            json.word("a", contract.map_or("", |it| it.1.margin_asset()));
+            json.amount("wb", wallet.cross + wallet.isolated);
+            json.amount("cw", wallet.cross);
+            json.amount("bc", update.change);
+        });
+    });
+    json.array_field("P", |json| {
+        let Some(changed) = update.position else { return };
+        let Some((_, contract)) = market.contract(changed.instrument) else { return };
+        let settings = accounts.settings(changed.account, changed.instrument);
+        let margin_type = settings.map_or(MarginType::Cross, |it| it.margin_type);
+        // Funding does not change a cross position.
+        if margin_type == MarginType::Isolated || update.reason != FUNDING_FEE {
+            json.object(|json| position(json, changed, contract, margin_type));
+        }
+    });
+}
+
+pub(super) const FUNDING_FEE: &str = "FUNDING_FEE";
+
+fn position(
+    json: &mut Json,
+    changed: &PositionChanged,
+    contract: &Contract,
+    margin_type: MarginType,
+) {
+    let position = &changed.position;
+    json.word("s", contract.symbol());
+    json.amount("pa", position.quantity);
+    json.amount("ep", position.entry_price());
+    json.amount("bep", position.break_even_price());
+    json.amount("cr", position.realised_total);
+    json.amount("up", position.unrealised(contract.mark));
+    json.word("mt", names::margin_type(margin_type));
+    json.amount("iw", position.wallet);
+    json.word("ps", changed.position_side.as_str());
+}
+
+/// `order` is the order that it has placed.
+pub(super) fn algo(json: &mut Json, contract: &Contract, algo: &AlgoOrder, order: Option<&Order>) {
+    let request = &algo.request;
+    json.word("caid", request.client_algo_id.as_str());
+    json.count("aid", algo.id.0);
+    json.word("at", "CONDITIONAL");
+    json.word("o", request.kind.as_str());
+    json.word("s", contract.symbol());
+    json.word("S", request.side.as_str());
+    json.word("ps", request.position_side.as_str());
+    json.word("f", names::time_in_force(request.order_kind(), request.time_in_force));
+    json.amount("q", request.quantity);
+    json.word("X", algo.status.as_str());
+    match algo.order {
+        OrderId::NONE => json.word("ai", ""),
+        id => json.word("ai", &id.0.to_string()),
+    }
+    if let Some(order) = order {
+        json.amount("ap", names::average_price(order));
+        json.amount("aq", order.executed);
+        json.word("act", names::order_type(order.kind));
+    }
+    json.amount("tp", request.trigger_price);
+    json.amount("p", request.price);
+    json.word("V", request.stp_mode.as_str());
+    json.word("wt", request.working_type.as_str());
+    json.word("pm", "NONE");
+    json.flag("cp", request.closes_position);
+    json.flag("pP", request.protects_price);
+    json.flag("R", request.only_reduces());
+    json.stamp("tt", algo.triggered);
+    json.count("gtd", 0);
+    if algo.status == AlgoStatus::Rejected {
+        let text = rejection::of_any_command(algo.reason).map(|it| it.1);
+        json.word("rm", text.unwrap_or(algo.reason.as_str()));
+    }
+}
