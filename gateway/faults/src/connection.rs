@@ -9,13 +9,14 @@ use std::time::Duration;
 use gateway_core::state::GatewayCore;
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::outbox::Close;
+use gateway_futures::streams::{is_like_listen_key, owner_of_listen_key};
 use protocol::ApiKey;
 use tokio::time::Instant;
 
 use crate::event::{Event, USER};
 use crate::hits::{HitDetails, LogPosition};
 use crate::request::{CONNECT, Outcome, Request};
-use crate::rewrite::{add_unknown_fields, replace_part};
+use crate::rewrite::{add_unknown_fields, hide_value, replace_part};
 use crate::rule::describe;
 use crate::rule::types::{Action, Cut, Via};
 use crate::rule_set::{ALL_ACTIONS, Allows, Kind, Plan, Subject};
@@ -25,6 +26,8 @@ use crate::state::{Client, Owner, State};
 const ACCOUNTS_MAX: usize = 1_024;
 /// All messages of a FIX connection keep their order, as if they were of this one stream.
 const ONLY_STREAM: &str = "";
+/// How a record shows a listen key that is not valid.
+const EXPIRED_KEY: &str = "expired";
 
 /// The rules' view of one connection, and the messages that they hold back.
 pub(crate) struct Connection {
@@ -41,6 +44,8 @@ pub(crate) struct Connection {
 #[derive(Default)]
 struct Inner {
     streams: Vec<String>,
+    /// The futures listen keys to which it has subscribed.
+    listen_keys: Vec<String>,
     /// The accounts whose keys it has used.
     accounts: Vec<String>,
     uses_exempt_key: bool,
@@ -187,20 +192,27 @@ impl Connection {
 
     pub(crate) fn subscribe(&self, core: &GatewayCore, names: impl IntoIterator<Item = String>) {
         for name in names {
-            match gateway_binance::owner_of_listen_key(core, &name) {
-                Some(key) => self.identify(core, key, Some(None)),
-                None => {
-                    let streams = &mut self.inner().streams;
-                    if streams.len() < core.options.streams_max && !streams.contains(&name) {
-                        streams.push(name);
-                    }
-                }
+            let owner = match self.client.is_of_futures() {
+                true => owner_of_listen_key(core, &name),
+                false => gateway_binance::owner_of_listen_key(core, &name),
+            };
+            owner.into_iter().for_each(|key| self.identify(core, key, Some(None)));
+            let mut inner = self.inner();
+            let names = match owner {
+                Some(_) if self.client.is_of_futures() => &mut inner.listen_keys,
+                Some(_) => continue,
+                None => &mut inner.streams,
+            };
+            if names.len() < core.options.streams_max && !names.contains(&name) {
+                names.push(name);
             }
         }
     }
 
     pub(crate) fn unsubscribe(&self, names: &[String]) {
-        self.inner().streams.retain(|it| !names.contains(it));
+        let mut inner = self.inner();
+        inner.streams.retain(|it| !names.contains(it));
+        inner.listen_keys.retain(|it| !names.contains(it));
     }
 
     fn subject<'a>(&'a self, kind: Kind<'a>, accounts: &'a [String]) -> Subject<'a> {
@@ -213,15 +225,26 @@ impl Connection {
         if inner.is_exempt() {
             return Plan::default();
         }
-        let plan =
-            self.state.rules().decide(&self.subject(kind, &inner.accounts), only, Instant::now());
+        self.decide_for(&inner.accounts, kind, only, at, subject)
+    }
+
+    fn decide_for(
+        &self,
+        accounts: &[String],
+        kind: Kind<'_>,
+        only: Option<u64>,
+        at: LogPosition,
+        subject: &str,
+    ) -> Plan {
+        let plan = self.state.rules().decide(&self.subject(kind, accounts), only, Instant::now());
         if plan.hits.is_empty() {
             return plan;
         }
         let details = HitDetails {
             at,
+            is_of_futures: self.client.is_of_futures(),
             lane: self.client.lane_name(),
-            account: inner.accounts.first().map(String::as_str),
+            account: accounts.first().map(String::as_str),
             method: CONNECT,
             subject: subject.to_owned(),
             effect: effect(&plan).to_owned(),
@@ -237,6 +260,21 @@ impl Connection {
         if let Some(Action::Cut { cut, .. }) = plan.exclusive {
             self.send(Vec::new(), Some(cut), plan.rule());
         }
+    }
+
+    /// Applies a new `expire` rule, and returns the listen keys that it hits. The core must not be locked.
+    pub(crate) fn apply_expire_rule(&self, id: u64, at: LogPosition) -> Vec<String> {
+        let mut keys = self.inner().listen_keys.clone();
+        keys.retain(|key| {
+            let owner = {
+                let core = self.state.gateway.core();
+                Owner::of(&core, owner_of_listen_key(&core, key))
+            };
+            let Owner { account: Some(account), is_exempt: false } = owner else { return false };
+            let plan = self.decide_for(&[account], Kind::OpenSocket, Some(id), at, "listen key");
+            !plan.hits.is_empty()
+        });
+        keys
     }
 
     /// Returns the rule that keeps a response from being sent, if there is one.
@@ -338,6 +376,7 @@ impl Connection {
         if !plan.hits.is_empty() {
             let details = HitDetails {
                 at: self.state.position(),
+                is_of_futures: self.client.is_of_futures(),
                 lane: self.client.lane_name(),
                 account: owner.and_then(|it| it.account.as_deref()),
                 method: &event.stream,
@@ -364,7 +403,7 @@ impl Connection {
         let Some((stream, payload)) = &message.event else { return };
         self.client.record("event", |json| {
             json.text_field("stream", stream);
-            json.raw_field("body", payload);
+            json.raw_field("body", &hide_value(payload, "\"listenKey\":\""));
             json.flag_field("delivered", is_delivered);
             message.rule.iter().for_each(|it| json.text_field("rule", it));
         });
@@ -417,6 +456,7 @@ impl Due {
 fn effect(plan: &Plan) -> &'static str {
     match plan.exclusive {
         Some(Action::Drop) => "dropped",
+        Some(Action::Expire) => "expired",
         Some(Action::Repeat) => "sent twice",
         Some(Action::Swap { .. }) => "sent out of order",
         Some(Action::Silence { .. }) => "not sent, because the socket is silent",
@@ -427,5 +467,9 @@ fn effect(plan: &Plan) -> &'static str {
 
 /// Returns the name of a stream for the record, in which a listen key must not appear.
 pub(crate) fn without_listen_key<'a>(core: &GatewayCore, name: &'a str) -> &'a str {
-    if gateway_binance::owner_of_listen_key(core, name).is_some() { USER } else { name }
+    match gateway_binance::owner_of_listen_key(core, name).or(owner_of_listen_key(core, name)) {
+        Some(_) => USER,
+        None if is_like_listen_key(name) => EXPIRED_KEY,
+        None => name,
+    }
 }

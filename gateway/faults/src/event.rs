@@ -3,6 +3,8 @@
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use crate::rule::target::FUTURES_EVENTS;
+
 /// The name under which user data is recorded.
 pub(crate) const USER: &str = "user";
 const USER_EVENTS: [&str; 5] = [
@@ -46,6 +48,12 @@ struct Fields<'a> {
     original_c: Option<&'a RawValue>,
     k: Option<&'a RawValue>,
     u: Option<&'a RawValue>,
+    /// The order, or the settings, in an event of futures.
+    #[serde(alias = "ac")]
+    o: Option<&'a RawValue>,
+    caid: Option<String>,
+    /// The pair of a continuous candle.
+    ps: Option<String>,
 }
 
 impl<'a> Fields<'a> {
@@ -53,6 +61,10 @@ impl<'a> Fields<'a> {
         // serde would read a list as the fields in their order.
         let object = json.starts_with('{').then(|| serde_json::from_str(json).ok());
         object.flatten().unwrap_or_default()
+    }
+
+    fn nested(&self) -> Fields<'a> {
+        Fields::of(self.o.map_or("", RawValue::get))
     }
 }
 
@@ -66,8 +78,18 @@ impl<'a> Event<'a> {
         let outer = Fields::of(message);
         let payload = outer.event.or(outer.data).map_or(message, RawValue::get);
         let (subscription, named) = (outer.subscription, outer.stream.clone());
-        let fields = if payload.len() == message.len() { outer } else { Fields::of(payload) };
+        let mut fields = if payload.len() == message.len() { outer } else { Fields::of(payload) };
+        // A socket of ccxt may get BTC/USDT for BTCUSDT.
+        fields.s.iter_mut().for_each(|symbol| symbol.retain(|it| it != '/'));
         let kind = fields.e.unwrap_or_default();
+        match kind {
+            "forceOrder" => fields.s = fields.nested().s,
+            "continuous_kline" => fields.s = fields.ps.take(),
+            _ => {}
+        }
+        if FUTURES_EVENTS.contains(&kind) {
+            return Event::of_futures_account(payload, kind, fields.nested());
+        }
         if !USER_EVENTS.contains(&kind) && subscription.is_none() {
             let stream = named.unwrap_or_else(|| stream_of(payload, &fields, subscribed));
             let symbol = stream.split_once('@').filter(|_| !stream.starts_with('!'));
@@ -89,6 +111,20 @@ impl<'a> Event<'a> {
         }
     }
 
+    /// `about` are the fields of its order, its algo order or its settings.
+    fn of_futures_account(payload: &'a str, kind: &'a str, about: Fields<'a>) -> Event<'a> {
+        Event {
+            payload,
+            stream: USER.to_owned(),
+            subscription: None,
+            kind,
+            execution: value(about.x).unwrap_or_default(),
+            symbol: about.s,
+            order_id: value(about.i),
+            client_order_id: value(about.c).or(about.caid),
+        }
+    }
+
     pub(crate) fn is_user_data(&self) -> bool {
         self.stream == USER
     }
@@ -105,33 +141,53 @@ impl<'a> Event<'a> {
 
 /// Finds the subscribed stream that sends such payloads.
 fn stream_of(payload: &str, fields: &Fields<'_>, subscribed: &[String]) -> String {
-    let topic = match fields.e {
+    if payload.starts_with('[') {
+        let items: Vec<&RawValue> = serde_json::from_str(payload).unwrap_or_default();
+        let first = Fields::of(items.first().map_or("", |it| it.get()));
+        let name = format!("!{}@arr", topic_of(&first));
+        return subscribed.iter().find(|it| it.starts_with(&name)).cloned().unwrap_or(name);
+    }
+    let (topic, mut symbol) =
+        (topic_of(fields), fields.s.clone().unwrap_or_default().to_lowercase());
+    if fields.e == Some("continuous_kline") {
+        symbol.push_str("_perpetual");
+    }
+    let expected = format!("{symbol}@{topic}");
+    let sends_it = |name: &&String| {
+        let of_market = || name.strip_prefix('!')?.strip_prefix(&topic);
+        let rest = name.strip_prefix(&expected).or_else(of_market);
+        !topic.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'))
+    };
+    // Spot's partial books have no type and no symbol. Those of futures look like changes of the book.
+    let is_partial_book = |name: &&String| {
+        matches!(&*topic, "" | "depth")
+            && ["5", "10", "20"].iter().any(|it| name.contains(&format!("{symbol}@depth{it}")))
+    };
+    let found =
+        subscribed.iter().find(sends_it).or_else(|| subscribed.iter().find(is_partial_book));
+    found.cloned().unwrap_or(expected)
+}
+
+/// Returns the part of a stream's name that follows from the type of its events.
+fn topic_of(fields: &Fields<'_>) -> String {
+    let interval = || {
+        let candle = Fields::of(fields.k.map_or("", RawValue::get));
+        value::<&str>(candle.i).unwrap_or_default()
+    };
+    match fields.e {
         Some("depthUpdate") => "depth".to_owned(),
-        Some("kline") => {
-            let candle = Fields::of(fields.k.map_or("", RawValue::get));
-            format!("kline_{}", value::<&str>(candle.i).unwrap_or_default())
-        }
+        Some("kline") => format!("kline_{}", interval()),
+        Some("continuous_kline") => format!("continuousKline_{}", interval()),
         Some("24hrTicker") => "ticker".to_owned(),
         Some("24hrMiniTicker") => "miniTicker".to_owned(),
+        Some("markPriceUpdate") => "markPrice".to_owned(),
+        Some("bookTicker") => "bookTicker".to_owned(),
         Some(kind) => {
             kind.strip_suffix("Ticker").map_or(kind.to_owned(), |it| format!("ticker_{it}"))
         }
         None if fields.u.is_some() => "bookTicker".to_owned(),
         None => String::new(),
-    };
-    let expected = format!("{}@{topic}", fields.s.as_deref().unwrap_or_default().to_lowercase());
-    let is_partial_book =
-        |name: &str| ["@depth5", "@depth10", "@depth20"].iter().any(|it| name.contains(it));
-    let sends_it = |name: &&String| match topic.as_str() {
-        "" if payload.starts_with('[') => name.contains("@arr"),
-        "" => is_partial_book(name),
-        _ => {
-            name.strip_prefix(&expected)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with('@'))
-                || name.strip_prefix('!') == Some(&topic)
-        }
-    };
-    subscribed.iter().find(sends_it).cloned().unwrap_or(expected)
+    }
 }
 
 #[cfg(test)]
@@ -141,7 +197,9 @@ mod tests {
     #[test]
     fn a_message_without_an_envelope_is_traced_to_its_stream() {
         let subscribed = "ethusdt@depth btcusdt@depth5 btcusdt@depth@100ms btcusdt@kline_1m btcusdt@kline_1M \
-                          btcusdt@ticker_1h btcusdt@ticker !bookTicker !miniTicker@arr btcusdt@trade";
+                          btcusdt@ticker_1h btcusdt@ticker !bookTicker !miniTicker@arr btcusdt@trade \
+                          !markPrice@arr@1s ltcusdt@markPrice@1s !forceOrder@arr ltcusdt@depth20@500ms \
+                          ltcusdt_perpetual@continuousKline_1m";
         let subscribed: Vec<String> = subscribed.split(' ').map(str::to_owned).collect();
         for (message, stream) in [
             (r#"{"e":"depthUpdate","s":"BTCUSDT","u":5}"#, "btcusdt@depth@100ms"),
@@ -153,6 +211,16 @@ mod tests {
             (r#"[{"e":"24hrMiniTicker"}]"#, "!miniTicker@arr"),
             (r#"{"stream":"ltcusdt@trade","data":{"e":"trade"}}"#, "ltcusdt@trade"),
             (r#"{"e":"balanceUpdate"}"#, USER),
+            (r#"[{"e":"markPriceUpdate"}]"#, "!markPrice@arr@1s"),
+            (r#"{"e":"markPriceUpdate","s":"LTCUSDT"}"#, "ltcusdt@markPrice@1s"),
+            (r#"{"e":"forceOrder","o":{"s":"LTCUSDT"}}"#, "!forceOrder@arr"),
+            (r#"{"e":"bookTicker","s":"LTCUSDT","u":4}"#, "!bookTicker"),
+            (r#"{"e":"depthUpdate","s":"LTCUSDT","pu":5}"#, "ltcusdt@depth20@500ms"),
+            (
+                r#"{"e":"continuous_kline","ps":"LTCUSDT","k":{"i":"1m"}}"#,
+                "ltcusdt_perpetual@continuousKline_1m",
+            ),
+            (r#"{"e":"listenKeyExpired"}"#, USER),
         ] {
             assert_eq!(Event::parse(message, &subscribed).stream, stream, "{message}");
         }

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use gateway_core::Gateway;
 use gateway_core::state::stale::StaleViews;
 use gateway_core::wire::listener::Peer;
+use gateway_futures::streams::expire_listen_key;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -19,7 +20,7 @@ use crate::lane::{FixPort, LANES_MAX, Lane, Record};
 use crate::latency::OrderLatency;
 use crate::rule::check::{VenueNames, check_name};
 use crate::rule::target::Target;
-use crate::rule::types::{Action, Cut, Rule, Via};
+use crate::rule::types::{Action, Api, Cut, Rule, Via};
 use crate::rule_set::{Entry, RULES_MAX};
 use crate::state::{Client, State};
 
@@ -114,7 +115,7 @@ impl Faults {
     pub(crate) fn put_rule(
         &self,
         name: &str,
-        rule: Rule,
+        mut rule: Rule,
         mut names: VenueNames,
     ) -> Result<(), String> {
         check_name(name)?;
@@ -122,8 +123,12 @@ impl Faults {
             let core = self.state.gateway.core();
             names.accounts.extend(core.views.accounts.iter().map(|it| it.name.to_string()));
             names.symbols.extend(core.views.market.instruments().map(|it| it.symbol().to_owned()));
+            let contracts = core.views.market.contracts();
+            names
+                .contracts
+                .extend(contracts.map(|it| (it.0.symbol().into(), it.1.symbol().into())));
         }
-        rule.check_names(&names)?;
+        rule.resolve_names(&names)?;
         if let Some(lane) = rule.lane.as_ref().filter(|it| self.lane(it).is_none()) {
             return Err(format!(
                 "the rule can never match, because there is no lane {lane:?}: add it with POST lanes"
@@ -140,6 +145,7 @@ impl Faults {
             Action::Cut { .. } if on.contains(&Target::Connect) => {
                 self.cut_sockets(id, on.len() == 1)
             }
+            Action::Expire => self.expire_listen_keys(id),
             _ => {}
         }
         self.rules_changed();
@@ -179,6 +185,18 @@ impl Faults {
         self.open_connections().iter().for_each(|it| it.apply_cut_rule(id, at));
         let mut rules = self.state.rules();
         rules.entries.iter_mut().filter(|it| it.id == id).for_each(|it| it.is_spent = is_all);
+    }
+
+    /// Applies an `expire` rule to the open sockets.
+    fn expire_listen_keys(&self, id: u64) {
+        let at = self.state.position();
+        // Sockets may share a key, so all are matched before any key ends.
+        let connections = self.open_connections();
+        let keys: Vec<String> =
+            connections.iter().flat_map(|it| it.apply_expire_rule(id, at)).collect();
+        keys.iter().for_each(|key| expire_listen_key(&mut self.state.gateway.core(), key));
+        let mut rules = self.state.rules();
+        rules.entries.iter_mut().filter(|it| it.id == id).for_each(|it| it.is_spent = true);
     }
 
     /// Removes rules, and returns them.
@@ -284,7 +302,7 @@ impl Faults {
             true => self.connections_opened.fetch_add(1, Ordering::Relaxed) + 1,
             false => peer.number,
         };
-        Client { lane, connection, via, is_sbe: false }
+        Client { lane, connection, via, api: Api::Spot, is_sbe: false }
     }
 
     pub(crate) fn add_connection(&self, client: Client) -> Arc<Connection> {

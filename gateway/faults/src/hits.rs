@@ -41,6 +41,7 @@ impl LogPosition {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct HitDetails<'a> {
     pub(crate) at: LogPosition,
+    pub(crate) is_of_futures: bool,
     pub(crate) lane: Option<&'a str>,
     pub(crate) account: Option<&'a str>,
     pub(crate) method: &'a str,
@@ -66,6 +67,7 @@ impl HitDetails<'_> {
             json.text_field("rule", &hit.name);
             json.number_field("match", hit.match_number);
             let texts = [
+                ("api", self.is_of_futures.then_some("futures")),
                 ("lane", self.lane),
                 ("account", self.account),
                 ("method", Some(self.method)),

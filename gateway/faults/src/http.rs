@@ -12,7 +12,6 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use axum::response::Response;
 use futures_util::{StreamExt, stream};
 use gateway_binance::params::Params;
-use gateway_binance::request::of_rest;
 use gateway_binance::rest::{KEY_HEADER, to_http};
 use gateway_binance::routes::{query_value, stream_names};
 use gateway_binance::{ApiResponse, Sbe};
@@ -21,6 +20,7 @@ use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::wire::http::{error_response, json, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
+use gateway_futures::streams::Address;
 use protocol::ApiKey;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -28,9 +28,10 @@ use tokio::time::Instant;
 use crate::binary;
 use crate::connection::without_listen_key;
 use crate::faults::Faults;
-use crate::injected::{Injected, WEIGHT_PER_MINUTE, is_json};
+use crate::injected::{Injected, is_json, weight_per_minute};
 use crate::request::{CONNECT, Incoming, Outcome, Real, Request};
-use crate::rule::types::{Cut, Via};
+use crate::rule::target::without_version;
+use crate::rule::types::{Api, Cut, Via};
 use crate::rule_set::ALL_ACTIONS;
 use crate::socket::{Handshake, SocketInterceptor};
 use crate::sse;
@@ -58,7 +59,8 @@ fn api_of(path: &str) -> &str {
 }
 
 fn is_handshake(path: &str) -> bool {
-    ["ws", "stream", "ws-api", "sbe"].contains(&api_of(path))
+    ["ws", "stream", "ws-api", "sbe", "ws-fapi", "public", "market", "private"]
+        .contains(&api_of(path))
 }
 
 /// Whether a request has to go through [`handle_http`]. Those of operators and of the web UI never do.
@@ -108,9 +110,14 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
         };
     let (uri, is_handshake) = (parts.uri.clone(), is_handshake(parts.uri.path()));
     let via = if is_handshake && uri.path() != SSE_PATH { Via::Socket } else { Via::Rest };
-    let client = faults.client(peer, via, is_handshake);
-    let sbe =
-        Sbe::of_headers(&parts.headers).unwrap_or(Some(Sbe::CURRENT)).filter(|_| !is_handshake);
+    let api = match Address::parse(&uri) {
+        Some(_) if is_handshake => Api::Futures,
+        _ => gateway_futures::table_of(uri.path()).scope,
+    };
+    let client = Client { api, ..faults.client(peer, via, is_handshake) };
+    let sbe = Sbe::of_headers(&parts.headers)
+        .unwrap_or(Some(Sbe::CURRENT))
+        .filter(|_| !is_handshake && api == Api::Spot);
     let request = Arc::new(decide(faults, client.clone(), peer, &parts, &body));
     let is_in_maintenance = uri.path() == STATUS_PATH
         && faults.state.rules().is_in_maintenance(client.lane_name(), Instant::now());
@@ -158,11 +165,12 @@ fn decide(
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or_default());
     let body = std::str::from_utf8(body).ok().filter(|_| parts.method != Method::GET);
     let mut core = faults.state.gateway.core();
-    let endpoint = of_rest(&parts.method, path).and_then(Result::ok);
+    let endpoint =
+        gateway_futures::table_of(path).of_rest(&parts.method, path).and_then(Result::ok);
     let (mut params, mut shown_path) = (Params::default(), path.to_owned());
     let method = match (endpoint, parts.method.as_str()) {
         _ if is_handshake(path) => CONNECT,
-        (Some(endpoint), _) if !endpoint.method.is_empty() => endpoint.method,
+        (Some(endpoint), _) if !endpoint.method.is_empty() => without_version(endpoint.method),
         (None, "POST") if path.ends_with("/userDataStream") => "userDataStream.start",
         (None, "PUT") if path.ends_with("/userDataStream") => "userDataStream.ping",
         (None, "DELETE") if path.ends_with("/userDataStream") => "userDataStream.stop",
@@ -180,10 +188,15 @@ fn decide(
         .decide(&faults.state, &mut core)
 }
 
+/// Returns the streams and listen keys that an address subscribes to.
+fn subscribed_names(uri: &Uri) -> Vec<String> {
+    Address::parse(uri).map_or_else(|| stream_names(uri), |address| address.names)
+}
+
 /// Returns the address of a handshake without its listen keys.
 fn shown_address(core: &GatewayCore, uri: &Uri) -> String {
     let address = uri.path_and_query().map_or("", |it| it.as_str()).to_owned();
-    stream_names(uri)
+    subscribed_names(uri)
         .iter()
         .fold(address, |address, name| address.replace(name, without_listen_key(core, name)))
 }
@@ -216,11 +229,11 @@ async fn read_response(response: Response, is_handshake: bool, client: &Client) 
 /// Puts an accepted WebSocket or event stream under the rules.
 fn open(faults: &Faults, client: Client, peer: &Peer, uri: &Uri, response: Response) -> Response {
     let query = uri.query().unwrap_or_default();
-    let sbe = Sbe::of_query(query).ok().flatten();
+    let sbe = Sbe::of_query(query).ok().flatten().filter(|_| !client.is_of_futures());
     let connection = faults.add_connection(Client { is_sbe: sbe.is_some(), ..client });
     let core = faults.state.gateway.core();
     let path = shown_address(&core, uri);
-    connection.subscribe(&core, stream_names(uri));
+    connection.subscribe(&core, subscribed_names(uri));
     drop(core);
     if uri.path() == SSE_PATH {
         return response
@@ -278,7 +291,7 @@ fn inject(
         headers.insert(name, value.clone());
     }
     for name in WEIGHT_HEADERS.into_iter().filter(|_| is_over_weight) {
-        headers.insert(name, HeaderValue::from(WEIGHT_PER_MINUTE + 1));
+        headers.insert(name, HeaderValue::from(weight_per_minute(request.client.api) + 1));
     }
     response
 }

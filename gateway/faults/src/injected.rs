@@ -9,11 +9,40 @@ use protocol::{RateLimitInterval, RateLimitKind, Stamp};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use crate::rule::types::{Failure, NamedError};
+use crate::rule::types::{Api, Failure, NamedError};
 
-/// Binance's limits, which its error messages name.
-pub(crate) const WEIGHT_PER_MINUTE: u32 = 6_000;
-const ORDERS_PER_10_SECONDS: u32 = 100;
+/// Errors that only futures have, with their texts.
+const FUTURES_ERRORS: [(i32, &str); 11] = [
+    (-1125, "This listenKey does not exist."),
+    (-2018, "Balance is insufficient."),
+    (-2019, "Margin is insufficient."),
+    (-2021, "Order would immediately trigger."),
+    (-2022, "ReduceOnly Order is rejected."),
+    (-2027, "Exceeded the maximum allowable position at current leverage."),
+    (-4088, "User can not place order currently."),
+    (-4118, "ReduceOnly Order Failed. Please check your existing position and open orders."),
+    (-4164, "Order's notional must be no smaller than 5 (unless you choose reduce only)."),
+    (-5021, "Due to the order could not be filled immediately, the FOK order has been rejected."),
+    (
+        -5022,
+        "Due to the order could not be executed as maker, the Post Only order will be rejected.",
+    ),
+];
+
+/// Returns Binance's limit of request weight per minute, which its error messages name.
+pub(crate) const fn weight_per_minute(api: Api) -> u32 {
+    match api {
+        Api::Spot => 6_000,
+        Api::Futures => 2_400,
+    }
+}
+
+const fn orders_per_10_seconds(api: Api) -> u32 {
+    match api {
+        Api::Spot => 100,
+        Api::Futures => 300,
+    }
+}
 
 /// A response in place of the real one.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,7 +58,7 @@ pub(crate) enum Injected {
 
 impl Injected {
     /// `wait` is how long a rate limit lasts, and `now` the exchange's time.
-    pub(crate) fn of(failure: &Failure, wait: Duration, now: Stamp) -> Injected {
+    pub(crate) fn of(failure: &Failure, api: Api, wait: Duration, now: Stamp) -> Injected {
         match failure {
             Failure::Code { status, code, message } => {
                 let error = ApiError::new(*code, message.clone()).with_status(*status);
@@ -39,7 +68,7 @@ impl Injected {
             Failure::Body { status, body } => {
                 Injected::Page { status: *status, body: body.clone(), is_from_firewall: false }
             }
-            Failure::Named { error, status, .. } => named(*error, *status, wait, now),
+            Failure::Named { error, status, .. } => named(*error, *status, api, wait, now),
         }
     }
 
@@ -91,7 +120,7 @@ fn reason(status: u16) -> &'static str {
     StatusCode::from_u16(status).ok().and_then(|it| it.canonical_reason()).unwrap_or("Error")
 }
 
-fn named(error: NamedError, status: u16, wait: Duration, now: Stamp) -> Injected {
+fn named(error: NamedError, status: u16, api: Api, wait: Duration, now: Stamp) -> Injected {
     let page = |title: &str, text: &str| Injected::Page {
         status,
         body: format!(
@@ -99,7 +128,7 @@ fn named(error: NamedError, status: u16, wait: Duration, now: Stamp) -> Injected
         ),
         is_from_firewall: error == NamedError::Firewall,
     };
-    let usual = |code| usual_error(code).unwrap_or_else(ApiError::timeout);
+    let usual = |code| usual_error(code, api).unwrap_or_else(ApiError::timeout);
     let api_error = match error {
         NamedError::Gateway => return page(&format!("{status} {}", reason(status)), ""),
         NamedError::Firewall => {
@@ -114,10 +143,12 @@ fn named(error: NamedError, status: u16, wait: Duration, now: Stamp) -> Injected
         NamedError::Bus => usual(-1006),
         NamedError::Busy => usual(-1008),
         NamedError::Weight | NamedError::Ban => {
-            too_much_weight(error == NamedError::Ban, wait, now)
+            too_much_weight(error == NamedError::Ban, api, wait, now)
         }
-        NamedError::Orders => too_many_orders(wait, now),
+        NamedError::Orders => too_many_orders(api, wait, now),
         NamedError::Region => ApiError::new(0, "Service unavailable from a restricted location."),
+        NamedError::Maintenance if api == Api::Futures => usual(-1016),
+        NamedError::Forbidden if api == Api::Futures => usual(-4088),
         NamedError::Maintenance => ApiError::new(-2010, "Rest API trading is not enabled."),
         NamedError::Forbidden => {
             ApiError::new(-2010, "This symbol is not permitted for this account.")
@@ -130,22 +161,22 @@ fn later(now: Stamp, wait: Duration) -> Stamp {
     Stamp(now.0.saturating_add(u64::try_from(wait.as_nanos()).unwrap_or(u64::MAX)))
 }
 
-fn too_much_weight(is_ban: bool, wait: Duration, now: Stamp) -> ApiError {
+fn too_much_weight(is_ban: bool, api: Api, wait: Duration, now: Stamp) -> ApiError {
     let hit = RateLimitStatus {
         kind: RateLimitKind::RequestWeight,
         interval: RateLimitInterval::Minute,
         interval_count: 1,
-        limit: WEIGHT_PER_MINUTE,
-        count: WEIGHT_PER_MINUTE + 1,
+        limit: weight_per_minute(api),
+        count: weight_per_minute(api) + 1,
     };
     let (retry_at, retry_after_seconds) = (later(now, wait), whole_seconds(wait));
     let ban_until = is_ban.then_some(retry_at);
     RateLimitExceeded { hit, now, retry_at, retry_after_seconds, ban_until }.into()
 }
 
-fn too_many_orders(wait: Duration, now: Stamp) -> ApiError {
+fn too_many_orders(api: Api, wait: Duration, now: Stamp) -> ApiError {
     let exceeded = TooManyOrders {
-        limit: ORDERS_PER_10_SECONDS,
+        limit: orders_per_10_seconds(api),
         interval: RateLimitInterval::Second,
         interval_count: 10,
         retry_at: later(now, wait),
@@ -155,19 +186,19 @@ fn too_many_orders(wait: Duration, now: Stamp) -> ApiError {
 }
 
 /// Returns the error that Binance usually sends with this code, if a rule need not give its text.
-pub(crate) fn usual_error(code: i32) -> Option<ApiError> {
+pub(crate) fn usual_error(code: i32, api: Api) -> Option<ApiError> {
     let server = |text| ApiError::new(code, text).with_status(500);
     Some(match code {
         -1000 => server("An unknown error occurred while processing the request."),
         -1001 => server("Internal error; unable to process your request. Please try again."),
-        -1003 => too_much_weight(false, Duration::ZERO, Stamp(0)),
+        -1003 => too_much_weight(false, api, Duration::ZERO, Stamp(0)),
         -1006 => server(
             "An unexpected response was received from the message bus. Execution status unknown.",
         ),
         -1007 => ApiError::timeout(),
         -1008 => ApiError::busy(),
         -1013 => ApiError::filter("LOT_SIZE"),
-        -1015 => too_many_orders(Duration::ZERO, Stamp(0)),
+        -1015 => too_many_orders(api, Duration::ZERO, Stamp(0)),
         -1016 => ApiError::shutting_down(),
         -1021 => ApiError::outside_window(),
         -1022 => ApiError::new(code, "Signature for this request is not valid."),
@@ -177,6 +208,6 @@ pub(crate) fn usual_error(code: i32) -> Option<ApiError> {
         -2013 => ApiError::no_such_order(),
         -2014 => ApiError::new(code, "API-key format invalid."),
         -2015 => ApiError::key(),
-        _ => return None,
+        _ => ApiError::new(code, FUTURES_ERRORS.iter().find(|it| it.0 == code)?.1),
     })
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::endpoint::{Endpoint, Security};
+use gateway_binance::endpoint::Endpoint;
 use gateway_binance::params::Params;
 use gateway_binance::request::deadline;
 use gateway_core::error::ApiError;
@@ -22,7 +22,7 @@ use crate::injected::Injected;
 use crate::latency::Arrival;
 use crate::rewrite::{add_unknown_fields, shift_server_time};
 use crate::rule::describe;
-use crate::rule::target::changes_orders;
+use crate::rule::target::{changes_orders, is_public};
 use crate::rule::types::{Action, Cut, Executed, Via};
 use crate::rule_set::{Allows, Kind, Plan, Subject};
 use crate::state::{Client, Owner, State};
@@ -33,8 +33,8 @@ pub(crate) const CONNECT: &str = "connect";
 const LATE_MARGIN: Duration = Duration::from_millis(300);
 /// Parameters that are never recorded.
 const SECRET_PARAMS: [&str; 4] = ["signature", "apiKey", "token", "listenKey"];
-const CLIENT_ORDER_ID_PARAMS: [&str; 3] =
-    ["origClientOrderId", "newClientOrderId", "listClientOrderId"];
+const CLIENT_ORDER_ID_PARAMS: [&str; 4] =
+    ["origClientOrderId", "newClientOrderId", "listClientOrderId", "clientAlgoId"];
 const ORDER_IDS_MAX: usize = 200;
 
 /// A request as a transport has parsed it.
@@ -56,7 +56,7 @@ pub(crate) struct Request {
     pub(crate) plan: Plan,
     /// The client's rate limit usage before this request.
     pub(crate) used: RateLimitUsage,
-    client: Client,
+    pub(crate) client: Client,
     method: String,
     account: Option<String>,
     symbol: Option<String>,
@@ -115,11 +115,12 @@ impl Incoming<'_> {
             json.raw_field("params", &shown.to_string());
         });
         let mut owner = Owner::of(core, key);
-        if endpoint.is_some_and(|it| it.security == Security::None) {
+        if endpoint.is_some_and(is_public) {
             owner.account = None;
         }
         let mut symbols = params.list("symbols").ok().flatten().unwrap_or_default();
         symbols.extend(params.get("symbol").map(str::to_owned));
+        symbols.extend(batch_symbols(params));
         let changes_orders = endpoint.is_some_and(changes_orders);
         let kind = match method {
             CONNECT if route.is_some() || client.via == Via::Fix => Kind::Handshake,
@@ -131,7 +132,7 @@ impl Incoming<'_> {
         let now = core.now();
         let shifted = Stamp(now.0.saturating_add_signed(plan.clock_ms * MILLISECOND_NS as i64));
         let window = deadline(params, shifted).map_or(0, |it| it.0.saturating_sub(shifted.0));
-        let weights = core.weights_used(&ClientId::of(peer, key), now);
+        let weights = core.weights_used_in(client.api, &ClientId::of(peer, key), now);
         let order_id =
             ["orderId", "cancelOrderId"].iter().find_map(|it| params.get(it)?.parse().ok());
         Request {
@@ -232,7 +233,7 @@ impl Request {
     pub(crate) fn outcome<E>(&self, real: Option<Real<E>>) -> Outcome<E> {
         match (&self.plan.exclusive, real) {
             (Some(Action::Fail { failure, .. }), real) => {
-                let injected = Injected::of(failure, self.plan.wait, self.now);
+                let injected = Injected::of(failure, self.client.api, self.plan.wait, self.now);
                 let injected = match self.client.via {
                     // FIX cannot tell a client how long to wait.
                     Via::Fix => {
@@ -270,6 +271,7 @@ impl Request {
         let generated = || body["clientOrderId"].as_str().map(str::to_owned);
         HitDetails {
             at,
+            is_of_futures: self.client.is_of_futures(),
             lane: self.client.lane_name(),
             account: self.account.as_deref(),
             method: &self.method,
@@ -357,6 +359,13 @@ impl Request {
             rule.or(self.plan.rule()).into_iter().for_each(|it| json.text_field("rule", it));
         });
     }
+}
+
+/// Returns the symbols of the orders in a futures batch.
+fn batch_symbols(params: &Params<'_>) -> Vec<String> {
+    let batch = params.get("batchOrders").and_then(|it| serde_json::from_str::<Value>(it).ok());
+    let orders = batch.iter().filter_map(Value::as_array).flatten();
+    orders.filter_map(|it| it["symbol"].as_str().map(str::to_owned)).collect()
 }
 
 fn real_field<E>(json: &mut Json, real: Option<&Real<E>>) {

@@ -10,7 +10,7 @@ use crate::draw::Draws;
 use crate::rule::Rule;
 use crate::rule::describe::{clock, time};
 use crate::rule::target::{Target, fits};
-use crate::rule::types::{Action, Executed, Failure, NamedError, Selection, Via};
+use crate::rule::types::{Action, Api, Executed, Failure, NamedError, Selection, Via};
 
 pub(crate) const RULES_MAX: usize = 64;
 /// How long a rate limit lasts if its rule has no `for`.
@@ -23,6 +23,7 @@ const BAN_AFTER: Duration = Duration::from_secs(1);
 pub(crate) struct Subject<'a> {
     pub(crate) kind: Kind<'a>,
     pub(crate) via: Via,
+    pub(crate) api: Api,
     pub(crate) lane: Option<&'a str>,
     /// A socket may be used by several accounts, and a request may name several symbols.
     pub(crate) accounts: &'a [String],
@@ -200,7 +201,8 @@ impl RuleSet {
                 return false;
             };
             let is_of_lane = it.rule.lane.is_none() || it.rule.lane.as_deref() == lane;
-            error == NamedError::Maintenance && is_of_lane && !it.has_ended(now)
+            let is_of_spot = it.rule.api != Some(Api::Futures);
+            error == NamedError::Maintenance && is_of_lane && is_of_spot && !it.has_ended(now)
         })
     }
 }
@@ -223,18 +225,19 @@ impl Entry {
 
     /// Checks the conditions on the client.
     fn passes_filters(&self, subject: &Subject<'_>) -> bool {
-        let Rule { account, lane, via, action, .. } = &self.rule;
+        let Rule { account, lane, via, api, action, .. } = &self.rule;
         let was_open = subject.opened.is_some_and(|opened| opened <= self.added);
         account.as_ref().is_none_or(|it| subject.accounts.contains(it))
             && lane.as_deref().is_none_or(|it| subject.lane == Some(it))
             && via.is_none_or(|it| it == subject.via)
+            && api.is_none_or(|it| it == subject.api)
             && (was_open || !matches!(action, Action::Silence { .. }))
     }
 
     fn covers(&self, target: &Target, kind: Kind<'_>) -> bool {
         match (target, kind) {
             (Target::Connect, _) => match self.rule.action {
-                Action::Cut { .. } => kind == Kind::OpenSocket,
+                Action::Cut { .. } | Action::Expire => kind == Kind::OpenSocket,
                 Action::Silence { .. } => {
                     matches!(kind, Kind::Response | Kind::User { .. } | Kind::Stream(_))
                 }
@@ -309,6 +312,7 @@ mod tests {
     const ORDER: Subject<'static> = Subject {
         kind: Kind::Request { method: "order.place", path: None, changes_orders: true },
         via: Via::Socket,
+        api: Api::Spot,
         lane: None,
         accounts: &[],
         symbols: &[],

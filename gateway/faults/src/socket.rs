@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 use futures_util::FutureExt;
 use gateway_binance::params::Params;
-use gateway_binance::request::of_method;
+use gateway_binance::request::SPOT;
 use gateway_binance::socket_api::is_valid_id;
 use gateway_binance::{ApiResponse, Sbe, socket_response};
 use gateway_core::error::ApiError;
@@ -20,6 +20,7 @@ use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::intercept::{Forwarded, Interceptor};
 use gateway_core::wire::outbox::{Outbox, PendingResponse};
 use gateway_core::wire::websocket::codec::{opcode, push_binary, push_text, split_frame};
+use gateway_futures::FUTURES;
 use protocol::ApiKey;
 use sbe::SchemaId;
 use serde::Deserialize;
@@ -32,6 +33,7 @@ use crate::connection::{Connection, Message, without_listen_key};
 use crate::hits::{LogPosition, response_fields};
 use crate::injected::Injected;
 use crate::request::{Incoming, Outcome, Real, Request};
+use crate::rule::target::without_version;
 use crate::rule::types::Cut;
 use crate::rule_set::ALL_ACTIONS;
 
@@ -148,7 +150,10 @@ impl SocketInterceptor {
         let frame: RequestFrame<'_> = serde_json::from_str(text).ok().filter(|_| is_object)?;
         let id = Some(frame.id.map_or("null", RawValue::get)).filter(|it| is_valid_id(it))?;
         let params = frame.params.map_or(Ok(Params::default()), Params::of_json).ok()?;
-        let method = frame.method.strip_prefix("v3/").unwrap_or(&frame.method);
+        let (table, method) = match self.connection.client.is_of_futures() {
+            true => (&FUTURES, without_version(&frame.method)),
+            false => (&SPOT, frame.method.strip_prefix("v3/").unwrap_or(&frame.method)),
+        };
         let key = params.get("apiKey").map_or(session, |key| ApiKey::new(key).ok());
         key.into_iter().for_each(|key| self.connection.identify(core, key, None));
         let (client, peer) = (self.connection.client.clone(), self.handshake.peer);
@@ -157,7 +162,7 @@ impl SocketInterceptor {
             peer,
             method,
             route: None,
-            endpoint: of_method(method),
+            endpoint: table.of_method(&frame.method),
             params: &params,
             key,
             allows: ALL_ACTIONS,

@@ -15,7 +15,7 @@ use tracing::warn;
 use crate::hits::{HitDetails, HitFile, LogPosition};
 use crate::lane::Lane;
 use crate::latency::OrderLatency;
-use crate::rule::types::Via;
+use crate::rule::types::{Api, Via};
 use crate::rule_set::{ALL_ACTIONS, Kind, Plan, RuleSet, Subject};
 
 /// The number of hits that a rule keeps in memory.
@@ -44,6 +44,7 @@ pub(crate) struct Client {
     pub(crate) lane: Option<Arc<Lane>>,
     pub(crate) connection: u64,
     pub(crate) via: Via,
+    pub(crate) api: Api,
     /// It gets the responses of the WebSocket API in SBE.
     pub(crate) is_sbe: bool,
 }
@@ -53,9 +54,19 @@ impl Client {
         self.lane.as_ref().map(|it| it.name.as_str())
     }
 
+    pub(crate) fn is_of_futures(&self) -> bool {
+        self.api == Api::Futures
+    }
+
     /// Adds an entry to the lane's record if it has one, and returns the entry's number.
     pub(crate) fn record(&self, kind: &str, fields: impl FnOnce(&mut Json)) -> Option<u64> {
-        Some(self.lane.as_ref()?.record.as_ref()?.add(self.connection, kind, fields))
+        let record = self.lane.as_ref()?.record.as_ref()?;
+        Some(record.add(self.connection, kind, |json| {
+            if self.is_of_futures() {
+                json.text_field("api", "futures");
+            }
+            fields(json);
+        }))
     }
 
     /// Records that the client got a message that cannot be decoded, so that the record does not seem complete.
@@ -67,6 +78,7 @@ impl Client {
         Subject {
             kind,
             via: self.via,
+            api: self.api,
             lane: self.lane_name(),
             accounts,
             symbols: &[],

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::types::{
-    Action, CHANCE_UNITS, Cut, Delay, Executed, Failure, NamedError, Rule, Selection, Via,
+    Action, Api, CHANCE_UNITS, Cut, Delay, Executed, Failure, NamedError, Rule, Selection, Via,
 };
 
 impl Rule {
@@ -15,6 +15,11 @@ impl Rule {
         {
             line.extend(name.as_ref().map(|name| format!(" {words} {name}")));
         }
+        line += match self.api {
+            Some(Api::Spot) if self.symbol.is_none() => " (spot)",
+            Some(Api::Futures) => " (futures)",
+            _ => "",
+        };
         line += match self.via {
             Some(Via::Rest) => " over REST",
             Some(Via::Socket) => " over WebSockets",
@@ -72,6 +77,7 @@ fn action(action: &Action) -> String {
         Action::Lag(by) => format!("reads the state of {} ago", time(*by)),
         Action::Clock(ms) => clock(*ms),
         Action::Novelty => "unknown fields are added".to_owned(),
+        Action::Expire => "the listen keys of open sockets expire".to_owned(),
     }
 }
 

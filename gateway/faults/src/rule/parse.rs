@@ -8,8 +8,8 @@ use serde_json::Value;
 use super::fields::{Fields, decimal, duration};
 use super::target::{Target, changes_orders};
 use super::types::{
-    Action, CHANCE_UNITS, Cut, DELAY_MAX, Definition, Delay, Executed, Failure, NamedError, Rule,
-    Selection, Via,
+    Action, Api, CHANCE_UNITS, Cut, DELAY_MAX, Definition, Delay, Executed, Failure, NamedError,
+    Rule, Selection, Via,
 };
 use crate::injected::usual_error;
 
@@ -20,8 +20,17 @@ const LAG_MAX: Duration = Duration::from_secs(60);
 const SWAP_HOLD: Duration = Duration::from_secs(1);
 /// The close code that Binance sends after 24 hours.
 const GOING_AWAY: u16 = 1001;
-const ACTIONS: [&str; 10] =
-    ["fail", "cut", "delay", "drop", "repeat", "swap", "silence", "lag", "clock", "novelty"];
+const EVENTS_WITHOUT_SYMBOL: [&str; 5] = [
+    "outboundAccountPosition",
+    "balanceUpdate",
+    "eventStreamTerminated",
+    "ACCOUNT_UPDATE",
+    "listenKeyExpired",
+];
+const ACTIONS: [&str; 11] = [
+    "fail", "cut", "delay", "drop", "repeat", "swap", "silence", "lag", "clock", "novelty",
+    "expire",
+];
 
 impl Rule {
     /// Errors: one line with the cause and the next step.
@@ -39,14 +48,16 @@ impl Rule {
             return Err("`for` is 0, so the rule would never act: give it a longer time".to_owned());
         }
         let (selection, is_once) = selection(&mut fields)?;
+        let api = fields.choice("api", &[("spot", Api::Spot), ("futures", Api::Futures)])?;
         let rule = Rule {
             account: fields.text("account")?,
             lane: fields.text("lane")?,
             symbol: fields.text("symbol")?.map(|it| it.to_uppercase()),
             via: fields
                 .choice("via", &[Via::Rest, Via::Socket, Via::Fix].map(|it| (it.as_str(), it)))?,
+            api,
             times: fields.count("times")?.or((is_once && lasts.is_none()).then_some(1)),
-            action: action(name, &on, &mut fields)?,
+            action: action(name, &on, api.unwrap_or(Api::Spot), &mut fields)?,
             selection,
             lasts,
             on,
@@ -88,11 +99,11 @@ fn selection(fields: &mut Fields) -> Result<(Selection, bool), String> {
     }
 }
 
-fn action(name: &str, on: &[Target], fields: &mut Fields) -> Result<Action, String> {
+fn action(name: &str, on: &[Target], api: Api, fields: &mut Fields) -> Result<Action, String> {
     let hold = |fields: &mut Fields| fields.duration("hold", DELAY_MAX);
     Ok(match name {
         "fail" => {
-            let failure = failure(fields)?;
+            let failure = failure(api, fields)?;
             let is_rejection =
                 matches!(failure, Failure::Named { error, .. } if error.is_rejection());
             let executed = executed(on, is_rejection, fields)?;
@@ -122,6 +133,7 @@ fn action(name: &str, on: &[Target], fields: &mut Fields) -> Result<Action, Stri
             let by = fields.read("by", allowed, |it| signed_milliseconds(it.as_str()?))?;
             Action::Clock(by.ok_or_else(|| format!("`by` is missing; use {allowed}"))?)
         }
+        "expire" => Action::Expire,
         _ => Action::Novelty,
     })
 }
@@ -132,7 +144,7 @@ fn signed_milliseconds(text: &str) -> Option<i64> {
     i64::try_from(size.as_millis()).ok().filter(|it| *it > 0).map(|it| sign * it)
 }
 
-fn failure(fields: &mut Fields) -> Result<Failure, String> {
+fn failure(api: Api, fields: &mut Fields) -> Result<Failure, String> {
     let status = fields.read("status", "an HTTP status from 200 to 599", |it| {
         u16::try_from(it.as_u64()?).ok().filter(|it| (200..600).contains(it))
     })?;
@@ -146,7 +158,7 @@ fn failure(fields: &mut Fields) -> Result<Failure, String> {
             Ok(Failure::Named { error, status: status.unwrap_or(usual), escalates })
         }
         (None, Some(code), None) => {
-            let usual = usual_error(code);
+            let usual = usual_error(code, api);
             let message = fields.text("msg")?.or(usual.as_ref().map(|it| it.message.to_string()));
             let message = message.ok_or_else(|| format!("code {code} needs its text: add `msg`"))?;
             let usual_status = usual.unwrap_or_else(|| ApiError::new(code, "")).status;
@@ -243,6 +255,7 @@ fn check_action(name: &str, action: &Action, target: &Target) -> Result<(), Stri
         }
         Action::Lag(_) if target.endpoints().all(changes_orders) => "it is for queries",
         Action::Novelty if is_connect => "it is for requests and events",
+        Action::Expire if !is_connect => "it is for connect, which stands for the open sockets",
         _ => return Ok(()),
     };
     Err(format!("do = \"{name}\" cannot act on {target}: {advice}"))
@@ -256,19 +269,29 @@ fn check_filters(rule: &Rule, target: &Target) -> Result<(), String> {
     let takes_symbol = target
         .endpoints()
         .flat_map(|it| it.mandatory.iter().chain(it.optional))
-        .any(|name| name.starts_with("symbol"));
+        .any(|name| name.starts_with("symbol") || *name == "batchOrders");
     let has_symbol = match target {
         Target::Stream(_) | Target::User(None) => true,
-        Target::User(Some(kind)) => {
-            !["outboundAccountPosition", "balanceUpdate", "eventStreamTerminated"]
-                .contains(&kind.as_str())
-        }
+        Target::User(Some(kind)) => !EVENTS_WITHOUT_SYMBOL.contains(&kind.as_str()),
         _ => takes_symbol,
     };
     let is_socket_only = target.is_session_method()
         || matches!(target, Target::User(_))
-        || matches!(target, Target::Method(_)) && target.endpoints().any(|it| it.rest.1.is_empty());
+        || matches!(target, Target::Method(_))
+            && target.endpoints().next().is_some()
+            && target.endpoints().all(|it| it.rest.1.is_empty());
+    let is_of_futures = rule.api == Some(Api::Futures) || rule.action == Action::Expire;
     let cause = match rule.via {
+        _ if rule.api.is_some_and(|api| !target.exists_in(api)) => {
+            "does not exist in that API: remove `api`"
+        }
+        _ if rule.api == Some(Api::Spot) && is_of_futures => {
+            "has no futures listen keys on spot: remove `api`"
+        }
+        Some(Via::Fix) if is_of_futures => "has no futures over FIX: remove `via`",
+        Some(Via::Rest) if rule.action == Action::Expire => {
+            "has no listen keys over REST: remove `via`"
+        }
         _ if rule.account.is_some() && is_anonymous => {
             "has no account: use a `lane` in place of `account`"
         }

@@ -3,7 +3,9 @@
 use std::fmt;
 
 use gateway_binance::endpoint::{Endpoint, Handler, Security};
-use gateway_binance::request::{endpoints, of_method, session_methods};
+use gateway_binance::request::{SPOT, session_methods};
+use gateway_core::state::limits::LimitScope;
+use gateway_futures::{FUTURES, table_of};
 
 use super::fields::suggestion;
 
@@ -21,6 +23,25 @@ const USER_EVENTS: [&str; 12] = [
     "outboundAccountPosition",
     "balanceUpdate",
     "eventStreamTerminated",
+];
+/// The execution type and the event types that only futures have.
+pub(crate) const FUTURES_EVENTS: [&str; 6] = [
+    "AMENDMENT",
+    "ORDER_TRADE_UPDATE",
+    "ALGO_UPDATE",
+    "ACCOUNT_CONFIG_UPDATE",
+    "ACCOUNT_UPDATE",
+    "listenKeyExpired",
+];
+/// The execution types that spot and futures have in common.
+const SHARED_EXECUTIONS: [&str; 4] = ["NEW", "CANCELED", "TRADE", "EXPIRED"];
+/// The futures paths whose commands place, change or cancel orders.
+const FUTURES_ORDER_PATHS: [&str; 5] = [
+    "/fapi/v1/order",
+    "/fapi/v1/batchOrders",
+    "/fapi/v1/allOpenOrders",
+    "/fapi/v1/algoOrder",
+    "/fapi/v1/algoOpenOrders",
 ];
 /// Paths that clients request although they have no endpoint in the table.
 const OTHER_PATHS: [&str; 5] = ["/sapi/", "/fapi/", "/dapi/", "/eapi/", "/api/v3/userDataStream"];
@@ -52,11 +73,16 @@ impl Target {
             return Ok(Target::Stream(pattern.to_owned()));
         }
         if let Some(kind) = text.strip_prefix("user:") {
-            return match USER_EVENTS.iter().find(|it| it.eq_ignore_ascii_case(kind)) {
+            return match USER_EVENTS
+                .iter()
+                .chain(&FUTURES_EVENTS)
+                .find(|it| it.eq_ignore_ascii_case(kind))
+            {
                 Some(kind) => Ok(Target::User(Some((*kind).to_owned()))),
                 None => Err(format!(
-                    "`on`: user data has no events {kind:?}; use one of {}",
-                    USER_EVENTS.join(", ")
+                    "`on`: user data has no events {kind:?}; use one of {}, {}",
+                    USER_EVENTS.join(", "),
+                    FUTURES_EVENTS.join(", ")
                 )),
             };
         }
@@ -92,20 +118,42 @@ impl Target {
 
     /// Returns the endpoints of the table that it covers.
     pub(super) fn endpoints(&self) -> impl Iterator<Item = &'static Endpoint> {
-        endpoints().filter(move |it| match self {
-            Target::Method(method) => it.method == method,
+        endpoints().filter(move |it| self.covers(it))
+    }
+
+    fn covers(&self, it: &Endpoint) -> bool {
+        match self {
+            Target::Method(method) => without_version(it.method) == method,
             Target::Path(path) => it.rest.1 == path,
             Target::Trade => changes_orders(it),
             Target::Query => !changes_orders(it),
             Target::AnyRequest => true,
             Target::Connect | Target::User(_) | Target::Stream(_) => false,
-        })
+        }
+    }
+
+    /// Whether this API has requests or events that it covers.
+    pub(super) fn exists_in(&self, api: LimitScope) -> bool {
+        let is_futures = api == LimitScope::Futures;
+        let table = if is_futures { &FUTURES } else { &SPOT };
+        match self {
+            Target::Method(method) if session_methods().any(|it| it == method) => {
+                !is_futures || method.starts_with("session.") || FUTURES.of_method(method).is_some()
+            }
+            Target::Method(_) => table.endpoints().any(|it| self.covers(it)),
+            Target::Path(path) => table_of(path).scope == api,
+            Target::User(Some(kind)) => {
+                SHARED_EXECUTIONS.contains(&&**kind)
+                    || FUTURES_EVENTS.contains(&&**kind) == is_futures
+            }
+            _ => true,
+        }
     }
 
     /// Whether it is a method that only a session of the WebSocket API has.
     pub(super) fn is_session_method(&self) -> bool {
         let has_path = |it: &str| ["start", "ping", "stop"].iter().any(|end| it.ends_with(end));
-        matches!(self, Target::Method(it) if of_method(it).is_none() && !has_path(it))
+        matches!(self, Target::Method(it) if self.endpoints().next().is_none() && !has_path(it))
     }
 
     /// Whether FIX has messages that it covers.
@@ -113,7 +161,7 @@ impl Target {
         match self {
             Target::Method(method) => FIX_METHODS.split(' ').any(|it| it == method),
             Target::Path(_) => false,
-            Target::User(Some(kind)) => !USER_EVENTS[USER_EVENTS.len() - 3..].contains(&&**kind),
+            Target::User(Some(kind)) => USER_EVENTS[..USER_EVENTS.len() - 3].contains(&&**kind),
             _ => true,
         }
     }
@@ -121,7 +169,7 @@ impl Target {
     /// Whether all its requests come without an API key.
     pub(super) fn is_public(&self) -> bool {
         let mut covered = self.endpoints().peekable();
-        covered.peek().is_some() && covered.all(|it| it.security == Security::None)
+        covered.peek().is_some() && covered.all(is_public)
     }
 }
 
@@ -140,14 +188,32 @@ impl fmt::Display for Target {
     }
 }
 
+fn endpoints() -> impl Iterator<Item = &'static Endpoint> {
+    SPOT.endpoints().chain(FUTURES.endpoints())
+}
+
 fn methods() -> impl Iterator<Item = &'static str> {
-    endpoints().map(|it| it.method).filter(|it| !it.is_empty()).chain(session_methods())
+    let of_endpoints = endpoints().map(|it| without_version(it.method));
+    of_endpoints.filter(|it| !it.is_empty()).chain(session_methods())
+}
+
+/// Returns the name of a method for rules and records, which is the same for all its versions.
+pub(crate) fn without_version(method: &str) -> &str {
+    ["v1/", "v2/", "v3/"].iter().find_map(|it| method.strip_prefix(it)).unwrap_or(method)
+}
+
+/// Whether the endpoint ignores an API key.
+pub(crate) fn is_public(endpoint: &Endpoint) -> bool {
+    endpoint.security == Security::None && !matches!(endpoint.handler, Handler::Keyed(_))
 }
 
 /// Whether the endpoint places, changes or cancels orders.
 pub(crate) fn changes_orders(endpoint: &Endpoint) -> bool {
-    matches!(endpoint.handler, Handler::Command(_))
-        && !["", "order.test"].contains(&endpoint.method)
+    match endpoint.handler {
+        Handler::Command(_) => !["", "order.test"].contains(&endpoint.method),
+        Handler::Actions(_) => FUTURES_ORDER_PATHS.contains(&endpoint.rest.1),
+        _ => false,
+    }
 }
 
 /// Whether the text fits the pattern, in which `*` stands for any characters. Letter case is ignored in the

@@ -10,9 +10,10 @@ fn parse(rule: &Value) -> Result<Rule, String> {
     let venue = VenueNames {
         accounts: vec!["bot".into()],
         symbols: vec!["BTCUSDT".into(), "ETHUSDT".into()],
+        contracts: vec![("BTCUSDT.P".into(), "BTCUSDT".into())],
     };
-    let rule = Rule::parse(rule.as_object().unwrap().clone())?;
-    rule.check_names(&venue).map(|()| rule)
+    let mut rule = Rule::parse(rule.as_object().unwrap().clone())?;
+    rule.resolve_names(&venue).map(|()| rule)
 }
 
 fn number(text: &str) -> Value {
@@ -58,6 +59,22 @@ fn valid_rules() -> Vec<(Value, &'static str)> {
             "* over REST: reads the state of 3 s ago",
         ),
         (json!({"on": "*", "do": "clock", "by": "-2s"}), "*: the clock is 2 s behind"),
+        (
+            json!({"on": "trade", "do": "fail", "code": -2019, "executed": false, "symbol": "BTCUSDT.P"}),
+            "trade in BTCUSDT (futures): fails with -2019 (HTTP 400)",
+        ),
+        (
+            json!({"on": "user:ALGO_UPDATE", "do": "drop", "symbol": "BTCUSDT"}),
+            "user:ALGO_UPDATE in BTCUSDT (futures): dropped",
+        ),
+        (
+            json!({"on": "stream:*@markPrice@1s", "do": "drop", "api": "futures"}),
+            "stream:*@markPrice@1s (futures): dropped",
+        ),
+        (
+            json!({"on": "connect", "do": "expire"}),
+            "connect: the listen keys of open sockets expire",
+        ),
     ]
 }
 
@@ -113,6 +130,12 @@ fn a_rule_that_contradicts_itself_or_cannot_match_is_rejected_with_the_cause() {
     check(json!({"on": "/api/v3/order", "via": "socket"}), "is a REST path");
     check(json!({"on": "connect"}), "only a request can be executed");
     check(json!({"on": "user", "executed": null}), "use do = \"drop\"");
+    check(json!({"on": "order.modify", "api": "spot"}), "does not exist in that API");
+    check(json!({"on": "orderList.place.oco", "api": "futures"}), "does not exist in that API");
+    check(json!({"api": "futures", "via": "fix"}), "no futures over FIX");
+    check(json!({"api": "futures", "symbol": "ETHUSDT"}), "no symbol \"ETHUSDT\"");
+    check(other("user", "expire"), "it is for connect");
+    check(with(other("stream:*@markPrice", "drop"), "api", json!("spot")), "no stream fits");
     check(other("order.place", "drop"), "how = \"hang\"");
     check(other("order.place", "silence"), "it is for connect");
     check(other("query", "delay"), "needs `before` or `after`");

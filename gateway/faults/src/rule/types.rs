@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use gateway_core::state::limits::LimitScope;
+
 use super::target::Target;
 
 /// The fields of a rule as its author wrote them.
@@ -21,12 +23,16 @@ pub struct Rule {
     pub(crate) lane: Option<String>,
     pub(crate) symbol: Option<String>,
     pub(crate) via: Option<Via>,
+    pub(crate) api: Option<Api>,
     pub(crate) selection: Selection,
     pub(crate) times: Option<u64>,
     /// How long it lasts from its first hit.
     pub(crate) lasts: Option<Duration>,
     pub(crate) action: Action,
 }
+
+/// Spot or futures.
+pub(crate) type Api = LimitScope;
 
 /// The transport of a request or an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,6 +90,8 @@ pub(crate) enum Action {
     /// How far the exchange's clock is ahead, in milliseconds.
     Clock(i64),
     Novelty,
+    /// Ends the futures listen keys of the open sockets.
+    Expire,
 }
 
 impl Action {

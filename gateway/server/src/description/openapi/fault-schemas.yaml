@@ -11,12 +11,13 @@
         lane: { type: string }
         symbol: { type: string }
         via: { enum: [rest, socket, fix] }
+        api: { enum: [spot, futures] }
         nth: { type: integer, minimum: 1 }
         every: { type: integer, minimum: 1 }
         chance: { type: [string, number] }
         times: { type: integer, minimum: 1 }
         for: { type: string }
-        do: { enum: [fail, cut, delay, drop, repeat, swap, silence, lag, clock, novelty] }
+        do: { enum: [fail, cut, delay, drop, repeat, swap, silence, lag, clock, novelty, expire] }
         as: { enum: [timeout, unknown, internal, bus, busy, gateway, firewall, weight, ban, orders, region, maintenance, forbidden] }
         status: { type: integer, minimum: 200, maximum: 599 }
         code: { type: integer }
@@ -55,6 +56,7 @@
         exchangeTime: { type: integer, description: It differs from the system time in a recorded market }
         rule: { type: string }
         match: { type: integer }
+        api: { enum: [futures], description: Absent for spot }
         lane: { type: string }
         account: { type: string }
         method: { type: string, description: "The request's method, or the event's stream" }
