@@ -2,16 +2,16 @@
 
 pub use crate::envelope::{Envelope, Origin};
 use crate::fix_session::UpdateFixSession;
+use crate::futures::commands::*;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistory};
 use crate::mirror::{MoveClock, SetMirror, UpdateMirror, WithdrawMirror};
 use crate::number::{Amount, Price, Quantity};
+pub use crate::request::{AccountName, ClientOrderId, OrderRequest};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
 use crate::words::*;
 
-pub type ClientOrderId = Text<36>;
-pub type AccountName = Text<32>;
 pub type ApiKey = Text<64>;
 pub type TransferId = Text<64>;
 
@@ -36,49 +36,6 @@ pub mod key_permission {
     /// The rate limits do not apply.
     pub const UNLIMITED: u8 = 1 << 2;
     pub const ALL: u8 = TRADE | USER_DATA | UNLIMITED;
-}
-
-part! {
-    /// A new order as the client submitted it.
-    pub struct OrderRequest {
-        pub account: AccountId,
-        pub instrument: InstrumentId,
-        pub side: Side,
-        pub kind: OrderKind,
-        /// GTC for order kinds that have no time in force.
-        pub time_in_force: TimeInForce,
-        pub stp_mode: StpMode,
-        pub quantity_unit: QuantityUnit,
-        /// Limit price; 0 for market kinds.
-        pub price: Price,
-        /// In the base or the quote asset, depending on `quantity_unit`.
-        pub quantity: Quantity,
-        /// 0 for kinds that are not contingent.
-        pub stop_price: Price,
-        pub client_order_id: ClientOrderId,
-        /// Client-defined tags, returned unchanged; 0 if not set.
-        pub strategy_id: i64,
-        pub strategy_type: u32,
-    }
-}
-
-impl OrderRequest {
-    /// Placeholder for the unused entries of an order list.
-    pub const EMPTY: OrderRequest = OrderRequest {
-        account: AccountId::NONE,
-        instrument: InstrumentId::NONE,
-        side: Side::Buy,
-        kind: OrderKind::Limit,
-        time_in_force: TimeInForce::Gtc,
-        stp_mode: StpMode::None,
-        quantity_unit: QuantityUnit::Base,
-        price: Price::ZERO,
-        quantity: Quantity::ZERO,
-        stop_price: Price::ZERO,
-        client_order_id: ClientOrderId::EMPTY,
-        strategy_id: 0,
-        strategy_type: 0,
-    };
 }
 
 part! {
@@ -648,6 +605,21 @@ record_sum! {
         SkipTradeIds,
         ModifyOrder,
         UpdateFixSession in boxed,
+        DefineContract in boxed,
+        SetContractPrices,
+        SettleFunding,
+        SetLeverage,
+        SetMarginType,
+        SetPositionMode,
+        MoveMargin,
+        MoveFunds,
+        NewContractOrder,
+        ModifyContractOrder,
+        NewAlgoOrder,
+        CancelAlgoOrder,
+        CancelAllAlgoOrders,
+        SetCountdown,
+        SetPosition,
     }
 }
 
@@ -673,7 +645,9 @@ envelope_accessors! {
     SetTradingRules SetCalendar NewOrderWithTerms NewOrderList CancelOrderList MassCancel
     SetIdempotencyWindow SetMirror UpdateMirror WithdrawMirror MoveClock RecordConfiguration
     AcknowledgeKeys SkipCommand SkippedCommand SetBnbBurn DelistInstrument SetSyntheticHistory
-    PlayTrades SkipTradeIds ModifyOrder UpdateFixSession
+    PlayTrades SkipTradeIds ModifyOrder UpdateFixSession DefineContract SetContractPrices
+    SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
+    ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
 }
 
 impl Command {
@@ -693,6 +667,11 @@ impl Command {
                 | Command::NewOrderList(_)
                 | Command::CancelOrderList(_)
                 | Command::MassCancel(_)
+                | Command::NewContractOrder(_)
+                | Command::ModifyContractOrder(_)
+                | Command::NewAlgoOrder(_)
+                | Command::CancelAlgoOrder(_)
+                | Command::CancelAllAlgoOrders(_)
         )
     }
 
@@ -709,6 +688,17 @@ impl Command {
             Command::CancelOrderList(command) => command.account,
             Command::AmendOrder(command) => command.account,
             Command::ModifyOrder(command) => command.account,
+            Command::NewContractOrder(command) => command.request.account,
+            Command::NewAlgoOrder(command) => command.request.account,
+            Command::ModifyContractOrder(command) => command.account,
+            Command::CancelAlgoOrder(command) => command.account,
+            Command::CancelAllAlgoOrders(command) => command.account,
+            Command::SetCountdown(command) => command.account,
+            Command::SetLeverage(command) => command.account,
+            Command::SetMarginType(command) => command.account,
+            Command::SetPositionMode(command) => command.account,
+            Command::MoveMargin(command) => command.account,
+            Command::MoveFunds(command) => command.account,
             Command::MassCancel(MassCancel { account, cause: MassCancelCause::Client, .. }) => {
                 *account
             }

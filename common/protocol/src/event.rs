@@ -3,6 +3,7 @@
 
 use crate::command::*;
 use crate::fix_session::FixSessionUpdated;
+use crate::futures::events::*;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, SyntheticHistory};
 use crate::mirror::{ClockMoved, ImpactChanged, MirrorSet, MirrorWithdrawn, OrderRequeued};
@@ -619,6 +620,21 @@ record_sum! {
         TradeIdsSkipped,
         OrderRenamed,
         FixSessionUpdated in boxed,
+        ContractDefined in boxed,
+        ContractPricesSet,
+        FundingSettled,
+        PositionChanged,
+        PositionSettingsSet,
+        PositionModeSet,
+        FundsMoved,
+        ContractTermsSet,
+        ReduceOnlyCut,
+        MarginLacked,
+        AlgoAccepted,
+        AlgoChanged,
+        CountdownSet,
+        LiquidationBegan,
+        PositionTakenOver,
     }
 }
 

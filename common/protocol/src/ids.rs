@@ -59,6 +59,10 @@ id! {
     OrderId(u64)
 }
 id! {
+    /// An algo order on a contract; venue-wide.
+    AlgoId(u64)
+}
+id! {
     /// An order list; venue-wide.
     OrderListId(u64)
 }

@@ -106,5 +106,23 @@ words! {
         // Version 7 (docs/internals/rules.md §19).
         + NotLoggedOn = "the connection does not own a FIX session",
         + QuantityNotAboveExecuted = "the new quantity is not above what is already executed",
+        // Version 8 (docs/internals/rules-futures.md).
+        + PositionSideMismatch = "the position side does not fit the position mode",
+        + PriceAboveMarkLimit = "the price of a buy is too far above the mark price",
+        + PriceBelowMarkLimit = "the price of a sell is too far below the mark price",
+        + NothingToReduce = "there is no position that the order would reduce",
+        + PositionCovered = "open orders already cover the position",
+        + PositionTooLarge = "the position would be larger than its leverage allows",
+        + InsufficientMargin = "margin is insufficient",
+        + WouldNotFill = "a fill-or-kill order would not be filled",
+        + InvalidLeverage = "the leverage is not allowed",
+        + LeverageNotCovered = "the margin does not cover this leverage",
+        + IsolatedLeverageReduction = "the leverage of an isolated position cannot be reduced",
+        + HasOpenOrders = "the account has open orders",
+        + HasPosition = "the account has an open position",
+        + NoPosition = "the account has no such position",
+        + NotIsolated = "the position is not isolated",
+        + HouseAccount = "not allowed for an insurance account or a mirror's account",
+        + InvalidCallbackRate = "the callback rate is out of range",
     }
 }

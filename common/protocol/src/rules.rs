@@ -16,6 +16,9 @@ pub const RULES_SYNTHETIC_BOOK: u32 = 6;
 /// (docs/internals/rules.md §19).
 pub const RULES_FIX: u32 = 7;
 
+/// From this version on, there are futures contracts (docs/internals/rules-futures.md).
+pub const RULES_FUTURES: u32 = 8;
+
 /// The asset in which commission can be paid at a discount.
 pub const DISCOUNT_ASSET: &str = "BNB";
 

@@ -193,6 +193,10 @@ words! {
         Exchange = "canceled by the exchange",
         /// Cancel on disconnect.
         Disconnected = "its session ended",
+        + /// A reduce-only order has no position left to reduce.
+        ReduceOnly = "no position is left to reduce",
+        + Liquidation = "its account is liquidated",
+        + Countdown = "its countdown ended",
     }
 }
 
