@@ -1,7 +1,7 @@
 //! Keywords and quoting shared by the story writer and the parser.
 
 use protocol::command::{account_permission, key_permission};
-use protocol::instrument::flag;
+use protocol::instrument::{AssetName, InstrumentDefinition, Symbol, flag};
 use protocol::{MILLISECOND_NS, MINUTE_NS, SECOND_NS};
 
 /// The prefix of client order ids that a gateway generated.
@@ -48,6 +48,12 @@ pub(crate) const FLAGS: &[(u32, &str)] = &[
 /// Units of time, the longest first.
 pub(crate) const TIMES: &[(u64, &str)] =
     &[(60 * MINUTE_NS, "h"), (MINUTE_NS, "m"), (SECOND_NS, "s"), (MILLISECOND_NS, "ms"), (1, "ns")];
+
+/// The funding interval of a `contract` line that has none: 8 hours.
+pub(crate) const FUNDING_INTERVAL_S_DEFAULT: u32 = 8 * 3_600;
+
+/// Makes the definition from which the settings of a line differ: of a spot symbol, or of a contract.
+pub(crate) type BaseDefinition = fn(Symbol, AssetName, AssetName) -> InstrumentDefinition;
 
 pub(crate) const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 

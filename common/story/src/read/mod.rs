@@ -28,7 +28,8 @@
 //! ```
 //! The symbol follows the verb (`alice buy BTCUSDT 5`) and defaults to the first instrument. `account:3` and
 //! `instrument:1` can replace names. A quoted name is never read as a keyword, and may contain spaces and the
-//! escapes `\"`, `\\` and `\u000a`. `-` is the empty name.
+//! escapes `\"`, `\\` and `\u000a`. `-` is the empty name. `mirror.rs` and `futures.rs` have the lines of
+//! their topics.
 //!
 //! Any line may end with the fields of the command's envelope:
 //! ```text
@@ -37,6 +38,7 @@
 //! ```
 
 mod fix;
+mod futures;
 mod mirror;
 mod settings;
 mod words;
@@ -58,6 +60,7 @@ pub struct StoryParser {
     /// The rules version for a `genesis` line that specifies none.
     rules: u32,
     accounts: BTreeMap<String, AccountId>,
+    assets: BTreeMap<String, AssetId>,
     instruments: BTreeMap<String, InstrumentId>,
     /// The counter for generating the ids that the story omits.
     automatic: u64,
@@ -74,6 +77,7 @@ impl StoryParser {
         StoryParser {
             rules,
             accounts: BTreeMap::new(),
+            assets: BTreeMap::new(),
             instruments: BTreeMap::new(),
             automatic: 0,
             advance_ns: 0,
@@ -88,6 +92,9 @@ impl StoryParser {
             Event::CommandBegan(it) => (self.now, self.has_begun) = (it.stamp, true),
             Event::AccountDefined(it) => {
                 self.accounts.insert(it.name.as_str().into(), it.account);
+            }
+            Event::AssetDefined(it) => {
+                self.assets.insert(it.name.as_str().into(), it.asset);
             }
             Event::InstrumentDefined(it) => {
                 self.instruments.insert(it.definition.symbol.as_str().into(), it.instrument);
@@ -204,6 +211,10 @@ impl StoryParser {
                 words.next("an action")?;
                 fix::parse_update(action, self.account(words.next("an account")?)?, words)?
             }
+            "contract" if words.has_option("insurance") => Self::parse_contract(words)?,
+            "futures" if words.take("prices") => self.parse_prices(words)?,
+            "futures" if words.take("funding") => self.parse_funding(words)?,
+            "futures" if words.take("position") => self.parse_position(words)?,
             "mass" => self.parse_mass_cancel(words)?,
             "configuration" if words.take("item") => {
                 let (item, mut fields) = (next_number(words)?, [0; CONFIGURED_FIELDS_MAX]);
@@ -222,7 +233,7 @@ impl StoryParser {
             "tick" => Tick { envelope }.into(),
             "join" => GatewayJoined { envelope, nonce: key_number(words, "nonce", 1)? }.into(),
             "instrument" => {
-                let definition = parse_definition(words)?;
+                let definition = parse_definition(words, InstrumentDefinition::open)?;
                 DefineInstrument { envelope, definition }.into()
             }
             "status" => {
@@ -316,6 +327,9 @@ impl StoryParser {
     ) -> ParseResult<Command> {
         let envelope = Envelope::INTERNAL;
         let account = self.account(account)?;
+        if let Some(command) = self.parse_futures_command(account, words)? {
+            return Ok(command);
+        }
         Ok(match words.peek() {
             "cancel" => {
                 words.take("cancel");

@@ -120,7 +120,10 @@ pub(super) fn name_or_all<const N: usize>(words: &mut Words<'_>) -> ParseResult<
     if words.take("all") { Ok(Text::EMPTY) } else { next_name(words) }
 }
 
-pub(super) fn parse_definition(words: &mut Words<'_>) -> ParseResult<InstrumentDefinition> {
+pub(super) fn parse_definition(
+    words: &mut Words<'_>,
+    plain: BaseDefinition,
+) -> ParseResult<InstrumentDefinition> {
     let symbol: Symbol = next_name(words)?;
     let (base, quote) = match words.peek().split_once('/') {
         Some(pair) => {
@@ -132,7 +135,7 @@ pub(super) fn parse_definition(words: &mut Words<'_>) -> ParseResult<InstrumentD
             .find_map(|quote| Some((symbol.as_str().strip_suffix(quote)?, *quote)))
             .ok_or("cannot infer the assets: write BASE/QUOTE after the symbol")?,
     };
-    let mut definition = InstrumentDefinition::open(symbol, name(base)?, name(quote)?);
+    let mut definition = plain(symbol, name(base)?, name(quote)?);
     while let Ok(key) = words.next("a setting") {
         let value = words.next("a value")?;
         parse_setting(&mut definition, key, value, words).map_err(|it| format!("{key}: {it}"))?;

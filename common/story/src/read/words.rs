@@ -1,5 +1,6 @@
 //! Splits a line into words and parses values from them.
 
+use protocol::futures::{AlgoKind, MarginType, PositionSide};
 use protocol::*;
 use std::collections::VecDeque;
 
@@ -47,6 +48,10 @@ impl<'a> Words<'a> {
             .iter()
             .position(|word| word.strip_prefix(key).is_some_and(|rest| rest.starts_with('=')))?;
         self.0.remove(at).map(|word| &word[key.len() + 1..])
+    }
+
+    pub(super) fn has_option(&self, key: &str) -> bool {
+        self.0.iter().any(|word| word.split_once('=').is_some_and(|(it, _)| it == key))
     }
 
     pub(super) fn flag(&mut self, word: &str) -> bool {
@@ -104,6 +109,7 @@ macro_rules! word {
     })* };
 }
 word!(OrderListKind Side OrderKind TimeInForce StpMode InstrumentStatus KeyKind FeeScope RateLimitKind RateLimitInterval);
+word!(AlgoKind MarginType PositionSide);
 
 pub(super) fn parse_word<W: Word>(text: &str) -> ParseResult<W> {
     W::parse_text(&text.to_ascii_uppercase())

@@ -209,7 +209,7 @@ impl CommandFormatter<'_> {
                 )?;
                 write!(out, " to {} @ {}", short(it.quantity), short(it.price))
             }
-            _ => Ok(()),
+            _ => self.write_futures_command(command, out),
         }
     }
 
@@ -284,7 +284,12 @@ impl CommandFormatter<'_> {
         }
     }
 
-    fn write_named(&self, order: OrderId, id: &ClientOrderId, out: &mut impl Write) -> fmt::Result {
+    pub(super) fn write_named(
+        &self,
+        order: OrderId,
+        id: &ClientOrderId,
+        out: &mut impl Write,
+    ) -> fmt::Result {
         if order != OrderId::NONE {
             write!(out, " #{order}")?;
         }

@@ -7,6 +7,7 @@
 
 mod commands;
 mod fix;
+mod futures;
 mod mirror;
 mod names;
 mod recorder;
@@ -225,7 +226,7 @@ impl Story {
             Event::FixSessionUpdated(it) => {
                 self.wording(Form::Short).write_fix_update(&it.update, out)
             }
-            _ => self.wording(Form::Short).write_mirror_event(event, out),
+            _ => self.wording(Form::Short).write_futures_event(event, out),
         }
     }
 

@@ -138,9 +138,20 @@ impl CommandFormatter<'_> {
         definition: &InstrumentDefinition,
         out: &mut impl Write,
     ) -> fmt::Result {
+        out.write_str("instrument ")?;
+        self.write_differences(definition, InstrumentDefinition::open, out)
+    }
+
+    /// Writes the symbol, the assets, and the differences from the plain definition.
+    pub(super) fn write_differences(
+        &self,
+        definition: &InstrumentDefinition,
+        plain: BaseDefinition,
+        out: &mut impl Write,
+    ) -> fmt::Result {
         let InstrumentDefinition { symbol, base, quote, .. } = *definition;
-        let open = InstrumentDefinition::open(symbol, base, quote);
-        write!(out, "instrument {} ", self.named(&symbol))?;
+        let open = plain(symbol, base, quote);
+        write!(out, "{} ", self.named(&symbol))?;
         write!(out, "{}/{}", self.named(&base), self.named(&quote))?;
         if definition.status != open.status {
             write!(out, " status {}", definition.status)?;

@@ -54,6 +54,13 @@ impl CommandFormatter<'_> {
         if id == AccountId::NONE { "all".into() } else { self.account(id) }
     }
 
+    pub(super) fn asset(&self, id: AssetId) -> String {
+        match self.form {
+            Form::Quoted => format!("asset:{id}"),
+            _ => self.names.asset(id),
+        }
+    }
+
     pub(super) fn symbol(&self, id: InstrumentId) -> String {
         match self.form {
             Form::Quoted => format!("instrument:{id}"),

@@ -1,0 +1,320 @@
+//! Writes lines about futures.
+
+use protocol::command::OrderTerms;
+use protocol::futures::*;
+use protocol::instrument::InstrumentDefinition;
+use protocol::*;
+use std::fmt::{self, Write};
+
+use super::settings::on_or_off;
+use super::values::{rate, short, word};
+use super::wording::CommandFormatter;
+use crate::words::FUNDING_INTERVAL_S_DEFAULT;
+
+impl CommandFormatter<'_> {
+    pub(super) fn write_futures_command(
+        &self,
+        command: &Command,
+        out: &mut impl Write,
+    ) -> fmt::Result {
+        // The account's name and the verb, then the symbol.
+        let start = |account, verb, id| format!("{} {verb}{}", self.account(account), self.at(id));
+        match command {
+            Command::DefineContract(it) => {
+                out.write_str("contract ")?;
+                self.write_differences(&it.definition, InstrumentDefinition::of_contract, out)?;
+                write!(out, " insurance={}", self.named(&it.insurance))?;
+                self.write_contract(&it.contract, out)
+            }
+            Command::SetContractPrices(it) => {
+                write!(out, "futures prices{} {}", self.at(it.instrument), it.mode)?;
+                write_price("mark", it.mark, out)?;
+                write_price("index", it.index, out)?;
+                if it.has_funding_rate {
+                    write!(out, " rate={}", funding_rate(it.funding_rate))?;
+                }
+                write_number("next", it.next_funding.0, out)
+            }
+            Command::SettleFunding(it) => {
+                write!(
+                    out,
+                    "futures funding{} rate={}",
+                    self.at(it.instrument),
+                    funding_rate(it.rate)
+                )?;
+                write_price("mark", it.mark, out)?;
+                write_number("time", it.time.0, out)
+            }
+            Command::SetPosition(it) => self.write_set_position(it, out),
+            Command::SetLeverage(it) => {
+                write!(out, "{} {}", start(it.account, "leverage", it.instrument), it.leverage)
+            }
+            Command::SetMarginType(it) => {
+                let start = start(it.account, "margin_type", it.instrument);
+                write!(out, "{start} {}", lower(it.margin_type.as_str()))
+            }
+            Command::SetPositionMode(it) => {
+                write!(out, "{} hedge_mode {}", self.account(it.account), on_or_off(it.is_hedged))
+            }
+            Command::MoveMargin(it) => {
+                write!(
+                    out,
+                    "{} {}",
+                    start(it.account, "add_margin", it.instrument),
+                    short(it.amount)
+                )?;
+                write_position_side(it.position_side, out)
+            }
+            Command::MoveFunds(it) => {
+                write!(out, "{} transfer {}", self.account(it.account), short(it.amount))?;
+                write!(out, " {} {}", self.asset(it.from), self.asset(it.to))
+            }
+            Command::NewContractOrder(it) => {
+                write!(out, "{} futures ", self.account(it.request.account))?;
+                self.write_request(&it.request, &OrderTerms::NONE, out)?;
+                write_position_side(it.position_side, out)?;
+                write_flags(&[(it.is_reduce_only, "reduce_only"), (it.dry_run, "dry")], out)
+            }
+            Command::ModifyContractOrder(it) => {
+                out.write_str(&start(it.account, "reprice", it.instrument))?;
+                self.write_named(it.order, &it.client_order_id, out)?;
+                write!(out, " {} {} @ {}", word(it.side), short(it.quantity), short(it.price))
+            }
+            Command::NewAlgoOrder(it) => {
+                write!(out, "{} algo ", self.account(it.request.account))?;
+                self.write_algo(&it.request, out)
+            }
+            Command::CancelAlgoOrder(it) => {
+                write!(out, "{} cancel_algo", self.account(it.account))?;
+                if it.algo != AlgoId::NONE {
+                    write!(out, " {}", it.algo)?;
+                }
+                self.write_named(OrderId::NONE, &it.client_algo_id, out)
+            }
+            Command::CancelAllAlgoOrders(it) => {
+                out.write_str(&start(it.account, "cancel_algos", it.instrument))
+            }
+            Command::SetCountdown(it) => {
+                write!(
+                    out,
+                    "{} {}ms",
+                    start(it.account, "countdown", it.instrument),
+                    it.duration_ms
+                )
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn write_contract(&self, contract: &ContractDefinition, out: &mut impl Write) -> fmt::Result {
+        write!(out, " name={}", self.named(&contract.name))?;
+        write!(out, " margin_asset={} brackets=", self.named(&contract.margin_asset))?;
+        let last = contract.brackets.iter().rposition(|it| *it != Bracket::default());
+        for (at, it) in contract.brackets[..last.map_or(0, |at| at + 1)].iter().enumerate() {
+            let comma = if at == 0 { "" } else { "," };
+            write!(out, "{comma}{}:{}:{}", short(it.cap), rate(it.rate), it.leverage)?;
+        }
+        if !contract.index_symbol.is_empty() {
+            write!(out, " index={}", self.named(&contract.index_symbol))?;
+        }
+        if contract.funding_interval_s != FUNDING_INTERVAL_S_DEFAULT {
+            write!(out, " interval={}", contract.funding_interval_s)?;
+        }
+        if contract.funding_rate != 0 {
+            write!(out, " rate={}", funding_rate(contract.funding_rate))?;
+        }
+        write_price("liquidation_fee", Price(contract.liquidation_fee.into()), out)?;
+        write_price("take_bound", Price(contract.take_bound.into()), out)
+    }
+
+    fn write_set_position(&self, it: &SetPosition, out: &mut impl Write) -> fmt::Result {
+        write!(out, "futures position {}{}", self.account(it.account), self.at(it.instrument))?;
+        write!(out, " {} cost {}", short(it.quantity), short(it.cost))?;
+        write_position_side(it.position_side, out)?;
+        write_number("leverage", it.leverage.into(), out)?;
+        if it.has_margin_type {
+            write!(out, " margin={}", lower(it.margin_type.as_str()))?;
+        }
+        if it.has_wallet { write!(out, " wallet={}", short(it.wallet)) } else { Ok(()) }
+    }
+
+    fn write_algo(&self, it: &AlgoRequest, out: &mut impl Write) -> fmt::Result {
+        write!(out, "{} {}{}", lower(it.kind.as_str()), word(it.side), self.at(it.instrument))?;
+        write!(out, " {}", short(it.quantity))?;
+        if !it.price.is_zero() {
+            write!(out, " @ {}", short(it.price))?;
+        }
+        write_price("trigger", it.trigger_price, out)?;
+        write_number("callback", it.callback_rate.into(), out)?;
+        write_position_side(it.position_side, out)?;
+        let flags = [
+            (it.working_type == WorkingType::MarkPrice, "on_mark"),
+            (it.time_in_force == TimeInForce::Ioc, "ioc"),
+            (it.time_in_force == TimeInForce::Fok, "fok"),
+            (it.is_post_only, "post_only"),
+            (it.is_reduce_only, "reduce_only"),
+            (it.closes_position, "close_position"),
+            (it.protects_price, "protect_price"),
+        ];
+        write_flags(&flags, out)?;
+        if it.stp_mode != StpMode::None {
+            write!(out, " stp={}", lower(it.stp_mode.as_str()))?;
+        }
+        match self.leaves_out(&it.client_algo_id) {
+            true => Ok(()),
+            false => write!(out, " id={}", self.named(&it.client_algo_id)),
+        }
+    }
+
+    /// Writes the events about contracts and about the settings of accounts.
+    pub(super) fn write_futures_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
+        match event {
+            Event::ContractDefined(it) => {
+                write!(out, "contract in {}", self.asset(it.wallet))?;
+                write!(out, " insurance={}", self.account(it.insurance))?;
+                self.write_contract(&it.contract, out)
+            }
+            Event::ContractPricesSet(it) => {
+                write!(out, "prices{} mark {}", self.at(it.instrument), short(it.mark))?;
+                write!(out, " index {} rate {}", short(it.index), funding_rate(it.funding_rate))?;
+                out.write_str(if it.is_pinned { ", pinned" } else { "" })
+            }
+            Event::FundingSettled(it) => {
+                write!(out, "funding{} rate {}", self.at(it.instrument), funding_rate(it.rate))?;
+                write!(out, " at mark {}", short(it.mark))
+            }
+            Event::PositionSettingsSet(it) => {
+                write!(
+                    out,
+                    "settings {} {}x",
+                    self.holder(it.account, it.instrument),
+                    it.leverage
+                )?;
+                write!(out, " {}", lower(it.margin_type.as_str()))
+            }
+            Event::PositionModeSet(it) => {
+                write!(out, "hedge_mode {} {}", self.account(it.account), on_or_off(it.is_hedged))
+            }
+            Event::FundsMoved(it) => {
+                write!(out, "transfer {} {}", self.account(it.account), short(it.amount))?;
+                write!(out, " from {} to {}", self.asset(it.from), self.asset(it.to))
+            }
+            Event::CountdownSet(it) => {
+                write!(out, "countdown {}", self.holder(it.account, it.instrument))?;
+                match it.until {
+                    Stamp::NEVER => out.write_str(" off"),
+                    until => write!(out, " until {}", until.0),
+                }
+            }
+            Event::PositionChanged(it) => self.write_position(it, out),
+            Event::LiquidationBegan(it) => self.write_liquidation(it, out),
+            _ => self.write_contract_order_event(event, out),
+        }
+    }
+
+    fn write_contract_order_event(&self, event: &Event, out: &mut impl Write) -> fmt::Result {
+        match event {
+            Event::ContractTermsSet(ContractTermsSet { order, terms, .. }) => {
+                write!(out, "terms #{order}")?;
+                write_position_side(terms.position_side, out)?;
+                write_flags(&[(terms.is_reduce_only, "reduce_only")], out)?;
+                match terms.source {
+                    OrderSource::Client => Ok(()),
+                    OrderSource::Algo => write!(out, " by algo {}", terms.algo),
+                    source => write!(out, " by {source}"),
+                }
+            }
+            Event::ReduceOnlyCut(it) => {
+                write!(out, "cut #{} from {}", it.order, short(it.quantity_before))?;
+                write!(out, " to {}: position {}", short(it.quantity), short(it.position))?;
+                write!(out, ", ahead {}", short(it.ahead))
+            }
+            Event::MarginLacked(it) => {
+                write!(out, "margin {}", self.holder(it.account, it.instrument))?;
+                write!(out, " needs {} and open loss {}", short(it.margin), short(it.open_loss))?;
+                write!(out, ", available {}", short(it.available))
+            }
+            Event::AlgoAccepted(it) => {
+                write!(out, "algo {} {} ", it.algo, self.account(it.request.account))?;
+                self.write_algo(&it.request, out)
+            }
+            Event::AlgoChanged(it) => {
+                write!(out, "algo {} {}", it.algo, lower(it.status.as_str()))?;
+                match it.status {
+                    AlgoStatus::Rejected => write!(out, ": {}", it.reason),
+                    _ if it.order != OrderId::NONE => write!(out, " with #{}", it.order),
+                    _ => Ok(()),
+                }
+            }
+            Event::PositionTakenOver(it) => {
+                write!(out, "takeover{} ${} of #{}", self.at(it.instrument), it.trade, it.order)?;
+                write!(out, " {} {} @ {}", word(it.side), short(it.quantity), short(it.price))?;
+                write!(out, " by {}", self.account(it.insurance))
+            }
+            _ => self.write_mirror_event(event, out),
+        }
+    }
+
+    fn write_position(&self, it: &PositionChanged, out: &mut impl Write) -> fmt::Result {
+        let Position { quantity, cost, wallet, .. } = it.position;
+        write!(out, "position {}", self.holder(it.account, it.instrument))?;
+        write_position_side(it.position_side, out)?;
+        write!(out, " {} cost {}", short(quantity), short(cost))?;
+        if !wallet.is_zero() {
+            write!(out, " wallet {}", short(wallet))?;
+        }
+        write!(out, " ({})", it.cause)?;
+        if !it.realised.is_zero() {
+            write!(out, ", realised {}", short(it.realised))?;
+        }
+        match it.payment.0.signum() {
+            0 => Ok(()),
+            1 => write!(out, ", received {}", short(it.payment)),
+            _ => write!(out, ", paid {}", short(it.payment).trim_start_matches('-')),
+        }
+    }
+
+    fn write_liquidation(&self, it: &LiquidationBegan, out: &mut impl Write) -> fmt::Result {
+        write!(out, "liquidation {}", self.holder(it.account, it.instrument))?;
+        write_position_side(it.position_side, out)?;
+        write!(out, " {} {}", short(it.quantity), lower(it.margin_type.as_str()))?;
+        write!(out, " at mark {}: equity {}", short(it.mark), short(it.equity))?;
+        write!(out, ", maintenance margin {}", short(it.maintenance_margin))?;
+        write!(out, ", limit {}", short(it.price))
+    }
+
+    /// The account, and the symbol unless there is only one.
+    fn holder(&self, account: AccountId, instrument: InstrumentId) -> String {
+        self.account(account) + &self.at(instrument)
+    }
+}
+
+fn lower(word: &str) -> String {
+    word.to_ascii_lowercase()
+}
+
+fn funding_rate(rate: i64) -> String {
+    short(Amount(rate.into()))
+}
+
+fn write_position_side(side: PositionSide, out: &mut impl Write) -> fmt::Result {
+    match side {
+        PositionSide::Both => Ok(()),
+        _ => write!(out, " position={}", lower(side.as_str())),
+    }
+}
+
+/// Writes the words whose flag is set.
+fn write_flags(flags: &[(bool, &str)], out: &mut impl Write) -> fmt::Result {
+    flags.iter().filter(|(is_set, _)| *is_set).try_for_each(|(_, word)| write!(out, " {word}"))
+}
+
+/// Writes nothing for 0.
+fn write_price(key: &str, price: Price, out: &mut impl Write) -> fmt::Result {
+    if price.is_zero() { Ok(()) } else { write!(out, " {key}={}", short(price)) }
+}
+
+/// Writes nothing for 0.
+fn write_number(key: &str, number: u64, out: &mut impl Write) -> fmt::Result {
+    if number == 0 { Ok(()) } else { write!(out, " {key}={number}") }
+}
