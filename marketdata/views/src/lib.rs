@@ -14,6 +14,7 @@ mod auction;
 mod bar;
 mod candles;
 mod consolidated;
+mod contract;
 mod depth;
 mod earlier;
 mod feed;
@@ -41,6 +42,7 @@ pub use candles::Candles;
 pub use consolidated::{
     CONSOLIDATED_SCALE, Consolidated, ConsolidatedLevel, LADDERS_MAX, Ladder, Levels,
 };
+pub use contract::{Contract, FUNDINGS_MAX, Funding};
 pub use depth::{Depth, DepthDiff, Level};
 pub use feed::{FEED_LEVELS_MAX, FEED_SOURCES_MAX, FeedBook, FeedSource, Feeds};
 pub use interval::Interval;

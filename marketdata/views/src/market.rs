@@ -3,6 +3,7 @@
 use crate::History;
 use crate::auction::Auction;
 use crate::candles::Candles;
+use crate::contract::Contract;
 use crate::depth::Depth;
 use crate::earlier::Earlier;
 use crate::past::Past;
@@ -11,14 +12,18 @@ use crate::synthetic::SyntheticCandles;
 use crate::ticker::{self, AveragePrice, Ticker};
 use crate::trades::{TradeRow, Trades};
 use protocol::event::{AssetDefined, InstrumentDefined, Trade};
+use protocol::futures::ContractDefined;
 use protocol::instrument::AssetName;
 use protocol::{
     AccountId, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus, Price, Side,
     Stamp,
 };
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 /// The public market data of all instruments.
+///
+/// Lookups leave out contracts and their assets unless their names say otherwise, so a spot API cannot show
+/// them by mistake.
 ///
 /// **Invariants:** the index of an id in its list is the id minus 1; `by_symbol` has every instrument.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,6 +33,12 @@ pub struct Market {
     asset_ids: HashMap<String, AssetId>,
     instruments: Vec<Instrument>,
     by_symbol: HashMap<String, InstrumentId>,
+    /// The contracts, by the symbols that the futures API shows.
+    by_contract_symbol: HashMap<String, InstrumentId>,
+    /// The contract whose `InstrumentDefined` comes next.
+    next_contract: Option<Box<Contract>>,
+    /// The assets that instruments use, and whether a spot symbol is among those.
+    is_spot_asset: BTreeMap<AssetId, bool>,
 }
 
 /// The public market data of one instrument.
@@ -49,6 +60,8 @@ pub struct Instrument {
     pub delists_at: Option<Stamp>,
     /// A delisted instrument shows no prices and no candles. They return when it is listed again.
     pub is_delisted: bool,
+    /// `None` for a spot symbol.
+    pub contract: Option<Box<Contract>>,
 }
 
 impl Market {
@@ -59,6 +72,9 @@ impl Market {
             asset_ids: HashMap::new(),
             instruments: Vec::new(),
             by_symbol: HashMap::new(),
+            by_contract_symbol: HashMap::new(),
+            next_contract: None,
+            is_spot_asset: BTreeMap::new(),
         }
     }
 
@@ -140,30 +156,105 @@ impl Market {
                     instrument.reference.uncrossed(uncrossed.price, stamp);
                 }
             }
+            Event::ContractDefined(defined) => self.define_contract(defined, stamp),
+            Event::ContractPricesSet(set) => {
+                if let Some(contract) = self.contract_mut(set.instrument) {
+                    contract.set_prices(set);
+                    contract.record_mark();
+                }
+            }
+            Event::FundingSettled(settled) => {
+                if let Some(contract) = self.contract_mut(settled.instrument) {
+                    contract.add_funding(settled);
+                }
+            }
+            Event::PositionChanged(changed) => {
+                if let Some(contract) = self.contract_mut(changed.instrument) {
+                    let owner = (changed.account, changed.position_side);
+                    contract.set_position(owner, changed.position.quantity);
+                }
+            }
             _ => {}
         }
     }
 
+    /// Returns a spot symbol.
     pub fn instrument(&self, id: InstrumentId) -> Option<&Instrument> {
+        self.any_instrument(id).filter(|it| it.contract.is_none())
+    }
+
+    /// Returns a spot symbol or a contract.
+    pub fn any_instrument(&self, id: InstrumentId) -> Option<&Instrument> {
         self.instruments.get(index_of(id.0)?)
     }
 
-    /// By its exact text.
+    /// Returns a spot symbol, by its exact text.
     pub fn by_symbol(&self, symbol: &str) -> Option<&Instrument> {
         self.instrument(*self.by_symbol.get(symbol)?)
     }
 
-    /// By rising id.
-    pub fn instruments(&self) -> impl ExactSizeIterator<Item = &Instrument> {
+    /// Returns a spot symbol or a contract, by its stored symbol.
+    pub fn any_by_symbol(&self, symbol: &str) -> Option<&Instrument> {
+        self.any_instrument(*self.by_symbol.get(symbol)?)
+    }
+
+    /// The spot symbols, by rising id.
+    pub fn instruments(&self) -> impl Iterator<Item = &Instrument> {
+        self.instruments.iter().filter(|it| it.contract.is_none())
+    }
+
+    /// The spot symbols and the contracts, by rising id.
+    pub fn all_instruments(&self) -> impl ExactSizeIterator<Item = &Instrument> {
         self.instruments.iter()
     }
 
+    pub fn contract(&self, id: InstrumentId) -> Option<(&Instrument, &Contract)> {
+        let instrument = self.any_instrument(id)?;
+        Some((instrument, instrument.contract.as_deref()?))
+    }
+
+    /// By the symbol that the futures API shows.
+    pub fn contract_by_symbol(&self, symbol: &str) -> Option<(&Instrument, &Contract)> {
+        self.contract(*self.by_contract_symbol.get(symbol)?)
+    }
+
+    /// By rising id.
+    pub fn contracts(&self) -> impl Iterator<Item = (&Instrument, &Contract)> {
+        self.instruments.iter().filter_map(|it| Some((it, it.contract.as_deref()?)))
+    }
+
+    /// The futures wallets by rising id, each with the name that the futures API shows.
+    pub fn wallets(&self) -> impl Iterator<Item = (AssetId, &str)> {
+        let wallets = self.contracts().map(|(_, it)| (it.wallet, it.margin_asset()));
+        wallets.collect::<BTreeMap<_, _>>().into_iter()
+    }
+
+    /// By the name that the futures API shows.
+    pub fn wallet_by_name(&self, name: &str) -> Option<AssetId> {
+        self.contracts().find(|(_, it)| it.margin_asset() == name).map(|(_, it)| it.wallet)
+    }
+
+    pub fn is_wallet(&self, asset: AssetId) -> bool {
+        !self.is_spot_asset(asset) && self.contracts().any(|(_, it)| it.wallet == asset)
+    }
+
+    /// Returns `false` for an asset that only contracts use.
+    pub fn is_spot_asset(&self, asset: AssetId) -> bool {
+        self.is_spot_asset.get(&asset) != Some(&false)
+    }
+
+    /// Returns the name of any asset.
     pub fn asset(&self, id: AssetId) -> Option<&AssetName> {
         self.assets.get(index_of(id.0)?)
     }
 
-    /// By rising id.
+    /// The assets of spot, by rising id.
     pub fn assets(&self) -> impl Iterator<Item = (AssetId, &AssetName)> {
+        self.all_assets().filter(|(asset, _)| self.is_spot_asset(*asset))
+    }
+
+    /// Like [`Market::assets`], with those that only contracts use.
+    pub fn all_assets(&self) -> impl Iterator<Item = (AssetId, &AssetName)> {
         (1..).map(AssetId).zip(&self.assets)
     }
 
@@ -191,6 +282,23 @@ impl Market {
 
     pub(crate) fn instrument_mut(&mut self, id: InstrumentId) -> Option<&mut Instrument> {
         self.instruments.get_mut(index_of(id.0)?)
+    }
+
+    pub(crate) fn contract_mut(&mut self, id: InstrumentId) -> Option<&mut Contract> {
+        self.instrument_mut(id)?.contract.as_deref_mut()
+    }
+
+    /// Replaces the definition of a contract, or makes the next new instrument one.
+    pub(crate) fn define_contract(&mut self, defined: &ContractDefined, stamp: Stamp) {
+        match self.contract_mut(defined.instrument) {
+            Some(known) => {
+                (known.definition, known.insurance) = (defined.contract, defined.insurance)
+            }
+            None => {
+                let contract = Contract::new(defined, stamp, self.history.candles);
+                self.next_contract = Some(Box::new(contract));
+            }
+        }
     }
 
     /// Saved views of earlier builds have no stops. There, a stop counts from the instrument's last trade.
@@ -229,11 +337,22 @@ impl Market {
                 self.by_symbol.remove(instrument.definition.symbol.as_str());
                 instrument.definition = defined.definition;
             }
-            None => self.instruments.push(Instrument::new(defined, &self.history)),
+            None => self.add_instrument(defined),
         }
         let symbol = defined.definition.symbol.as_str().to_owned();
         self.by_symbol.insert(symbol, defined.instrument);
         true
+    }
+
+    fn add_instrument(&mut self, defined: &InstrumentDefined) {
+        let contract = self.next_contract.take().filter(|it| it.instrument == defined.instrument);
+        for asset in [defined.base, defined.quote] {
+            *self.is_spot_asset.entry(asset).or_default() |= contract.is_none();
+        }
+        if let Some(contract) = &contract {
+            self.by_contract_symbol.insert(contract.symbol().to_owned(), defined.instrument);
+        }
+        self.instruments.push(Instrument { contract, ..Instrument::new(defined, &self.history) });
     }
 }
 
@@ -251,6 +370,7 @@ impl Instrument {
             auction: None,
             delists_at: None,
             is_delisted: false,
+            contract: None,
         }
     }
 

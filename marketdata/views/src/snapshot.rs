@@ -4,7 +4,8 @@
 use crate::History;
 use crate::auction::Auction;
 use crate::bar::Bar;
-use crate::candles::EvictedBar;
+use crate::candles::{Candles, EvictedBar};
+use crate::contract::{Contract, Funding};
 use crate::earlier::Earlier;
 use crate::interval::Interval;
 use crate::market::{Instrument, Market};
@@ -17,11 +18,12 @@ use protocol::event::{
     AssetDefined, BookChanged, DelistingScheduled, InstrumentDefined, InstrumentDelisted,
     SyntheticHistorySet, TradingRulesSet,
 };
+use protocol::futures::{ContractDefined, ContractPricesSet, FundingSettled, PositionSide};
 use protocol::saved::{LoadError, Writer, load};
 use protocol::synthetic::SyntheticBookSet;
 use protocol::{
-    AggregateTradeId, Event, InstrumentId, LevelQuantity, Price, Record, RecordError, RecordView,
-    Side, Stamp, UpdateId,
+    AccountId, AggregateTradeId, Amount, Event, InstrumentId, LevelQuantity, Price, Record,
+    RecordError, RecordView, Side, Stamp, UpdateId,
 };
 
 /// The format version of everything after the first four bytes.
@@ -102,14 +104,40 @@ record! { 0x0389, length 20,
     }
 }
 
+record! { 0x038a, length 20,
+    /// Follows a contract's prices, and precedes its mark candles.
+    pub struct ContractState {
+        pub instrument: InstrumentId,
+        pub listed: Stamp,
+        /// The time of the newest mark in the candles.
+        pub latest: Stamp,
+    }
+}
+
+record! { 0x038b, length 25,
+    /// A part of the open interest.
+    pub struct LongState {
+        pub instrument: InstrumentId,
+        pub account: AccountId,
+        pub position_side: PositionSide,
+        pub quantity: Amount,
+    }
+}
+
+/// Added to the number of an interval in the records of mark candles.
+const MARKS: u8 = 64;
+
+/// The interval number of the unfinished second of mark candles.
+const CURRENT_MARK_SECOND: u8 = CURRENT_SECOND - 1;
+
 impl Market {
     /// All views as bytes; [`Market::load`] reads them.
     pub fn save(&self) -> Vec<u8> {
         let mut writer = Writer::default();
-        for (asset, name) in self.assets() {
+        for (asset, name) in self.all_assets() {
             writer.write(&AssetDefined { asset, name: *name });
         }
-        self.instruments().for_each(|it| instrument(&mut writer, it));
+        self.all_instruments().for_each(|it| instrument(&mut writer, it));
         writer.finish(FORMAT)
     }
 
@@ -124,7 +152,12 @@ impl Market {
 
 fn instrument(writer: &mut Writer, instrument: &Instrument) {
     let Instrument { id, base, quote, definition, .. } = *instrument;
+    if let Some(it) = &instrument.contract {
+        let (insurance, contract) = (it.insurance, it.definition);
+        writer.write(&ContractDefined { instrument: id, wallet: it.wallet, insurance, contract });
+    }
     writer.write(&InstrumentDefined { instrument: id, base, quote, definition });
+    instrument.contract.iter().for_each(|it| contract(writer, it));
     for side in [Side::Buy, Side::Sell] {
         levels(writer, instrument, side);
     }
@@ -144,13 +177,37 @@ fn instrument(writer: &mut Writer, instrument: &Instrument) {
     if let Some(auction) = instrument.auction {
         writer.write(&AuctionState { instrument: id, auction });
     }
-    bars(writer, instrument);
+    bars(writer, id, &instrument.candles, 0);
     listing(writer, instrument);
     let last_update = instrument.depth.last_update();
     let latest = instrument.candles.latest();
     writer.write(&ViewState { instrument: id, last_update, latest });
     if let Some(bar) = instrument.candles.current_second() {
         writer.write(&BarState { instrument: id, interval: CURRENT_SECOND, bar });
+    }
+}
+
+fn contract(writer: &mut Writer, it: &Contract) {
+    let Contract { instrument, index, mark, funding_rate, next_funding, is_pinned, .. } = *it;
+    writer.write(&ContractPricesSet {
+        instrument,
+        time: it.prices_updated,
+        index,
+        mark,
+        funding_rate,
+        next_funding,
+        is_pinned,
+    });
+    writer.write(&ContractState { instrument, listed: it.listed, latest: it.marks.latest() });
+    bars(writer, instrument, &it.marks, MARKS);
+    if let Some(bar) = it.marks.current_second() {
+        writer.write(&BarState { instrument, interval: CURRENT_MARK_SECOND, bar });
+    }
+    for &Funding { time, rate, mark } in &it.fundings {
+        writer.write(&FundingSettled { instrument, time, rate, mark });
+    }
+    for (&(account, position_side), &quantity) in &it.longs {
+        writer.write(&LongState { instrument, account, position_side, quantity });
     }
 }
 
@@ -193,9 +250,10 @@ fn listing(writer: &mut Writer, it: &Instrument) {
     }
 }
 
-fn bars(writer: &mut Writer, instrument: &Instrument) {
-    for (interval, ring) in Interval::ALL.iter().zip(instrument.candles.rings()) {
-        let (instrument, interval) = (instrument.id, *interval as u8);
+/// `first` is the number that the first interval is saved with.
+fn bars(writer: &mut Writer, instrument: InstrumentId, candles: &Candles, first: u8) {
+    for (interval, ring) in Interval::ALL.iter().zip(candles.rings()) {
+        let interval = first + *interval as u8;
         if let Some(EvictedBar { open_stamp, close }) = ring.evicted() {
             writer.write(&EvictedState { instrument, interval, open_stamp, close });
         }
@@ -242,6 +300,8 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
         }
         SyntheticBookSet::KIND
         | SyntheticHistorySet::KIND
+        | ContractDefined::KIND
+        | FundingSettled::KIND
         | DelistingScheduled::KIND
         | InstrumentDelisted::KIND => {
             market.apply(&Event::decode(view)?, Stamp(0));
@@ -268,7 +328,38 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
         BarState::KIND => restore_bar(market, &view.decode()?),
         EvictedState::KIND => restore_evicted(market, &view.decode()?),
         ViewState::KIND => restore_view(market, &view.decode()?),
+        _ => restore_contract(market, view)?,
+    })
+}
+
+fn restore_contract(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordError> {
+    Ok(match view.kind {
+        ContractPricesSet::KIND => {
+            let set: ContractPricesSet = view.decode()?;
+            market.contract_mut(set.instrument).map(|it| it.set_prices(&set)).is_some()
+        }
+        ContractState::KIND => {
+            let ContractState { instrument, listed, latest } = view.decode()?;
+            let Some(contract) = market.contract_mut(instrument) else { return Ok(false) };
+            contract.listed = listed;
+            contract.marks.restore(latest, None);
+            true
+        }
+        LongState::KIND => {
+            let LongState { instrument, account, position_side, quantity } = view.decode()?;
+            let contract = market.contract_mut(instrument);
+            contract.map(|it| it.set_position((account, position_side), quantity)).is_some()
+        }
         _ => return Err(view.unknown()),
+    })
+}
+
+/// Returns the candles that a saved interval number belongs to, and the number within them.
+fn candles_of(market: &mut Market, id: InstrumentId, interval: u8) -> Option<(&mut Candles, u8)> {
+    Some(match interval {
+        CURRENT_SECOND | ..MARKS => (&mut market.instrument_mut(id)?.candles, interval),
+        CURRENT_MARK_SECOND => (&mut market.contract_mut(id)?.marks, CURRENT_SECOND),
+        _ => (&mut market.contract_mut(id)?.marks, interval - MARKS),
     })
 }
 
@@ -304,11 +395,10 @@ fn restore_aggregate(market: &mut Market, state: &AggregateState) -> bool {
 }
 
 fn restore_bar(market: &mut Market, state: &BarState) -> bool {
-    let Some(instrument) = market.instrument_mut(state.instrument) else {
+    let Some((candles, interval)) = candles_of(market, state.instrument, state.interval) else {
         return false;
     };
-    let candles = &mut instrument.candles;
-    match state.interval {
+    match interval {
         CURRENT_SECOND => {
             let fits = state.bar.open_stamp <= candles.latest();
             candles.restore(candles.latest(), Some(state.bar));
@@ -319,11 +409,9 @@ fn restore_bar(market: &mut Market, state: &BarState) -> bool {
 }
 
 fn restore_evicted(market: &mut Market, state: &EvictedState) -> bool {
-    let Some(instrument) = market.instrument_mut(state.instrument) else {
-        return false;
-    };
     let evicted = EvictedBar { open_stamp: state.open_stamp, close: state.close };
-    instrument.candles.restore_evicted(state.interval, evicted)
+    let candles = candles_of(market, state.instrument, state.interval);
+    candles.is_some_and(|(candles, interval)| candles.restore_evicted(interval, evicted))
 }
 
 fn restore_view(market: &mut Market, state: &ViewState) -> bool {
