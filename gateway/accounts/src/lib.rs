@@ -1,24 +1,34 @@
 //! Private views, built from events: accounts, balances, keys, orders and fills.
 //!
+//! Lookups leave out futures unless their names say otherwise (`any_order`, `all_open`, `all_balances`), so a
+//! spot API cannot show them by mistake.
+//!
 //! **Invariants:** an open order is never evicted. The newest closed orders and fills are kept, up to a
 //! configured limit per account and instrument. Order lists are kept likewise, per account.
 
 #[macro_use]
 extern crate protocol;
 
+mod futures;
+mod futures_events;
 mod id_set;
 pub mod ids;
 mod index;
 pub mod limits;
 mod lists;
 mod order;
+mod retention;
 mod set_back;
 mod snapshot;
 #[cfg(test)]
 mod tests;
 
+pub use futures::account::{FillOutcome, FuturesAccount, Income, IncomeKind, Settings, Wallet};
+pub use futures::algos::AlgoOrder;
+pub use futures::margin::{MarginSummary, OpenNotionals, PositionFigures};
 pub use lists::{Leg, Lists, OrderList};
 pub use order::Order;
+pub use retention::Kept;
 pub use set_back::set_time_back;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
@@ -30,14 +40,17 @@ use protocol::event::{
     BalanceChanged, FeesSet, KeyAdded, MatchPrevented, OrderAmended, OrderClosed, OrderFilled,
     OrderListDone,
 };
+use protocol::futures::{ContractTerms, ContractTermsSet};
 use protocol::{
     AccountId, Amount, ApiKey, AssetId, Bytes, Event, FeeScope, InstrumentId, KeyKind, OrderId,
-    OrderListId, Price, Quantity, Side, Stamp, TradeId,
+    OrderListId, Price, Quantity, Sequence, Side, Stamp, TradeId,
 };
 use rustc_hash::{FxHashMap, FxSeededState};
 
+use futures::contracts::Contracts;
 use id_set::IdSet;
 use index::{ClientOrderIdIndex, Orders};
+use retention::push_bounded;
 
 part! {
     /// One side's view of a trade, for its owner.
@@ -110,6 +123,10 @@ pub struct Activity {
     closed: VecDeque<(OrderId, u64)>,
     names: ClientOrderIdIndex,
     pub fills: VecDeque<Fill>,
+    /// On a contract, one for each of `fills`.
+    outcomes: VecDeque<FillOutcome>,
+    /// Set by the first order on a contract.
+    is_contract: bool,
     pub prevented: VecDeque<Prevented>,
     pub amendments: VecDeque<Amendment>,
     evicted: Gone,
@@ -123,6 +140,8 @@ impl Activity {
             closed: VecDeque::new(),
             names: ClientOrderIdIndex::new(seed),
             fills: VecDeque::new(),
+            outcomes: VecDeque::new(),
+            is_contract: false,
             prevented: VecDeque::new(),
             amendments: VecDeque::new(),
             evicted,
@@ -136,6 +155,11 @@ impl Activity {
     /// Returns the ids of all kept orders, ascending.
     pub fn orders(&self) -> impl DoubleEndedIterator<Item = OrderId> + '_ {
         self.orders.iter()
+    }
+
+    /// Returns the fills on a contract, oldest first.
+    pub fn contract_fills(&self) -> impl DoubleEndedIterator<Item = (&Fill, FillOutcome)> {
+        self.fills.iter().zip(self.outcomes.iter().copied())
     }
 
     pub fn open_count(&self) -> usize {
@@ -166,7 +190,9 @@ pub struct Account {
     pub trade_group: u32,
     /// Set of bits of [`account_permission`].
     pub permissions: u8,
+    /// Spot balances. The wallets are in `futures`.
     pub balances: BTreeMap<AssetId, Balance>,
+    pub futures: FuturesAccount,
     pub updated: Stamp,
     pub lists: Lists,
     /// The account's history is known from this time on. Of older orders only those still open then are
@@ -194,11 +220,29 @@ impl Account {
         self.on(instrument).map_or(Gone::before(self.known_from), |activity| activity.evicted)
     }
 
-    /// Returns the ids of the open orders on all instruments, ascending.
+    /// Returns the ids of the open orders on all spot symbols, ascending.
     pub fn open(&self) -> Vec<OrderId> {
-        let mut open: Vec<OrderId> = self.activity.values().flat_map(Activity::open).collect();
+        self.open_orders(false)
+    }
+
+    /// Like [`Account::open`], with the orders on contracts.
+    pub fn all_open(&self) -> Vec<OrderId> {
+        self.open_orders(true)
+    }
+
+    fn open_orders(&self, with_contracts: bool) -> Vec<OrderId> {
+        let activities = self.activity.values().filter(|it| with_contracts || !it.is_contract);
+        let mut open: Vec<OrderId> = activities.flat_map(Activity::open).collect();
         open.sort_unstable();
         open
+    }
+
+    /// Returns the spot balances, then the wallets. A wallet's cross part is free, and the isolated part locked.
+    pub fn all_balances(&self) -> impl Iterator<Item = (AssetId, Balance)> + '_ {
+        let wallets = self.futures.wallets.iter();
+        let wallets =
+            wallets.map(|(id, it)| (*id, Balance { free: it.cross, locked: it.isolated }));
+        self.balances.iter().map(|(id, balance)| (*id, *balance)).chain(wallets)
     }
 }
 
@@ -256,13 +300,6 @@ impl Fees {
     }
 }
 
-/// Retention limits of the private history.
-#[derive(Debug, Clone, Copy)]
-pub struct Kept {
-    pub closed_orders_max: usize,
-    pub fills_max: usize,
-}
-
 /// All accounts.
 #[derive(Debug, Clone)]
 pub struct Accounts {
@@ -279,6 +316,11 @@ pub struct Accounts {
     overfull: Vec<(AccountId, InstrumentId)>,
     /// The accounts with more closed order lists than the limit.
     overfull_lists: Vec<AccountId>,
+    contracts: Contracts,
+    /// The terms of the order whose `OrderAccepted` comes next.
+    next_terms: Option<ContractTermsSet>,
+    /// The current command.
+    sequence: Sequence,
 }
 
 impl Accounts {
@@ -295,6 +337,9 @@ impl Accounts {
             limits: VenueLimits::default(),
             overfull: Vec::new(),
             overfull_lists: Vec::new(),
+            contracts: Contracts::default(),
+            next_terms: None,
+            sequence: Sequence(0),
         }
     }
 
@@ -311,7 +356,13 @@ impl Accounts {
         self.accounts.values()
     }
 
+    /// Returns a spot order.
     pub fn order(&self, id: OrderId) -> Option<&Order> {
+        self.orders.get(id).filter(|order| order.contract.is_none())
+    }
+
+    /// Returns a spot order or an order on a contract.
+    pub fn any_order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id)
     }
 
@@ -322,7 +373,7 @@ impl Accounts {
         instrument: InstrumentId,
         id: OrderId,
     ) -> Option<&Order> {
-        let order = self.order(id)?;
+        let order = self.any_order(id)?;
         (order.account == account && order.instrument == instrument).then_some(order)
     }
 
@@ -334,7 +385,7 @@ impl Accounts {
         name: &ClientOrderId,
     ) -> Option<&Order> {
         let activity = self.accounts.get(&account)?.on(instrument)?;
-        self.order(activity.names.find(name, &self.orders)?)
+        self.any_order(activity.names.find(name, &self.orders)?)
     }
 
     /// Returns the list that an order belongs to, if it is kept.
@@ -406,6 +457,7 @@ impl Accounts {
                     trade_group: 0,
                     permissions: 0,
                     balances: BTreeMap::new(),
+                    futures: FuturesAccount::default(),
                     updated: stamp,
                     lists: Lists::new(seed),
                     known_from: Stamp(0),
@@ -437,18 +489,20 @@ impl Accounts {
                 };
             }
             Event::VenueLimitsSet(event) => self.limits = event.limits,
-            _ => {}
+            _ => _ = self.apply_futures(event, stamp),
         }
     }
 
     /// Restores an open order that was accepted before the oldest event that the log still has.
-    pub fn restore(&mut self, order: Order) {
+    pub fn restore(&mut self, mut order: Order) {
+        order.contract = self.take_terms(&order);
         let (id, name) = (order.id, order.client_order_id);
         let Some(account) = self.accounts.get_mut(&order.account) else { return };
         if order.is_of_list() {
             account.lists.set_leg_name(order.list, id, name, order.updated);
         }
         let activity = account.activity(order.instrument, self.seed);
+        activity.is_contract = order.contract.is_some();
         activity.orders.insert(id);
         activity.open.insert(id);
         self.orders.insert(order);
@@ -493,6 +547,11 @@ impl Accounts {
 
     fn balance_changed(&mut self, event: &BalanceChanged, stamp: Stamp) {
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
+        if self.contracts.is_wallet(event.asset) {
+            let wallet = Wallet { cross: event.free, isolated: event.locked, updated: stamp };
+            account.futures.wallets.insert(event.asset, wallet);
+            return;
+        }
         account.updated = stamp;
         let balance = Balance { free: event.free, locked: event.locked };
         account.balances.insert(event.asset, balance);
@@ -519,7 +578,7 @@ impl Accounts {
         let Some(order) = self.orders.get_mut(event.order) else { return };
         let quote = event.cumulative_quote - order.executed_quote;
         order.fill(event, stamp);
-        let (is_open, list) = (order.is_open(), order.list);
+        let (is_open, list, contract) = (order.is_open(), order.list, order.contract);
         let fills_max = self.retention.fills_max;
         let Some(activity) = self.activity(event.account, event.instrument) else { return };
         let fill = Fill {
@@ -536,6 +595,9 @@ impl Accounts {
             stamp,
         };
         activity.add_fill(fill, fills_max);
+        if let Some(terms) = contract {
+            self.contract_filled(event, terms.position_side, stamp);
+        }
         if !is_open {
             self.closed(event.account, event.instrument, event.order);
         }
@@ -553,6 +615,10 @@ impl Accounts {
         let Some(of) = self.accounts.get_mut(&account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
         let Some(closed) = self.orders.get(order) else { return };
+        if closed.is_liquidation() {
+            let kept = self.retention.closed_orders_max;
+            push_bounded(&mut of.futures.liquidations, closed.clone(), kept);
+        }
         activity.open.remove(order);
         activity.closed.push_back((order, activity.names.hash(&closed.client_order_id)));
         if activity.closed.len() > self.retention.closed_orders_max {
@@ -618,11 +684,4 @@ impl Accounts {
             }
         }
     }
-}
-
-/// Appends an item, and returns the oldest one if it was evicted.
-fn push_bounded<T>(list: &mut VecDeque<T>, item: T, max: usize) -> Option<T> {
-    let oldest = if list.len() >= max { list.pop_front() } else { None };
-    list.push_back(item);
-    oldest
 }

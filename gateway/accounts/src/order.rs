@@ -5,6 +5,7 @@ use protocol::event::{
     MatchPrevented, OrderAcceptedWithTerms, OrderActivated, OrderAmended, OrderClosed, OrderFilled,
     OrderReplaced,
 };
+use protocol::futures::{ContractTerms, OrderSource};
 use protocol::{
     AccountId, Amount, CloseReason, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus,
     PegPrice, Price, Quantity, QuantityUnit, RejectReason, Side, Stamp, StpMode, TimeInForce,
@@ -49,6 +50,8 @@ pub struct Order {
     pub list: OrderListId,
     /// The reason why it could not be activated.
     pub refusal: Option<RejectReason>,
+    /// `None` for a spot order.
+    pub contract: Option<ContractTerms>,
 }
 
 impl Order {
@@ -87,6 +90,7 @@ impl Order {
             trailing: None,
             list: OrderListId::NONE,
             refusal: None,
+            contract: None,
         }
     }
 
@@ -193,6 +197,10 @@ impl Order {
     /// On the book, or trading at this moment.
     pub const fn is_working(&self) -> bool {
         self.is_open() && self.working.is_some()
+    }
+
+    pub fn is_liquidation(&self) -> bool {
+        self.contract.is_some_and(|terms| terms.source == OrderSource::Liquidation)
     }
 
     pub const fn is_trailing(&self) -> bool {

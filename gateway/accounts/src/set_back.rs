@@ -3,6 +3,7 @@
 use protocol::saved::{LoadError, Writer, load};
 use protocol::{Record, Stamp};
 
+use crate::futures::saved::*;
 use crate::snapshot::*;
 
 /// Rewrites what [`crate::Accounts::save`] wrote, replacing every time after `now` with `now`.
@@ -32,6 +33,11 @@ pub fn set_time_back(saved: &[u8], now: Stamp) -> Result<Vec<u8>, LoadError> {
             PreventedState: row.stamp;
             AmendmentState: row.stamp;
             GoneState: placed, closed, filled;
+            WalletState: updated;
+            PositionState: updated;
+            AlgoOrderState: row.created, row.updated, row.triggered;
+            IncomeState: stamp;
+            LiquidationState: order.created, order.updated, order.working;
         }
         Ok(true)
     })?;

@@ -6,6 +6,7 @@ use protocol::event::{
     AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
     VenueLimitsSet,
 };
+use protocol::futures::{ContractDefined, ContractPricesSet, PositionModeSet, PositionSettingsSet};
 use protocol::saved::{LoadError, Writer, load};
 use protocol::{
     CloseReason, OrderKind, OrderListKind, OrderStatus, Record, RecordError, RecordView,
@@ -13,6 +14,7 @@ use protocol::{
 };
 
 use super::*;
+use crate::futures::saved::*;
 use crate::lists::OrderList;
 
 /// The version of the saved format, which covers everything after the first four bytes.
@@ -133,6 +135,14 @@ record! { 0x0398, length 32,
     }
 }
 
+record! { 0x039e, length 212,
+    /// A closed liquidation order.
+    pub struct LiquidationState {
+        pub order: OrderState,
+        pub terms: ContractTerms,
+    }
+}
+
 /// Loaded orders that are the latest with their client order id, with the hashes of those ids.
 type NameEntries = FxHashMap<(AccountId, InstrumentId), Vec<(u64, OrderId)>>;
 
@@ -144,6 +154,10 @@ impl Accounts {
         self.fees.each(|fees| writer.write(&fees));
         for &account in &self.fees.bnb_burn {
             writer.write(&BnbBurnSet { account, is_enabled: true });
+        }
+        for contract in self.contracts.iter() {
+            writer.write(&contract.defined);
+            writer.write(&mark_event(contract.defined.instrument, contract.mark));
         }
         for account in self.accounts.values() {
             self.save_account(&mut writer, account);
@@ -183,6 +197,11 @@ impl Accounts {
         let (list_gone, lists_gone) = it.lists.gone();
         writer.write(&AccountState { account, updated, known_from, list_gone, lists_gone });
         it.lists.in_order().for_each(|list| writer.write(&list_state(list, &it.lists)));
+        save_futures(writer, account, &it.futures);
+        for order in &it.futures.liquidations {
+            let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
+            writer.write(&LiquidationState { order: order_state(order, false), terms });
+        }
         let mut activities: Vec<_> = it.activity.iter().collect();
         activities.sort_unstable_by_key(|(instrument, _)| **instrument);
         for (instrument, activity) in activities {
@@ -190,16 +209,22 @@ impl Accounts {
             let instrument = *instrument;
             writer.write(&GoneState { account, instrument, placed, closed, filled });
             let closed = activity.closed.iter().map(|(id, _)| *id);
-            for order in activity.open().chain(closed).filter_map(|id| self.order(id)) {
+            for order in activity.open().chain(closed).filter_map(|id| self.any_order(id)) {
                 let is_named =
                     activity.names.find(&order.client_order_id, &self.orders) == Some(order.id);
                 writer.write(&order_state(order, is_named));
+                if let Some(terms) = order.contract.filter(|it| *it != ContractTerms::PLAIN) {
+                    writer.write(&ContractTermsSet { order: order.id, account, instrument, terms });
+                }
                 if let Some(event) = &order.prevention {
                     writer.write(&PreventionState { order: order.id, event: **event });
                 }
             }
             for row in activity.fills.iter().copied() {
                 writer.write(&FillState { account, instrument, row });
+            }
+            for &FillOutcome { position_side, realised } in &activity.outcomes {
+                writer.write(&FillOutcomeState { account, instrument, position_side, realised });
             }
             for row in activity.prevented.iter().copied() {
                 writer.write(&PreventedState { account, row });
@@ -266,6 +291,54 @@ impl Accounts {
                 let OrderAmended { account, instrument, .. } = row.event;
                 self.keep(account, instrument, row, |it| &mut it.amendments)
             }
+            _ => self.load_futures_record(view)?,
+        })
+    }
+
+    /// Like `load_record`, for the records of futures.
+    fn load_futures_record(&mut self, view: &RecordView<'_>) -> Result<bool, RecordError> {
+        let kept = self.retention;
+        Ok(match view.kind {
+            ContractDefined::KIND
+            | ContractPricesSet::KIND
+            | ContractTermsSet::KIND
+            | PositionModeSet::KIND
+            | PositionSettingsSet::KIND => {
+                self.apply_futures(&Event::decode(view)?, Stamp(0)).is_some()
+            }
+            WalletState::KIND => {
+                let WalletState { account, asset, cross, isolated, updated } = view.decode()?;
+                let wallet = Wallet { cross, isolated, updated };
+                self.futures_mut(account).map(|it| it.wallets.insert(asset, wallet)).is_some()
+            }
+            PositionState::KIND => {
+                let state: PositionState = view.decode()?;
+                let (key, value) =
+                    ((state.instrument, state.position_side), (state.position, state.updated));
+                self.futures_mut(state.account).map(|it| it.positions.insert(key, value)).is_some()
+            }
+            AlgoOrderState::KIND => {
+                let AlgoOrderState { row } = view.decode()?;
+                let futures = self.futures_mut(row.request.account);
+                futures.is_some_and(|it| it.algos.insert(row, kept.closed_orders_max))
+            }
+            IncomeState::KIND => {
+                let state: IncomeState = view.decode()?;
+                let both = self.futures_mut(state.account).zip(state.row());
+                both.map(|(futures, row)| futures.add_income(row, kept)).is_some()
+            }
+            FillOutcomeState::KIND => {
+                let FillOutcomeState { account, instrument, position_side, realised } =
+                    view.decode()?;
+                let outcome = FillOutcome { position_side, realised };
+                self.keep(account, instrument, outcome, |it| &mut it.outcomes)
+            }
+            LiquidationState::KIND => {
+                let LiquidationState { order, terms } = view.decode()?;
+                let order = Order { contract: Some(terms), ..order_of(&order) };
+                let list = self.futures_mut(order.account).map(|it| &mut it.liquidations);
+                list.map(|it| push_bounded(it, order, kept.closed_orders_max)).is_some()
+            }
             _ => return Err(view.unknown()),
         })
     }
@@ -303,13 +376,15 @@ impl Accounts {
     }
 
     fn load_order(&mut self, state: &OrderState, named: &mut NameEntries) -> bool {
-        let (order, id) = (order_of(state), state.order);
+        let (mut order, id) = (order_of(state), state.order);
+        order.contract = self.take_terms(&order);
         if self.orders.get(id).is_some() {
             return false;
         }
         let closed_max = self.retention.closed_orders_max;
         let Some(account) = self.accounts.get_mut(&state.account) else { return false };
         let activity = account.activity(state.instrument, self.seed);
+        activity.is_contract = order.contract.is_some();
         let hash = activity.names.hash(&state.client_order_id);
         if state.is_named {
             named.entry((state.account, state.instrument)).or_default().push((hash, id));
@@ -347,6 +422,19 @@ fn list_orders(activity: &mut Activity) {
     // This sort takes advantage of the open orders being sorted already.
     ids.sort();
     ids.into_iter().for_each(|id| activity.orders.insert(id));
+}
+
+/// The accounts need only the mark price of a contract.
+const fn mark_event(instrument: InstrumentId, mark: Price) -> ContractPricesSet {
+    ContractPricesSet {
+        instrument,
+        time: Stamp(0),
+        index: Price::ZERO,
+        mark,
+        funding_rate: 0,
+        next_funding: Stamp(0),
+        is_pinned: false,
+    }
 }
 
 fn list_state(list: &OrderList, lists: &Lists) -> ListState {
@@ -430,5 +518,6 @@ fn order_of(state: &OrderState) -> Order {
         trailing: stamp(state.trailing),
         list: state.list,
         refusal: state.has_refusal.then_some(state.refusal),
+        contract: None,
     }
 }

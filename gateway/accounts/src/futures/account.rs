@@ -1,0 +1,175 @@
+//! The futures state of one account.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use protocol::command::ClientOrderId;
+use protocol::event::OrderFilled;
+use protocol::futures::{MarginType, Position, PositionCause, PositionChanged, PositionSide};
+use protocol::{AlgoId, Amount, AssetId, InstrumentId, Sequence, Stamp, TradeId};
+
+use super::algos::{AlgoOrder, Algos};
+use crate::order::Order;
+use crate::retention::{Kept, push_bounded};
+
+/// Income ids begin at this multiple of their command's sequence, so that all nodes agree on them.
+const INCOME_IDS_PER_COMMAND: u64 = 1_000;
+
+/// A futures wallet. Either part can be negative.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Wallet {
+    pub cross: Amount,
+    /// The sum of the isolated positions' wallets.
+    pub isolated: Amount,
+    pub updated: Stamp,
+}
+
+/// An account's choices for one contract.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Settings {
+    pub leverage: u16,
+    pub margin_type: MarginType,
+}
+
+/// What a fill on a contract did to the position.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FillOutcome {
+    pub position_side: PositionSide,
+    pub realised: Amount,
+}
+
+/// The saved views store the number of each kind, so new ones go last.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IncomeKind {
+    Transfer,
+    RealisedProfit,
+    Commission,
+    Funding,
+    Insurance,
+}
+
+impl IncomeKind {
+    pub const ALL: [IncomeKind; 5] = [
+        IncomeKind::Transfer,
+        IncomeKind::RealisedProfit,
+        IncomeKind::Commission,
+        IncomeKind::Funding,
+        IncomeKind::Insurance,
+    ];
+}
+
+/// One change of a wallet's balance.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Income {
+    /// It rises within an account.
+    pub id: u64,
+    pub kind: IncomeKind,
+    /// `NONE` for a transfer.
+    pub instrument: InstrumentId,
+    /// The wallet.
+    pub asset: AssetId,
+    /// Never 0.
+    pub amount: Amount,
+    /// `NONE` unless a fill caused it.
+    pub trade: TradeId,
+    pub stamp: Stamp,
+}
+
+impl Income {
+    /// Creates a transfer with the first id of its command.
+    pub(crate) const fn transfer(
+        asset: AssetId,
+        amount: Amount,
+        sequence: Sequence,
+        stamp: Stamp,
+    ) -> Income {
+        Income {
+            id: sequence.0.saturating_mul(INCOME_IDS_PER_COMMAND),
+            kind: IncomeKind::Transfer,
+            instrument: InstrumentId::NONE,
+            asset,
+            amount,
+            trade: TradeId::NONE,
+            stamp,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct FuturesAccount {
+    pub wallets: BTreeMap<AssetId, Wallet>,
+    pub is_hedged: bool,
+    /// The newest changes of the wallets, oldest first. Until one is evicted, they add up to the wallets.
+    pub income: VecDeque<Income>,
+    /// The newest liquidation orders, oldest first. They outlive the history of other orders.
+    pub liquidations: VecDeque<Order>,
+    /// Each with the time of its last change. A closed position stays, for its realised profit.
+    pub(crate) positions: BTreeMap<(InstrumentId, PositionSide), (Position, Stamp)>,
+    pub(crate) settings: BTreeMap<InstrumentId, Settings>,
+    pub(crate) algos: Algos,
+    /// The profit of the fill whose `OrderFilled` is still to come.
+    next_realised: Amount,
+}
+
+impl FuturesAccount {
+    /// Returns a flat position if there is none.
+    pub fn position(&self, instrument: InstrumentId, side: PositionSide) -> Position {
+        self.positions.get(&(instrument, side)).map(|it| it.0).unwrap_or_default()
+    }
+
+    /// Returns the positions that are not flat, by instrument and side.
+    pub fn positions(&self) -> impl Iterator<Item = (InstrumentId, PositionSide, &Position)> {
+        let all = self.positions.iter().map(|((instrument, side), it)| (*instrument, *side, &it.0));
+        all.filter(|it| !it.2.is_flat())
+    }
+
+    pub fn algo(&self, id: AlgoId) -> Option<&AlgoOrder> {
+        self.algos.by_id.get(&id)
+    }
+
+    /// Returns the latest algo order with this client id.
+    pub fn algo_named(&self, name: &ClientOrderId) -> Option<&AlgoOrder> {
+        self.algos().rev().find(|it| it.request.client_algo_id == *name)
+    }
+
+    /// Returns all kept algo orders, by rising id.
+    pub fn algos(&self) -> impl DoubleEndedIterator<Item = &AlgoOrder> {
+        self.algos.by_id.values()
+    }
+
+    /// Returns the algo orders that wait for their trigger, by rising id.
+    pub fn open_algos(&self) -> impl DoubleEndedIterator<Item = &AlgoOrder> {
+        self.algos().filter(|it| it.is_open())
+    }
+
+    /// Appends a row unless its amount is 0. Its id is raised above that of the row before.
+    pub(crate) fn add_income(&mut self, row: Income, kept: Kept) {
+        if !row.amount.is_zero() {
+            let id = self.income.back().map_or(0, |last| last.id.saturating_add(1)).max(row.id);
+            push_bounded(&mut self.income, Income { id, ..row }, kept.income_max());
+        }
+    }
+
+    /// `row` has the wallet, the time and the first id for the income.
+    pub(crate) fn position_changed(&mut self, event: &PositionChanged, row: Income, kept: Kept) {
+        let PositionChanged { instrument, position_side, position, realised, payment, .. } = *event;
+        self.positions.insert((instrument, position_side), (position, row.stamp));
+        let paid_for = match event.cause {
+            PositionCause::Fill => return self.next_realised = realised,
+            PositionCause::Funding => IncomeKind::Funding,
+            _ => IncomeKind::Insurance,
+        };
+        for (kind, amount) in [(IncomeKind::RealisedProfit, realised), (paid_for, payment)] {
+            self.add_income(Income { kind, amount, instrument, ..row }, kept);
+        }
+    }
+
+    /// Records the income of a fill, and returns its realised profit. `row` is as for `position_changed`.
+    pub(crate) fn filled(&mut self, event: &OrderFilled, row: Income, kept: Kept) -> Amount {
+        let realised = std::mem::take(&mut self.next_realised);
+        let row = Income { instrument: event.instrument, trade: event.trade, ..row };
+        self.add_income(Income { kind: IncomeKind::RealisedProfit, amount: realised, ..row }, kept);
+        let amount = -event.commission;
+        self.add_income(Income { kind: IncomeKind::Commission, amount, ..row }, kept);
+        realised
+    }
+}

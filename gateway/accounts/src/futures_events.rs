@@ -1,0 +1,187 @@
+//! The application of futures events to the accounts, and the queries about margin.
+
+use protocol::event::{OrderFilled, TransferExecuted};
+use protocol::futures::{FundsMoved, PositionSettingsSet, PositionSide};
+use protocol::{TransferDirection, notional};
+
+use super::*;
+use crate::futures::margin::settings;
+
+impl Accounts {
+    #[inline]
+    pub fn is_contract(&self, instrument: InstrumentId) -> bool {
+        self.contracts.get(instrument).is_some()
+    }
+
+    /// Whether an event places or fills an order on a contract. It does not count toward spot's order limits.
+    #[inline]
+    pub fn is_of_contract_order(&self, event: &Event) -> bool {
+        match event {
+            Event::OrderAccepted(it) => self.is_contract(it.request.instrument),
+            Event::OrderFilled(it) => self.is_contract(it.instrument),
+            _ => false,
+        }
+    }
+
+    /// Returns the algo order that placed an order, if there is one and it is kept.
+    pub fn algo_of(&self, order: &Order) -> Option<&AlgoOrder> {
+        self.account(order.account)?.futures.algo(order.contract?.algo)
+    }
+
+    /// Returns an account's leverage and margin type; `None` if the account or the contract is unknown.
+    pub fn settings(&self, account: AccountId, instrument: InstrumentId) -> Option<Settings> {
+        Some(settings(&self.account(account)?.futures, self.contracts.get(instrument)?))
+    }
+
+    /// Returns the notionals of the orders that use margin for one position.
+    pub fn open_notionals(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+        side: PositionSide,
+    ) -> OpenNotionals {
+        let mut open = OpenNotionals::default();
+        let orders = self.orders_of_position(account, instrument, side);
+        for order in orders.filter(|it| it.contract.is_some_and(|terms| !terms.is_reduce_only)) {
+            let remaining = Quantity(order.quantity.0.saturating_sub(order.executed.0));
+            let sum = if order.side == Side::Buy { &mut open.bids } else { &mut open.asks };
+            *sum += notional(order.price, remaining);
+        }
+        open
+    }
+
+    /// Returns the margin of one wallet, and the figures of its positions.
+    pub fn margin(&self, account: AccountId, wallet: AssetId) -> MarginSummary {
+        let Some(Account { futures, .. }) = self.account(account) else {
+            return MarginSummary::default();
+        };
+        let mut positions = Vec::new();
+        for contract in self.contracts.iter().filter(|it| it.defined.wallet == wallet) {
+            let instrument = contract.defined.instrument;
+            for &side in PositionSide::of_mode(futures.is_hedged) {
+                let has_order = self.orders_of_position(account, instrument, side).next().is_some();
+                if has_order || !futures.position(instrument, side).is_flat() {
+                    let open = self.open_notionals(account, instrument, side);
+                    positions.push(PositionFigures::of(futures, contract, side, open));
+                }
+            }
+        }
+        let wallet = futures.wallets.get(&wallet).copied().unwrap_or_default();
+        MarginSummary::of(wallet, positions, &self.contracts)
+    }
+
+    /// Returns the figures of a position, also of a flat one; `None` if the account or the contract is unknown.
+    pub fn position_figures(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+        side: PositionSide,
+    ) -> Option<PositionFigures> {
+        let (futures, contract) =
+            (&self.account(account)?.futures, self.contracts.get(instrument)?);
+        if futures.position(instrument, side).is_flat() {
+            let open = self.open_notionals(account, instrument, side);
+            return Some(PositionFigures::of(futures, contract, side, open));
+        }
+        let all = self.margin(account, contract.defined.wallet).positions;
+        all.into_iter().find(|it| (it.instrument, it.side) == (instrument, side))
+    }
+
+    fn orders_of_position(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+        side: PositionSide,
+    ) -> impl Iterator<Item = &Order> {
+        let activity = self.account(account).and_then(|it| it.on(instrument));
+        let open =
+            activity.into_iter().flat_map(Activity::open).filter_map(|id| self.orders.get(id));
+        open.filter(move |it| it.contract.is_some_and(|terms| terms.position_side == side))
+    }
+
+    pub(crate) fn futures_mut(&mut self, account: AccountId) -> Option<&mut FuturesAccount> {
+        Some(&mut self.accounts.get_mut(&account)?.futures)
+    }
+
+    /// Applies an event if it belongs to futures. Returns `None` if it names something unknown.
+    pub(crate) fn apply_futures(&mut self, event: &Event, stamp: Stamp) -> Option<()> {
+        let kept = self.retention;
+        match event {
+            Event::CommandBegan(it) => self.sequence = it.sequence,
+            Event::ContractDefined(it) => self.contracts.define(it),
+            Event::ContractPricesSet(it) => {
+                self.contracts.set_mark(it.instrument, it.mark).then_some(())?;
+            }
+            Event::ContractTermsSet(it) => match self.orders.get_mut(it.order) {
+                Some(order) => *order.contract.as_mut()? = it.terms,
+                None => self.next_terms = Some(*it),
+            },
+            Event::PositionChanged(it) => {
+                let wallet = self.contracts.get(it.instrument)?.defined.wallet;
+                let row = Income::transfer(wallet, Amount::ZERO, self.sequence, stamp);
+                self.futures_mut(it.account)?.position_changed(it, row, kept);
+            }
+            &Event::PositionSettingsSet(it) => {
+                let PositionSettingsSet { account, instrument, leverage, margin_type } = it;
+                let settings = Settings { leverage, margin_type };
+                self.futures_mut(account)?.settings.insert(instrument, settings);
+            }
+            Event::PositionModeSet(it) => self.futures_mut(it.account)?.is_hedged = it.is_hedged,
+            Event::AlgoAccepted(it) => {
+                let algos = &mut self.futures_mut(it.request.account)?.algos;
+                algos.insert(AlgoOrder::of(it, stamp), kept.closed_orders_max);
+            }
+            Event::AlgoChanged(it) => {
+                self.futures_mut(it.account)?.algos.change(it, stamp, kept.closed_orders_max);
+            }
+            &Event::FundsMoved(FundsMoved { account, from, to, amount }) => {
+                self.transferred(account, from, -amount, stamp);
+                self.transferred(account, to, amount, stamp);
+            }
+            &Event::TransferExecuted(TransferExecuted {
+                account,
+                asset,
+                direction,
+                amount,
+                ..
+            }) => {
+                let is_deposit = direction == TransferDirection::Deposit;
+                self.transferred(account, asset, if is_deposit { amount } else { -amount }, stamp);
+            }
+            _ => {}
+        }
+        Some(())
+    }
+
+    /// Records a transfer as income, if the asset is a wallet.
+    fn transferred(&mut self, account: AccountId, asset: AssetId, amount: Amount, stamp: Stamp) {
+        let (row, kept) = (Income::transfer(asset, amount, self.sequence, stamp), self.retention);
+        if self.contracts.is_wallet(asset)
+            && let Some(futures) = self.futures_mut(account)
+        {
+            futures.add_income(row, kept);
+        }
+    }
+
+    /// Records the outcome and the income of a fill on a contract.
+    pub(crate) fn contract_filled(
+        &mut self,
+        event: &OrderFilled,
+        position_side: PositionSide,
+        stamp: Stamp,
+    ) -> Option<()> {
+        let (wallet, kept) = (self.contracts.get(event.instrument)?.defined.wallet, self.retention);
+        let row = Income::transfer(wallet, Amount::ZERO, self.sequence, stamp);
+        let realised = self.futures_mut(event.account)?.filled(event, row, kept);
+        let outcomes = &mut self.activity(event.account, event.instrument)?.outcomes;
+        push_bounded(outcomes, FillOutcome { position_side, realised }, kept.fills_max);
+        Some(())
+    }
+
+    /// Returns the terms of a new order; `None` if it is a spot order.
+    pub(crate) fn take_terms(&mut self, order: &Order) -> Option<ContractTerms> {
+        self.contracts.get(order.instrument)?;
+        let set = self.next_terms.take().filter(|it| it.order == order.id);
+        Some(set.map(|it| it.terms).or(order.contract).unwrap_or(ContractTerms::PLAIN))
+    }
+}
