@@ -90,7 +90,9 @@ impl Views {
             }
             _ => {}
         }
-        self.counts.apply(&self.rules, event, stamp);
+        if !self.accounts.is_of_contract_order(event) {
+            self.counts.apply(&self.rules, event, stamp);
+        }
         self.market.apply(event, stamp);
         self.accounts.apply(event, stamp);
     }
@@ -106,7 +108,15 @@ impl Views {
         let own = |order| self.accounts.order(order).filter(|it| it.account == account);
         let changed = |order| own(order).map(Update::Order);
         let depth = |id| self.market.instrument(id).map(|it| &it.depth);
+        let is_contract = |id| self.accounts.is_contract(id);
         let update = match event {
+            Event::Trade(Trade { instrument, .. })
+            | Event::BookChanged(BookChanged { instrument, .. })
+                if is_contract(*instrument) =>
+            {
+                None
+            }
+            Event::SourceTraded(it) if is_contract(it.instrument) => None,
             Event::Trade(it) => Some(Update::Trade(it)),
             Event::SourceTraded(it) => {
                 return it.each().for_each(|(_, trade)| on_update(Update::Trade(&trade)));
@@ -119,7 +129,9 @@ impl Views {
                 let changes = depth(it.instrument).map(|depth| depth.synthetic_changes(it));
                 return changes.iter().flatten().for_each(|change| on_update(Update::Book(change)));
             }
-            Event::BalanceChanged(it) if it.account == account => {
+            Event::BalanceChanged(it)
+                if it.account == account && !self.market.is_wallet(it.asset) =>
+            {
                 Some(Update::Balance(it.asset, Balance { free: it.free, locked: it.locked }))
             }
             Event::OrderFilled(it) => own(it.order).map(|order| Update::Fill(order, it)),

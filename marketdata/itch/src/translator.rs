@@ -33,6 +33,19 @@ part! {
 }
 
 impl Listing {
+    /// The feed is spot's, so a contract only reserves its locate code. No symbol's name has zero bytes.
+    const CONTRACT: Listing = Listing {
+        stock: [0; 8],
+        scale: Scale { price_decimals: 0, quantity_decimals: 0 },
+        has_tick: false,
+        status: InstrumentStatus::Trading,
+        auction_kind: b'H',
+    };
+
+    fn is_contract(&self) -> bool {
+        self.stock == Listing::CONTRACT.stock
+    }
+
     fn set_status(&mut self, status: InstrumentStatus) {
         self.status = status;
         self.auction_kind = match status {
@@ -97,8 +110,10 @@ impl Translator {
     pub fn restore(books: OrderBooks, venue: &[Event]) -> Translator {
         let mut translator = Translator { books, ..Translator::default() };
         for event in venue {
-            if let Event::InstrumentDefined(defined) = event {
-                translator.list(defined);
+            match event {
+                Event::ContractDefined(defined) => translator.reserve(defined.instrument),
+                Event::InstrumentDefined(defined) => _ = translator.list(defined),
+                _ => {}
             }
         }
         translator
@@ -121,6 +136,7 @@ impl Translator {
         }
         self.books.apply(event);
         match event {
+            Event::ContractDefined(defined) => self.reserve(defined.instrument),
             Event::InstrumentDefined(defined) => self.define(defined, out),
             Event::InstrumentStatusSet(set) => self.set_status(set.instrument, set.status, out),
             Event::IndicativeChanged(changed) => self.indicate(changed, out),
@@ -139,7 +155,8 @@ impl Translator {
                 }
             }
             Event::BookChanged(it)
-                if self.books.book(it.instrument).is_some_and(|it| it.is_wrong()) =>
+                if self.books.book(it.instrument).is_some_and(|it| it.is_wrong())
+                    && self.listing(it.instrument).is_some() =>
             {
                 return Err(WrongBook(it.instrument));
             }
@@ -204,7 +221,15 @@ impl Translator {
 
     fn listing(&self, instrument: InstrumentId) -> Option<(u16, Listing)> {
         let locate = u16::try_from(instrument.0).ok()?;
-        Some((locate, *self.listings.get(usize::from(locate).checked_sub(1)?)?))
+        let listing = *self.listings.get(usize::from(locate).checked_sub(1)?)?;
+        (!listing.is_contract()).then_some((locate, listing))
+    }
+
+    /// Leaves a new contract out of the feed.
+    fn reserve(&mut self, contract: InstrumentId) {
+        if contract.0 as usize == self.listings.len() + 1 {
+            self.listings.push(Listing::CONTRACT);
+        }
     }
 
     /// Stores a definition. Returns the listing that it replaces.
@@ -220,6 +245,7 @@ impl Translator {
         };
         listing.set_status(definition.status);
         match self.listings.get_mut(usize::from(locate).checked_sub(1)?) {
+            Some(known) if known.is_contract() => {}
             Some(known) => *known = listing,
             None => self.listings.push(listing),
         }
