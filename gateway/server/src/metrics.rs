@@ -257,7 +257,7 @@ fn collect(gateway: &Gateway) -> MetricSet {
     metrics.gauge("pending_requests", "Requests that wait for their command", core.pending.len());
     let max = core.options.pending_max;
     metrics.gauge("pending_requests_max", "The limit above which more are rejected", max);
-    let bans = core.views.limits.usage.bans(core.now()).len();
+    let bans = core.views.limits.bans(core.now()).len();
     metrics.gauge("bans", "Clients that are banned", bans);
     market(&mut metrics, &core.views);
     feeds(&mut metrics, &core.views);
@@ -355,12 +355,13 @@ fn market(metrics: &mut MetricSet, views: &Views) {
     let rejected =
         rejected.map(|(reason, count)| (vec![("reason", format!("{reason:?}"))], *count));
     metrics.each("refusals", "Commands rejected, as far as this process has read", true, rejected);
-    let trades = views.market.instruments().map(|instrument| {
+    let trades = views.market.all_instruments().map(|instrument| {
         let last = instrument.trades.last().map_or(0, |trade| trade.id.0);
         (vec![("symbol", instrument.symbol().to_owned())], last)
     });
     metrics.each("trades", "Trades since the exchange began", true, trades);
-    let wrong = views.market.instruments().filter(|it| views.has_wrong_order_book(it.id)).count();
+    let wrong =
+        views.market.all_instruments().filter(|it| views.has_wrong_order_book(it.id)).count();
     let help = "Symbols whose order-by-order book differs from the engine's and is not published";
     metrics.gauge("order_books_wrong", help, wrong);
 }

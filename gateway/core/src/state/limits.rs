@@ -2,6 +2,7 @@
 //! socket or writes JSON. Each call takes constant time, whatever the number of clients.
 
 mod connections;
+mod futures;
 mod recent;
 #[cfg(test)]
 mod tests;
@@ -12,6 +13,7 @@ pub use connections::{
     CONNECTS_MAX, CONNECTS_WINDOW_NS, ConnectLimiter, MESSAGES_PER_SECOND_MAX, MessageLimiter,
     TooManyConnects,
 };
+pub use futures::{FuturesLimits, LimitScope};
 pub use usage::{
     BAN_NS, BAN_NS_MAX, BAN_REMEMBERED_NS, BANS_MAX, CLIENTS_MAX, ClientId, PeerId, REJECTIONS_MAX,
     RateLimitExceeded, Usage,

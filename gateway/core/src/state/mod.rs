@@ -12,6 +12,7 @@ pub mod cluster;
 pub mod controls;
 pub mod counts;
 pub mod disconnect;
+mod futures_checkpoint;
 pub mod host;
 pub mod limits;
 pub mod link;
@@ -53,7 +54,7 @@ use crate::latency::{Latency, RequestTiming};
 use crate::options::{Options, Time};
 use checkpoints::Checkpoint;
 use disconnect::{DisconnectCancels, DisconnectProtection};
-use limits::{ClientId, RateLimitExceeded, Statuses, TooManyOrders};
+use limits::{ClientId, FuturesLimits, LimitScope, RateLimitExceeded, Statuses, TooManyOrders};
 use pending::{NO_REQUEST, PendingEntry, PendingRequests};
 use reads::Reads;
 use stale::RequestFaults;
@@ -329,7 +330,22 @@ impl GatewayCore {
         orders.may_place(rules, account, more, in_flight, now)
     }
 
-    /// Charges a client. If rate limits are off, it only returns the client's usage.
+    /// Counts `more` futures orders of an account, before they are sent. If they exceed a limit, none counts.
+    pub fn count_futures_orders(
+        &mut self,
+        account: AccountId,
+        more: u32,
+        now: Stamp,
+    ) -> Result<(), TooManyOrders> {
+        let FuturesLimits { rules, orders, .. } = &mut self.views.limits.futures;
+        if self.options.rate_limits {
+            orders.may_place(rules, account, more, 0, now)?;
+        }
+        (0..more).for_each(|_| orders.accepted(rules, account, now));
+        Ok(())
+    }
+
+    /// Charges a client of the spot API. If rate limits are off, it only returns the client's usage.
     #[inline]
     pub fn charge(
         &mut self,
@@ -337,7 +353,23 @@ impl GatewayCore {
         weight: u32,
         now: Stamp,
     ) -> Result<Statuses, RateLimitExceeded> {
-        let Limits { rules, usage, .. } = &mut self.views.limits;
+        self.charge_in(LimitScope::Spot, client, weight, now)
+    }
+
+    /// Like [`GatewayCore::charge`], for either API.
+    #[inline]
+    pub fn charge_in(
+        &mut self,
+        scope: LimitScope,
+        client: &ClientId,
+        weight: u32,
+        now: Stamp,
+    ) -> Result<Statuses, RateLimitExceeded> {
+        let Limits { rules, usage, futures, .. } = &mut self.views.limits;
+        let (rules, usage) = match scope {
+            LimitScope::Spot => (rules, usage),
+            LimitScope::Futures => (&mut futures.rules, &mut futures.usage),
+        };
         match self.options.rate_limits {
             true => usage.charge(rules, client, weight, now),
             false => Ok(usage.used(rules, client, now)),
@@ -346,8 +378,12 @@ impl GatewayCore {
 
     /// Returns the request weights that a client has used, and charges nothing.
     pub fn weights_used(&mut self, client: &ClientId, now: Stamp) -> Statuses {
-        let Limits { rules, usage, .. } = &mut self.views.limits;
-        usage.used(rules, client, now)
+        self.weights_used_in(LimitScope::Spot, client, now)
+    }
+
+    /// Like [`GatewayCore::weights_used`], for either API.
+    pub fn weights_used_in(&self, scope: LimitScope, client: &ClientId, now: Stamp) -> Statuses {
+        self.views.weights_used_in(scope, client, now)
     }
 
     /// Once a second, fails the requests that have timed out, with "outcome unknown". Without a leader it
@@ -370,7 +406,7 @@ impl GatewayCore {
 
     /// Logs each order-by-order book that is no longer published, once.
     fn log_wrong_order_books(&mut self) {
-        for instrument in self.views.market.instruments() {
+        for instrument in self.views.market.all_instruments() {
             if self.views.has_wrong_order_book(instrument.id)
                 && self.wrong_order_books.insert(instrument.id)
             {

@@ -5,6 +5,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, ListedOrder, OrderRequest, OrderTerms};
+use protocol::futures::NewAlgoOrder;
 use protocol::{
     AccountId, Command, InstrumentId, OrderId, OrderKind, Price, Quantity, QuantityUnit,
     RejectReason, Side, Stamp,
@@ -49,7 +50,7 @@ pub struct Rejection {
 impl Rejection {
     /// Whether the request was to place an order.
     fn is_of_order(&self) -> bool {
-        ["order.place", "order.cancelReplace"].contains(&self.method)
+        ["order.place", "order.cancelReplace", "algoOrder.place"].contains(&self.method)
             || self.method.starts_with("orderList.place")
     }
 }
@@ -206,6 +207,24 @@ impl RequestSummary {
             Command::NewOrder(it) => new(&it.request, &OrderTerms::NONE),
             Command::NewOrderWithTerms(it) => new(&it.request, &it.terms),
             Command::CancelReplace(it) => new(&it.request, &it.terms),
+            Command::NewContractOrder(it) => new(&it.request, &OrderTerms::NONE),
+            Command::NewAlgoOrder(NewAlgoOrder { request: it, .. }) => {
+                let request = OrderRequest {
+                    instrument: it.instrument,
+                    client_order_id: it.client_algo_id,
+                    side: it.side,
+                    kind: it.order_kind(),
+                    quantity: it.quantity,
+                    price: it.price,
+                    stop_price: it.trigger_price,
+                    ..OrderRequest::EMPTY
+                };
+                new(&request, &OrderTerms::NONE)
+            }
+            Command::ModifyContractOrder(it) => RequestSummary {
+                new_quantity: it.quantity,
+                ..known(it.instrument, it.order, it.client_order_id)
+            },
             Command::CancelOrder(it) => known(it.instrument, it.order, ClientOrderId::EMPTY),
             Command::CancelNamedOrder(it) => known(it.instrument, it.order, it.client_order_id),
             Command::AmendOrder(it) => RequestSummary {

@@ -151,6 +151,23 @@ fn two_apis_share_the_order_count_limit_of_an_account() {
 }
 
 #[test]
+fn futures_have_rate_limits_of_their_own() {
+    let (mut core, _, _) = core_with_two_apis();
+    assert!(core.count_futures_orders(ALICE, 298, NOW).is_ok());
+    assert_eq!(core.count_futures_orders(ALICE, 3, NOW).map_err(|it| it.limit), Err(300));
+    assert!(core.count_futures_orders(ALICE, 2, NOW).is_ok(), "the rejected batch did not count");
+    let client = ClientId::Address([192, 0, 2, 1].into());
+    assert!(core.charge_in(LimitScope::Futures, &client, 2_400, NOW).is_ok());
+    for _ in 0..=limits::REJECTIONS_MAX {
+        assert!(core.charge_in(LimitScope::Futures, &client, 1, NOW).is_err());
+    }
+    assert_eq!(core.views.limits.bans(NOW).len(), 1);
+    assert!(core.charge(&client, 1, NOW).is_ok() && core.may_place(ALICE, 1, NOW).is_ok());
+    core.views.limits.lift_ban(&client);
+    assert!(core.charge_in(LimitScope::Futures, &client, 1, NOW).is_ok());
+}
+
+#[test]
 fn the_latencies_that_two_apis_want_are_merged() {
     let LatencySelection { all, accounts } = core_with_two_apis().0.apis.wants_latency();
     assert_eq!((all, accounts), (true, vec![ALICE, AccountId(11), AccountId(12)]));

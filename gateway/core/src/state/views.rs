@@ -15,7 +15,9 @@ use protocol::{AccountId, Event, InstrumentId, Sequence, Stamp};
 use super::Host;
 use super::controls::Controls;
 use super::counts::Counts;
-use super::limits::{ConnectLimiter, OrderCounts, Rules, Statuses, Usage};
+use super::limits::{
+    ClientId, ConnectLimiter, FuturesLimits, LimitScope, OrderCounts, Rules, Statuses, Usage,
+};
 use super::rejections::Rejections;
 use super::signature::Verifiers;
 use super::venues::Venues;
@@ -29,9 +31,37 @@ pub struct Limits {
     pub usage: Usage,
     pub orders: OrderCounts,
     pub connects: ConnectLimiter,
+    pub futures: FuturesLimits,
 }
 
 impl Limits {
+    #[inline]
+    const fn of(&self, scope: LimitScope) -> (&Rules, &Usage, &OrderCounts) {
+        match scope {
+            LimitScope::Spot => (&self.rules, &self.usage, &self.orders),
+            LimitScope::Futures => (&self.futures.rules, &self.futures.usage, &self.futures.orders),
+        }
+    }
+
+    /// Returns the clients that either API has banned, each with the end of its last ban.
+    pub fn bans(&self, now: Stamp) -> Vec<(ClientId, Stamp)> {
+        let mut bans = [self.usage.bans(now), self.futures.usage.bans(now)].concat();
+        bans.sort_unstable();
+        let has_later = |at: usize| bans.get(at + 1).is_some_and(|next| next.0 == bans[at].0);
+        (0..bans.len()).filter(|at| !has_later(*at)).map(|at| bans[at]).collect()
+    }
+
+    /// Lifts a client's bans in both APIs.
+    pub fn lift_ban(&mut self, client: &ClientId) {
+        self.usage.lift(client);
+        self.futures.usage.lift(client);
+    }
+
+    pub fn lift_all_bans(&mut self) {
+        self.usage.lift_all();
+        self.futures.usage.lift_all();
+    }
+
     /// Serializes the accounts' unfilled-order counts.
     pub fn save_orders(&self) -> Vec<u8> {
         self.orders.save(&self.rules)
@@ -143,7 +173,10 @@ impl Views {
             self.order_books.apply(event);
         }
         match event {
-            Event::CommandBegan(began) => return self.began(began),
+            Event::CommandBegan(began) => {
+                self.accounts.apply(event, stamp);
+                return self.began(began);
+            }
             Event::CommandAnswered(_) => self.is_result_complete = true,
             Event::StateHashed(it) => self.state_hash = (it.sequence, it.state_hash),
             Event::RateLimitSet(it) => {
@@ -164,7 +197,9 @@ impl Views {
             Event::RulesSet(_) => self.keys_changed = command.sequence,
             _ => {}
         }
-        self.limits.orders.apply(&self.limits.rules, event, stamp);
+        if !self.accounts.is_of_contract_order(event) {
+            self.limits.orders.apply(&self.limits.rules, event, stamp);
+        }
         if command.sequence > self.market_loaded_to {
             self.market.apply(event, stamp);
         }
@@ -198,6 +233,24 @@ impl Views {
     /// An account's unfilled-order counts.
     #[inline]
     pub fn order_counts(&self, account: AccountId, now: Stamp) -> Statuses {
-        self.limits.orders.counts(&self.limits.rules, account, now)
+        self.order_counts_in(LimitScope::Spot, account, now)
+    }
+
+    /// An account's order counts in one API.
+    #[inline]
+    pub fn order_counts_in(&self, scope: LimitScope, account: AccountId, now: Stamp) -> Statuses {
+        let (rules, _, orders) = self.limits.of(scope);
+        orders.counts(rules, account, now)
+    }
+
+    /// The request weights that a client has used in one API.
+    #[inline]
+    pub fn weights_used_in(&self, scope: LimitScope, client: &ClientId, now: Stamp) -> Statuses {
+        let (rules, usage, _) = self.limits.of(scope);
+        usage.used(rules, client, now)
+    }
+
+    pub const fn rate_limits(&self, scope: LimitScope) -> &Rules {
+        self.limits.of(scope).0
     }
 }

@@ -43,7 +43,7 @@ impl Default for TestMarket {
 impl TestMarket {
     /// Adds an instrument that is quoted in USDT.
     pub fn define(&mut self, base: &str) {
-        let id = self.views.market.instruments().len() as u32 + 1;
+        let id = self.views.market.all_instruments().len() as u32 + 1;
         let [base, quote] = [base, "USDT"].map(|name| Text::new(name).expect("a short name"));
         let symbol = Text::new(&format!("{base}USDT")).expect("a short name");
         let definition = InstrumentDefinition::open(symbol, base, quote);
