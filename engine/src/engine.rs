@@ -2,6 +2,7 @@
 //! its consequences (docs/internals/rules.md §1 and §8).
 
 use crate::fix_connections::{FixConnections, is_logon};
+use crate::futures::state::Futures;
 use crate::gateways::{GatewaySlot, Gateways};
 use crate::matching::book::Level;
 use crate::matching::order_index::OrderIndex;
@@ -22,12 +23,15 @@ use protocol::command::{
 };
 use protocol::event::*;
 use protocol::fix_session::is_fix_connection;
+use protocol::futures::{
+    ContractTerms, NewContractOrder, SetContractPrices, SettleFunding, WorkingType,
+};
 use protocol::instrument::{AssetName, Symbol};
 use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 7;
+pub const RULES_VERSION: u32 = 8;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -50,8 +54,8 @@ pub(crate) const COMMANDS_PER_SLICE: u64 = 32;
 const HASH_INTERVAL: u64 = 4_096;
 const _: () = assert!(HASH_INTERVAL.is_multiple_of(COMMANDS_PER_SLICE));
 
-/// A command stops running triggered orders once it has emitted more events than this.
-const EVENTS_PER_COMMAND_MAX: u32 = 10_000;
+/// A command stops running triggered orders and liquidations once it has emitted more events than this.
+pub(crate) const EVENTS_PER_COMMAND_MAX: u32 = 10_000;
 
 /// The properties of a command that the common checks and events need.
 struct CommandHeader<'a> {
@@ -120,6 +124,7 @@ pub struct Engine {
     pub(crate) ledger: Ledger,
     pub(crate) orders: Orders,
     pub(crate) lists: OrderLists,
+    pub(crate) futures: Futures,
     pub(crate) closed_client_ids: ClosedClientIds,
     pub(crate) last_order: OrderId,
     pub(crate) last_list: OrderListId,
@@ -178,6 +183,7 @@ impl Engine {
             Command::NewOrder(new) => self.apply_new(at, new, events),
             Command::CancelOrder(cancel) => self.apply_cancel(at, cancel, events),
             Command::ReplaceOrder(replace) => self.apply_replace(at, replace, events),
+            Command::NewContractOrder(new) => self.apply_contract_order(at, new, events),
             other => self.apply_other(at, other, events),
         }
     }
@@ -238,6 +244,23 @@ impl Engine {
     }
 
     #[inline(never)]
+    fn apply_contract_order(
+        &mut self,
+        at: SequenceAndStamp,
+        new: &NewContractOrder,
+        out: &mut impl EventSink,
+    ) {
+        let header = CommandHeader::order::<NewContractOrder>(&new.envelope, new.request.account);
+        self.execute(
+            at,
+            header,
+            out,
+            #[inline(always)]
+            |engine, out| engine.new_contract_order(new, out),
+        );
+    }
+
+    #[inline(never)]
     fn apply_other(&mut self, at: SequenceAndStamp, command: &Command, out: &mut impl EventSink) {
         let header = CommandHeader {
             envelope: command.envelope(),
@@ -277,7 +300,11 @@ impl Engine {
             self.closed_client_ids.pass_time(self.now);
             self.pass_time(out);
         }
-        if is_tick || !self.traded.is_empty() {
+        let sets_prices = matches!(header.kind, SetContractPrices::KIND | SettleFunding::KIND);
+        if is_tick || (sets_prices && result.is_ok()) {
+            self.run_consequences(before, out);
+            self.run_liquidations(before, out);
+        } else if !self.traded.is_empty() {
             self.run_consequences(before, out);
         }
         debug_assert!(self.filled_lists.is_empty(), "lists were filled and do not go on");
@@ -288,12 +315,17 @@ impl Engine {
 
     /// Runs what the command's trades or the time made due. `before` is the sink's count at the command's start.
     #[inline(never)]
-    fn run_consequences(&mut self, before: u32, out: &mut impl EventSink) {
+    pub(crate) fn run_consequences(&mut self, before: u32, out: &mut impl EventSink) {
         self.collect_due(out);
-        if !self.triggered.is_empty() {
+        if self.has_due_orders() {
             self.run_triggers(before, out);
         }
         assert!(self.traded.is_empty(), "nobody looked at the trades of command {}", self.sequence);
+    }
+
+    #[inline]
+    pub(crate) fn has_due_orders(&self) -> bool {
+        !self.triggered.is_empty() || !self.futures.due.is_empty()
     }
 
     /// Adds a slice of the state to the hash, and periodically emits the hash.
@@ -356,7 +388,10 @@ impl Engine {
             Command::CancelAllOrders(cancel) => self.cancel_all_orders(cancel, out),
             Command::CancelReplace(replace) => self.cancel_replace(replace, out),
             Command::AmendOrder(amend) => self.amend_order(amend, out),
-            Command::NewOrder(_) | Command::CancelOrder(_) | Command::ReplaceOrder(_) => {
+            Command::NewOrder(_)
+            | Command::CancelOrder(_)
+            | Command::ReplaceOrder(_)
+            | Command::NewContractOrder(_) => {
                 unreachable!("apply runs these itself")
             }
             Command::Tick(_) => {
@@ -396,6 +431,20 @@ impl Engine {
             Command::SkipTradeIds(skip) => self.skip_trade_ids(skip, out),
             Command::ModifyOrder(modify) => self.modify_order(modify, out),
             Command::UpdateFixSession(update) => self.update_fix_session(update, out),
+            Command::DefineContract(define) => self.define_contract(define, out),
+            Command::SetContractPrices(set) => self.set_contract_prices(set, out),
+            Command::SettleFunding(settle) => self.settle_funding(settle, out),
+            Command::SetLeverage(set) => self.set_leverage(set, out),
+            Command::SetMarginType(set) => self.set_margin_type(set, out),
+            Command::SetPositionMode(set) => self.set_position_mode(set, out),
+            Command::MoveMargin(moved) => self.move_margin(moved, out),
+            Command::MoveFunds(moved) => self.move_funds(moved, out),
+            Command::ModifyContractOrder(modify) => self.modify_contract_order(modify, out),
+            Command::NewAlgoOrder(new) => self.new_algo_order(new, out),
+            Command::CancelAlgoOrder(cancel) => self.cancel_algo_order(cancel, out),
+            Command::CancelAllAlgoOrders(cancel) => self.cancel_all_algo_orders(cancel, out),
+            Command::SetCountdown(set) => self.set_countdown(set, out),
+            Command::SetPosition(set) => self.set_position(set, out),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::MoveClock(moved) => {
@@ -428,7 +477,13 @@ impl Engine {
     pub(crate) fn run_triggers(&mut self, before: u32, out: &mut impl EventSink) {
         let mut halted = Vec::new();
         while out.count().wrapping_sub(before) <= EVENTS_PER_COMMAND_MAX {
-            let Some(order) = self.triggered.pop_front() else { break };
+            let Some(order) = self.triggered.pop_front() else {
+                if !self.run_next_algo(out) {
+                    break;
+                }
+                self.collect_due(out);
+                continue;
+            };
             let Some(index) = self.orders.find(order) else { continue };
             let instrument = self.orders.get(index).instrument;
             if self.venue.market_mut(instrument).rules.status != InstrumentStatus::Trading {
@@ -468,6 +523,9 @@ impl Engine {
     #[cold]
     fn collect_due_by(&mut self, instrument: InstrumentId, price: Price, out: &mut impl EventSink) {
         let market = self.venue.market_mut(instrument);
+        if market.contract.is_some() {
+            return self.collect_due_algos(instrument, WorkingType::LastPrice, price);
+        }
         let mut due = Vec::new();
         market.trailing.follow(price, &mut due);
         let mut started = market.trailing.take_unstarted();
@@ -619,6 +677,8 @@ pub struct OpenOrder {
     pub is_pending: bool,
     /// The price determined by its peg; 0 if it is not pegged or has no price yet.
     pub pegged_price: Price,
+    /// Set for an order on a contract.
+    pub contract: Option<ContractTerms>,
 }
 
 impl OpenOrder {
@@ -647,6 +707,7 @@ impl OpenOrder {
             list: extra.map_or(OrderListId::NONE, |extra| extra.list),
             is_pending: order.phase == Phase::Pending,
             pegged_price: if is_pegged { order.price } else { Price::ZERO },
+            contract: extra.and_then(|extra| extra.contract),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The state of one instrument: its definition, book, stop orders, counters and prices.
 
+use crate::futures::state::Contract;
 use crate::matching::average::Average;
 use crate::matching::book::{Book, Level};
 use crate::matching::collection::Collection;
@@ -57,6 +58,8 @@ pub(crate) struct Market {
     pub(crate) collection: Option<Box<Collection>>,
     /// Set if the instrument mirrors another market.
     pub(crate) mirror: Option<Box<MirroredMarket>>,
+    /// Set if the instrument is a futures contract.
+    pub(crate) contract: Option<Box<Contract>>,
     pub(crate) trading_rules: TradingRules,
     pub(crate) buckets: Buckets,
     pub(crate) calendar: Option<Box<Calendar>>,
@@ -99,6 +102,7 @@ impl Market {
             icebergs: BTreeMap::new(),
             collection: None,
             mirror: None,
+            contract: None,
             trading_rules: TradingRules::default(),
             buckets: Buckets::default(),
             calendar: None,
@@ -113,6 +117,16 @@ impl Market {
 
     pub(crate) fn definition(&self) -> &InstrumentDefinition {
         &self.definition
+    }
+
+    #[inline]
+    pub(crate) fn contract(&self) -> &Contract {
+        self.contract.as_ref().expect("it is a contract")
+    }
+
+    #[inline]
+    pub(crate) fn contract_mut(&mut self) -> &mut Contract {
+        self.contract.as_mut().expect("it is a contract")
     }
 
     pub(crate) fn define(&mut self, definition: &InstrumentDefinition) {

@@ -138,6 +138,12 @@ impl Engine {
         out: &mut impl EventSink,
     ) -> bool {
         let Match { taker: Taker { index: taker, .. }, maker, instrument, price } = matched;
+        if self.orders.get(maker).extra != NONE
+            && self.venue.market_mut(instrument).contract.is_some()
+        {
+            unfilled.take(quantity, quote);
+            return self.trade_contract(matched, (quantity, quote), same_price, out);
+        }
         let trade = self.emit_trade(matched, quantity, quote, same_price, out);
         let maker_held = self.orders.held(maker);
         let taker_held = self.orders.held(taker);
@@ -193,7 +199,7 @@ impl Engine {
     }
 
     #[inline(always)]
-    fn emit_trade(
+    pub(crate) fn emit_trade(
         &mut self,
         matched: Match,
         quantity: Quantity,

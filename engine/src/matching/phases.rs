@@ -179,6 +179,9 @@ impl Engine {
         if set.status == InstrumentStatus::VolatilityAuction {
             return Err(RejectReason::InvalidDefinition);
         }
+        if set.status.is_auction() && self.venue.market_mut(instrument).contract.is_some() {
+            return Err(RejectReason::UnsupportedCombination);
+        }
         if self.venue.market_mut(instrument).rules.status == set.status {
             return Err(RejectReason::NoChange);
         }
@@ -254,6 +257,7 @@ impl Engine {
             }
             self.refresh(instrument, out);
         }
+        self.pass_futures_time(before, out);
     }
 
     /// Publishes the auction's indicative result and levels, if they have changed.

@@ -8,8 +8,13 @@ use crate::order_manager::orders::Owner;
 use crate::sink::EventSink;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
+use protocol::futures::{ContractTerms, OrderSource};
 use protocol::mirror::*;
 use protocol::*;
+
+/// The terms of a mirrored order on a contract.
+pub(super) const MIRRORED_TERMS: ContractTerms =
+    ContractTerms { source: OrderSource::Mirror, ..ContractTerms::PLAIN };
 
 /// Applies mirror operations to one instrument of the engine.
 pub(super) struct MirrorUpdater<'a, S> {
@@ -28,11 +33,19 @@ impl Engine {
             return Ok(());
         }
         let account = self.venue.account_named(&set.account).ok_or(RejectReason::UnknownAccount)?;
+        let is_contract = self.venue.market_mut(instrument).contract.is_some();
+        if is_contract {
+            require(!policy.withdrawn_status.is_auction(), RejectReason::InvalidDefinition)?;
+            self.check_house_account(account)?;
+        }
         match &mut self.venue.market_mut(instrument).mirror {
             Some(it) if it.account != account => return Err(RejectReason::InvalidDefinition),
             Some(it) if it.policy == policy => return Err(RejectReason::NoChange),
             Some(it) => it.policy = policy,
             none => *none = Some(Box::new(MirroredMarket::new(account, policy))),
+        }
+        if is_contract {
+            self.futures.account_mut(account).is_house = true;
         }
         self.venue.mirrored.insert(instrument);
         self.venue.market_mut(instrument).history = None;
@@ -123,7 +136,7 @@ impl Engine {
         let mirror = self.venue.market(instrument).and_then(|market| market.mirror.as_ref());
         mirror.is_some_and(|mirror| mirror.account == account)
             && kind == OrderKind::Limit
-            && self.orders.extra(index).is_none()
+            && self.orders.extra(index).is_none_or(|it| it.contract == Some(MIRRORED_TERMS))
     }
 
     pub(super) fn mirror_updater<'a, S>(

@@ -1,10 +1,11 @@
 //! Creates, changes and removes mirrored orders. They have the same events and holds as other orders, but
-//! skip the order checks, which the source has already made.
+//! skip the order checks, which the source has already made. On a contract they need no funds.
 
-use super::commands::MirrorUpdater;
+use super::commands::{MIRRORED_TERMS, MirrorUpdater};
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase, cost};
 use crate::mirror::mirrored::SourceKey;
+use crate::order_manager::orders::Extra;
 use crate::sink::EventSink;
 use alloc::format;
 use alloc::vec::Vec;
@@ -63,6 +64,7 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
         quantity: Quantity,
         time_in_force: TimeInForce,
     ) -> Option<OrderIndex> {
+        let is_contract = self.market().contract.is_some();
         let (who, engine) = (self.owner(), &mut *self.engine);
         let order = engine.last_order.next();
         let request = OrderRequest {
@@ -84,11 +86,14 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
         let free = engine.ledger.entry(engine.orders.owned(owner).paying(key.side)).balance.free;
         let needed = cost(key.side, key.price, quantity);
         let namesake = engine.orders.find_hashed(owner, hash, &request.client_order_id);
-        if free < needed || namesake.is_some() {
+        if (free < needed && !is_contract) || namesake.is_some() {
             return None;
         }
         engine.last_order = order;
         let index = engine.orders.insert(order, owner, hash, &request);
+        if is_contract {
+            engine.orders.add_extra(index, Extra::of_contract(MIRRORED_TERMS));
+        }
         engine.venue.accounts[who.account.0 as usize].count(request.kind, OrderTerms::NONE, 1);
         let execution = engine.venue.market_mut(who.instrument).next_execution();
         self.out.emit(OrderAccepted { order, execution, request });
@@ -103,8 +108,11 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
         let Order { id: order, account, instrument, price, paying, .. } = before;
         let remaining = Quantity(before.remaining.0 + more.0);
         let quantity = Quantity(remaining.0.saturating_add(engine.orders.consumed(index).0));
-        let there = engine.ledger.entry(paying).balance.free + before.hold();
-        if !quantity.is_valid() || there < (Order { remaining, ..before }).hold() {
+        let held = engine.orders.held(index);
+        let there = engine.ledger.entry(paying).balance.free + held;
+        let is_short =
+            there < (Order { remaining, ..before }).hold() && !engine.orders.is_on_contract(index);
+        if !quantity.is_valid() || is_short {
             return None;
         }
         let market = engine.venue.market_mut(instrument);
@@ -119,7 +127,7 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
             quantity,
             price_before: price,
         });
-        self.hold(index, before.hold());
+        self.hold(index, held);
         Some(index)
     }
 

@@ -4,6 +4,7 @@
 use super::commands::MirrorUpdater;
 use super::mirrored::{SourceEntry, SyntheticState};
 use crate::engine::{CheckResult, Engine, require};
+use crate::futures::mark_path::MarkPath;
 use crate::sink::EventSink;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
 use protocol::rules::RULES_SYNTHETIC_BOOK;
@@ -105,13 +106,24 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
 
 impl<S: EventSink> PointPlayer<'_, S> {
     fn play(&mut self, point: &SourcePoint) {
+        let path = self.mirror.engine.take_mark_path(self.mirror.instrument, point.price);
+        self.move_book(point, path.as_ref());
+        if let Some(path) = path {
+            self.move_mark(path.to, point);
+        }
+    }
+
+    fn move_book(&mut self, point: &SourcePoint, path: Option<&MarkPath>) {
         let mut rest = if point.is_trade { point.quantity.0 } else { 0 };
         let mut last = None;
         while point.is_continuous
-            && let Some(halt) = self.next_halt(point.price).filter(|it| Some(*it) != last)
+            && let Some(halt) = self.next_halt(point.price, path).filter(|it| Some(*it) != last)
         {
             last = Some(halt);
             self.halt_at(halt, point, &mut rest);
+            if let Some(path) = path {
+                self.move_mark(path.mark_at(halt.0), point);
+            }
         }
         let state = self.mirror.synthetic_mut();
         (state.price, state.taker) = (point.price, point.taker);
@@ -135,15 +147,29 @@ impl<S: EventSink> PointPlayer<'_, S> {
         self.run_due_orders(Some(point.price).filter(|_| follows));
     }
 
-    /// Returns the nearest price on the way to `target` at which a stop triggers or a resting order is passed,
-    /// with the side of the takers that move the price there.
-    fn next_halt(&self, target: Price) -> Option<(Price, Side)> {
+    /// Moves the mark of a contract, and runs the algo orders and liquidations that are due.
+    fn move_mark(&mut self, mark: Price, point: &SourcePoint) {
+        let (engine, before) = (&mut *self.mirror.engine, self.mirror.out.count());
+        engine.move_mark(self.mirror.instrument, mark, point.stamp, self.mirror.out);
+        if !self.is_in_sweep && (engine.has_due_orders() || engine.is_liquidation_due()) {
+            self.emit_trades();
+            self.mirror.publish_synthetic_book();
+            self.mirror.engine.run_consequences(before, self.mirror.out);
+            self.mirror.engine.run_liquidations(before, self.mirror.out);
+        }
+    }
+
+    /// Returns the nearest price on the way to `target` at which a stop triggers, a position is liquidated or a
+    /// resting order is passed, with the side of the takers that move the price there.
+    fn next_halt(&self, target: Price, path: Option<&MarkPath>) -> Option<(Price, Side)> {
         let market = self.mirror.market();
         let from = market.synthetic()?.price;
         let taker = if target < from { Side::Sell } else { Side::Buy };
         let (maker, tick) = (taker.opposite(), market.rules.price.unit());
         let rises = taker == Side::Buy;
-        let triggers = [market.stops.nearest(rises), market.trailing.nearest_trigger(taker)];
+        let by_mark = path.and_then(|it| self.mirror.engine.next_mark_halt(market.id, it, rises));
+        let triggers =
+            [market.stops.nearest(rises), market.trailing.nearest_trigger(taker), by_mark];
         let stops = triggers.into_iter().flatten().map(|stop| match rises {
             true => Price(stop.0.div_ceil(tick).saturating_mul(tick)).max(from),
             false => Price(stop.0 / tick * tick).min(from),
@@ -252,13 +278,13 @@ impl<S: EventSink> PointPlayer<'_, S> {
         let price = price.filter(|it| market.stops.is_reached(*it) || !market.trailing.is_empty());
         let engine = &mut *self.mirror.engine;
         engine.traded.extend(price.map(|price| (self.mirror.instrument, price)));
-        if engine.traded.is_empty() && engine.triggered.is_empty() {
+        if engine.traded.is_empty() && !engine.has_due_orders() {
             return;
         }
         let before = self.mirror.out.count();
         self.emit_trades();
         self.mirror.engine.collect_due(self.mirror.out);
-        if !self.mirror.engine.triggered.is_empty() && !self.is_in_sweep {
+        if self.mirror.engine.has_due_orders() && !self.is_in_sweep {
             self.mirror.publish_synthetic_book();
             self.mirror.engine.run_triggers(before, self.mirror.out);
         }

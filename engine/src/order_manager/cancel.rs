@@ -122,7 +122,8 @@ impl Engine {
     }
 
     /// Cancels all open orders of an account, of an instrument, of both or of the venue, by id. Mirrored orders
-    /// are canceled only if their account is given.
+    /// are canceled only if their account is given. Only an administrator's cancel includes algo orders, and
+    /// contracts that it does not name.
     pub(crate) fn cancel_everything(
         &mut self,
         account: AccountId,
@@ -139,8 +140,12 @@ impl Engine {
                 owners.flat_map(|owner| self.orders.of_owner(owner)).collect()
             }
         };
-        let is_meant =
-            |it: &&Order| instrument == InstrumentId::NONE || it.instrument == instrument;
+        let is_administrator = cause == MassCancelCause::Administrator;
+        let is_spot = |id| self.venue.market(id).is_some_and(|market| market.contract.is_none());
+        let is_meant = |it: &&Order| match instrument {
+            InstrumentId::NONE => is_administrator || is_spot(it.instrument),
+            _ => it.instrument == instrument,
+        };
         let open = indexes.into_iter().map(|index| self.orders.get(index));
         let mut orders: Vec<OrderId> = open.filter(is_meant).map(|order| order.id).collect();
         orders.sort_unstable();
@@ -150,7 +155,11 @@ impl Engine {
             MassCancelCause::Administrator => (OrderStatus::Expired, CloseReason::Exchange),
         };
         self.close_all(&orders, status, reason, out);
-        let is_everything = account == AccountId::NONE && instrument == InstrumentId::NONE;
+        if is_administrator {
+            self.expire_algos(account, instrument, out);
+        }
+        let is_everything =
+            is_administrator && account == AccountId::NONE && instrument == InstrumentId::NONE;
         let are_closed = || self.orders.indexes().all(|index| self.is_mirrored(index));
         assert!(!is_everything || are_closed(), "a local order is left after all were canceled");
     }

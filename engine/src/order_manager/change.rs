@@ -431,13 +431,12 @@ impl Engine {
         Ok(Replacement { price, quantity, total, needed, more, takes })
     }
 
-    /// Rejects the replace of a pegged order, or of one that belongs to an open list.
+    /// Rejects the replace of a pegged order, of one on a contract, or of one that belongs to an open list.
     #[cold]
     pub(super) fn check_replaceable(&self, index: OrderIndex) -> CheckResult {
-        let is_bound = self
-            .orders
-            .extra(index)
-            .is_some_and(|extra| extra.is_pegged() || self.lists.get(extra.list).is_some());
+        let is_bound = self.orders.extra(index).is_some_and(|extra| {
+            extra.is_pegged() || extra.contract.is_some() || self.lists.get(extra.list).is_some()
+        });
         match is_bound {
             true => Err(RejectReason::UnsupportedCombination),
             false => Ok(()),

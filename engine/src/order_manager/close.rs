@@ -81,6 +81,9 @@ impl Engine {
             return;
         }
         self.unlink(index, out);
+        if self.orders.is_on_contract(index) {
+            self.release_contract_order(index, out);
+        }
         let list = self.orders.extra(index).map_or(OrderListId::NONE, |extra| extra.list);
         self.remove_order(index);
         if list != OrderListId::NONE {

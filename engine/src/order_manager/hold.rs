@@ -43,6 +43,9 @@ impl Engine {
     /// Returns the required hold of an order that has an `Extra`.
     pub(crate) fn required_hold(&self, index: OrderIndex) -> Amount {
         let order = self.orders.get(index);
+        if self.orders.is_on_contract(index) {
+            return Amount::ZERO;
+        }
         if order.phase == Phase::Pending {
             return self.orders.held(index);
         }

@@ -71,7 +71,7 @@ impl Entry {
     }
 }
 
-/// **Invariants:** only the venue's free balances may be negative. Each asset sums to zero. Entries are never
+/// **Invariants:** only the venue's free balances and futures wallets may be negative. Each asset sums to zero. Entries are never
 /// removed.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
@@ -142,6 +142,15 @@ impl Ledger {
         entry.balance.free -= amount;
         entry.balance.locked += amount;
         assert_valid(entry);
+        entry.changed()
+    }
+
+    /// Adds to a balance without any check. The caller makes the opposite change to another one.
+    #[inline(always)]
+    pub(crate) fn adjust(&mut self, row: Row, free: Amount, locked: Amount) -> BalanceChanged {
+        let entry = &mut self.entries[row.0 as usize];
+        entry.balance.free += free;
+        entry.balance.locked += locked;
         entry.changed()
     }
 

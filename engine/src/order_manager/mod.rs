@@ -12,7 +12,7 @@
 //! | `stops`, `trailing` | stop orders and trailing stops |
 //! | `orders`, `chains`, `table`, `closed_client_ids` | open orders, their indexes, reserved client ids |
 
-mod cancel;
+pub(crate) mod cancel;
 pub(crate) mod chains;
 mod change;
 mod check;
@@ -20,7 +20,7 @@ pub(crate) mod close;
 pub(crate) mod closed_client_ids;
 pub(crate) mod contingency;
 pub(crate) mod divisor;
-mod draft;
+pub(crate) mod draft;
 pub(crate) mod filters;
 mod hold;
 pub(crate) mod ledger;

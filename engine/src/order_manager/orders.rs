@@ -11,6 +11,7 @@ use crate::prefetch::prefetch;
 use alloc::vec::Vec;
 use core::ops::Range;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
+use protocol::futures::ContractTerms;
 use protocol::{
     AccountId, Amount, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus, PegPrice, Price,
     Quantity, QuantityUnit, Side, Stamp, StpMode, TimeInForce,
@@ -69,7 +70,8 @@ impl OrderCold {
     }
 }
 
-/// Fields that few orders need: order options, a list, or a hold that is not the standard one.
+/// Fields that few orders need: order options, a list, a hold that is not the standard one, or the terms of
+/// an order on a contract.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Extra {
     pub(crate) terms: OrderTerms,
@@ -85,12 +87,34 @@ pub(crate) struct Extra {
     pub(crate) is_funded: bool,
     /// The time at which it started trailing; 0 if it has not.
     pub(crate) trailing: Stamp,
+    /// Set for every order on a contract. Such an order holds nothing.
+    pub(crate) contract: Option<ContractTerms>,
+    /// The notional with which an order on a contract counts in its position's margin.
+    pub(crate) counted: Amount,
 }
 
 impl Extra {
     pub(crate) fn new(terms: OrderTerms, list: OrderListId, requested_price: Price) -> Extra {
         let (shown, held) = (Quantity::ZERO, Amount::ZERO);
-        Extra { terms, list, requested_price, shown, held, is_funded: false, trailing: Stamp(0) }
+        Extra {
+            terms,
+            list,
+            requested_price,
+            shown,
+            held,
+            is_funded: false,
+            trailing: Stamp(0),
+            contract: None,
+            counted: Amount::ZERO,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn of_contract(terms: ContractTerms) -> Extra {
+        Extra {
+            contract: Some(terms),
+            ..Extra::new(OrderTerms::NONE, OrderListId::NONE, Price::ZERO)
+        }
     }
 
     pub(crate) fn is_iceberg(&self) -> bool {
@@ -173,6 +197,8 @@ pub(crate) struct OwnerOrders {
     last: OrderIndex,
     pub(crate) traded: DailyVolume,
     pub(crate) icebergs: u32,
+    /// On a contract, the index of its positions and settings; otherwise `NONE`.
+    pub(crate) holding: u32,
 }
 
 const _: () = assert!(core::mem::offset_of!(OwnerOrders, traded) == 64);
@@ -401,6 +427,7 @@ impl Orders {
             last,
             traded: DailyVolume::default(),
             icebergs: 0,
+            holding: NONE,
         });
         self.by_owner.insert(self.owner_hash(owner), at);
         at
@@ -446,8 +473,13 @@ impl Orders {
         }
     }
 
+    #[inline]
+    pub(crate) fn is_on_contract(&self, index: OrderIndex) -> bool {
+        self.extra(index).is_some_and(|extra| extra.contract.is_some())
+    }
+
     /// Attaches an `Extra` to the order.
-    #[cold]
+    #[inline]
     pub(crate) fn add_extra(&mut self, index: OrderIndex, extra: Extra) {
         let at = match self.free_extras.pop() {
             Some(at) => {

@@ -191,6 +191,9 @@ impl Engine {
     #[cold]
     pub(crate) fn add_owner(&mut self, owner: Owner) -> u32 {
         let market = self.venue.market_mut(owner.instrument);
+        if market.contract.is_some() {
+            return self.add_contract_owner(owner);
+        }
         let [base, quote] =
             [market.base, market.quote].map(|asset| self.ledger.row(owner.account, asset));
         self.orders.add_owner(owner, base, quote)

@@ -9,13 +9,6 @@ use protocol::*;
 impl Engine {
     pub(crate) fn transfer(&mut self, command: &Transfer, out: &mut impl EventSink) -> CheckResult {
         let (account, asset) = self.check_transfer(command)?;
-        let (from, to) = match command.direction {
-            TransferDirection::Deposit => (AccountId::VENUE, account),
-            TransferDirection::Withdrawal => (account, AccountId::VENUE),
-        };
-        let [from, to] = [from, to].map(|account| self.ledger.row(account, asset));
-        assert!(from != to, "account {account} transfers to itself");
-        self.ledger.transfer(from, to, command.amount);
         let executed = TransferExecuted {
             transfer: command.transfer,
             account,
@@ -26,7 +19,11 @@ impl Engine {
         self.venue.transfers.insert(command.transfer, executed);
         out.emit(executed);
         let row = self.ledger.row(account, asset);
-        self.emit_balance(row, out);
+        let amount = match command.direction {
+            TransferDirection::Deposit => command.amount,
+            TransferDirection::Withdrawal => -command.amount,
+        };
+        self.credit(row, amount, out);
         Ok(())
     }
 
@@ -46,13 +43,11 @@ impl Engine {
         let permissions = self.venue.accounts[account.0 as usize].permissions;
         let (needed, insufficient) = match command.direction {
             TransferDirection::Deposit => {
-                let owed = self.ledger.balance(AccountId::VENUE, asset).free;
-                let insufficient = owed - command.amount < -Amount::MAX;
+                let insufficient = !self.can_issue(asset, command.amount);
                 (account_permission::DEPOSIT, insufficient.then_some(RejectReason::InvalidAmount))
             }
             TransferDirection::Withdrawal => {
-                let free = self.ledger.balance(account, asset).free;
-                let insufficient = free < command.amount;
+                let insufficient = self.withdrawable(account, asset) < command.amount;
                 let reason = RejectReason::InsufficientBalance;
                 (account_permission::WITHDRAW, insufficient.then_some(reason))
             }

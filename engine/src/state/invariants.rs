@@ -39,6 +39,7 @@ impl Engine {
         self.check_conservation()?;
         self.check_holds()?;
         self.check_books()?;
+        self.check_futures()?;
         self.check_lists()
     }
 
@@ -52,7 +53,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Each asset sums to zero over all accounts, and only the venue has negative balances.
+    /// Each asset sums to zero over all accounts, and only the venue and futures wallets have negative balances.
     fn check_conservation(&self) -> InvariantResult {
         let mut sums: BTreeMap<AssetId, i128> = BTreeMap::new();
         for Entry { account, asset, balance } in self.ledger.sorted() {
@@ -60,7 +61,8 @@ impl Engine {
             let total = sum.checked_add(balance.total().0);
             *sum = total.ok_or_else(|| format!("asset {asset} has no sum"))?;
             let owes = balance.free < Amount::ZERO || balance.locked < Amount::ZERO;
-            hold!(!owes || account == AccountId::VENUE, "account {account} owes {balance:?}");
+            let may_owe = account == AccountId::VENUE || self.futures.is_wallet(asset);
+            hold!(!owes || may_owe, "account {account} owes {balance:?}");
         }
         for (asset, sum) in sums {
             hold!(sum == 0, "asset {asset} sums to {}", Amount(sum));
@@ -100,7 +102,7 @@ impl Engine {
             let (locked, held) = (balance.locked, holds.remove(&(account, asset)));
             let held = held.unwrap_or_default();
             hold!(
-                locked == held,
+                locked == held || self.futures.is_wallet(asset),
                 "account {account} has {locked} of asset {asset} locked for {held}"
             );
         }
@@ -137,7 +139,9 @@ impl Engine {
             }
             let is_crossed = market.book.is_crossed() && !market.is_collecting();
             hold!(!is_crossed, "the book of instrument {} is crossed", market.id);
-            located += market.stops.by_order().len() + market.trailing.by_order().len();
+            if market.contract.is_none() {
+                located += market.stops.by_order().len() + market.trailing.by_order().len();
+            }
             if let Some(collection) = &market.collection {
                 located += collection.buys.len() + collection.sells.len();
             }

@@ -77,7 +77,7 @@ impl Engine {
         let header: EngineState = first.decode()?;
         let mut engine = Engine::of_header(&header)?;
         let (mut orders, mut extras) = (DeferredRecords::default(), BTreeMap::new());
-        let mut times = DeferredRecords::default();
+        let (mut times, mut terms) = (DeferredRecords::default(), DeferredRecords::default());
         for view in records {
             let view = view?;
             if view.is::<OrderState>() {
@@ -90,6 +90,8 @@ impl Engine {
                 extras.insert(state.order, state);
             } else if view.is::<OrderTimesState>() {
                 times.note(&view);
+            } else if view.is::<futures::ContractTermsSet>() {
+                terms.note(&view);
             } else if engine.load_record(&view)?.is_none() {
                 return Err(LoadError::Inconsistent { offset: view.offset });
             }
@@ -99,6 +101,11 @@ impl Engine {
         }
         engine.begin_day();
         engine.load_orders(bytes, &orders, &extras)?;
+        terms.in_batches(bytes, |batch| {
+            batch.iter().try_for_each(|(offset, set)| {
+                engine.load_contract_terms(set).ok_or(LoadError::Inconsistent { offset: *offset })
+            })
+        })?;
         times.in_batches(bytes, |batch| engine.load_times(batch))?;
         engine.check_all_invariants().map_err(|what| LoadError::Unsound { what })?;
         Ok(engine)
@@ -183,6 +190,8 @@ impl Engine {
                 return Ok(None);
             }
             self.ledger.restore(account, asset, Balance { free, locked });
+        } else if Engine::is_futures_record(view) {
+            return Ok(self.load_futures(view)?);
         } else if Engine::is_mirror_record(view) {
             return Ok(self.load_mirror(view)?);
         } else {
@@ -492,10 +501,12 @@ impl Engine {
 
     /// Whether the order has the fields that its location requires.
     fn fits_location(&self, index: OrderIndex, place: OrderPlace) -> bool {
-        let Order { price, kind, .. } = *self.orders.get(index);
+        let Order { price, kind, instrument, .. } = *self.orders.get(index);
+        let is_contract = self.venue.market(instrument).is_some_and(|it| it.contract.is_some());
         let stop_price = self.orders.cold(index).stop_price;
         match place {
             OrderPlace::Book => !price.is_zero() && !self.orders.shown(index).is_zero(),
+            _ if is_contract => false,
             OrderPlace::Stops => kind.is_contingent() && !stop_price.is_zero(),
             _ => true,
         }

@@ -36,6 +36,7 @@ impl Engine {
         self.save_venue(out);
         self.fix_connections.all.values().for_each(|connection| encode(connection, out));
         self.ledger.sorted().iter().for_each(|entry| save_balance(entry, out));
+        self.save_futures(out);
         self.save_days(out);
         self.save_lists(out);
         self.closed_client_ids.save(out);
@@ -142,6 +143,10 @@ impl Engine {
                     save(index);
                 }
             }
+            // The stops of a contract are algo orders.
+            if market.contract.is_some() {
+                continue;
+            }
             for (_, index) in market.stops.by_order() {
                 save(index);
             }
@@ -195,6 +200,10 @@ impl Engine {
             extreme: extreme.unwrap_or_default(),
         };
         encode(&state, out);
+        if let Some(terms) = extra.contract {
+            let (account, instrument) = (order.account, order.instrument);
+            encode(&futures::ContractTermsSet { order: order.id, account, instrument, terms }, out);
+        }
     }
 
     pub(crate) fn save_order(&self, index: OrderIndex, out: &mut Vec<u8>) {

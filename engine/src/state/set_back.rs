@@ -2,6 +2,7 @@
 //! new log starts from the copy.
 
 use crate::engine::Engine;
+use crate::futures::records::{ContractState, PositionsState};
 use crate::mirror::mirrored::SourceEntryState;
 use crate::order_manager::closed_client_ids::ClosedNameState;
 use crate::order_manager::risk::day_of;
@@ -12,7 +13,7 @@ use protocol::*;
 
 impl Engine {
     /// Returns a copy in which all times after `now` become `now`. Average and reference prices drop those
-    /// trades, an auction keeps its remaining duration, and today's traded quantities count for the new day.
+    /// trades, an auction or a countdown keeps its remaining duration, and today's traded quantities count for the new day.
     pub fn with_time_set_back(&self, now: Stamp) -> Result<Engine, LoadError> {
         let now = now.min(self.now);
         let (mut state, mut out) = (Vec::new(), Vec::new());
@@ -62,6 +63,20 @@ fn set_back(
         SourceEntryState::KIND => {
             let mut state: SourceEntryState = view.decode()?;
             state.entry.peak_at = state.entry.peak_at.min(now);
+            encode(&state, out);
+        }
+        ContractState::KIND => {
+            let mut state: ContractState = view.decode()?;
+            let next = state.defined.contract.funding_times(now).1;
+            state.prices.next_funding = state.prices.next_funding.min(next);
+            state.prices.time = state.prices.time.min(now);
+            encode(&ContractState { funded_until: state.funded_until.min(now), ..state }, out);
+        }
+        PositionsState::KIND => {
+            let mut state: PositionsState = view.decode()?;
+            if state.countdown != Stamp::NEVER {
+                state.countdown = Stamp(state.countdown.0.saturating_sub(step)).max(now);
+            }
             encode(&state, out);
         }
         _ => out.extend_from_slice(view.bytes),

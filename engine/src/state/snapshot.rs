@@ -4,13 +4,14 @@
 //! per-minute totals, trading rules, calendar, buckets, synthetic history, delisting and auction), accounts
 //! (each with its choice to pay in BNB), mirrors, keys, rate limits,
 //! risk limits, kill switches, transfers, key changes, the recorded configuration, FIX connections,
-//! balances, today's traded
+//! balances, futures (contracts, accounts with their positions, algo orders), today's traded
 //! quantities, open order lists, order extras, reserved client order ids (if a window is set), open orders
 //! (each instrument's bids and asks from best to worst and oldest first, then waiting orders by id, then
 //! the pending orders of lists), and the trigger queue.
 
 use crate::engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use crate::fix_connections::FixConnectionState;
+use crate::futures::records::*;
 use crate::mirror::mirrored::{MirrorState, SourceEntryState, StagedChangeState, SyntheticState};
 use crate::order_manager::closed_client_ids::{ClosedNameState, ClosedNamesState};
 use crate::order_manager::lists::Stage;
@@ -343,6 +344,12 @@ impl Engine {
         RecordLayout::of::<SyntheticHistorySet>(),
         RecordLayout::of::<SyntheticState>(),
         RecordLayout::of::<FixConnectionState>(),
+        RecordLayout::of::<ContractState>(),
+        RecordLayout::of::<FuturesAccountState>(),
+        RecordLayout::of::<PositionsState>(),
+        RecordLayout::of::<AlgoCountState>(),
+        RecordLayout::of::<AlgoState>(),
+        RecordLayout::of::<futures::ContractTermsSet>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -353,11 +360,13 @@ impl Engine {
         const RULES_4_KINDS: usize = 30;
         const RULES_5_KINDS: usize = 34;
         const RULES_6_KINDS: usize = 35;
+        const RULES_7_KINDS: usize = 36;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
             rules::RULES_BNB => schemas()[RULES_5_KINDS - 1],
             rules::RULES_SYNTHETIC_BOOK => schemas()[RULES_6_KINDS - 1],
+            rules::RULES_FIX => schemas()[RULES_7_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

@@ -88,7 +88,10 @@ impl Engine {
             });
         }
         for owned in self.orders.owners_in_hash_range(slice.clone()) {
-            sum.add_any(|out| self.save_day(owned, out));
+            sum.add_any(|out| {
+                self.save_day(owned, out);
+                self.save_holding(owned, out);
+            });
         }
         for entry in self.ledger.in_hash_range(slice.clone()) {
             sum.add(0, |out| save_balance(entry, out));
@@ -96,13 +99,19 @@ impl Engine {
         let venue = &self.venue;
         for at in part(venue.markets.len(), &slice) {
             let market = &venue.markets[at];
-            sum.add(0, |out| save_market(market, out));
+            sum.add(0, |out| {
+                save_market(market, out);
+                market.save_contract(out);
+            });
             sum.add_any(|out| market.mirror.iter().for_each(|it| it.save(market.id, out)));
         }
         for at in part(venue.accounts.len(), &slice) {
             let account = &venue.accounts[at];
             let open = u64::from(account.open_orders) << 1 | u64::from(account.is_killed);
-            sum.add(open, |out| save_account(venue, AccountId(at as u32), out));
+            sum.add(open, |out| {
+                save_account(venue, AccountId(at as u32), out);
+                self.save_futures_account(AccountId(at as u32), out);
+            });
         }
         for at in part(venue.assets.len(), &slice) {
             sum.add(0, |out| save_asset(at as u32, &venue.assets[at], out));
@@ -148,6 +157,8 @@ impl Engine {
             .chain(closed.into_iter().flatten())
             .chain(operations.into_iter().flatten())
             .chain((connections.len() > 0).then(|| connections.hash()))
+            .chain(Some(self.futures.algos_accepted).filter(|count| *count > 0))
+            .chain(self.futures.due.iter().take(TRIGGERED_MAX).map(|algo| algo.0))
             .fold(base, |hash, word| mix(hash, word, 0))
     }
 }

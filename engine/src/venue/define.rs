@@ -1,6 +1,6 @@
 //! Commands that define the venue's instruments, accounts, keys, fees and limits (docs/internals/rules.md §2).
 
-use crate::engine::{CheckResult, Engine, RULES_CLOSED_CLIENT_IDS, implements};
+use crate::engine::{CheckResult, Engine, RULES_CLOSED_CLIENT_IDS, implements, require};
 use crate::matching::market::Rates;
 use crate::sink::EventSink;
 use crate::venue::key_changes::KeysChangedState;
@@ -13,7 +13,7 @@ use protocol::instrument::{AVERAGE_MINUTES_MAX, AssetName, filter};
 use protocol::rules::{RULES_BNB, RULES_OPERATIONS};
 use protocol::*;
 
-fn is_valid_definition(definition: &InstrumentDefinition) -> bool {
+pub(crate) fn is_valid_definition(definition: &InstrumentDefinition) -> bool {
     let filters = &definition.filters;
     let prices =
         [filters.price.min, filters.price.max, filters.price.tick, definition.reference_price];
@@ -105,7 +105,9 @@ impl Engine {
             if has_phase && current.status != definition.status {
                 return Err(RejectReason::InvalidDefinition);
             }
-            if (current.base, current.quote) != (definition.base, definition.quote) {
+            let changes_kind = market.contract.is_some() && !definition.suits_contract();
+            if changes_kind || (current.base, current.quote) != (definition.base, definition.quote)
+            {
                 return Err(RejectReason::AssetMismatch);
             }
             if current == definition {
@@ -113,13 +115,10 @@ impl Engine {
             }
             market.define(definition);
         } else {
-            let unknown = |name| usize::from(self.venue.asset_named(name).is_none());
-            let new_assets = unknown(&definition.base) + unknown(&definition.quote);
-            if self.venue.markets.len() >= INSTRUMENTS_MAX
-                || self.venue.assets.len() + new_assets > ASSETS_MAX
-            {
-                return Err(RejectReason::TooManyDefinitions);
+            if self.is_wallet_name(&definition.base) || self.is_wallet_name(&definition.quote) {
+                return Err(RejectReason::AssetMismatch);
             }
+            self.check_room_for(definition)?;
             let base = self.define_asset(definition.base, out);
             let quote = self.define_asset(definition.quote, out);
             self.add_market(base, quote, *definition);
@@ -141,6 +140,15 @@ impl Engine {
         Ok(())
     }
 
+    /// Checks the limits on the numbers of instruments and assets.
+    pub(crate) fn check_room_for(&self, definition: &InstrumentDefinition) -> CheckResult {
+        let unknown = |name| usize::from(self.venue.asset_named(name).is_none());
+        let assets =
+            self.venue.assets.len() + unknown(&definition.base) + unknown(&definition.quote);
+        let fits = self.venue.markets.len() < INSTRUMENTS_MAX && assets <= ASSETS_MAX;
+        require(fits, RejectReason::TooManyDefinitions)
+    }
+
     /// Adds an instrument, and creates the venue's balances of its assets.
     pub(crate) fn add_market(&mut self, base: AssetId, quote: AssetId, of: InstrumentDefinition) {
         let [base, quote] =
@@ -148,7 +156,7 @@ impl Engine {
         self.venue.add_market(base, quote, of);
     }
 
-    fn define_asset(&mut self, name: AssetName, out: &mut impl EventSink) -> AssetId {
+    pub(crate) fn define_asset(&mut self, name: AssetName, out: &mut impl EventSink) -> AssetId {
         self.venue.asset_named(&name).unwrap_or_else(|| {
             let asset = self.venue.add_asset(name);
             out.emit(AssetDefined { asset, name });
@@ -382,7 +390,9 @@ impl Engine {
         for market in &venue.markets {
             let (instrument, base, quote) = (market.id, market.base, market.quote);
             let definition = *market.definition();
+            market.contract.iter().for_each(|contract| out.emit(contract.defined));
             out.emit(InstrumentDefined { instrument, base, quote, definition });
+            market.contract.iter().for_each(|contract| out.emit(contract.prices));
         }
         let named = venue.accounts.iter().zip(&venue.account_names).zip(0u32..);
         for ((account, name), id) in named.skip(1) {

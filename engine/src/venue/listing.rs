@@ -49,7 +49,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Stops trading, and closes all open orders of the instrument.
+    /// Stops trading, and closes all open orders and positions of the instrument.
     pub(crate) fn delist(&mut self, instrument: InstrumentId, out: &mut impl EventSink) {
         self.venue.schedule_delisting(instrument, Stamp::NEVER);
         let market = self.venue.market_mut(instrument);
@@ -59,6 +59,9 @@ impl Engine {
         self.venue.market_mut(instrument).is_delisted = true;
         out.emit(InstrumentDelisted { instrument });
         self.cancel_everything(AccountId::NONE, instrument, MassCancelCause::Administrator, out);
+        if self.venue.market_mut(instrument).contract.is_some() {
+            self.close_delisted_positions(instrument, out);
+        }
     }
 }
 

@@ -5,7 +5,7 @@
 //! it, `regulation` those that set trading rules and risk limits, and `listing` those that give an instrument
 //! a history or delist it.
 
-mod define;
+pub(crate) mod define;
 pub(crate) mod key_changes;
 mod listing;
 pub(crate) mod reference_data;

@@ -110,7 +110,7 @@ impl Engine {
         set: &SetTradingRules,
         out: &mut impl EventSink,
     ) -> CheckResult {
-        let instrument = self.instrument_of(&set.symbol)?;
+        let instrument = self.spot_instrument_of(&set.symbol)?;
         if !is_valid_rules(&set.rules) {
             return Err(RejectReason::InvalidDefinition);
         }
@@ -128,7 +128,7 @@ impl Engine {
         set: &SetCalendar,
         out: &mut impl EventSink,
     ) -> CheckResult {
-        let instrument = self.instrument_of(&set.symbol)?;
+        let instrument = self.spot_instrument_of(&set.symbol)?;
         let entries = set.entries;
         if !is_valid_calendar(&entries) {
             return Err(RejectReason::InvalidDefinition);
@@ -152,6 +152,15 @@ impl Engine {
 
     pub(super) fn instrument_of(&self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
         self.venue.instrument_named(symbol).ok_or(RejectReason::UnknownInstrument)
+    }
+
+    /// Contracts have no trading rules and no calendars.
+    fn spot_instrument_of(&mut self, symbol: &Symbol) -> Result<InstrumentId, RejectReason> {
+        let instrument = self.instrument_of(symbol)?;
+        match self.venue.market_mut(instrument).contract {
+            None => Ok(instrument),
+            Some(_) => Err(RejectReason::UnsupportedCombination),
+        }
     }
 
     /// `NONE` for an empty name.

@@ -97,6 +97,13 @@ impl ContractDefinition {
         allowed.last().map_or(Amount::ZERO, |bracket| bracket.cap)
     }
 
+    /// Whether a position of this notional may have this leverage.
+    #[inline]
+    pub fn allows(&self, leverage: u16, notional: Amount) -> bool {
+        let mut allowed = self.brackets.iter().take_while(|bracket| bracket.leverage >= leverage);
+        allowed.any(|bracket| notional <= bracket.cap)
+    }
+
     pub fn leverage_max(&self) -> u16 {
         self.brackets[0].leverage
     }

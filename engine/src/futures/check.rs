@@ -1,0 +1,279 @@
+//! Validation of orders on contracts (docs/internals/rules-futures.md §23).
+
+use crate::engine::{CheckResult, Engine, require};
+use crate::futures::state::Holding;
+use crate::matching::market::Market;
+use crate::matching::order_index::OrderIndex;
+use crate::matching::plan::Remaining;
+use crate::matching::reference::{is_above, is_below, times};
+use crate::order_manager::draft::Draft;
+use crate::order_manager::filters::{check_lots, check_price_grid, has_value};
+use crate::order_manager::orders::Owner;
+use crate::sink::EventSink;
+use protocol::command::{OrderRequest, OrderTerms};
+use protocol::futures::*;
+use protocol::instrument::filter;
+use protocol::*;
+
+/// A MARKET BUY counts at the best ask times this.
+const MARKET_BUY_MULTIPLE: u64 = SCALE + SCALE / 2_000;
+
+/// An order that is being validated.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ContractDraft<'a> {
+    pub(super) request: &'a OrderRequest,
+    pub(super) terms: ContractTerms,
+    /// The resting order whose price and total quantity change to those of the request.
+    pub(super) replaces: Option<OrderIndex>,
+    /// Its quantity is the size of the position, which the lot filters do not limit.
+    pub(super) closes_position: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct CheckedContractOrder {
+    /// `None` if the account has never used the contract.
+    pub(super) owner: Option<u32>,
+    pub(super) client_id_hash: u32,
+    /// The open quantity, which is less than requested if a reduce-only order is cut.
+    pub(super) quantity: Quantity,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Rejection {
+    pub(super) reason: RejectReason,
+    lacked: Option<MarginLacked>,
+}
+
+impl From<RejectReason> for Rejection {
+    fn from(reason: RejectReason) -> Rejection {
+        Rejection { reason, lacked: None }
+    }
+}
+
+impl Rejection {
+    /// Emits the figures of the rejection, if it has any.
+    pub(super) fn explain(&self, out: &mut impl EventSink) -> RejectReason {
+        self.lacked.iter().for_each(|lacked| out.emit(*lacked));
+        self.reason
+    }
+}
+
+impl Engine {
+    /// Runs all checks except the one for a post-only order that would trade.
+    pub(super) fn check_contract_order(
+        &self,
+        draft: &ContractDraft<'_>,
+    ) -> Result<CheckedContractOrder, Rejection> {
+        let new = draft.request;
+        let market = self.check_contract_identity(new.account, new.instrument)?;
+        check_fields(new, market)?;
+        check_numbers(new, draft.closes_position, market)?;
+        let owner = self.orders.find_owner(Owner::of(new));
+        let spot = Draft::new(new, OrderTerms::NONE);
+        let added = u32::from(draft.replaces.is_none());
+        if added > 0 {
+            self.check_counts(new.account, owner, spot.counts(), market)?;
+        }
+        self.check_risk(&spot, added, owner, market)?;
+        self.check_position_side(new.account, draft.terms.position_side)?;
+        check_mark_limits(new, market)?;
+        let client_id_hash = self.orders.client_id_hash(Owner::of(new), &new.client_order_id);
+        if added > 0 {
+            let named =
+                |owner| self.orders.find_hashed(owner, client_id_hash, &new.client_order_id);
+            require(owner.and_then(named).is_none(), RejectReason::DuplicateClientOrderId)?;
+            if self.closed_client_ids.is_enabled() && draft.terms.source == OrderSource::Client {
+                self.check_closed(Owner::of(new), &new.client_order_id, false)?;
+            }
+        }
+        let holding = owner.map(|owner| self.futures.holding(self.orders.owned(owner).holding));
+        let consumed = draft.replaces.map_or(0, |index| self.orders.consumed(index).0);
+        let mut quantity = Quantity(new.quantity.0 - consumed);
+        if draft.terms.is_reduce_only {
+            let holding = holding.ok_or(RejectReason::NothingToReduce)?;
+            quantity = quantity.min(self.check_room(holding, new, draft.terms, draft.replaces)?);
+        } else {
+            check_minimum_notional(value_price(new, market), new.quantity, market)?;
+            self.check_margin(draft, quantity, holding, market)?;
+        }
+        if new.time_in_force == TimeInForce::Fok {
+            let plan = self.plan(new, Remaining::Base { remaining: quantity });
+            require(plan.sells == quantity.into(), RejectReason::WouldNotFill)?;
+        }
+        Ok(CheckedContractOrder { owner, client_id_hash, quantity })
+    }
+
+    /// Runs all checks of a new order.
+    #[inline]
+    pub(super) fn check_new_contract_order(
+        &self,
+        draft: &ContractDraft<'_>,
+    ) -> Result<CheckedContractOrder, Rejection> {
+        let (checked, new) = (self.check_contract_order(draft)?, draft.request);
+        let takes = || self.market(new.instrument).is_reached_by(new.side, new.price);
+        require(
+            new.kind != OrderKind::LimitMaker || !takes(),
+            RejectReason::WouldMatchImmediately,
+        )?;
+        Ok(checked)
+    }
+
+    #[inline]
+    pub(super) fn check_contract_identity(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+    ) -> Result<&Market, RejectReason> {
+        self.check_contract(instrument)?;
+        self.check_identity(account, instrument)
+    }
+
+    #[inline]
+    pub(super) fn check_position_side(
+        &self,
+        account: AccountId,
+        side: PositionSide,
+    ) -> CheckResult {
+        let fits = self.futures.account(account).is_hedged == (side != PositionSide::Both);
+        require(fits, RejectReason::PositionSideMismatch)
+    }
+
+    /// Checks the size of the position and, if the order raises the exposure, its bracket and its margin.
+    #[inline(always)]
+    fn check_margin(
+        &self,
+        draft: &ContractDraft<'_>,
+        quantity: Quantity,
+        holding: Option<&Holding>,
+        market: &Market,
+    ) -> Result<(), Rejection> {
+        let (new, contract) = (draft.request, market.contract());
+        let OrderRequest { account, instrument, side, .. } = *new;
+        if self.futures.account(account).is_house {
+            return Ok(());
+        }
+        let (at, mark) = (draft.terms.position_side as usize, contract.prices.mark);
+        let (mut size, mut held, mut open) =
+            (Amount::from(quantity), Amount::ZERO, OpenNotionals::default());
+        if let Some(holding) = holding {
+            let position = &holding.positions[at];
+            size += signed(side, position.quantity)
+                + self.orders.owned(holding.owner).open[side as usize];
+            (held, open) = (position.notional(mark), holding.open[at]);
+        }
+        let before = exposure(held, open);
+        if let Some(replaced) = draft.replaces.map(|index| self.orders.get(index)) {
+            size -= replaced.remaining.into();
+            open[side as usize] -= notional(replaced.price, replaced.remaining);
+        }
+        require(size <= Amount::from(Quantity::MAX), RejectReason::PositionTooLarge)?;
+        let price = margin_price(new, market);
+        open[side as usize] += notional(price, quantity);
+        let after = exposure(held, open);
+        if after <= before {
+            return Ok(());
+        }
+        let leverage = contract.leverage(holding);
+        require(contract.definition().allows(leverage, after), RejectReason::PositionTooLarge)?;
+        let margin = initial_margin(after, leverage) - initial_margin(before, leverage);
+        let open_loss = open_loss(side, price, quantity, mark);
+        let wallet =
+            holding.map(|it| it.wallet).or_else(|| self.ledger.find(account, market.quote));
+        let margin_type = holding.map_or(MarginType::Cross, |it| it.margin_type);
+        let available =
+            wallet.map_or(Amount::ZERO, |it| self.wallet_margin(it).available_for(margin_type));
+        if available >= margin + open_loss {
+            return Ok(());
+        }
+        let lacked = Some(MarginLacked { account, instrument, available, margin, open_loss });
+        Err(Rejection { reason: RejectReason::InsufficientMargin, lacked })
+    }
+}
+
+/// Checks the order's fields, and what the contract and its status allow.
+#[inline(always)]
+pub(super) fn check_fields(new: &OrderRequest, market: &Market) -> CheckResult {
+    require(!new.kind.is_contingent(), RejectReason::OrderKindNotAllowed)?;
+    let is_limit = new.kind.is_limit();
+    let is_priced = new.price <= CONTRACT_PRICE_MAX && !(is_limit && new.price.is_zero());
+    require(is_priced, RejectReason::InvalidPrice)?;
+    require(new.quantity.is_valid() && !new.quantity.is_zero(), RejectReason::InvalidQuantity)?;
+    require(!new.client_order_id.is_empty(), RejectReason::InvalidClientOrderId)?;
+    let combines = new.quantity_unit == QuantityUnit::Base
+        && new.stop_price.is_zero()
+        && (is_limit || new.price.is_zero())
+        && (new.kind == OrderKind::Limit || new.time_in_force == TimeInForce::Gtc);
+    require(combines, RejectReason::UnsupportedCombination)?;
+    require(market.rules.stp_modes & new.stp_mode.bit() != 0, RejectReason::StpModeNotAllowed)?;
+    let has_mark = !market.contract().prices.mark.is_zero();
+    require(
+        market.rules.status == InstrumentStatus::Trading && has_mark,
+        RejectReason::MarketClosed,
+    )
+}
+
+/// Checks tick size and lot size, and that the order has a value.
+#[inline(always)]
+pub(super) fn check_numbers(
+    new: &OrderRequest,
+    closes_position: bool,
+    market: &Market,
+) -> CheckResult {
+    if new.kind.is_limit() {
+        check_price_grid(market, new.price)?;
+    }
+    if closes_position {
+        return Ok(());
+    }
+    check_lots(new.kind, new.quantity, Quantity::ZERO, market)?;
+    require(has_value(value_price(new, market), new.quantity), RejectReason::NoValue)
+}
+
+#[inline(always)]
+pub(super) fn check_minimum_notional(
+    price: Price,
+    quantity: Quantity,
+    market: &Market,
+) -> CheckResult {
+    let is_below = || notional(price, quantity) < market.definition().filters.min_notional.min;
+    require(!market.rules.has(filter::MIN_NOTIONAL) || !is_below(), RejectReason::MinNotional)
+}
+
+/// PERCENT_PRICE limits only the direction in which an order would lose at the mark.
+#[inline(always)]
+fn check_mark_limits(new: &OrderRequest, market: &Market) -> CheckResult {
+    if !market.rules.has(filter::PERCENT_PRICE) || !new.kind.is_limit() {
+        return Ok(());
+    }
+    let (band, mark) = (&market.definition().filters.percent_price, market.contract().prices.mark);
+    match new.side {
+        Side::Buy => require(
+            !is_above(new.price, mark, band.multiplier_up),
+            RejectReason::PriceAboveMarkLimit,
+        ),
+        Side::Sell => require(
+            !is_below(new.price, mark, band.multiplier_down),
+            RejectReason::PriceBelowMarkLimit,
+        ),
+    }
+}
+
+/// The price at which the filters value an order.
+#[inline(always)]
+fn value_price(new: &OrderRequest, market: &Market) -> Price {
+    if new.kind.is_limit() { new.price } else { market.contract().prices.mark }
+}
+
+/// The price at which an order counts for its margin.
+#[inline(always)]
+fn margin_price(new: &OrderRequest, market: &Market) -> Price {
+    if new.kind.is_limit() {
+        return new.price;
+    }
+    let mark = market.contract().prices.mark;
+    let best = market.best_price(new.side.opposite()).unwrap_or(mark);
+    match new.side {
+        Side::Buy => times(best, MARKET_BUY_MULTIPLE),
+        Side::Sell => best.max(mark),
+    }
+}
