@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use feed::adapter::Trade;
+use feed::adapter::{Mark, Trade};
 use feed::normalizer::Normalizer;
 use feed::shell::FeedOptions;
 use feed::shell::clock::now_ns;
@@ -65,6 +65,11 @@ impl MirrorFeed {
     pub(super) fn trade(&mut self, trade: &Trade) -> Result<()> {
         self.stepper.trade(trade, &mut self.updates);
         self.send(trade.receive_ns)
+    }
+
+    pub(super) fn mark(&mut self, mark: &Mark) -> Result<()> {
+        self.stepper.mark(mark, &mut self.updates);
+        self.send(mark.receive_ns)
     }
 
     fn send(&mut self, receive_ns: u64) -> Result<()> {

@@ -5,7 +5,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow};
 use cli_support::Signals;
-use feed::adapter::Trade;
+use feed::adapter::{Mark, Trade};
 use feed::escaped::Escaped;
 use feed::log::{FeedLog, FeedLogOptions};
 use feed::shell::clock::now_ns;
@@ -127,6 +127,10 @@ impl Listener for LogListener {
 
     fn trade(&mut self, trade: &Trade) -> Result<(), Failure> {
         Ok(self.mirrors.as_mut().map_or(Ok(()), |it| it.trade(trade))?)
+    }
+
+    fn mark(&mut self, mark: &Mark) -> Result<(), Failure> {
+        Ok(self.mirrors.as_mut().map_or(Ok(()), |it| it.mark(mark))?)
     }
 
     fn note(&mut self, source: Option<u32>, note: &str) {

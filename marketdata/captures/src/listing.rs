@@ -84,6 +84,7 @@ impl PriceStats {
             detail: Detail::Orders,
             candle_ns: 0,
             exchange_info: None,
+            contract: Default::default(),
         })
     }
 }

@@ -13,7 +13,8 @@ use protocol::feed::FeedEvent;
 use std::fmt;
 
 pub use crate::message::{
-    Depth, Item, ParseError, ParsedLevel, ParsedMessage, ParsedQuote, ParsedTrade, Symbol,
+    Depth, Item, ParseError, ParsedLevel, ParsedMark, ParsedMessage, ParsedQuote, ParsedTrade,
+    Symbol,
 };
 pub use crate::venue::{
     Continuity, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
@@ -86,6 +87,9 @@ pub trait Sink {
 
     /// A trade of the venue.
     fn trade(&mut self, _trade: &Trade) {}
+
+    /// The mark price of a futures contract.
+    fn mark(&mut self, _mark: &Mark) {}
 
     /// A best bid and ask that the venue sent in addition to its depth updates.
     fn quote(&mut self, _quote: &Quote) {}
@@ -176,6 +180,14 @@ pub struct Trade {
     pub quantity: u128,
     pub taker: Side,
     pub event_ns: u64,
+    pub receive_ns: u64,
+}
+
+/// A mark price in the venue's own units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Mark {
+    pub source: u32,
+    pub prices: ParsedMark,
     pub receive_ns: u64,
 }
 

@@ -7,15 +7,17 @@
 //! | spot | `u` ≤ L | `U` ≤ L + 1 ≤ `u` | `U` = previous `u` + 1 |
 //! | USD-M | `u` < L | `U` ≤ L ≤ `u`, or `pu` ≤ L | `pu` = previous `u` |
 //!
-//! USD-M serves books at `/public` and trades at `/market`. Spot has separate hosts for data that neither
-//! needs an API key nor counts against one.
+//! USD-M serves books at `/public` and trades and mark prices at `/market`. Spot has separate hosts for data
+//! that neither needs an API key nor counts against one.
 //!
 //! The documented rule for spot, "L within [`U`; `u`]", rejects valid updates. A USD-M update covers
 //! everything after `pu`, so one with `pu` ≤ L ≤ `u` misses nothing even if `U` > L.
 
 use crate::candles::CandleRequest;
 use crate::decimal::Decimal;
-use crate::message::{Depth, Item, ParseError, ParsedMessage, ParsedQuote, ParsedTrade, Symbol};
+use crate::message::{
+    Depth, Item, ParseError, ParsedMark, ParsedMessage, ParsedQuote, ParsedTrade, Symbol,
+};
 use crate::scan::JsonScanner;
 use crate::time::event_ns;
 use crate::url::encoded;
@@ -24,6 +26,7 @@ use crate::venue::{
 };
 use marketdata::Interval;
 use protocol::Side;
+use protocol::futures::is_funding_rate;
 use std::borrow::Cow;
 use std::ops::Range;
 
@@ -177,7 +180,9 @@ impl Venue for Binance {
     fn secondary_url(&self, symbols: &[String]) -> Option<String> {
         match self.market {
             Market::Spot => None,
-            Market::UsdM => Some(self.streams_url(MARKET, symbols, &["@aggTrade"])),
+            Market::UsdM => {
+                Some(self.streams_url(MARKET, symbols, &["@aggTrade", "@markPrice@1s"]))
+            }
         }
     }
 
@@ -310,6 +315,9 @@ struct Fields<'a> {
     price: Option<Decimal>,
     quantity: Option<Decimal>,
     buyer_is_maker: Option<bool>,
+    index: Option<Decimal>,
+    rate: Option<Cow<'a, [u8]>>,
+    time: Option<u64>,
     message: Option<Cow<'a, [u8]>>,
     is_response: bool,
 }
@@ -381,6 +389,9 @@ impl<'a> Fields<'a> {
             b'p' => self.price = scan.maybe(JsonScanner::decimal)?,
             b'q' => self.quantity = scan.maybe(JsonScanner::decimal)?,
             b'm' => self.buyer_is_maker = scan.maybe(JsonScanner::boolean)?,
+            b'i' => self.index = scan.maybe(JsonScanner::decimal)?,
+            b'r' => self.rate = scan.maybe(JsonScanner::text)?,
+            b'T' => self.time = scan.maybe(JsonScanner::unsigned)?,
             _ => scan.skip()?,
         }
         Ok(())
@@ -421,6 +432,7 @@ impl<'a> Fields<'a> {
             Some(b"trade") => self.parsed_trade(self.trade).map(|it| Some(Item::Trade(it))),
             Some(b"aggTrade") => self.parsed_trade(self.aggregate).map(|it| Some(Item::Trade(it))),
             Some(b"bookTicker") => self.quote().map(|it| Some(Item::Quote(it))),
+            Some(b"markPriceUpdate") => self.mark().or_else(|_| self.other()).map(Some),
             Some(b"serverShutdown") => Ok(Some(Item::ServerShutdown)),
             None if self.is_quote() => self.quote().map(|it| Some(Item::Quote(it))),
             None if self.is_response => Ok(Some(Item::Ack)),
@@ -503,6 +515,16 @@ impl<'a> Fields<'a> {
         })
     }
 
+    fn mark(&self) -> std::result::Result<Item, &'static str> {
+        Ok(Item::Mark(ParsedMark {
+            symbol: self.symbol()?,
+            mark: self.price.ok_or("no price")?,
+            index: self.index,
+            funding_rate: self.rate.as_deref().and_then(funding_rate),
+            funding_ns: event_ns(self.time.unwrap_or(0)),
+        }))
+    }
+
     fn quote(&self) -> std::result::Result<ParsedQuote, &'static str> {
         let pair = |(price, quantity): (Option<_>, Option<_>)| {
             Ok::<_, &'static str>((price.ok_or("no price")?, quantity.ok_or("no quantity")?))
@@ -514,6 +536,13 @@ impl<'a> Fields<'a> {
             ask: pair(self.ask)?,
         })
     }
+}
+
+/// Parses a signed rate to units of 10^-8.
+fn funding_rate(text: &[u8]) -> Option<i64> {
+    let (sign, size) = text.strip_prefix(b"-").map_or((1, text), |size| (-1, size));
+    let size = i64::try_from(Decimal::parse(size)?.at_scale(8).ok()?).ok()?;
+    Some(sign * size).filter(|it| is_funding_rate(*it))
 }
 
 fn text_of(bytes: &[u8]) -> std::result::Result<&str, &'static str> {

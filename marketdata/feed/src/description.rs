@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use crate::decimal::Decimal;
 use crate::multiplier;
-use crate::update::{Detail, Listing};
+use crate::update::{ContractCoverage, Detail, Listing};
 
 /// 10^-8: the tick and the lot of a symbol whose venue sets none.
 pub const FINEST: u128 = 10_000;
@@ -25,7 +25,7 @@ pub struct Description {
     pub tick: u128,
     pub lot: u128,
     pub notional_min: u128,
-    /// For Binance spot only: the exchangeInfo response, reduced to this symbol.
+    /// For Binance only: the exchangeInfo response, reduced to this symbol.
     pub exchange_info: Option<String>,
 }
 
@@ -58,6 +58,7 @@ impl Description {
             detail: Detail::Levels,
             candle_ns: 0,
             exchange_info: self.exchange_info.clone().filter(|_| is_as_described),
+            contract: ContractCoverage::default(),
         })
     }
 }
@@ -115,7 +116,7 @@ impl Catalog {
         };
         let [venue, market, symbol] = name.map(str::to_owned);
         let found = if self.envelope.is_some() { of_binance(entry)? } else { of_bitget(entry)? };
-        let exchange_info = self.envelope.clone().filter(|_| market == "spot").map(|mut single| {
+        let exchange_info = self.envelope.clone().map(|mut single| {
             single.remove("sors");
             single.insert("symbols".to_owned(), Value::Array(vec![entry.clone()]));
             Value::Object(single).to_string()

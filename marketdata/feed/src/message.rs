@@ -38,6 +38,7 @@ pub enum Item {
     Depth(Depth),
     Trade(ParsedTrade),
     Quote(ParsedQuote),
+    Mark(ParsedMark),
     /// Data about this symbol that a book does not need, such as a candle or a ticker.
     Other {
         symbol: Symbol,
@@ -94,6 +95,18 @@ pub struct ParsedQuote {
     pub update: u64,
     pub bid: (Decimal, Decimal),
     pub ask: (Decimal, Decimal),
+}
+
+/// The mark price and the funding rate of a futures contract.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ParsedMark {
+    pub symbol: Symbol,
+    pub mark: Decimal,
+    pub index: Option<Decimal>,
+    /// In units of 10^-8. A contract with a delivery date has none.
+    pub funding_rate: Option<i64>,
+    /// The next funding time; 0 if there is none.
+    pub funding_ns: u64,
 }
 
 /// A venue's symbol as it appears in its messages (upper case at both venues).

@@ -11,10 +11,11 @@ use protocol::Stamp;
 use protocol::feed::{FeedEvent, FeedSourceDefined, FeedState, FeedStatusChanged};
 use rustc_hash::FxHashMap;
 
-use crate::adapter::Trade;
+use crate::adapter::{Mark, ParsedMark, Trade};
 use crate::book::Scales;
+use crate::decimal::Decimal;
 use crate::multiplier;
-use crate::update::{Change, Listing, MarketUpdate};
+use crate::update::{Change, Listing, MARK_VALID_NS, MarketUpdate};
 use levels::Levels;
 use seen_trades::SeenTrades;
 
@@ -104,6 +105,24 @@ impl Normalizer {
             update_id: 0,
             changes: vec![change],
         }));
+    }
+
+    /// Appends the update for a mark price, also while the book is lost.
+    pub fn mark(&mut self, mark: &Mark, updates: &mut Vec<MarketUpdate>) {
+        let Some(&SourceState { listing, .. }) = self.sources.get(&mark.source) else { return };
+        let Some(listed) = self.listed.get(listing) else { return };
+        let price =
+            |it: Decimal| multiplier::price(it.digits, it.places, listed.listing.multiplier);
+        let time = Stamp(self.clock_ns.max(mark.receive_ns));
+        let ParsedMark { mark, index, funding_rate: rate, funding_ns, .. } = mark.prices;
+        let Some(mark) = price(mark).filter(|it| !it.is_zero()) else { return };
+        let index = index.and_then(price).unwrap_or_default();
+        let changes = vec![
+            Change::Mark { mark, index, until: Stamp(time.0.saturating_add(MARK_VALID_NS)) },
+            Change::FundingRate { rate, time: Stamp(funding_ns) },
+        ];
+        self.clock_ns = time.0;
+        updates.push(MarketUpdate { listing, time, update_id: 0, changes });
     }
 
     fn time(&mut self, receive_ns: u64) -> Stamp {

@@ -13,7 +13,7 @@ mod status;
 mod sync;
 mod trades;
 
-use crate::adapter::{Action, Input, Note, Sink};
+use crate::adapter::{Action, Input, Mark, Note, Sink};
 use crate::book::LevelChange;
 use crate::budget::{BLOCKED_S, is_ip_block};
 use crate::idle::IdleCheck;
@@ -325,6 +325,7 @@ impl Session {
             Item::Depth(depth) => &depth.symbol,
             Item::Trade(trade) => &trade.symbol,
             Item::Quote(quote) => &quote.symbol,
+            Item::Mark(mark) => &mark.symbol,
             Item::Other { symbol } => symbol,
             Item::Ack => return,
             Item::Rejected { symbol, is_book, reason } => {
@@ -357,6 +358,7 @@ impl Session {
             }
             Item::Trade(trade) => emit_trade(source, now, trade, sink),
             Item::Quote(quote) => emit_quote(source, now, quote, sink),
+            &Item::Mark(prices) => sink.mark(&Mark { source: source.id, prices, receive_ns: now }),
             _ => {}
         }
     }

@@ -1,7 +1,7 @@
 //! Normalized market data of another venue, in this exchange's units. Live feeds and all kinds of recordings
 //! are converted to [`MarketUpdate`]s, which a mirror applies.
 
-use protocol::{Amount, Price, Quantity, Side, Stamp};
+use protocol::{Amount, Price, Quantity, SECOND_NS, Side, Stamp};
 
 /// The level of detail of a source's book.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,6 +42,19 @@ pub struct Listing {
     pub candle_ns: u64,
     /// Binance's exchangeInfo response reduced to this symbol, if there is one and `multiplier` is 1.
     pub exchange_info: Option<String>,
+    /// Empty for a live source.
+    pub contract: ContractCoverage,
+}
+
+/// The times for which a recording has the data of a futures contract. Each list is sorted, and its ranges
+/// include both ends and do not overlap.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ContractCoverage {
+    pub marks: Vec<(Stamp, Stamp)>,
+    /// The length of the shortest candle of mark prices; 0 for single prices.
+    pub mark_candle_ns: u64,
+    /// No funding payment is missing in these ranges.
+    pub funding: Vec<(Stamp, Stamp)>,
 }
 
 /// The changes from one message of a source. After each update the book is complete and not crossed.
@@ -54,6 +67,16 @@ pub struct MarketUpdate {
     /// The venue's id of the book update; 0 if it has none, or if the book is unchanged.
     pub update_id: u64,
     pub changes: Vec<Change>,
+}
+
+impl MarketUpdate {
+    /// Whether it has only mark prices and funding rates. Such an update does not depend on the book.
+    pub fn is_of_contract(&self) -> bool {
+        matches!(
+            self.changes.first(),
+            Some(Change::Mark { .. } | Change::MarkCandle(_) | Change::FundingRate { .. })
+        )
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,7 +102,17 @@ pub enum Change {
     /// The quantity of the best level of a book that the engine computes. After a [`Change::Snapshot`], it
     /// marks the book as being of that kind.
     Depth { quantity: Quantity },
+    /// A contract's mark price, which is valid until the next one, but at most until `until`. After a trade or a
+    /// waypoint of the same update, it is the mark at that price. An index of 0 is unknown.
+    Mark { mark: Price, index: Price, until: Stamp },
+    /// A candle of mark prices that begins now. It is converted to marks before it is played.
+    MarkCandle(Box<Candle>),
+    /// The rate, in units of 10^-8, that is to be paid at `time`. No rate and a time of 0 change nothing.
+    FundingRate { rate: Option<i64>, time: Stamp },
 }
+
+/// A single mark price of a venue is valid for this long.
+pub const MARK_VALID_NS: u64 = 60 * SECOND_NS;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Candle {

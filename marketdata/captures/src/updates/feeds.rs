@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use cli_support::open;
-use feed::adapter::{Action, Sink, Trade};
+use feed::adapter::{Action, Mark, Sink, Trade};
 use feed::normalizer::Normalizer;
 use feed::player::Player;
 use feed::recordings::{RecordedEvent, RecordedKind, Recordings};
@@ -36,6 +36,10 @@ pub(super) fn play(
             if (is_trusted || was_trusted) && each(update).is_break() {
                 return Ok(());
             }
+        }
+        feeds.output.marks.iter().for_each(|mark| normalizer.mark(mark, &mut updates));
+        if updates.drain(..).try_for_each(&mut *each).is_break() {
+            return Ok(());
         }
         if let Some((_, error)) = feeds.too_fine().filter(|(source, _)| is_listed(name(source))) {
             return Err(error);
@@ -67,6 +71,7 @@ pub(super) struct SessionOutput {
     pub(super) sources: BTreeMap<u32, FeedSourceDefined>,
     pub(super) changes: Vec<FeedEvent>,
     pub(super) trades: Vec<Trade>,
+    pub(super) marks: Vec<Mark>,
 }
 
 impl Sink for SessionOutput {
@@ -81,6 +86,10 @@ impl Sink for SessionOutput {
 
     fn trade(&mut self, trade: &Trade) {
         self.trades.push(*trade);
+    }
+
+    fn mark(&mut self, mark: &Mark) {
+        self.marks.push(*mark);
     }
 }
 
@@ -105,6 +114,7 @@ impl FeedReplay {
         }
         self.output.changes.clear();
         self.output.trades.clear();
+        self.output.marks.clear();
         self.player.play(&recorded, self.recordings.connections(), &mut self.output);
         Ok(Some(recorded))
     }

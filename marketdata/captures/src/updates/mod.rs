@@ -51,7 +51,7 @@ pub fn listings_and_end(kind: Kind, paths: &[PathBuf]) -> Result<(Vec<Listing>, 
     Ok((listings, Stamp(scan.end_ns)))
 }
 
-/// Passes the updates of some or all of the files' [`listings`] to `each`. The first update of each listing
+/// Passes the updates of some or all of the files' [`listings`] to `each`. The first update of each book
 /// is a snapshot, and times never decrease.
 ///
 /// An error names the file and the line, and comes after all updates before it.

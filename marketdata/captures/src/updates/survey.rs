@@ -12,7 +12,8 @@ use feed::decimal::Decimal;
 use feed::description::{Catalog, Description};
 use feed::escaped::Escaped;
 use feed::multiplier;
-use feed::update::Listing;
+use feed::update::{ContractCoverage, Listing, MARK_VALID_NS};
+use protocol::Stamp;
 use protocol::feed::{FEED_SCALE_MAX, FeedEvent, FeedLevelChanged, FeedSourceDefined};
 
 use super::feeds::{FeedReplay, SessionOutput, is_description, name};
@@ -119,6 +120,11 @@ impl Survey {
                 self.of(source).take(trade.scales, trade.price, trade.quantity);
             }
         }
+        for mark in &output.marks {
+            if let Some(source) = output.sources.get(&mark.source) {
+                self.of(source).take_mark(mark.receive_ns);
+            }
+        }
         Ok(())
     }
 
@@ -156,6 +162,8 @@ struct SymbolStats {
     has_book: bool,
     is_too_fine: bool,
     is_us: Option<bool>,
+    /// The times that have mark prices.
+    marks: Vec<(Stamp, Stamp)>,
 }
 
 impl SymbolStats {
@@ -172,6 +180,14 @@ impl SymbolStats {
         }
     }
 
+    fn take_mark(&mut self, time_ns: u64) {
+        let until = Stamp(time_ns.saturating_add(MARK_VALID_NS));
+        match self.marks.last_mut().filter(|last| time_ns <= last.1.0) {
+            Some(last) => last.1 = last.1.max(until),
+            None => self.marks.push((Stamp(time_ns), until)),
+        }
+    }
+
     /// Returns the listing with the smallest multiplier that fits all quantities, if there is one.
     fn listing(&self, name: [&str; 3], catalogs: &[Catalog]) -> Option<Listing> {
         let described = catalogs.iter().find_map(|catalog| catalog.find(name).ok()?);
@@ -184,7 +200,11 @@ impl SymbolStats {
         let has_room = |it: &Listing| {
             multiplier::quantity(self.quantity_max, FEED_SCALE_MAX, it.multiplier).is_some()
         };
-        description.listings(self.first_price).min_by_key(|it| !has_room(it))
+        let listing = description.listings(self.first_price).min_by_key(|it| !has_room(it))?;
+        // The last rate is paid while the messages pause, so no funding is missing.
+        let funding = Vec::from_iter(self.marks.first().map(|_| (Stamp(0), Stamp::NEVER)));
+        let contract = ContractCoverage { marks: self.marks.clone(), mark_candle_ns: 0, funding };
+        Some(Listing { contract, ..listing })
     }
 }
 

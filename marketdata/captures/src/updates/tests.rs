@@ -24,7 +24,12 @@ impl Book {
         for (at, change) in update.changes.iter().enumerate() {
             assert!(self.is_trusted || *change == Change::Snapshot, "{update:?}");
             match *change {
-                Change::Candle(_) | Change::Waypoint { .. } | Change::Depth { .. } => {
+                Change::Candle(_)
+                | Change::Waypoint { .. }
+                | Change::Depth { .. }
+                | Change::Mark { .. }
+                | Change::MarkCandle(_)
+                | Change::FundingRate { .. } => {
                     panic!("{change:?} in a capture")
                 }
                 Change::Snapshot | Change::Lost { .. } => {

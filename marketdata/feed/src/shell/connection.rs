@@ -19,7 +19,7 @@ use super::renewal::{Renewal, RenewalPlan, ready};
 use super::rest::RestClient;
 use super::secondary::{SecondaryConnection, SecondaryEvent};
 use super::socket::{Incoming, Socket};
-use crate::adapter::{Action, Input, Note, Sink, Trade};
+use crate::adapter::{Action, Input, Mark, Note, Sink, Trade};
 use crate::session::Session;
 use protocol::FeedEvent;
 use protocol::feed::FeedStatusChanged;
@@ -85,6 +85,7 @@ struct Outbox {
     changes: Vec<FeedEvent>,
     /// Each with the number of changes before it.
     trades: Vec<(usize, Trade)>,
+    marks: Vec<Mark>,
     actions: VecDeque<Action>,
     notes: Vec<(Option<u32>, String)>,
 }
@@ -96,6 +97,10 @@ impl Sink for Outbox {
 
     fn trade(&mut self, trade: &Trade) {
         self.trades.push((self.changes.len(), *trade));
+    }
+
+    fn mark(&mut self, mark: &Mark) {
+        self.marks.push(*mark);
     }
 
     fn action(&mut self, action: Action) {
@@ -360,7 +365,7 @@ impl Driver {
             listener.changes(now, changes)?;
         }
         self.out.changes.clear();
-        Ok(())
+        self.out.marks.drain(..).try_for_each(|mark| listener.mark(&mark))
     }
 
     async fn perform(&mut self, now: u64, action: Action) -> Result<(), Failure> {

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use protocol::FeedEvent;
 
 use super::record::RecordingLine;
-use crate::adapter::Trade;
+use crate::adapter::{Mark, Trade};
 
 /// An error of a listener.
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -18,6 +18,11 @@ pub trait Listener {
 
     /// A trade of the venue, in order with the changes. A new connection may repeat it.
     fn trade(&mut self, _trade: &Trade) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// The mark price of a futures contract. It comes on the connection that has the trades.
+    fn mark(&mut self, _mark: &Mark) -> Result<(), Failure> {
         Ok(())
     }
 

@@ -355,7 +355,8 @@ fn futures_have_their_trades_at_another_address() {
         );
         assert_eq!(
             venue.secondary_url(&symbols).unwrap(),
-            "ws://a:1/market/stream?streams=btcusdt@aggTrade/%E5%B8%81%E5%AE%89usdt@aggTrade"
+            "ws://a:1/market/stream?streams=btcusdt@aggTrade/btcusdt@markPrice@1s/\
+             %E5%B8%81%E5%AE%89usdt@aggTrade/%E5%B8%81%E5%AE%89usdt@markPrice@1s"
         );
     }
     assert_eq!(Binance::spot().secondary_url(&symbols), None);

@@ -41,6 +41,7 @@ fn mirror_status() -> MirrorStatus {
         detail: Detail::Levels,
         candle_ns: 0,
         exchange_info: None,
+        contract: Default::default(),
     };
     MirrorStatus::new(&[(Text::new("XY").unwrap(), listing)], true).unwrap()
 }

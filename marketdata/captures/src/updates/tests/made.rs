@@ -28,7 +28,12 @@ fn check(kind: Kind, files: &[(&str, &str)], expected: &[&str], error: &str) {
 
 fn word(change: &Change) -> String {
     match change {
-        Change::Candle(_) | Change::Waypoint { .. } | Change::Depth { .. } => {
+        Change::Candle(_)
+        | Change::Waypoint { .. }
+        | Change::Depth { .. }
+        | Change::Mark { .. }
+        | Change::MarkCandle(_)
+        | Change::FundingRate { .. } => {
             panic!("{change:?} in a capture")
         }
         Change::Snapshot => "whole".to_owned(),

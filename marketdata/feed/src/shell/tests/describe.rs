@@ -73,7 +73,7 @@ fn binance_describes_its_symbols_and_cheap_ones_get_a_multiplier() {
     let usdm = SPOT.replace(r#""NOTIONAL","minN"#, r#""MIN_NOTIONAL","n"#);
     let usdm = usdm.replace(r#""filters""#, r#""contractType":"PERPETUAL","filters""#);
     let paths = ["/fapi/v1/exchangeInfo", "/fapi/v2/ticker/price?symbol=X"];
-    check("binance-usdm", paths, [&usdm, PRICE], "1.00000000 5.00000000 2.50000000 false");
+    check("binance-usdm", paths, [&usdm, PRICE], "1.00000000 5.00000000 2.50000000 true");
 }
 
 #[test]
