@@ -69,7 +69,10 @@ impl Book {
             Change::Level { side, price, quantity } => self.set(side, price, quantity),
             Change::Trade { price, .. } | Change::Waypoint { price } => self.price = Some(price),
             Change::Depth { quantity } => self.depth = Some(quantity),
-            Change::Candle(_) => {}
+            Change::Candle(_)
+            | Change::Mark { .. }
+            | Change::MarkCandle(_)
+            | Change::FundingRate { .. } => {}
             Change::Add { order, side, price, quantity } => {
                 self.reduce(order, Quantity::ZERO);
                 self.arrivals += 1;

@@ -9,7 +9,7 @@ use captures::updates::Kind as Capture;
 use cli_support::open::{Archive, Kind, home};
 use cli_support::progress::Progress;
 
-use crate::formats::Format;
+use crate::formats::{ContractData, Format};
 use crate::input::Input;
 use crate::part::Findings;
 use crate::symbol::{Options, in_path};
@@ -28,6 +28,9 @@ const NOT_TRADED: [&str; 7] = [
     "indexPriceKlines/",
     "premiumIndexKlines/",
 ];
+/// Those among them that futures use.
+const MARK_PATHS: [&str; 2] = ["-mark.", "markPriceKlines"];
+const FUNDING_PATH: &str = "-funding_rate.";
 /// A file with such an ending that cannot be opened is probably a damaged recording, so it is not left out.
 const RECORDING_ENDINGS: [&str; 8] =
     [".csv", ".zip", ".npz", ".gz", ".zst", ".dbn", ".parquet", ".feather"];
@@ -39,6 +42,7 @@ const UNKNOWN: &str = "line 1 begins no recording that is known here: name a tab
 #[derive(Default)]
 pub(crate) struct Files {
     pub(crate) archives: Vec<(Input, Format)>,
+    pub(crate) contracts: Vec<(Input, Format, ContractData)>,
     pub(crate) compact: Vec<Input>,
     pub(crate) captures: Vec<(Capture, Vec<PathBuf>)>,
 }
@@ -46,6 +50,7 @@ pub(crate) struct Files {
 enum Content {
     /// One format for each table in the file.
     Archive(Vec<Format>),
+    Contract(Vec<Format>, ContractData),
     Compact,
     Capture(Capture, &'static str),
     /// Not market data, with the reason.
@@ -55,7 +60,9 @@ enum Content {
 impl Files {
     pub(crate) fn of(paths: &[PathBuf], options: &Options, findings: &mut Findings) -> Files {
         let mut files = Files::default();
-        for path in paths.iter().map(|path| home(path)).collect::<BTreeSet<_>>() {
+        for path in
+            paths.iter().chain(&options.marks).map(|path| home(path)).collect::<BTreeSet<_>>()
+        {
             let whole = Input { path, member: None };
             if let Err(error) = files.add_named(&whole, options, findings) {
                 findings.rejections.push(error);
@@ -81,6 +88,9 @@ impl Files {
             match content {
                 Content::Archive(formats) => {
                     self.archives.extend(formats.into_iter().map(|it| (input.clone(), it)))
+                }
+                Content::Contract(formats, data) => {
+                    self.contracts.extend(formats.into_iter().map(|it| (input.clone(), it, data)))
                 }
                 Content::Compact => self.compact.push(input),
                 Content::Capture(kind, what) => {
@@ -121,13 +131,15 @@ impl Files {
 /// The content of a file, of each member of an archive, or of each file in a folder at any depth.
 fn contents(named: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
     if !named.path.is_dir() {
-        return contents_of_file(named);
+        return contents_of_file(named, options);
     }
     let (mut all, mut progress) = (Vec::new(), Progress::new("opening", true));
     for path in in_folder(&named.path).with_context(|| format!("{named}: cannot read"))? {
         let within = path.strip_prefix(&named.path).unwrap_or(&path).to_string_lossy().into_owned();
         let file = Input { path, member: None };
-        if NOT_TRADED.iter().any(|it| within.contains(it)) {
+        let is_used = options.is_futures
+            && MARK_PATHS.iter().chain([&FUNDING_PATH]).any(|it| within.contains(it));
+        if !is_used && NOT_TRADED.iter().any(|it| within.contains(it)) {
             all.push((
                 file,
                 Content::Other("mark prices, index prices or funding rates, not trades".into()),
@@ -136,7 +148,7 @@ fn contents(named: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
         }
         let is_recording =
             RECORDING_ENDINGS.iter().any(|it| within.ends_with(it)) && !within.contains(".tar.");
-        match contents_of_file(&file) {
+        match contents_of_file(&file, options) {
             Ok(found) => all.extend(found),
             Err(error) if is_recording => return Err(error),
             Err(error) => all.push((file, Content::Other(error.root_cause().to_string()))),
@@ -147,12 +159,43 @@ fn contents(named: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
     Ok(all)
 }
 
-fn contents_of_file(file: &Input) -> Result<Vec<(Input, Content)>> {
+fn contents_of_file(file: &Input, options: &Options) -> Result<Vec<(Input, Content)>> {
     let with_content = |input: Input| {
         let content = content(&input).with_context(|| input.to_string())?;
+        let content = for_futures(&input.path, content, options);
         Ok((input, content))
     };
     members(file).with_context(|| file.to_string())?.into_iter().map(with_content).collect()
+}
+
+/// Separates mark prices and funding rates from the other content.
+fn for_futures(path: &Path, content: Content, options: &Options) -> Content {
+    let is_below = |mark: &PathBuf| {
+        let both = home(mark).canonicalize().ok().zip(path.canonicalize().ok());
+        path.starts_with(home(mark)) || both.is_some_and(|(mark, path)| path.starts_with(mark))
+    };
+    let is_named_mark = options.marks.iter().any(is_below);
+    let not_marks =
+        || Content::Other("--mark takes candles of mark prices, and these are none".into());
+    let mut formats = match content {
+        Content::Archive(formats) => formats,
+        Content::Compact | Content::Capture(..) if is_named_mark => return not_marks(),
+        other => return other,
+    };
+    let has = |part: &&str| path.to_string_lossy().contains(part);
+    let is_candles = options.is_futures && formats.iter().all(Format::is_candles);
+    if is_candles && has(&FUNDING_PATH) {
+        formats.iter_mut().for_each(Format::read_open_as_funding_rate);
+    }
+    match formats.first().and_then(Format::contract_data) {
+        Some(data) if options.is_futures => Content::Contract(formats, data),
+        Some(_) => Content::Other("mark prices or funding rates, which need --futures".into()),
+        None if is_candles && (is_named_mark || MARK_PATHS.iter().any(has)) => {
+            Content::Contract(formats, ContractData::MarkCandles)
+        }
+        None if is_named_mark => not_marks(),
+        None => Content::Archive(formats),
+    }
 }
 
 /// A table without a symbol beside recordings that have one is probably something else, such as a bot's trades.
@@ -246,11 +289,11 @@ fn content(input: &Input) -> Result<Content> {
         Some(Kind::Bitstamp) => Content::Capture(Capture::Bitstamp, "Bitstamp order events"),
         Some(Kind::CmeMbo) => Content::Capture(Capture::Mbo, "Databento market by order"),
         Some(Kind::Tardis) => other(
-            "Tardis' CSV with other columns: take incremental_book_L2, book_snapshot_5, book_snapshot_25, quotes or trades",
+            "Tardis' CSV with other columns: take incremental_book_L2, book_snapshot_5, book_snapshot_25, quotes, trades or derivative_ticker",
         ),
         Some(Kind::BinancePublicData) => other(
-            "Binance's public data with other columns: take trades, aggTrades, klines, bookTicker \
-             or bookDepth",
+            "Binance's public data with other columns: take trades, aggTrades, klines, bookTicker, \
+             bookDepth or fundingRate",
         ),
         Some(kind) => Content::Other(format!("holds {kind}")),
         None if head.trim_ascii().is_empty() => other("empty: download or copy it again"),

@@ -8,9 +8,10 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use cli_support::progress::Progress;
 use feed::escaped::Escaped;
-use feed::update::{Change, Detail, Listing, MarketUpdate};
-use protocol::MINUTE_NS;
+use feed::update::{Change, ContractCoverage, Detail, Listing, MarketUpdate};
+use protocol::{MINUTE_NS, Stamp};
 
+use crate::contracts::uncovered;
 use crate::interval::Interval;
 use crate::part::Findings;
 use crate::recording::Recording;
@@ -27,12 +28,14 @@ const USUAL_SILENCES: u64 = 3;
 /// Prints the summary of the valid data, and then fails with all errors if there are any.
 pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result<()> {
     let mut findings = Findings::default();
+    let options = &Options { is_futures: true, ..options.clone() };
     let recording = Recording::of_good_files(paths, options, &mut findings);
     findings.files.iter().try_for_each(|line| writeln!(out, "{line}"))?;
     findings.notes.iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
     let mut faults: Vec<String> = findings.rejections.iter().map(|it| format!("{it:#}")).collect();
     let played = match recording {
         Err(_) if !faults.is_empty() => Ok(()),
+        Err(_) if findings.symbols.is_empty() && findings.contract_files > 0 => Ok(()),
         recording => recording.and_then(|recording| print(&recording, out)),
     };
     faults.extend(
@@ -53,6 +56,7 @@ fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
     for (listing, tally) in recording.listings().iter().zip(&tallies) {
         describe(listing, out)?;
         tally.print(out)?;
+        tally.print_contract(&listing.contract, out)?;
     }
     played
 }
@@ -86,6 +90,9 @@ struct Tally {
     /// The length and start time of the longest pauses.
     silences: Vec<(Reverse<u64>, u64)>,
     losses: usize,
+    marks: u64,
+    /// The number of funding times that have passed, and the next one.
+    fundings: (u64, Stamp),
     /// The start, reason and end of the first periods without a book.
     first_losses: Vec<(u64, String, Option<u64>)>,
 }
@@ -93,6 +100,9 @@ struct Tally {
 impl Tally {
     fn add(&mut self, update: &MarketUpdate) {
         let time = update.time.0;
+        if update.is_of_contract() {
+            return update.changes.iter().for_each(|change| self.count(change, time));
+        }
         let (first, last) = self.span.unwrap_or((time, time));
         self.span = Some((first, time.max(last)));
         self.updates += 1;
@@ -125,7 +135,12 @@ impl Tally {
                 }
                 self.span = self.span.map(|(first, last)| (first, last.max(candle.until.0)));
             }
-            Change::Waypoint { .. } | Change::Depth { .. } => {}
+            Change::Mark { .. } | Change::MarkCandle(_) => self.marks += 1,
+            Change::FundingRate { time: next, .. } if next.0 > 0 => {
+                let (count, before) = self.fundings;
+                self.fundings = (count + u64::from(before.0 > 0 && *next > before), *next);
+            }
+            Change::Waypoint { .. } | Change::Depth { .. } | Change::FundingRate { .. } => {}
             Change::Level { .. } | Change::Add { .. } | Change::Reduce { .. } => self.changes += 1,
         }
     }
@@ -148,6 +163,25 @@ impl Tally {
             true => writeln!(out, "  gaps    none"),
             false => writeln!(out, "  gaps    {}", gaps.join("\n          ")),
         }
+    }
+
+    fn print_contract(&self, coverage: &ContractCoverage, out: &mut dyn Write) -> io::Result<()> {
+        let Some((first, last)) = self.span else { return Ok(()) };
+        let marks = match coverage.mark_candle_ns {
+            0 => format!("marks   {} prices", self.marks),
+            length => format!("marks   {} candles of {}", self.marks, Interval(length)),
+        };
+        let funding = format!("funding {} payments", self.fundings.0);
+        for (line, ranges) in [(marks, &coverage.marks), (funding, &coverage.funding)] {
+            if ranges.is_empty() {
+                continue;
+            }
+            writeln!(out, "  {line}")?;
+            for (from, to) in uncovered(ranges, (Stamp(first), Stamp(last))).take(GAPS_SHOWN_MAX) {
+                writeln!(out, "          none from {}", span(from.0, to.0))?;
+            }
+        }
+        Ok(())
     }
 
     /// The most frequent lengths of candles.

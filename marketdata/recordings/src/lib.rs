@@ -3,13 +3,15 @@
 //!
 //! `files` detects the format of each file. `formats` reads the rows of public archives, and `archives`
 //! converts them to updates. `captured` and `compact` read captures and our own format. `merge` merges all
-//! three, after `path` has converted candles to trades. No file is ever loaded into memory as a whole.
+//! three, after `path` has converted candles to trades. `contracts` adds the mark prices and funding rates of
+//! futures. No file of prices is ever loaded into memory as a whole.
 #![deny(clippy::float_arithmetic)]
 
 mod archives;
 mod book;
 mod captured;
 mod compact;
+mod contracts;
 mod convert;
 mod date;
 mod files;
@@ -24,6 +26,7 @@ mod recording;
 mod symbol;
 mod time;
 
+pub use contracts::uncovered;
 pub use convert::convert;
 pub use date::{DateOrder, Zone};
 pub use info::info;

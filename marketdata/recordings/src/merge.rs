@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
 use anyhow::{Result, ensure};
-use feed::update::MarketUpdate;
+use feed::update::{Change, MarketUpdate};
 use protocol::Stamp;
 
 use crate::book::{Book, snapshots};
@@ -53,16 +53,34 @@ impl MergedUpdates {
         mut on_skipped: impl FnMut(&MarketUpdate) -> Result<()>,
     ) -> Result<()> {
         let mut books = vec![Book::default(); self.suppliers.len()];
+        // The last mark and the last funding rate of each listing.
+        let mut contracts = vec![[None, None]; self.suppliers.len()];
         let first = loop {
             match self.merge()? {
                 Some(update) if update.time < from => {
                     books[update.listing].follow(&update)?;
+                    for change in &update.changes {
+                        match change {
+                            Change::Mark { .. } => {
+                                contracts[update.listing][0] = Some(change.clone())
+                            }
+                            Change::FundingRate { .. } => {
+                                contracts[update.listing][1] = Some(change.clone())
+                            }
+                            _ => {}
+                        }
+                    }
                     on_skipped(&update)?;
                 }
                 other => break other,
             }
         };
-        self.ready.extend(snapshots(&books, from).chain(first));
+        let contracts = contracts.into_iter().enumerate().map(|(listing, last)| {
+            let changes = last.into_iter().flatten().collect();
+            MarketUpdate { listing, time: from, update_id: 0, changes }
+        });
+        let contracts = contracts.filter(MarketUpdate::is_of_contract);
+        self.ready.extend(snapshots(&books, from).chain(contracts).chain(first));
         Ok(())
     }
 
@@ -74,7 +92,9 @@ impl MergedUpdates {
         self.behind.push(at);
         self.time = self.time.max(time);
         let update = MarketUpdate { time: self.time, ..std::mem::take(&mut self.lanes[at].ahead) };
-        self.check_not_interleaved(at, update.listing)?;
+        if !update.is_of_contract() {
+            self.check_not_interleaved(at, update.listing)?;
+        }
         Ok(Some(update))
     }
 
@@ -98,6 +118,12 @@ impl MergedUpdates {
 }
 
 impl Lane {
+    /// A lane whose updates already have the indices of the recording's listings.
+    pub(crate) fn of_all(updates: UpdateIterator, listings: usize) -> Lane {
+        let listing_indices = (0..listings).map(Some).collect();
+        Lane { name: String::new(), updates, listing_indices, ahead: MarketUpdate::default() }
+    }
+
     fn read_ahead(&mut self) -> Result<Option<Stamp>> {
         while let Some(update) = self.updates.next().transpose()? {
             if let Some(&Some(listing)) = self.listing_indices.get(update.listing) {

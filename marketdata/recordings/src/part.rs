@@ -33,6 +33,8 @@ pub(crate) struct Findings {
     pub(crate) damage: Vec<String>,
     /// Errors of files that are unusable.
     pub(crate) rejections: Vec<Error>,
+    /// The number of files of mark prices or funding rates.
+    pub(crate) contract_files: usize,
     /// All symbols found, selected or not.
     pub(crate) symbols: BTreeSet<String>,
 }

@@ -12,10 +12,11 @@ use protocol::Stamp;
 use crate::archives::Archives;
 use crate::captured::CaptureFiles;
 use crate::compact::CompactFile;
+use crate::contracts::{self, ContractFiles, MarkPaths};
 use crate::files::Files;
 use crate::formats::number::divisor;
 use crate::merge::{Lane, MergedUpdates};
-use crate::part::{Findings, Part};
+use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::Expanded;
 use crate::symbol::{Options, assets, is_same};
 
@@ -30,6 +31,8 @@ pub struct Recording {
     seed: u64,
     /// A listing has generated levels in one part, and only trades or candles in another.
     has_mixed_books: bool,
+    /// `None` unless mark prices and funding rates are played.
+    contracts: Option<Arc<ContractFiles>>,
     warnings: Vec<String>,
 }
 
@@ -99,23 +102,45 @@ impl Recording {
 
     /// The result may begin earlier than `from`.
     fn open_parts(&self, from: Stamp, expands: bool) -> Result<MergedUpdates> {
+        let count = self.listings.len();
+        let Some(contracts) = &self.contracts else {
+            return Ok(MergedUpdates::new(self.lanes(from, expands)?, count));
+        };
+        // The funding rate at a time depends on earlier data, so no part can seek.
+        let mut lanes = self.lanes(Stamp(0), expands)?;
+        lanes.extend(contracts.updates().into_iter().map(|it| Lane::of_all(it, count)));
+        let span = (self.start, self.end().unwrap_or(Stamp::NEVER));
+        let mut updates = contracts::within(MergedUpdates::new(lanes, count), span);
+        if expands {
+            updates = Box::new(MarkPaths::new(updates, &self.listings));
+        }
+        Ok(MergedUpdates::new(vec![Lane::of_all(updates, count)], count))
+    }
+
+    fn lanes(&self, from: Stamp, expands: bool) -> Result<Vec<Lane>> {
+        let is_futures = self.contracts.is_some();
         let lanes = self.parts.iter().map(|it| {
             let listings = it.part.listings();
             // The path inside a candle and the depth of the book depend on all earlier data.
-            let flow = match expands && listings.iter().any(|it| it.detail == Detail::Trades) {
+            let flow: UpdateIterator = match expands
+                && listings.iter().any(|it| it.detail == Detail::Trades)
+            {
                 true => {
                     Box::new(Expanded::new(Arc::clone(&it.part).updates(0)?, listings, self.seed))
                 }
                 false => Arc::clone(&it.part).updates(from.0)?,
             };
+            let is_played = move |it: &Result<MarketUpdate>| {
+                is_futures || !it.as_ref().is_ok_and(MarketUpdate::is_of_contract)
+            };
             Ok(Lane {
                 name: it.name.clone(),
-                updates: flow,
+                updates: Box::new(flow.filter(is_played)),
                 listing_indices: it.listing_indices.clone(),
                 ahead: MarketUpdate::default(),
             })
         });
-        Ok(MergedUpdates::new(lanes.collect::<Result<_>>()?, self.listings.len()))
+        lanes.collect()
     }
 
     pub(crate) fn of_good_files(
@@ -153,15 +178,17 @@ impl Recording {
         findings: &mut Findings,
     ) -> Result<Recording> {
         let mut indices = BTreeMap::new();
-        let parts = parts(Files::of(paths, options, findings), options, findings);
-        let warnings = [findings.notes.as_slice(), &findings.damage].concat();
+        let mut files = Files::of(paths, options, findings);
+        let contract_files = std::mem::take(&mut files.contracts);
+        let parts = parts(files, options, findings);
         let mut recording = Recording {
             parts: Vec::new(),
             listings: Vec::new(),
             start: Stamp(0),
             seed: options.seed,
             has_mixed_books: false,
-            warnings,
+            contracts: None,
+            warnings: Vec::new(),
         };
         for (name, part) in parts {
             findings
@@ -182,6 +209,9 @@ impl Recording {
                 listing.detail = Detail::Synthetic;
             }
         }
+        let contracts =
+            ContractFiles::open(contract_files, &mut recording.listings, options, findings);
+        recording.warnings = [findings.notes.as_slice(), &findings.damage].concat();
         if !findings.symbols.is_empty() {
             recording.check_symbols(options, findings)?;
         }
@@ -191,7 +221,8 @@ impl Recording {
                 named(paths)
             )
         })?;
-        Ok(Recording { start: first?.time, ..recording })
+        let contracts = options.is_futures.then(|| Arc::new(contracts));
+        Ok(Recording { start: first?.time, contracts, ..recording })
     }
 
     /// Returns the index of a listing if it is selected. All days of one symbol share it. `indices` has
@@ -224,6 +255,7 @@ impl Recording {
             "another file has {} in other units or with another kind of book: name only one of them",
             Escaped(&listing.symbol)
         );
+        contracts::join(&mut known.contract, &listing.contract);
         self.has_mixed_books |= known.detail != listing.detail;
         if (known.tick, known.lot) != (listing.tick, listing.lot) {
             known.tick.0 = divisor(known.tick.0.into(), listing.tick.0.into()) as u64;

@@ -1,7 +1,7 @@
 //! The options for reading files, the symbol in a file's path, and its base and quote assets.
 
 use captures::updates::split_symbol;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 
@@ -38,6 +38,10 @@ pub struct Options {
     pub seed: u64,
     /// The settings of a book that is generated around quotes or depth bands.
     pub shape: protocol::synthetic::BookShape,
+    /// Whether mark prices and funding rates are read.
+    pub is_futures: bool,
+    /// Files and folders whose candles are mark prices.
+    pub marks: Vec<PathBuf>,
 }
 
 impl Options {

@@ -23,6 +23,7 @@ use feed::update::Listing;
 
 use crate::part::{Part, UpdateIterator};
 pub(crate) use plan::Archives;
+pub(crate) use source::{Rows, Scan, Source};
 
 impl Part for Archives {
     fn listings(&self) -> &[Listing] {

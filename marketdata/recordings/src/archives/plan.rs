@@ -242,6 +242,7 @@ impl Market {
             },
             candle_ns: self.survey.candle_ns,
             exchange_info: None,
+            contract: Default::default(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Conversion of a venue's numbers to ours. Archives state no tick or lot size, so both are inferred from the
 //! data.
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use protocol::{Price, Quantity, SCALE};
 
 use super::survey::Survey;
@@ -159,6 +159,7 @@ impl Scale {
             Event::Fill { order, price, quantity } => {
                 Event::Fill { order, price: at(price)?, quantity: of(quantity)? }
             }
+            Event::Ticker { .. } | Event::Funding { .. } => bail!("neither a trade nor a book"),
             Event::Gap => Event::Gap,
         })
     }

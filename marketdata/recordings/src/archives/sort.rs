@@ -102,6 +102,7 @@ impl SortedRuns {
 const NO_TAKER: u8 = 2;
 const TOP: u8 = 3;
 const CANDLE: u8 = 4;
+const FUNDING: u8 = 5;
 
 fn record(row: &Row, order: Order) -> Option<Record> {
     let (kind, [a, b, c, d, e, f]) = match row.event {
@@ -113,6 +114,9 @@ fn record(row: &Row, order: Order) -> Option<Record> {
         }
         Event::Candle { prices: [open, high, low, close], volume, bought, .. } => {
             (CANDLE, [open, high, low, close, volume, bought])
+        }
+        Event::Funding { rate, interval_ns } => {
+            (FUNDING, [rate.cast_unsigned().into(), interval_ns.into(), 0, 0, 0, 0])
         }
         _ => return None,
     };
@@ -131,6 +135,7 @@ fn row(record: Record, order: Order) -> Row {
     let event = match (what >> 64) as u8 {
         TOP => Event::Top { prices: [a, b], quantities: [c, d] },
         CANDLE => Event::Candle { prices: [a, b, c, d], volume: e, bought: f, until: what as u64 },
+        FUNDING => Event::Funding { rate: a as i64, interval_ns: b as u64 },
         side => {
             Event::Trade { taker: Side::ALL.get(usize::from(side)).copied(), price: a, quantity: b }
         }

@@ -23,31 +23,31 @@ const UTC_ASSUMED: &str =
     "times without a time zone are read as UTC; --timezone names another zone";
 
 /// The progress of reading all files.
-pub(super) struct Scan {
+pub(crate) struct Scan {
     progress: Progress,
     rows: u64,
 }
 
 impl Scan {
-    pub(super) fn new() -> Scan {
+    pub(crate) fn new() -> Scan {
         Scan { progress: Progress::new("reading", true), rows: 0 }
     }
 }
 
-pub(super) struct Source {
-    pub(super) input: Input,
-    pub(super) format: Format,
-    pub(super) names: Vec<Name>,
+pub(crate) struct Source {
+    pub(crate) input: Input,
+    pub(crate) format: Format,
+    pub(crate) names: Vec<Name>,
     /// One survey for each name.
     pub(super) surveys: Vec<Survey>,
     pub(super) count: u64,
     /// The error that ends its rows early, if any.
-    pub(super) damage: Option<String>,
+    pub(crate) damage: Option<String>,
     sorted: Option<SortedRuns>,
 }
 
 impl Source {
-    pub(super) fn open(
+    pub(crate) fn open(
         input: Input,
         mut format: Format,
         options: &Options,
@@ -77,7 +77,7 @@ impl Source {
         Ok(source)
     }
 
-    pub(super) fn rows(&self, options: &Options) -> Result<Rows> {
+    pub(crate) fn rows(&self, options: &Options) -> Result<Rows> {
         let reader = self
             .sorted
             .as_ref()
@@ -96,7 +96,7 @@ impl Source {
         })
     }
 
-    pub(super) fn at(&self, number: u64, error: &Error) -> Error {
+    pub(crate) fn at(&self, number: u64, error: &Error) -> Error {
         anyhow!("{}: {} {number}: {error:#}", self.input, self.format.unit())
     }
 
@@ -118,6 +118,11 @@ impl Source {
                 scan.progress.count(scan.rows, &of);
             }
         };
+    }
+
+    /// The first and the last time of the rows with this name.
+    pub(crate) fn span(&self, name: usize) -> Option<(u64, u64)> {
+        self.surveys.get(name)?.total_span()
     }
 
     /// `number` is that of the first row that is out of order.
@@ -169,9 +174,9 @@ impl Source {
 }
 
 /// A reader of rows whose times never decrease.
-pub(super) struct Rows {
+pub(crate) struct Rows {
     reader: Box<dyn Reader>,
-    pub(super) row: Row,
+    pub(crate) row: Row,
     allows_any_order: bool,
     first_time: Option<u64>,
     /// Set if reading has ended at a row that is out of order: how the file has to be sorted.
@@ -180,7 +185,7 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    pub(super) fn advance(&mut self) -> Result<bool> {
+    pub(crate) fn advance(&mut self) -> Result<bool> {
         let last = self.row;
         while self.reader.read(&mut self.row)? {
             let row = &self.row;

@@ -86,7 +86,11 @@ impl Survey {
                 self.numbers(&[], &[quantity]);
                 self.begin(row.time, mean);
             }
-            Event::Clear { .. } | Event::Cancel { .. } | Event::Gap => {}
+            Event::Clear { .. }
+            | Event::Cancel { .. }
+            | Event::Ticker { .. }
+            | Event::Funding { .. }
+            | Event::Gap => {}
         }
     }
 

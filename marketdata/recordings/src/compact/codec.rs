@@ -1,7 +1,8 @@
 //! The binary encoding of listings and market updates. `docs/internals/recordings.md` has the layout.
 
 use anyhow::{Context, Result, bail, ensure};
-use feed::update::{Candle, Change, Detail, Listing, MarketUpdate};
+use feed::update::{Candle, Change, ContractCoverage, Detail, Listing, MarketUpdate};
+use protocol::futures::{FUNDING_RATE_MAX, is_funding_rate};
 use protocol::{Amount, Price, Quantity, Side, Stamp};
 
 use crate::book::ENTRIES_MAX;
@@ -17,6 +18,11 @@ const FILL: u8 = 12;
 const CANDLE: u8 = 14;
 const WAYPOINT: u8 = 16;
 const DEPTH: u8 = 18;
+const MARK: u8 = 20;
+const MARK_CANDLE: u8 = 22;
+const FUNDING_RATE: u8 = 24;
+/// A funding rate is written as its difference from this, so that it may be negative.
+const RATE_BASE: u64 = FUNDING_RATE_MAX.unsigned_abs();
 /// The maximum number of changes in one update: enough to remove a full book and add another.
 const CHANGES_MAX: u64 = 3 * ENTRIES_MAX as u64;
 
@@ -53,6 +59,13 @@ impl Encoder {
         self.number(it.notional_min.0.unsigned_abs());
         self.text(it.exchange_info.as_deref().unwrap_or_default());
         self.number(it.candle_ns.into());
+        self.number(it.contract.mark_candle_ns.into());
+        for ranges in [&it.contract.marks, &it.contract.funding] {
+            self.number(ranges.len() as u128);
+            for time in ranges.iter().flat_map(|range| [range.0, range.1]) {
+                self.number(time.0.into());
+            }
+        }
     }
 
     pub(super) fn update(&mut self, update: &MarketUpdate) {
@@ -72,7 +85,21 @@ impl Encoder {
                 self.bytes.push(LOST);
                 return self.text(reason);
             }
-            Change::Candle(ref candle) => return self.candle(candle),
+            Change::Candle(ref candle) => return self.candle(CANDLE, candle),
+            Change::MarkCandle(ref candle) => return self.candle(MARK_CANDLE, candle),
+            Change::Mark { mark, index, until } => {
+                self.bytes.push(MARK);
+                self.last.price = self.difference(self.last.price, mark.0);
+                self.difference(mark.0, index.0);
+                self.difference(self.last.time, until.0);
+                return;
+            }
+            Change::FundingRate { rate, time } => {
+                self.bytes.push(FUNDING_RATE + u8::from(rate.is_some()));
+                self.difference(RATE_BASE, RATE_BASE.saturating_add_signed(rate.unwrap_or(0)));
+                self.difference(0, time.0);
+                return;
+            }
             Change::Waypoint { price } => (WAYPOINT, None, Some(price), Quantity::ZERO),
             Change::Depth { quantity } => (DEPTH, None, None, quantity),
             Change::Level { side, price, quantity } => {
@@ -97,8 +124,8 @@ impl Encoder {
         self.difference(0, quantity.0);
     }
 
-    fn candle(&mut self, candle: &Candle) {
-        self.bytes.push(CANDLE);
+    fn candle(&mut self, tag: u8, candle: &Candle) {
+        self.bytes.push(tag);
         for price in candle.prices {
             self.last.price = self.difference(self.last.price, price.0);
         }
@@ -168,12 +195,22 @@ impl Decoder {
             notional_min: Amount(self.number()?),
             exchange_info: Some(self.text()?).filter(|text| !text.is_empty()),
             candle_ns: if version > 1 { self.number()? } else { 0 },
+            contract: if version > 2 { self.coverage()? } else { ContractCoverage::default() },
         };
         ensure!(
             ![it.multiplier, it.tick.0, it.lot.0].contains(&0),
             "a multiplier, tick or lot of 0"
         );
         Ok(it)
+    }
+
+    fn coverage(&mut self) -> Result<ContractCoverage> {
+        let mark_candle_ns = self.number()?;
+        let mut ranges = || -> Result<Vec<(Stamp, Stamp)>> {
+            let count: u64 = self.number()?;
+            (0..count).map(|_| Ok((Stamp(self.number()?), Stamp(self.number()?)))).collect()
+        };
+        Ok(ContractCoverage { marks: ranges()?, mark_candle_ns, funding: ranges()? })
     }
 
     pub(super) fn update(&mut self) -> Result<MarketUpdate> {
@@ -213,6 +250,19 @@ impl Decoder {
             WAYPOINT => Change::Waypoint { price: (self.price()?, self.quantity()?).0 },
             DEPTH => Change::Depth { quantity: self.quantity()? },
             CANDLE => Change::Candle(Box::new(self.candle()?)),
+            MARK_CANDLE => Change::MarkCandle(Box::new(self.candle()?)),
+            MARK => {
+                let mark = self.price()?;
+                let index = Price(self.difference(mark.0)?);
+                ensure!(index.is_valid(), "a price is too large");
+                Change::Mark { mark, index, until: Stamp(self.difference(self.last.time)?) }
+            }
+            FUNDING_RATE => {
+                let rate = self.difference(RATE_BASE)?.wrapping_sub(RATE_BASE).cast_signed();
+                ensure!(is_funding_rate(rate), "a funding rate is too large");
+                let rate = (tag & 1 == 1).then_some(rate);
+                Change::FundingRate { rate, time: Stamp(self.difference(0)?) }
+            }
             _ => bail!("an unknown kind of change"),
         })
     }

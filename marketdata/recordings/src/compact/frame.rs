@@ -15,8 +15,8 @@ use anyhow::{Result, bail, ensure};
 use crc32c::{crc32c, crc32c_append};
 
 pub(super) const MAGIC: &[u8; 8] = b"OUTCRYMK";
-/// Version 2 adds candles, and listings without a book.
-pub(super) const VERSION: u32 = 2;
+/// Version 2 adds candles, and listings without a book. Version 3 adds mark prices and funding rates.
+pub(super) const VERSION: u32 = 3;
 pub(super) const LISTINGS: u32 = 1;
 pub(super) const UPDATES: u32 = 2;
 pub(super) const BOOKS: u32 = 3;

@@ -3,7 +3,7 @@
 
 use super::header::Header;
 use super::layout::{self, Column, Layout, Publisher, SIGNATURES, Signature};
-use super::number::{flag, is_number, price};
+use super::number::{flag, is_number, price, rate};
 use crate::date::{self, DateOrder, WrittenTime};
 
 /// The maximum number of levels per side in a row.
@@ -67,6 +67,8 @@ impl Columns {
         let is_other = header.has("order_id|update_type|is_snapshot");
         let is_meant = |signature: &&&Signature| match (signature.publisher, signature.layout) {
             (Publisher::Unknown, Layout::Trades) => !is_other && !header.has("open|high|low"),
+            // Candles that lack a column are not funding rates.
+            (Publisher::Unknown, Layout::FundingRates) => !header.has("open|high|low|close"),
             _ => true,
         };
         let mut signatures = SIGNATURES.iter().filter(is_meant);
@@ -253,9 +255,18 @@ fn published_row(cells: &[&[u8]]) -> Option<(&'static Signature, Vec<usize>)> {
         (7, true) if is_time(5) && is_time(6) => {
             (&layout::BINANCE_BOOK_TICKER, vec![5, 0, 1, 2, 3, 4])
         }
+        (3, true) if is_time(0) && is_funding(cells) => {
+            (&layout::BINANCE_FUNDING_RATES, vec![0, 1, 2])
+        }
         (4, true) if is_time(0) && is_bid_band => (&layout::BINANCE_BOOK_DEPTH, vec![0, 1, 2, 3]),
         _ => return None,
     })
+}
+
+/// Trades also have three columns, but not a price that is a funding interval with such a small quantity.
+fn is_funding(cells: &[&[u8]]) -> bool {
+    let is_small = |rate: i64| rate.abs() < 1_000_000;
+    is_one_of(cells, 1, &["1", "2", "4", "8"]) && rate(cells[2], None).is_ok_and(is_small)
 }
 
 /// An optional column with its name and position.

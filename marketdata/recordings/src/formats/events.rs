@@ -8,7 +8,7 @@ use protocol::Side;
 
 use super::layout::{Column, Layout, Publisher};
 use super::names::Names;
-use super::number::{self, ONE, flag, is_missing, is_zero};
+use super::number::{self, DecimalMark, ONE, flag, is_missing, is_zero};
 use super::row::{Event, Name, Notes, Origin, Reader, Row};
 use super::table::Table;
 use crate::interval::Interval;
@@ -61,6 +61,8 @@ impl TableReader {
             Layout::Quotes => self.top()?,
             Layout::BookChanges => self.level()?,
             Layout::Bands => self.band()?,
+            Layout::Tickers => self.ticker()?,
+            Layout::FundingRates => self.funding()?,
             Layout::BookSnapshots => return self.snapshot(),
         };
         self.events.push_back(event);
@@ -166,6 +168,38 @@ impl TableReader {
             _ => table.price(Column::Price)?,
         };
         Ok(Event::Trade { taker, price, quantity })
+    }
+
+    fn ticker(&self) -> Result<Event<u128>> {
+        let table = &self.table;
+        let is_given = |column| !is_missing(table.cell(column));
+        let price = |column| match is_given(column) {
+            true => table.read(column, |cell| number::price(cell, None)),
+            false => Ok(0),
+        };
+        let time = is_given(Column::FundingTime).then(|| table.times(Column::FundingTime));
+        Ok(Event::Ticker {
+            mark: price(Column::MarkPrice)?,
+            index: price(Column::IndexPrice)?,
+            rate: is_given(Column::FundingRate).then(|| self.funding_rate()).transpose()?,
+            funding_time: time.transpose()?.map_or(0, |times| times[0]),
+        })
+    }
+
+    fn funding(&self) -> Result<Event<u128>> {
+        let hours = self.table.read(Column::FundingHours, |cell| {
+            let hours = if is_missing(cell) { Ok(0) } else { number::exact(cell, None) };
+            hours.ok().filter(|it| *it <= 24 * ONE).context("not a number of hours up to 24")
+        })?;
+        let interval_ns = (hours * 3_600 / ONE) as u64 * SECOND_NS;
+        Ok(Event::Funding { rate: self.funding_rate()?, interval_ns })
+    }
+
+    fn funding_rate(&self) -> Result<i64> {
+        // No rate groups thousands.
+        self.table.read(Column::FundingRate, |cell| {
+            number::rate(cell, DecimalMark::of(cell).or(Some(DecimalMark::Point)))
+        })
     }
 
     fn top(&self) -> Result<Event<u128>> {

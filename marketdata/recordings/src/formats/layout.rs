@@ -15,6 +15,9 @@ pub(super) enum Layout {
     BookChanges,
     /// The quantity within some percent of the price.
     Bands,
+    /// The mark price, index price and next funding of a contract.
+    Tickers,
+    FundingRates,
 }
 
 /// The source of a file, if its columns show it and its rules matter.
@@ -54,6 +57,11 @@ pub(super) enum Column {
     AskSize,
     Percentage,
     Notional,
+    MarkPrice,
+    IndexPrice,
+    FundingRate,
+    FundingTime,
+    FundingHours,
     /// Databento's number for the schema.
     RecordType,
 }
@@ -83,7 +91,7 @@ pub(super) const TIME: &str = "time|local_timestamp|ts_recv|ts_event|open_time|o
     open_time_ms|open_timestamp|time_open|start_time|time_period_start|window_start|timestamp|\
     timestamp_ms|timestamp_utc|unix|unix_timestamp|unix_time|epoch|created_time|transact_time|\
     trade_time|datetime|datetime_utc|time_utc|date_utc|gmt_time|local_time|date|trade_date|day|start|\
-    ts|dt|t|utc";
+    ts|dt|t|utc|funding_time|calc_time";
 const SYMBOL: (Column, &str) = (
     Symbol,
     "symbol|ticker|pair|instrument_name|inst_id|instrument|product_id|instrument_id|code|name",
@@ -236,9 +244,39 @@ pub(super) const TRADES: Signature = Signature {
         SYMBOL,
     ],
 };
+const TARDIS_TICKERS: Signature = signature(
+    Publisher::Tardis,
+    Layout::Tickers,
+    &[
+        TARDIS_NAMES[0],
+        TARDIS_NAMES[1],
+        TARDIS_NAMES[2],
+        (FundingTime, "funding_timestamp"),
+        (FundingRate, "funding_rate"),
+        (IndexPrice, "index_price"),
+        (MarkPrice, "mark_price"),
+    ],
+);
+pub(super) const BINANCE_FUNDING_RATES: Signature = signature(
+    Publisher::Binance,
+    Layout::FundingRates,
+    &[
+        (Time, "calc_time"),
+        (FundingHours, "funding_interval_hours"),
+        (FundingRate, "last_funding_rate"),
+    ],
+);
+const FUNDING_RATES: Signature = Signature {
+    publisher: Publisher::Unknown,
+    layout: Layout::FundingRates,
+    required: &[(Time, TIME), (FundingRate, "funding_rate|last_funding_rate")],
+    optional: &[(FundingHours, "funding_interval_hours"), SYMBOL],
+};
 
 /// A signature comes before any that has a subset of its columns.
-pub(super) const SIGNATURES: [&Signature; 11] = [
+pub(super) const SIGNATURES: [&Signature; 14] = [
+    &TARDIS_TICKERS,
+    &BINANCE_FUNDING_RATES,
     &TARDIS_BOOK,
     &TARDIS_TRADES,
     &BINANCE_AGG_TRADES,
@@ -250,6 +288,7 @@ pub(super) const SIGNATURES: [&Signature; 11] = [
     &BOOK_SNAPSHOTS,
     &QUOTES,
     &TRADES,
+    &FUNDING_RATES,
 ];
 
 /// The names of a level's bid, bid size, ask and ask size, as Tardis and as Databento write them.
@@ -269,6 +308,9 @@ pub(super) fn title(publisher: Publisher, layout: Layout) -> &'static str {
         (_, Layout::BookChanges) => "Tardis incremental_book_L2",
         (_, Layout::AggregateTrades) => "Binance aggTrades",
         (_, Layout::Bands) => "Binance bookDepth",
+        (_, Layout::Tickers) => "Tardis derivative_ticker",
+        (Publisher::Binance, Layout::FundingRates) => "Binance fundingRate",
+        (_, Layout::FundingRates) => "funding rates",
         (Publisher::Binance, Layout::Candles) => "Binance klines",
         (Publisher::Binance, Layout::Trades) => "Binance trades",
         (Publisher::Binance, Layout::Quotes) => "Binance bookTicker",

@@ -42,7 +42,39 @@ pub(crate) enum Format {
     Array,
 }
 
+/// The kinds of files that have data of a futures contract, but neither trades nor a book. Of two that cover the
+/// same data, the earlier one is played.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ContractData {
+    Tickers,
+    MarkCandles,
+    FundingRates,
+}
+
 impl Format {
+    /// `None` unless the columns show such data. Candles of mark prices look like any others.
+    pub(crate) fn contract_data(&self) -> Option<ContractData> {
+        match self.kind()?.1 {
+            Layout::Tickers => Some(ContractData::Tickers),
+            Layout::FundingRates => Some(ContractData::FundingRates),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_candles(&self) -> bool {
+        matches!(self.kind(), Some((_, Layout::Candles)))
+    }
+
+    /// Reads candles as freqtrade's funding rates, which it stores as their open.
+    pub(crate) fn read_open_as_funding_rate(&mut self) {
+        if let Format::Table(shape) = self
+            && let Some(open) = shape.columns.position(Column::Open)
+        {
+            shape.columns.layout = Layout::FundingRates;
+            shape.columns.set(Column::FundingRate, Some(open));
+        }
+    }
+
     /// Detects the format of a file that begins with `head`. A table with columns for several symbols has one
     /// format for each, and an unknown file has none. The inner error says why a table cannot be played.
     pub(crate) fn of(input: &Input, head: &[u8]) -> Result<Result<Vec<Format>, String>> {
@@ -137,7 +169,7 @@ impl Format {
         matches!(
             self.kind(),
             Some(
-                (_, Layout::Candles)
+                (_, Layout::Candles | Layout::FundingRates)
                     | (Publisher::Unknown | Publisher::Databento, Layout::Trades | Layout::Quotes)
             )
         )

@@ -71,6 +71,14 @@ pub(super) fn price(text: &[u8], mark: Option<DecimalMark>) -> Result<u128> {
     single.filter(|it| is_small || it.is_multiple_of(ONE / 10u128.pow(8))).map_or_else(rounded, Ok)
 }
 
+/// Reads a signed funding rate, rounded to units of 10^-8.
+pub(super) fn rate(text: &[u8], mark: Option<DecimalMark>) -> Result<i64> {
+    let (sign, size) = text.strip_prefix(b"-").map_or((1, text), |size| (-1, size));
+    let size = quantity(size, mark).ok().filter(|size| *size <= ONE);
+    let size = size.context("not a rate from -1 to 1, such as 0.0001")?;
+    Ok(sign * (size / (ONE / u128::from(protocol::SCALE))) as i64)
+}
+
 pub(super) fn is_number(text: &[u8]) -> bool {
     text.iter().any(u8::is_ascii_digit) && Decimal::read(text, Some(DecimalMark::Point)).is_ok()
 }

@@ -112,6 +112,18 @@ pub(crate) enum Event<N> {
         price: N,
         quantity: N,
     },
+    /// A contract's prices; 0 and `None` are values that the row lacks. The rate is in units of 10^-8.
+    Ticker {
+        mark: N,
+        index: N,
+        rate: Option<i64>,
+        funding_time: u64,
+    },
+    /// A funding payment, with the time since the previous one; that is 0 if it is unknown.
+    Funding {
+        rate: i64,
+        interval_ns: u64,
+    },
     /// No file covers the book from here on.
     #[default]
     Gap,

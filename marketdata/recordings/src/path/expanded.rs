@@ -145,6 +145,7 @@ impl Iterator for Expanded {
                 return self.pop_queued().map(Ok);
             }
             match self.recorded.next()? {
+                Ok(update) if update.is_of_contract() => return Some(Ok(update)),
                 Ok(update) if self.listings[update.listing].detail == Detail::Trades => {
                     self.expand(update)
                 }

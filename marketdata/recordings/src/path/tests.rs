@@ -27,6 +27,7 @@ fn listing() -> Listing {
         detail: Detail::Trades,
         candle_ns: MINUTE_NS,
         exchange_info: None,
+        contract: Default::default(),
     }
 }
 

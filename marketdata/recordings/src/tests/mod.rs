@@ -5,6 +5,7 @@ mod binary;
 mod candles;
 mod captured;
 mod compact;
+mod futures;
 mod hftbacktest;
 mod tardis;
 mod venues;
@@ -135,7 +136,8 @@ fn follow(book: &mut Option<Naive>, change: &Change, listing: &Listing) {
         (Change::Snapshot, _) => *book = Some(Vec::new()),
         (Change::Lost { .. }, _) => *book = None,
         (Change::Trade { .. } | Change::Waypoint { .. } | Change::Depth { .. }, _) => {}
-        (Change::Candle(_), _) => panic!("a candle is played"),
+        (Change::Mark { .. } | Change::FundingRate { .. }, _) => {}
+        (Change::Candle(_) | Change::MarkCandle(_), _) => panic!("a candle is played"),
         (_, None) => panic!("{change:?} without a book"),
         (Change::Level { side, price, quantity }, Some(book)) => {
             book.retain(|it| (it.0, it.1) != (side, price));
@@ -165,7 +167,11 @@ fn described(update: &MarketUpdate) -> String {
     let changes = update.changes.iter().map(|change| match *change {
         Change::Snapshot => "whole".to_owned(),
         Change::Lost { .. } => "lost".to_owned(),
-        Change::Candle(_) => "candle".to_owned(),
+        Change::Candle(_) | Change::MarkCandle(_) => "candle".to_owned(),
+        Change::Mark { mark, .. } => format!("mark {}", short(mark.0)),
+        Change::FundingRate { rate, time } => {
+            format!("rate {rate:?} at {}", (time.0 / 1_000_000).saturating_sub(MS))
+        }
         Change::Waypoint { price } => format!("via {}", short(price.0)),
         Change::Depth { quantity } => format!("depth {}", short(quantity.0)),
         Change::Level { side, price, quantity } => at(side, price, quantity),
