@@ -45,9 +45,14 @@ const ROWS: &[Row] = &[
     row("gateway/core", "gateway-core", "protocol tls marketdata accounts fix-sessions"),
     row("gateway/binance", "gateway-binance", "protocol sbe marketdata accounts gateway-core"),
     row(
+        "gateway/futures",
+        "gateway-futures",
+        "protocol marketdata accounts gateway-core gateway-binance",
+    ),
+    row(
         "gateway/faults",
         "gateway-faults",
-        "protocol fix sbe marketdata gateway-core gateway-binance",
+        "protocol fix sbe marketdata gateway-core gateway-binance gateway-futures",
     ),
     row(
         "gateway/fix",
@@ -57,7 +62,7 @@ const ROWS: &[Row] = &[
     row(
         "gateway/server",
         "gateway",
-        "protocol marketdata accounts gateway-core gateway-binance gateway-faults gateway-fix",
+        "protocol marketdata accounts gateway-core gateway-binance gateway-futures gateway-faults gateway-fix",
     ),
     row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
     row("clients/bots", "clients", "protocol tls fix"),
@@ -114,7 +119,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry gateway-core gateway-binance gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest sbe",
+        "outcry gateway-core gateway-binance gateway-futures gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest sbe",
     ),
     (
         "anyhow",
