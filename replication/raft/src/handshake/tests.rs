@@ -73,6 +73,16 @@ fn a_node_greets_as_the_release_did_until_it_is_upgraded_and_links_with_both() {
 }
 
 #[test]
+fn the_schemas_of_futures_are_announced_only_once_their_rules_are_in_force() {
+    let schemas = |rules| Hello { rules, ..hello(1, 7) }.to_bytes()[64..].to_vec();
+    let before = [0x7020_1dab_fb03_5604_u64, 0x01b9_db43_647e_25fb];
+    assert_eq!(schemas(RULES_FIX), before.map(u64::to_le_bytes).concat());
+    assert_ne!(schemas(RULES_FUTURES), schemas(RULES_FIX));
+    let newest = Hello { rules: RULES_FUTURES, ..hello(1, 7) };
+    assert_eq!(Hello::read(&newest.to_bytes()), Some(newest));
+}
+
+#[test]
 fn others_do_not() {
     use LinkRejection::{OtherCluster, OtherKey, OtherNumber};
     for encryption in Encryption::ALL {
