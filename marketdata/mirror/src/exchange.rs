@@ -7,13 +7,16 @@ use std::time::Instant;
 
 use protocol::command::OrderRequest;
 use protocol::event::CommandBegan;
+use protocol::futures::SettleFunding;
 use protocol::instrument::Symbol;
 use protocol::mirror::UpdateMirror;
 use protocol::synthetic::PlayTrades;
 use protocol::{
     AccountId, Event, InstrumentId, InstrumentStatus, OrderId, Record, Sequence, Stamp,
 };
+use tracing::warn;
 
+use crate::contract::SourceContract;
 use crate::gauge::TopLevels;
 use crate::local_orders::LocalOrders;
 use crate::points::PointQueue;
@@ -53,6 +56,8 @@ pub(crate) struct ExchangeState {
     pub(crate) status: Arc<MirrorStatus>,
     pub(crate) mirrors: Vec<Mirror>,
     pub(crate) listings: BTreeMap<InstrumentId, usize>,
+    /// All contracts of the venue, mirrored or not.
+    pub(crate) contracts: BTreeMap<InstrumentId, SourceContract>,
     pub(crate) in_flight: VecDeque<InFlightUpdate>,
     pub(crate) completed: u64,
     /// The sequence of our last completed command.
@@ -99,6 +104,10 @@ impl ExchangeState {
                 self.mirrors[listing].instrument = it.instrument;
                 self.listings.insert(it.instrument, listing);
             }
+            Event::ContractDefined(it) => {
+                let contract = self.contracts.entry(it.instrument);
+                contract.or_insert_with(|| SourceContract::new(it)).definition = it.contract;
+            }
             Event::MirrorSet(it) => {
                 let Some(listing) = listing(it.instrument) else { return };
                 let mirror = &mut self.mirrors[listing];
@@ -131,6 +140,11 @@ impl ExchangeState {
                     it.is_pending,
                 );
             }
+            Event::AlgoAccepted(it) => {
+                let Some(&listing) = self.listings.get(&it.request.instrument) else { return };
+                return self.mirrors[listing].local_orders.add_algo(it);
+            }
+            Event::AlgoChanged(it) => it.instrument,
             Event::OrderFilled(it) => it.instrument,
             Event::OrderClosed(it) => it.instrument,
             Event::OrderTriggered(it) => it.instrument,
@@ -160,6 +174,9 @@ impl ExchangeState {
                 let Some(pending) = self.in_flight.front_mut() else { return };
                 pending.top = None;
                 self.rejected.entry(pending.listing).or_insert(it.reason.as_str());
+            }
+            Event::CommandRefused(it) if command.kind == SettleFunding::KIND => {
+                warn!("a mirror's funding was not paid: {}", it.reason.as_str());
             }
             Event::CommandAnswered(_) => {
                 (self.completed, self.sequence) = (self.completed + 1, command.sequence);

@@ -11,6 +11,7 @@
 //! ```
 #![deny(clippy::float_arithmetic)]
 
+mod contract;
 mod exchange;
 mod gauge;
 mod live;

@@ -6,7 +6,9 @@ use std::thread;
 use std::time::Instant;
 
 use anyhow::Result;
+use feed::shell::clock::now_ns;
 use feed::update::MarketUpdate;
+use protocol::Stamp;
 
 use crate::mirrors::{IDLE, Mirrors};
 use crate::status::lock;
@@ -25,6 +27,7 @@ impl LiveMirrors {
         for (at, update) in updates.iter().enumerate() {
             mirrors.follow(update, updates.get(at + 1), received)?;
         }
+        pass_time(&mut mirrors)?;
         mirrors.wake();
         Ok(())
     }
@@ -50,6 +53,7 @@ impl LiveMirrors {
                 false => mirrors.resume(),
             }
             mirrors.repair()?;
+            pass_time(&mut mirrors)?;
             if mirrors.sent() > sent {
                 mirrors.wake();
             }
@@ -58,4 +62,9 @@ impl LiveMirrors {
         }
         Ok(())
     }
+}
+
+/// While the disk is full, marks and funding payments wait.
+fn pass_time(mirrors: &mut Mirrors) -> Result<()> {
+    if mirrors.is_interrupted() { Ok(()) } else { mirrors.pass_time(Stamp(now_ns())) }
 }

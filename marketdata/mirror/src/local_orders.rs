@@ -4,11 +4,14 @@
 use std::collections::{BTreeSet, HashMap};
 
 use protocol::command::OrderRequest;
+use protocol::futures::{AlgoAccepted, AlgoKind, AlgoStatus};
 use protocol::{Event, OrderId, OrderStatus, Price, Side};
 
 #[derive(Debug, Default)]
 pub(crate) struct LocalOrders {
     orders: HashMap<OrderId, LocalOrder>,
+    /// Whether each algo order acts on a rising price, and from which price on. Algo ids are apart from order ids.
+    algos: HashMap<OrderId, (bool, Price)>,
     /// The orders that act when the price falls to theirs, and when it rises to theirs.
     prices: [BTreeSet<(Price, OrderId)>; 2],
 }
@@ -50,11 +53,25 @@ impl LocalOrders {
         self.insert(id, LocalOrder { request, is_pending, is_waiting, is_trailing });
     }
 
+    pub(crate) fn add_algo(&mut self, AlgoAccepted { algo, request }: &AlgoAccepted) {
+        let (rises, price) = match request.kind {
+            AlgoKind::TrailingStopMarket => (true, Price::ZERO),
+            kind => (kind.waits_for_rise(request.side), request.trigger_price),
+        };
+        self.prices[usize::from(rises)].insert((price, OrderId(algo.0)));
+        self.algos.insert(OrderId(algo.0), (rises, price));
+    }
+
     /// Applies an event about an order that may be one of these.
     pub(crate) fn apply(&mut self, event: &Event) {
         match event {
             Event::OrderFilled(it) if it.status == OrderStatus::Filled => _ = self.remove(it.order),
             Event::OrderClosed(it) => _ = self.remove(it.order),
+            Event::AlgoChanged(it) if it.status != AlgoStatus::New => {
+                if let Some((rises, price)) = self.algos.remove(&OrderId(it.algo.0)) {
+                    self.prices[usize::from(rises)].remove(&(price, OrderId(it.algo.0)));
+                }
+            }
             Event::OrderTriggered(it) => self.change(it.order, |order| order.is_waiting = false),
             Event::TrailingStarted(it) => self.change(it.order, |order| order.is_trailing = true),
             Event::OrderPegged(it) => self.change(it.order, |order| order.request.price = it.price),

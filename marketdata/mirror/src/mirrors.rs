@@ -12,7 +12,9 @@ use protocol::command::Tick;
 use protocol::mirror::{UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason};
 use protocol::synthetic::{BookShape, PlayTrades, SkipTradeIds};
 use protocol::{Command, Envelope, Event, Origin, Record, Sequence, Stamp};
+use tracing::warn;
 
+use crate::contract::{Fallback, SourceContract};
 use crate::exchange::{ExchangeState, InFlightUpdate, Mirror};
 use crate::gauge::TopLevels;
 use crate::points::{PointQueue, begins_points};
@@ -46,12 +48,21 @@ fn starts_over(update: &MarketUpdate) -> bool {
     matches!(update.changes.first(), Some(Change::Snapshot | Change::Lost { .. }))
 }
 
+fn fallback(mirror: &Mirror) -> Fallback {
+    let price = match &mirror.points {
+        Some(points) => points.last_price().map(Fallback::LastPrice),
+        None => mirror.book.middle().map(Fallback::Middle),
+    };
+    price.unwrap_or(Fallback::None)
+}
+
 pub struct Mirrors {
     slot: Slot,
     may_wait: MayWait,
     /// The number of commands sent, including ticks.
     sent: u64,
     is_interrupted: bool,
+    has_ended: bool,
     /// Whether several updates are executed together, because nobody waits for a single one.
     pub(crate) is_batching: bool,
     /// The value of `sent` at the last delivery.
@@ -77,6 +88,7 @@ impl Mirrors {
             mirrors: symbols.map(|symbol| Mirror { symbol, ..Mirror::default() }).collect(),
             status,
             listings: BTreeMap::new(),
+            contracts: BTreeMap::new(),
             in_flight: VecDeque::new(),
             completed: 0,
             sequence: Sequence::NONE,
@@ -84,12 +96,20 @@ impl Mirrors {
             incomplete: BTreeSet::new(),
             rejected: BTreeMap::new(),
         };
-        before.iter().for_each(|event| exchange.handle_event(event, false));
+        for event in before {
+            exchange.handle_event(event, false);
+            if let Event::ContractPricesSet(it) = event
+                && let Some(contract) = exchange.contracts.get_mut(&it.instrument)
+            {
+                contract.restore(it);
+            }
+        }
         let mut mirrors = Mirrors {
             slot,
             may_wait,
             sent: 0,
             is_interrupted: false,
+            has_ended: false,
             is_batching: false,
             delivered: 0,
             shape: BookShape::default(),
@@ -131,8 +151,18 @@ impl Mirrors {
         next: Option<&MarketUpdate>,
         received: Instant,
     ) -> Result<()> {
+        let is_exact = self.reaches_orders(update);
         let mirrors = &mut self.exchange.mirrors;
         let mirror = mirrors.get_mut(update.listing).context("an update of an unknown listing")?;
+        if let Some(contract) = self.exchange.contracts.get_mut(&mirror.instrument) {
+            update.changes.iter().for_each(|change| contract.apply(change, update.time));
+            if self.is_interrupted {
+                contract.skip_marks();
+            }
+        }
+        if update.is_of_contract() {
+            return Ok(());
+        }
         if starts_over(update) {
             (mirror.points, mirror.book) =
                 (begins_points(update).then(PointQueue::new), SourceBook::default());
@@ -146,15 +176,77 @@ impl Mirrors {
             mirror.book.touch();
         }
         let continues = |it: &MarketUpdate| {
-            (it.listing, it.time) == (update.listing, update.time) && !starts_over(it)
+            (it.listing, it.time) == (update.listing, update.time)
+                && !starts_over(it)
+                && !it.is_of_contract()
         };
         match update.changes.first() {
             Some(Change::Lost { reason }) if !self.is_interrupted => {
                 self.withdraw(update.listing, reason, false)
             }
             _ if next.is_some_and(continues) && mirror.book.has_unsent_trade() => Ok(()),
+            _ if mirror.points.is_some() => self.send_points(update.listing, received, is_exact),
             _ => self.send_update(update.listing, received),
         }
+    }
+
+    /// Sends the marks and funding payments that are due. Call it after the updates of the time `now`.
+    pub(crate) fn pass_time(&mut self, now: Stamp) -> Result<()> {
+        if self.exchange.contracts.is_empty() || self.has_ended {
+            return Ok(());
+        }
+        let (mut commands, sent) = (Vec::new(), self.sent);
+        for listing in 0..self.exchange.mirrors.len() {
+            let mirror = &self.exchange.mirrors[listing];
+            let Some(contract) = self.exchange.contracts.get_mut(&mirror.instrument) else {
+                continue;
+            };
+            if contract.has_lost_mark(now) && self.exchange.status.clock().is_none() {
+                warn!(
+                    "{}: no mark price arrives, so the middle of the book is used",
+                    mirror.symbol
+                );
+            }
+            contract.pass_time(now, fallback(mirror), &mut commands);
+            commands.drain(..).try_for_each(|command| self.send(command))?;
+        }
+        if self.sent > sent && !self.is_batching {
+            self.deliver();
+        }
+        Ok(())
+    }
+
+    /// The next time at which [`Mirrors::pass_time`] has work, if no update comes first.
+    pub(crate) fn next_due(&self) -> Stamp {
+        self.earliest(|contract, mirror| contract.next_due(fallback(mirror)))
+    }
+
+    pub(crate) fn next_funding(&self) -> Stamp {
+        self.earliest(|contract, _| contract.next_funding())
+    }
+
+    fn earliest(&self, time: fn(&SourceContract, &Mirror) -> Stamp) -> Stamp {
+        let ExchangeState { mirrors, contracts, .. } = &self.exchange;
+        if contracts.is_empty() || self.has_ended {
+            return Stamp::NEVER;
+        }
+        let times = mirrors.iter().filter_map(|it| Some(time(contracts.get(&it.instrument)?, it)));
+        times.min().unwrap_or(Stamp::NEVER)
+    }
+
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.is_interrupted
+    }
+
+    /// Whether the prices or marks of an update of a synthetic book may make a local order act.
+    fn reaches_orders(&self, update: &MarketUpdate) -> bool {
+        let Some(mirror) = self.exchange.mirrors.get(update.listing) else { return false };
+        let Some((low, high)) = mirror.points.as_ref().map(|it| it.range(update)) else {
+            return false;
+        };
+        let contract = self.exchange.contracts.get(&mirror.instrument);
+        let mark = contract.and_then(SourceContract::sent_mark).unwrap_or(low);
+        !mirror.local_orders.are_outside((low.min(mark), high.max(mark)))
     }
 
     /// Whether every book is computed by the engine.
@@ -168,12 +260,12 @@ impl Mirrors {
     /// Decides how a fast replay sends an update.
     pub(crate) fn timing(&self, update: &MarketUpdate) -> Timing {
         let mirror = self.exchange.mirrors.get(update.listing);
-        let Some((mirror, points)) = mirror.and_then(|it| Some((it, it.points.as_ref()?))) else {
-            return Timing::OnTime;
-        };
+        let Some(points) = mirror.and_then(|it| it.points.as_ref()) else { return Timing::OnTime };
+        let has_marks = || matches!(update.changes.last(), Some(Change::Mark { .. }));
         match () {
             () if self.is_interrupted || starts_over(update) => Timing::OnTime,
-            () if !mirror.local_orders.are_outside(points.range(update)) => Timing::ReachesOrders,
+            () if self.reaches_orders(update) => Timing::ReachesOrders,
+            () if update.is_of_contract() || has_marks() => Timing::OnTime,
             () if points.has_room_for(update) => Timing::Ahead,
             () => Timing::NextCommand,
         }
@@ -192,7 +284,8 @@ impl Mirrors {
         listings.into_iter().try_for_each(|listing| self.send_update(listing, now))
     }
 
-    fn send_points(&mut self, listing: usize, received: Instant) -> Result<()> {
+    /// With `is_exact`, every point of a contract is sent with its mark.
+    fn send_points(&mut self, listing: usize, received: Instant, is_exact: bool) -> Result<()> {
         let Mirror { instrument, points: Some(ref mut points), .. } =
             self.exchange.mirrors[listing]
         else {
@@ -205,15 +298,26 @@ impl Mirrors {
             return Ok(());
         }
         let depth = if self.shape.depth.is_zero() { points.depth } else { self.shape.depth };
-        let (shape, points) = (BookShape { depth, ..self.shape }, points.take());
-        PlayTrades::parts(instrument, shape, &points).try_for_each(|it| self.send(it.into()))?;
+        let (shape, (points, marks)) = (BookShape { depth, ..self.shape }, points.take(is_exact));
+        // A mark directly precedes the command that begins with its point.
+        let mut from = 0;
+        for (at, mark) in marks {
+            let Some(contract) = self.exchange.contracts.get_mut(&instrument) else { break };
+            let path = contract.path(mark, points[at].stamp);
+            PlayTrades::parts(instrument, shape, &points[from..at])
+                .try_for_each(|it| self.send(PlayTrades { is_last: false, ..it }.into()))?;
+            self.send(path)?;
+            from = at;
+        }
+        PlayTrades::parts(instrument, shape, &points[from..])
+            .try_for_each(|it| self.send(it.into()))?;
         self.track(listing, received, true);
         Ok(())
     }
 
     fn send_update(&mut self, listing: usize, received: Instant) -> Result<()> {
         if self.exchange.mirrors[listing].points.is_some() {
-            return self.send_points(listing, received);
+            return self.send_points(listing, received, false);
         }
         let Mirror { instrument, depth, ref mut book, .. } = self.exchange.mirrors[listing];
         if self.is_interrupted {
@@ -262,6 +366,7 @@ impl Mirrors {
 
     /// Withdraws all mirrors permanently.
     pub(crate) fn end(&mut self, reason: &str, keeps_orders: bool) -> Result<()> {
+        self.has_ended = true;
         self.exchange
             .mirrors
             .iter_mut()

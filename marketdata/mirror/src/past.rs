@@ -62,7 +62,10 @@ impl ListingPast {
             Change::Level { .. }
             | Change::Candle(_)
             | Change::Waypoint { .. }
-            | Change::Depth { .. } => {}
+            | Change::Depth { .. }
+            | Change::Mark { .. }
+            | Change::MarkCandle(_)
+            | Change::FundingRate { .. } => {}
         }
     }
 

@@ -95,7 +95,8 @@ impl Player {
         };
         let (speed, until, last_round) = (run.speed, run.until, run.last_round);
         self.mirrors.is_batching = speed == Speed::MAX;
-        let limit = self.next_boundary(speed).min(until);
+        let limit =
+            self.next_boundary(speed).min(self.mirrors.next_due().max(self.time)).min(until);
         let (ahead, timing) = match speed {
             Speed::MAX => self.play_ahead(limit)?,
             _ => (None, Timing::OnTime),
@@ -107,7 +108,10 @@ impl Player {
         }
         let had_ended = self.has_ended;
         let has_reached_orders = match full {
-            Some(_) if time != until || self.rounds.next_time().is_none() => {
+            Some(_)
+                if (time != until || self.rounds.next_time().is_none())
+                    && time < self.mirrors.next_due() =>
+            {
                 self.tick(time).map(|()| false)?
             }
             _ => self.advance(time)?,
@@ -193,6 +197,7 @@ impl Player {
             self.mirrors.follow(&update, self.rounds.peek(), Instant::now())?;
             (self.last_activity, self.played) = (time, self.played + 1);
         }
+        self.mirrors.pass_time(time)?;
         Ok(has_reached_orders && self.mirrors.is_batching)
     }
 
@@ -283,10 +288,21 @@ impl Player {
         self.mirrors.wake();
         while let Some(update) = self.rounds.take(to) {
             ensure!(!self.status.is_stopped(), "the exchange stops");
+            self.pay_skipped_funding(update.time)?;
             self.mirrors.follow(&update, None, Instant::now())?;
         }
+        self.pay_skipped_funding(to)?;
         self.advance(to)?;
         self.mirrors.resume();
+        Ok(())
+    }
+
+    /// Stops at each funding time before `time`, and pays at the mark of that moment.
+    fn pay_skipped_funding(&mut self, time: Stamp) -> Result<()> {
+        while self.mirrors.next_funding() < time {
+            self.tick(self.mirrors.next_funding().max(self.time))?;
+            self.mirrors.pass_time(self.time)?;
+        }
         Ok(())
     }
 

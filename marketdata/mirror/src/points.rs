@@ -4,6 +4,9 @@ use feed::update::{Change, MarketUpdate};
 use protocol::synthetic::{POINTS_PER_COMMAND, SourcePoint};
 use protocol::{Price, Quantity, Side};
 
+/// A mark is near another if they differ by at most one part in this many.
+const NEAR_PARTS: u64 = 2_000;
+
 #[derive(Debug)]
 pub(crate) struct PointQueue {
     /// The quantity that the source suggests for the best level.
@@ -11,6 +14,8 @@ pub(crate) struct PointQueue {
     /// The newest point, sent or not.
     last: SourcePoint,
     queued: Vec<SourcePoint>,
+    /// The marks of a contract at some of the queued points, by their index.
+    marks: Vec<(usize, Price)>,
 }
 
 /// Whether the update begins a book that the engine computes.
@@ -20,17 +25,28 @@ pub(crate) fn begins_points(update: &MarketUpdate) -> bool {
 
 fn price(change: &Change) -> Option<Price> {
     match *change {
-        Change::Trade { price, .. } | Change::Waypoint { price } => Some(price),
+        Change::Trade { price, .. }
+        | Change::Waypoint { price }
+        | Change::Mark { mark: price, .. } => Some(price),
         _ => None,
     }
 }
 
 impl PointQueue {
     pub(crate) fn new() -> PointQueue {
-        PointQueue { depth: Quantity::ZERO, last: SourcePoint::NONE, queued: Vec::new() }
+        PointQueue {
+            depth: Quantity::ZERO,
+            last: SourcePoint::NONE,
+            queued: Vec::new(),
+            marks: Vec::new(),
+        }
     }
 
-    /// Returns the lowest and the highest price from now to the end of the update.
+    pub(crate) fn last_price(&self) -> Option<Price> {
+        Some(self.last.price).filter(|it| !it.is_zero())
+    }
+
+    /// Returns the lowest and the highest price or mark from now to the end of the update.
     pub(crate) fn range(&self, update: &MarketUpdate) -> (Price, Price) {
         let now = (self.last.price, self.last.price);
         update
@@ -67,6 +83,12 @@ impl PointQueue {
                     self.depth = quantity;
                     continue;
                 }
+                Change::Mark { mark, .. } => {
+                    let at = self.queued.len().checked_sub(1);
+                    let is_new = |at: &usize| self.marks.last().is_none_or(|it| it.0 < *at);
+                    self.marks.extend(at.filter(is_new).map(|at| (at, mark)));
+                    continue;
+                }
                 _ => continue,
             };
             self.queued.push(self.last);
@@ -77,6 +99,7 @@ impl PointQueue {
     pub(crate) fn skip_to_last(&mut self) {
         let SourcePoint { price, taker, .. } = self.last;
         self.queued.clear();
+        self.marks.clear();
         self.queued.extend((!price.is_zero()).then_some(SourcePoint {
             price,
             taker,
@@ -88,7 +111,27 @@ impl PointQueue {
         self.queued.is_empty()
     }
 
-    pub(crate) fn take(&mut self) -> Vec<SourcePoint> {
-        std::mem::replace(&mut self.queued, Vec::with_capacity(POINTS_PER_COMMAND))
+    /// Returns the queued points, and the marks at those where the mark has to be sent. Unless `is_exact`, a
+    /// continuous path is reduced to its trades, its far extremes and its end.
+    pub(crate) fn take(&mut self, is_exact: bool) -> (Vec<SourcePoint>, Vec<(usize, Price)>) {
+        let points = std::mem::replace(&mut self.queued, Vec::with_capacity(POINTS_PER_COMMAND));
+        let mut marks = std::mem::take(&mut self.marks);
+        let Some(&(last, end)) = marks.last().filter(|_| !is_exact) else { return (points, marks) };
+        let extremes = [marks.iter().min_by_key(|it| it.1), marks.iter().max_by_key(|it| it.1)];
+        let extremes = extremes.map(|it| it.map(|it| it.0));
+        marks.retain(|&(at, mark)| {
+            let is_extreme = extremes.contains(&Some(at));
+            let is_far = mark.0.abs_diff(end.0) > end.0 / NEAR_PARTS;
+            let SourcePoint { is_continuous, is_trade, .. } = points[at];
+            at == last || if is_continuous { is_trade || is_extreme && is_far } else { is_extreme }
+        });
+        let (mut kept, mut pending) = (Vec::new(), marks.iter_mut().peekable());
+        for (at, point) in points.into_iter().enumerate() {
+            let mark = pending.next_if(|it| it.0 == at).map(|it| it.0 = kept.len());
+            kept.extend(
+                (mark.is_some() || point.is_trade || !point.is_continuous).then_some(point),
+            );
+        }
+        (kept, marks)
     }
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use feed::escaped::Escaped;
-use feed::update::MarketUpdate;
+use feed::update::{Change, MarketUpdate};
 use marketdata::mirror::CLOCK_MAX;
 use protocol::{MILLISECOND_NS, Stamp};
 use tracing::warn;
@@ -138,6 +138,13 @@ impl Rounds {
         }
         self.read_until = self.read_until.max(update.time);
         let time = self.shifted(self.read_until);
+        for change in update.changes.iter_mut().filter(|_| self.schedule.shift_ns != 0) {
+            if let Change::Mark { until: time, .. } | Change::FundingRate { time, .. } = change
+                && time.0 > 0
+            {
+                *time = self.shifted(*time);
+            }
+        }
         (time <= CLOCK_MAX).then_some(MarketUpdate { time, ..update })
     }
 

@@ -55,7 +55,12 @@ impl SourceBook {
                 self.orders.insert(order, (side, price));
                 self.set((side, price), order, |_| quantity);
             }
-            Change::Candle(_) | Change::Waypoint { .. } | Change::Depth { .. } => {}
+            Change::Candle(_)
+            | Change::Waypoint { .. }
+            | Change::Depth { .. }
+            | Change::Mark { .. }
+            | Change::MarkCandle(_)
+            | Change::FundingRate { .. } => {}
             Change::Reduce { order, left } => {
                 let Some(&at) = self.orders.get(&order) else { return };
                 self.set(at, order, |_| left);
@@ -147,6 +152,12 @@ impl SourceBook {
             }
         }
         Some((scope, changes))
+    }
+
+    /// The middle between the source's best bid and best ask, if it has both.
+    pub(crate) fn middle(&self) -> Option<Price> {
+        let best = |side| Some(rank(side, *self.sides[side as usize].keys().next()?));
+        Some(Price(best(Side::Buy)?.midpoint(best(Side::Sell)?)))
     }
 
     /// By rank, with their quantities.
