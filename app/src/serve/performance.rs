@@ -11,7 +11,7 @@ use gateway_core::state::host::PerformanceQuery;
 use gateway_core::state::rejections::RejectionCount;
 use node::offline::Folder;
 use node::venue::VenueState;
-use performance::{EventTracker, RejectedOrders, Tracker, default_quote};
+use performance::{EventTracker, RejectedOrders, Summary, Tracker, default_quote};
 use store::reader::Cursor;
 
 use super::views::begins_at;
@@ -42,7 +42,16 @@ impl PerformanceReader {
 
     /// Returns the response's body, or its status and message.
     pub(super) fn read(&self, query: PerformanceQuery) -> Result<String, (u16, String)> {
-        let key = (query.account.clone(), quote_of(&query).map_err(|why| (400, why))?);
+        let mut summary = self.summary(&query, quote_of(&query).map_err(|why| (400, why))?)?;
+        // An account that has only traded futures gets those figures, unless others were asked for.
+        if let (None, 0, [wallet]) = (&query.quote, summary.fills, &summary.other_wallets[..]) {
+            summary = self.summary(&query, wallet.clone())?;
+        }
+        Ok(summary.to_json().to_string())
+    }
+
+    fn summary(&self, query: &PerformanceQuery, quote: String) -> Result<Summary, (u16, String)> {
+        let key = (query.account.clone(), quote);
         let mut accounts = self.accounts.lock().unwrap_or_else(PoisonError::into_inner);
         let known = accounts.iter().position(|it| it.key == key).and_then(|at| accounts.remove(at));
         // It cannot go on if retention has removed the events after its cursor.
@@ -53,7 +62,7 @@ impl PerformanceReader {
         accounts.push_front(progress);
         accounts.truncate(ACCOUNTS_MAX);
         let summary = summary.map_err(|error| (400, error.to_string()))?;
-        Ok(performance::Summary { is_truncated, ..summary }.to_json().to_string())
+        Ok(Summary { is_truncated, ..summary })
     }
 
     fn resume(&self, progress: Progress) -> Option<Progress> {
@@ -75,6 +84,7 @@ impl PerformanceReader {
         let (state, mut events) = (VenueState::of(&engine), Vec::new());
         engine.describe(&mut events);
         balances(&engine, &state, &mut events);
+        engine.describe_positions(&mut events);
         events.iter().for_each(|event| progress.tracker.apply(event, engine.now()));
         progress.is_truncated = state.accounts.keys().any(|it| it.as_str() == progress.key.0);
         progress.read(EventReader::from_position(&self.readers, facts.events_position)?)
@@ -97,11 +107,12 @@ fn quote_of(query: &PerformanceQuery) -> Result<String, String> {
     let has_mirrors = query.pairs.iter().any(|it| it.2);
     let pairs = query.pairs.iter().filter(|it| it.2 == has_mirrors || query.quote.is_some());
     let pairs = Vec::from_iter(pairs.map(|it| (it.0.as_str(), it.1.as_str())));
-    let usual =
-        default_quote(&pairs).ok_or("the exchange has no symbols, so nothing has a price")?;
+    let usual = default_quote(&pairs).or(query.wallets.first().map(|it| it.as_str()));
+    let usual = usual.ok_or("the exchange has no symbols, so nothing has a price")?;
     match &query.quote {
         None => Ok(usual.to_owned()),
         Some(quote) if pairs.iter().any(|it| it.0 == quote || it.1 == quote) => Ok(quote.clone()),
+        Some(quote) if query.wallets.iter().any(|it| it.as_str() == quote) => Ok(quote.clone()),
         Some(_) => Err(format!("quote: no symbol has this asset; name one such as {usual}")),
     }
 }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::command::OrderRequest;
 use protocol::event::{BookChanged, OrderFilled};
+use protocol::futures::{AlgoChanged, AlgoKind, AlgoStatus};
 use protocol::{
-    AccountId, Amount, AssetId, Event, InstrumentId, LevelQuantity, OrderId, OrderStatus, Price,
-    RejectReason, Side, Stamp, TransferDirection,
+    AccountId, AlgoId, Amount, AssetId, Event, InstrumentId, LevelQuantity, OrderId, OrderStatus,
+    Price, RejectReason, Side, Stamp, TransferDirection,
 };
 
 use crate::summary::{RejectedOrders, Summary, TooLarge};
@@ -42,6 +43,12 @@ pub struct EventTracker {
     /// The quoted books and the balances that the current command has changed.
     changed_books: BTreeSet<InstrumentId>,
     changed_balances: BTreeMap<AssetId, Amount>,
+    /// The trigger prices of the account's open algo orders, without trailing stops.
+    triggers: BTreeMap<AlgoId, Price>,
+    /// The order that an algo order is about to place, and its trigger price.
+    triggered: Option<(OrderId, Price)>,
+    /// The wallets that the tracker does not cover, in which the account has had positions.
+    other_wallets: BTreeSet<AssetId>,
 }
 
 impl EventTracker {
@@ -56,6 +63,9 @@ impl EventTracker {
             quoted: BTreeMap::new(),
             changed_books: BTreeSet::new(),
             changed_balances: BTreeMap::new(),
+            triggers: BTreeMap::new(),
+            triggered: None,
+            other_wallets: BTreeSet::new(),
         }
     }
 
@@ -114,11 +124,50 @@ impl EventTracker {
             Event::OrderActivated(it) => self.arrive(it.order, it.instrument, false),
             Event::OrderReplaced(it) => self.arrive(it.order, it.instrument, false),
             Event::OrderTriggered(it) => self.arrive(it.order, it.instrument, true),
-            Event::OrderRefused(it) if is_own(it.account) => {
+            Event::OrderRefused(it) if is_own(it.account) && self.tracker.covers(it.instrument) => {
                 *self.rejected.entry(it.reason).or_default() += 1;
             }
             Event::OrderClosed(it) if is_own(it.account) => self.close(it.order),
+            _ => self.apply_futures(event),
+        }
+    }
+
+    fn apply_futures(&mut self, event: &Event) {
+        let own = self.account;
+        let is_own = |account| own == Some(account);
+        match event {
+            Event::ContractDefined(it) => self.tracker.define_contract(it.instrument, it.wallet),
+            Event::ContractPricesSet(it) => self.tracker.set_mark(it.instrument, it.mark, it.time),
+            Event::PositionChanged(it) if is_own(it.account) => {
+                self.tracker.change_position(it);
+                if !self.tracker.covers(it.instrument) {
+                    self.other_wallets.extend(self.tracker.wallet_of(it.instrument));
+                }
+            }
+            Event::LiquidationBegan(it) if is_own(it.account) => {
+                self.tracker.count_liquidation(it.instrument);
+            }
+            Event::AlgoAccepted(it)
+                if is_own(it.request.account)
+                    && it.request.kind != AlgoKind::TrailingStopMarket =>
+            {
+                self.triggers.insert(it.algo, it.request.trigger_price);
+            }
+            Event::ContractTermsSet(it) if is_own(it.account) => {
+                self.triggered =
+                    self.triggers.remove(&it.terms.algo).map(|price| (it.order, price));
+            }
+            Event::AlgoChanged(it) if is_own(it.account) => self.change_algo(it),
             _ => {}
+        }
+    }
+
+    fn change_algo(&mut self, change: &AlgoChanged) {
+        if change.status == AlgoStatus::Rejected && self.tracker.covers(change.instrument) {
+            *self.rejected.entry(change.reason).or_default() += 1;
+        }
+        if !matches!(change.status, AlgoStatus::New | AlgoStatus::Triggered) {
+            self.triggers.remove(&change.algo);
         }
     }
 
@@ -131,13 +180,19 @@ impl EventTracker {
             reason: format!("when it was triggered or activated: {}", reason.as_str()),
             count,
         }));
-        self.tracker.summary(&self.name, rejections)
+        let names = self.other_wallets.iter().map(|it| self.tracker.prices.name(*it).to_owned());
+        let summary = self.tracker.summary(&self.name, rejections)?;
+        Ok(Summary { other_wallets: names.collect(), ..summary })
     }
 
     fn accept(&mut self, order: OrderId, request: &OrderRequest, trails: bool) {
+        if !self.tracker.covers(request.instrument) {
+            return;
+        }
         self.tracker.start();
         let stop_price = if trails { Price::ZERO } else { request.stop_price };
-        let expected = self.tracker.last_price(request.instrument);
+        let trigger = self.triggered.take().filter(|it| it.0 == order).map(|it| it.1);
+        let expected = trigger.or(self.tracker.last_price(request.instrument));
         self.orders.insert(order, OpenOrder { stop_price, expected });
     }
 
@@ -197,13 +252,15 @@ impl EventTracker {
     }
 
     fn end_command(&mut self) {
+        self.tracker.revalue();
         while let Some(instrument) = self.changed_books.pop_first() {
             let book = self.quoted.get(&instrument);
             if let Some((bid, ask)) = book.and_then(|it| it.bids.last().zip(it.asks.first())) {
                 self.tracker.set_price(instrument, Price(bid.0.midpoint(ask.0)));
             }
         }
-        // Balances of a snapshot, and those that self-trade prevention moves, come without a transfer or a fill.
+        // Balances of a snapshot, and those that self-trade prevention or a wallet transfer moves, have no event
+        // that was booked above.
         while let Some((asset, balance)) = self.changed_balances.pop_first() {
             self.tracker.transfer(asset, balance - self.tracker.balance(asset));
         }

@@ -54,7 +54,7 @@ pub struct FillRow {
     pub slippage: Amount,
 }
 
-/// An order that sold something, with its result. Amounts are in the quote asset of the report.
+/// An order that sold something or closed a position, with its result. Amounts are in the quote asset of the report.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RoundTrip {
     /// The time of its last fill.

@@ -10,6 +10,7 @@
 //! It does no I/O and reads no clock.
 
 mod events;
+mod futures;
 mod history;
 mod ledger;
 mod math;
@@ -18,9 +19,11 @@ mod summary;
 #[cfg(test)]
 mod tests;
 pub mod text;
+mod totals;
 mod tracker;
 
 pub use events::EventTracker;
+pub use futures::FuturesSummary;
 pub use history::{Candle, EquityPoint, FillRow, History, ROWS_MAX, RoundTrip};
 pub use math::{Ratio, mul_div};
 pub use prices::default_quote;

@@ -3,13 +3,16 @@
 use std::cmp::Reverse;
 use std::fmt;
 
+use protocol::futures::PositionSide;
 use protocol::{Amount, InstrumentId, MILLISECOND_NS, Price, Stamp};
 use serde_json::{Value, json};
 
+use crate::futures::{FuturesSummary, TrackedPosition};
 use crate::history::History;
 use crate::math::{Ratio, UNIT, mul_div};
 use crate::prices::Pair;
-use crate::tracker::{Totals, Tracker};
+use crate::totals::Totals;
+use crate::tracker::Tracker;
 
 /// Error: the account is worth more than the arithmetic can hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,7 +37,8 @@ pub struct RejectedOrders {
 
 /// An account's result. Amounts are in `quote`, and a ratio is `None` if its divisor is 0.
 ///
-/// `realized + unrealized - fees = profit = end_value - start_value - transfers`, exactly.
+/// `realized + unrealized - fees = profit = end_value - start_value - transfers`, exactly. For a futures wallet,
+/// the left side also has `funding - liquidation_fees + insurance_cover`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Summary {
     pub account: String,
@@ -70,21 +74,29 @@ pub struct Summary {
     pub symbols: Vec<SymbolSummary>,
     /// Assets of the account that count as 0, because no trade connects them with `quote`.
     pub unpriced: Vec<String>,
+    /// Present if `quote` is a futures wallet.
+    pub futures: Option<FuturesSummary>,
+    /// The other futures wallets in which the account has had positions. The figures leave them out.
+    pub other_wallets: Vec<String>,
 }
 
-/// The result on one symbol. Prices and amounts are in the quote asset of the report.
+/// The result on one symbol, or on one position side of a contract. Prices and amounts are in the quote asset of the report.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SymbolSummary {
     pub instrument: InstrumentId,
     pub symbol: String,
-    /// The quantity of the base asset that was bought and is still held.
+    /// The quantity of the base asset that was bought and is still held. A short position is negative.
     pub position: Amount,
     pub entry_price: Option<Amount>,
+    /// For a contract, the mark price.
     pub last_price: Option<Amount>,
     pub realized: Amount,
     pub unrealized: Amount,
     pub fees: Amount,
     pub fills: u64,
+    /// Only contracts have these.
+    pub position_side: Option<PositionSide>,
+    pub funding: Amount,
 }
 
 impl Tracker {
@@ -98,7 +110,9 @@ impl Tracker {
             return Err(TooLarge);
         }
         let mut all = Totals::default();
-        self.symbols.values().for_each(|it| all.add(it));
+        let positions = self.wallet.iter().flat_map(|it| &it.positions);
+        let of_positions = positions.clone().map(|it| &it.1.totals);
+        self.symbols.values().chain(of_positions).for_each(|it| all.add(it));
         rejections.sort_by_key(|it| Reverse(it.count));
         let (value, paid_in, holdings) =
             (self.value(), self.start_value + self.transfers, self.holdings.iter());
@@ -106,6 +120,13 @@ impl Tracker {
             holdings.clone().map(|(id, it)| self.prices.value(*id, it.untraded)).sum();
         let unpriced =
             holdings.filter(|(id, it)| it.quantity() != 0 && !self.prices.has_value(**id));
+        let cost: i128 = self.holdings.values().map(|it| it.cost()).sum();
+        let (unrealized, holdings_profit) = match &self.wallet {
+            Some(wallet) => (wallet.unrealized(&self.prices), 0),
+            None => (value - cost, untraded - paid_in),
+        };
+        let symbols = self.symbols.iter().filter_map(|(id, it)| self.of_symbol(*id, it));
+        let symbols = symbols.chain(positions.filter_map(|(key, it)| self.of_position(*key, it)));
         let open_wins = self.selling.values().filter(|it| it.profit() > Amount::ZERO).count();
         let (benchmark, growth) = (self.benchmark(), Some(self.growth).filter(|it| it.is_defined));
         Ok(Summary {
@@ -118,10 +139,10 @@ impl Tracker {
             end_value: Amount(value),
             transfers: Amount(self.transfers),
             realized: Amount(all.realized + self.realized_by_withdrawals),
-            unrealized: Amount(value - self.holdings.values().map(|it| it.cost()).sum::<i128>()),
+            unrealized: Amount(unrealized),
             fees: Amount(all.fees),
             profit: Amount(value - paid_in),
-            holdings_profit: Amount(untraded - paid_in),
+            holdings_profit: Amount(holdings_profit),
             total_return: growth.map(|it| it.total_return()),
             buy_and_hold_return: mean_return(&benchmark, |id| self.prices.last(id)),
             benchmark,
@@ -134,8 +155,10 @@ impl Tracker {
             slippage: Amount(all.slippage),
             slippage_rate: Ratio::of(all.slippage, all.measured_turnover),
             rejections,
-            symbols: self.symbols.iter().filter_map(|(id, it)| self.of_symbol(*id, it)).collect(),
+            symbols: symbols.collect(),
             unpriced: unpriced.map(|(id, _)| self.prices.name(*id).to_owned()).collect(),
+            futures: self.wallet.as_ref().map(|it| it.summary),
+            other_wallets: Vec::new(),
         })
     }
 
@@ -155,6 +178,30 @@ impl Tracker {
             unrealized: Amount(self.prices.value(*base, bought.quantity) - bought.cost),
             fees: Amount(totals.fees),
             fills: totals.fills,
+            position_side: None,
+            funding: Amount::ZERO,
+        })
+    }
+
+    fn of_position(
+        &self,
+        (instrument, side): (InstrumentId, PositionSide),
+        tracked: &TrackedPosition,
+    ) -> Option<SymbolSummary> {
+        let (TrackedPosition { position, totals, funding, .. }, mark) =
+            (tracked, self.prices.last(instrument));
+        Some(SymbolSummary {
+            instrument,
+            symbol: self.prices.pairs.get(&instrument)?.symbol.clone(),
+            position: position.quantity,
+            entry_price: (!position.is_flat()).then(|| position.entry_price()),
+            last_price: mark.map(|it| Amount(it.0.into())),
+            realized: Amount(totals.realized),
+            unrealized: Amount(tracked.unrealized(mark)),
+            fees: Amount(totals.fees),
+            fills: totals.fills,
+            position_side: Some(side),
+            funding: *funding,
         })
     }
 
@@ -162,9 +209,11 @@ impl Tracker {
     fn benchmark(&self) -> Vec<(InstrumentId, String, Price)> {
         let pairs = self.prices.pairs.iter();
         let pairs = pairs.filter(|(_, it)| self.prices.is_quote(it.quote) && !it.first.is_zero());
-        let is_traded =
-            |it: &Pair| self.holdings.get(&it.base).is_some_and(|it| it.shown_under.is_some());
-        let mut chosen = Vec::from_iter(pairs.clone().filter(|it| is_traded(it.1)));
+        let is_traded = |(id, it): &(&InstrumentId, &Pair)| match &self.wallet {
+            Some(wallet) => wallet.positions.keys().any(|key| key.0 == **id),
+            None => self.holdings.get(&it.base).is_some_and(|it| it.shown_under.is_some()),
+        };
+        let mut chosen = Vec::from_iter(pairs.clone().filter(is_traded));
         if chosen.is_empty() {
             chosen.extend(pairs.take(1));
         }
@@ -210,7 +259,7 @@ impl Summary {
         let rejections = self.rejections.iter();
         let rejections =
             rejections.map(|it| json!({"code": it.code, "reason": it.reason, "count": it.count}));
-        json!({
+        let mut json = json!({
             "account": self.account,
             "quote": self.quote,
             "from": self.from.0 / MILLISECOND_NS,
@@ -241,13 +290,23 @@ impl Summary {
             "rejections": Vec::from_iter(rejections),
             "unpriced": self.unpriced,
             "symbols": Vec::from_iter(self.symbols.iter().map(SymbolSummary::to_json)),
-        })
+        });
+        if let Some(it) = &self.futures {
+            json["funding"] = it.funding.to_string().into();
+            json["liquidations"] = it.liquidations.into();
+            json["liquidationFees"] = it.liquidation_fees.to_string().into();
+            json["insuranceCover"] = it.insurance_cover.to_string().into();
+        }
+        if !self.other_wallets.is_empty() {
+            json["otherWallets"] = json!(self.other_wallets);
+        }
+        json
     }
 }
 
 impl SymbolSummary {
     fn to_json(&self) -> Value {
-        json!({
+        let mut json = json!({
             "symbol": self.symbol,
             "position": self.position.to_string(),
             "entryPrice": self.entry_price.map(|it| it.to_string()),
@@ -256,6 +315,11 @@ impl SymbolSummary {
             "unrealized": self.unrealized.to_string(),
             "fees": self.fees.to_string(),
             "fills": self.fills,
-        })
+        });
+        if let Some(side) = self.position_side {
+            json["positionSide"] = side.as_str().into();
+            json["funding"] = self.funding.to_string().into();
+        }
+        json
     }
 }

@@ -1,6 +1,9 @@
 //! Figures of small runs, computed by hand. tests/system checks random runs through the engine.
 
-use protocol::{Amount, AssetId, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp};
+use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
+use protocol::{
+    AccountId, Amount, AssetId, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp,
+};
 use serde_json::{Value, json};
 
 use crate::{Fill, History, TooLarge, Tracker, default_quote};
@@ -148,4 +151,54 @@ fn the_default_quote_asset_is_not_traded_itself() {
     assert_eq!(default_quote(&[("ETH", "BTC"), ("LTC", "BTC"), ("BTC", "USDT")]), Some("USDT"));
     assert_eq!(default_quote(&[("BTC", "EUR"), ("BTC", "USD")]), Some("EUR"));
     assert_eq!(default_quote(&[]), None);
+}
+
+/// A tracker with the contract 4, whose wallet is the asset 6.
+fn with_contract(quote: &str, script: &str) -> Tracker {
+    let mut tracker = run(quote, script);
+    tracker.define_asset(AssetId(6), "USDT.F");
+    tracker.define_contract(InstrumentId(4), AssetId(6));
+    tracker.define_symbol(InstrumentId(4), "BTCUSDT.P", asset("BTC"), AssetId(6));
+    tracker.set_mark(InstrumentId(4), Price::parse("100").unwrap(), Stamp(0));
+    tracker.transfer(AssetId(6), Amount::parse("1000").unwrap());
+    tracker
+}
+
+/// Books a change that leads to a position of `quantity` at `cost`.
+fn change(tracker: &mut Tracker, cause: PositionCause, amounts: [i128; 4]) {
+    let [quantity, cost, realised, payment] = amounts.map(|it| Amount(it * 100_000_000));
+    tracker.change_position(&PositionChanged {
+        account: AccountId(1),
+        instrument: InstrumentId(4),
+        position_side: PositionSide::Both,
+        cause,
+        position: Position { quantity, cost, ..Position::default() },
+        realised,
+        payment,
+    });
+}
+
+#[test]
+fn futures_change_nothing_in_the_figures_of_spot() {
+    let script = "deposit 1000 USDT; buy 2 BTC 100 0.02 BTC; price BTC 105";
+    let mut tracker = with_contract("USDT", script);
+    change(&mut tracker, PositionCause::Fill, [1, 100, 0, -1]);
+    tracker.set_price(InstrumentId(4), Price::parse("50").unwrap());
+    assert_eq!(tracker.summary("a", Vec::new()), run("USDT", script).summary("a", Vec::new()));
+}
+
+#[test]
+fn a_futures_position_that_an_operator_sets_counts_from_the_mark_of_that_moment() {
+    let mut tracker = with_contract("USDT.F", "deposit 5 BTC; price BTC 7");
+    // A short of 10 from 110 is worth 100 at the mark.
+    change(&mut tracker, PositionCause::Operator, [-10, -1_100, 0, 0]);
+    tracker.set_mark(InstrumentId(4), Price::parse("90").unwrap(), Stamp(0));
+    change(&mut tracker, PositionCause::Funding, [-10, -1_100, 0, 3]);
+    // It buys 4 back at 95.
+    change(&mut tracker, PositionCause::Fill, [-6, -660, 60, -1]);
+    tracker.revalue();
+    let it = tracker.summary("a", Vec::new()).unwrap();
+    let found = [it.start_value, it.realized, it.unrealized, it.fees, it.profit];
+    assert_eq!(found.map(|it| it.0 / 100_000_000), [1_100, 20, 60, 1, 82]);
+    assert_eq!((it.unpriced.len(), it.holdings_profit), (0, Amount::ZERO));
 }

@@ -63,8 +63,14 @@ impl Summary {
             change("Realized", self.realized),
             change("Unrealized", self.unrealized),
             change("Fees", -self.fees),
-            amount("End value", self.end_value),
         ]);
+        if let Some(it) = &self.futures {
+            money.push(change("Funding", it.funding));
+            money.push(change("Liquidation fees", -it.liquidation_fees));
+            let cover = Some(it.insurance_cover).filter(|it| !it.is_zero());
+            money.extend(cover.map(|it| change("Insurance cover", it)));
+        }
+        money.push(amount("End value", self.end_value));
         let mut result = vec![change("Profit", self.profit)];
         if !self.holdings_profit.is_zero() {
             result.push(change("From holdings", self.holdings_profit));
@@ -81,7 +87,7 @@ impl Summary {
             plain("Maximum drawdown", percent(self.drawdown_max)),
         ]);
         let rate = self.slippage_rate.map(|it| format!(", {} %", rounded(Amount(it.0 * 100), 3)));
-        let trading = vec![
+        let mut trading = vec![
             plain("Trades", grouped(self.round_trips)),
             plain("Win rate", percent(self.win_rate())),
             plain("Fills", grouped(self.fills)),
@@ -89,6 +95,7 @@ impl Summary {
             ("Slippage", self.money(self.slippage), self.quote.clone() + &rate.unwrap_or_default()),
             plain("Rejected orders", grouped(self.rejected_orders())),
         ];
+        trading.extend(self.futures.map(|it| plain("Liquidations", grouped(it.liquidations))));
         [result, money, trading]
     }
 
@@ -104,7 +111,9 @@ impl Summary {
         let truncated = self.is_truncated.then(|| {
             format!("The history before {} is not available, and is left out.", time(self.from))
         });
-        unpriced.into_iter().chain(truncated).collect()
+        let wallets = (!self.other_wallets.is_empty())
+            .then(|| format!("Futures in {} are left out.", self.other_wallets.join(", ")));
+        unpriced.into_iter().chain(truncated).chain(wallets).collect()
     }
 
     fn detail_lines(&self) -> Vec<String> {
@@ -115,9 +124,14 @@ impl Summary {
         }
         let open = self.symbols.iter().filter_map(|it| Some((it, it.entry_price?)));
         for (it, entry) in open.take(LINES_MAX) {
-            let (position, entry) = (exact(it.position), self.price(entry));
+            let (position, entry) = (exact(it.position.abs()), self.price(entry));
+            let (what, verb) = match (it.position_side, it.position.0 > 0) {
+                (None, _) => ("held:", "bought"),
+                (_, true) => ("open: long", "bought"),
+                (_, false) => ("open: short", "sold"),
+            };
             lines.push(format!(
-                "Still held: {position} on {}, bought at {entry} {}",
+                "Still {what} {position} on {}, {verb} at {entry} {}",
                 it.symbol, self.quote
             ));
         }

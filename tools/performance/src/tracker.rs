@@ -2,12 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use protocol::futures::{PositionCause, PositionChanged, PositionSide};
 use protocol::{Amount, AssetId, InstrumentId, OrderId, Price, Quantity, Side, Stamp, notional};
 
+use crate::futures::Wallet;
 use crate::history::{EquityPoint, FillRow, History, RoundTrip};
 use crate::ledger::{Holding, Lot};
 use crate::math::{LIMIT, Ratio, mul_div};
 use crate::prices::{Pair, Prices};
+use crate::totals::Totals;
 
 /// The growth of an account that has neither gained nor lost.
 const NO_GROWTH: i128 = 10i128.pow(18);
@@ -28,28 +31,17 @@ pub struct Fill {
     pub expected: Option<Price>,
 }
 
-/// Sums over fills, in the quote asset of the report.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Totals {
-    pub(crate) fills: u64,
-    pub(crate) realized: i128,
-    pub(crate) fees: i128,
-    pub(crate) turnover: i128,
-    pub(crate) maker_turnover: i128,
-    pub(crate) slippage: i128,
-    /// The turnover of the fills whose slippage is known.
-    pub(crate) measured_turnover: i128,
-}
-
-impl Totals {
-    pub(crate) fn add(&mut self, other: &Totals) {
-        self.fills += other.fills;
-        self.realized += other.realized;
-        self.fees += other.fees;
-        self.turnover += other.turnover;
-        self.maker_turnover += other.maker_turnover;
-        self.slippage += other.slippage;
-        self.measured_turnover += other.measured_turnover;
+impl Fill {
+    /// The sums of a fill that is worth `value`, without its profit and its fees.
+    fn totals(&self, value: i128) -> Totals {
+        let maker_turnover = if self.is_maker { value } else { 0 };
+        let mut totals = Totals { fills: 1, turnover: value, maker_turnover, ..Totals::default() };
+        if let Some(expected) = self.expected.filter(|_| !self.is_maker) {
+            let (price, expected) = (i128::from(self.price.0), i128::from(expected.0));
+            let worse = if self.side == Side::Buy { price - expected } else { expected - price };
+            (totals.slippage, totals.measured_turnover) = (mul_div(value, worse, price), value);
+        }
+        totals
     }
 }
 
@@ -73,7 +65,7 @@ impl Growth {
     /// Returns the current drawdown.
     fn mark(&mut self, value: i128) -> Ratio {
         if let (growth, base @ 1..) = self.at_transfer {
-            (self.now, self.is_defined) = (mul_div(growth, value, base), true);
+            (self.now, self.is_defined) = (mul_div(growth, value.max(0), base), true);
         }
         self.peak = self.peak.max(self.now);
         let drawdown = Ratio::of(self.peak - self.now, self.peak).unwrap_or_default();
@@ -82,7 +74,8 @@ impl Growth {
     }
 }
 
-/// The profit and loss of one account.
+/// The profit and loss of one account. If the quote asset is a futures wallet, it covers that wallet and its
+/// contracts. Otherwise it covers spot, and ignores all contracts and wallets.
 ///
 /// **Invariants:** the costs of all holdings add up to `start_value + transfers + realized - fees`. Each amount
 /// is rounded once and then enters both sides, so this holds exactly.
@@ -91,7 +84,7 @@ pub struct Tracker {
     pub(crate) prices: Prices,
     pub(crate) holdings: BTreeMap<AssetId, Holding>,
     pub(crate) symbols: BTreeMap<InstrumentId, Totals>,
-    /// Sell orders that have fills and are still open.
+    /// Sell orders, or orders that close a position, that have fills and are still open.
     pub(crate) selling: BTreeMap<OrderId, RoundTrip>,
     pub(crate) round_trips: u64,
     pub(crate) wins: u64,
@@ -106,6 +99,10 @@ pub struct Tracker {
     /// A value has reached the limit of the arithmetic, so nothing more is computed.
     pub(crate) is_too_large: bool,
     history: Option<History>,
+    /// The wallet of each contract.
+    contracts: BTreeMap<InstrumentId, AssetId>,
+    /// It takes the place of `holdings` and `symbols` if the quote asset is a futures wallet.
+    pub(crate) wallet: Option<Wallet>,
 }
 
 impl Tracker {
@@ -133,6 +130,8 @@ impl Tracker {
             has_started: false,
             is_too_large: false,
             history,
+            contracts: BTreeMap::new(),
+            wallet: None,
         }
     }
 
@@ -145,6 +144,35 @@ impl Tracker {
         self.prices.pairs.entry(id).or_insert(Pair { symbol, base, quote, first, last });
     }
 
+    /// Declares a symbol to be a contract. Its wallet must have been defined as an asset.
+    pub fn define_contract(&mut self, id: InstrumentId, wallet: AssetId) {
+        self.contracts.insert(id, wallet);
+        if self.wallet.is_some() || !self.prices.is_quote(wallet) {
+            return;
+        }
+        // What happened before the wallet existed was spot.
+        let history = self.history.as_ref().map(|it| History::new(it.interval_ns));
+        let old = std::mem::replace(self, Tracker::new("", history));
+        (self.prices, self.contracts, self.now) = (old.prices, old.contracts, old.now);
+        self.wallet = Some(Wallet { asset: wallet, ..Wallet::default() });
+    }
+
+    /// Whether the figures cover this symbol.
+    pub fn covers(&self, id: InstrumentId) -> bool {
+        self.wallet_of(id) == self.wallet.as_ref().map(|it| it.asset)
+    }
+
+    pub(crate) fn wallet_of(&self, id: InstrumentId) -> Option<AssetId> {
+        self.contracts.get(&id).copied()
+    }
+
+    fn covers_asset(&self, asset: AssetId) -> bool {
+        match &self.wallet {
+            Some(wallet) => wallet.asset == asset,
+            None => self.contracts.values().all(|wallet| *wallet != asset),
+        }
+    }
+
     /// Sets the time of what follows. An earlier time is ignored.
     pub fn advance(&mut self, time: Stamp) {
         self.now = self.now.max(time);
@@ -155,13 +183,20 @@ impl Tracker {
         self.has_started = true;
     }
 
+    /// The price of the last trade. A contract without trades has its mark price.
     pub fn last_price(&self, id: InstrumentId) -> Option<Price> {
-        self.prices.last(id)
+        let traded = self.wallet.as_ref().and_then(|it| it.last_trades.get(&id));
+        traded.copied().or_else(|| self.prices.last(id))
     }
 
-    /// Values the account at a new price. An asset that gets its first value makes no profit by that.
+    /// Values the account at a new price. An asset that gets its first value makes no profit by that. The
+    /// trades of a contract do not value its positions.
     pub fn set_price(&mut self, id: InstrumentId, price: Price) {
-        if price.is_zero() || self.is_too_large {
+        if price.is_zero() || self.is_too_large || !self.covers(id) {
+            return;
+        }
+        if let Some(wallet) = &mut self.wallet {
+            wallet.last_trades.insert(id, price);
             return;
         }
         let valued = self.prices.set(id, price);
@@ -185,16 +220,64 @@ impl Tracker {
         self.mark();
     }
 
+    /// Sets a contract's mark price at this time. [`Tracker::revalue`] must follow its consequences.
+    pub fn set_mark(&mut self, id: InstrumentId, mark: Price, time: Stamp) {
+        if mark.is_zero() || !self.covers(id) {
+            return;
+        }
+        self.revalue();
+        self.advance(time);
+        self.prices.set(id, mark);
+        self.wallet.iter_mut().for_each(|it| it.has_changed = true);
+        self.history.iter_mut().for_each(|it| it.add_price(id, self.now, mark));
+    }
+
+    /// Values a futures wallet after a command. Between a mark and the liquidation that it causes, the equity
+    /// may be far below what the account ends up with.
+    pub fn revalue(&mut self) {
+        if self.wallet.as_mut().is_some_and(|it| std::mem::take(&mut it.has_changed)) {
+            self.mark();
+        }
+    }
+
+    /// Books a change of one of the account's positions. If a fill has caused it, [`Tracker::fill`] follows. What
+    /// an operator's change adds to the equity counts as a transfer.
+    pub fn change_position(&mut self, change: &PositionChanged) {
+        if !self.covers(change.instrument) || self.is_too_large {
+            return;
+        }
+        self.from.get_or_insert(self.now);
+        let (before, mark) = (self.value(), self.prices.last(change.instrument));
+        self.wallet.iter_mut().for_each(|it| it.change(change, mark));
+        if change.cause == PositionCause::Operator {
+            self.growth.mark(before);
+            self.pay_in(self.value() - before);
+        }
+    }
+
+    /// Counts the liquidation of one of the account's positions.
+    pub fn count_liquidation(&mut self, id: InstrumentId) {
+        if self.covers(id) {
+            self.wallet.iter_mut().for_each(|it| it.summary.liquidations += 1);
+        }
+    }
+
     pub(crate) fn balance(&self, asset: AssetId) -> Amount {
-        Amount(self.holdings.get(&asset).map_or(0, Holding::quantity))
+        let held = || self.holdings.get(&asset).map_or(0, Holding::quantity);
+        Amount(self.wallet.as_ref().map_or_else(held, |it| it.balance))
     }
 
     /// A deposit, or with a negative amount a withdrawal, at its current value.
     pub fn transfer(&mut self, asset: AssetId, Amount(quantity): Amount) {
-        if quantity == 0 || self.is_too_large {
+        if quantity == 0 || self.is_too_large || !self.covers_asset(asset) {
             return;
         }
+        self.revalue();
         self.from.get_or_insert(self.now);
+        if let Some(wallet) = &mut self.wallet {
+            wallet.balance += quantity;
+            return self.pay_in(quantity);
+        }
         let holding = self.holdings.entry(asset).or_default();
         let before = holding.quantity();
         let value = self.prices.value(asset, before + quantity) - self.prices.value(asset, before);
@@ -204,6 +287,11 @@ impl Tracker {
         }
         holding.untraded += quantity;
         holding.is_late |= self.has_started && before == 0;
+        self.pay_in(value);
+    }
+
+    /// Records that the account has gained this value without a profit.
+    fn pay_in(&mut self, value: i128) {
         *(if self.has_started { &mut self.transfers } else { &mut self.start_value }) += value;
         self.restart_growth();
         self.mark();
@@ -214,27 +302,44 @@ impl Tracker {
         let Some(&Pair { base, quote, .. }) = self.prices.pairs.get(&fill.instrument) else {
             return;
         };
-        if self.is_too_large {
+        if self.is_too_large || !self.covers(fill.instrument) {
             return;
         }
         self.start();
+        if self.wallet.is_some() {
+            return self.fill_contract(fill);
+        }
         let legs = [(base, fill.quantity.0.into()), (quote, notional(fill.price, fill.quantity).0)];
         // In a report in the base asset, the quantity is the exact value.
         let is_inverse = self.prices.is_quote(base);
         let value = if is_inverse { legs[0].1 } else { self.prices.value(quote, legs[1].1) };
         let [received, given] = if fill.side == Side::Buy { legs } else { [legs[1], legs[0]] };
         let is_sale = (fill.side == Side::Sell) != is_inverse;
-        let mut totals = self.exchange(fill, (given, received), value, is_sale);
-        if let Some(expected) = fill.expected.filter(|_| !fill.is_maker) {
-            let (price, expected) = (i128::from(fill.price.0), i128::from(expected.0));
-            let worse = if fill.side == Side::Buy { price - expected } else { expected - price };
-            (totals.slippage, totals.measured_turnover) = (mul_div(value, worse, price), value);
-        }
+        let totals = self.exchange(fill, (given, received), value, is_sale);
         self.holdings.entry(base).or_default().shown_under.get_or_insert(fill.instrument);
         self.symbols.entry(fill.instrument).or_default().add(&totals);
         self.is_too_large |= value >= LIMIT;
         self.list(fill, &totals);
         self.mark();
+    }
+
+    /// The change of the position has booked the fill's profit and commission already.
+    fn fill_contract(&mut self, fill: &Fill) {
+        let Some(wallet) = &mut self.wallet else { return };
+        let totals = fill.totals(notional(fill.price, fill.quantity).0);
+        // A mirror's trades with itself change no position.
+        let effect = wallet.fill.take();
+        let side = effect.map_or(PositionSide::Both, |it| it.position_side);
+        wallet.positions.entry((fill.instrument, side)).or_default().totals.add(&totals);
+        if let Some(closed) = effect.map(|it| it.closed).filter(|it| !it.quantity.is_zero()) {
+            let trip = self.selling.entry(fill.order).or_default();
+            (trip.time, trip.instrument, trip.order) = (fill.time, fill.instrument, fill.order);
+            trip.quantity += closed.quantity;
+            trip.cost += closed.cost;
+            trip.proceeds += closed.proceeds;
+            trip.fees += closed.fees;
+        }
+        self.list(fill, &Totals { fees: fill.commission.0, ..totals });
     }
 
     /// Moves the assets of a fill, both of which are worth `value`, and pays its commission.
@@ -268,8 +373,7 @@ impl Tracker {
             lot.fees = fees;
         }
         self.holdings.entry(received.0).or_default().bought.add(lot);
-        let maker_turnover = if fill.is_maker { value } else { 0 };
-        Totals { fills: 1, realized, fees, turnover: value, maker_turnover, ..Totals::default() }
+        Totals { realized, fees, ..fill.totals(value) }
     }
 
     fn list(&mut self, fill: &Fill, totals: &Totals) {
@@ -309,6 +413,9 @@ impl Tracker {
     }
 
     pub(crate) fn value(&self) -> i128 {
+        if let Some(wallet) = &self.wallet {
+            return wallet.equity(&self.prices);
+        }
         self.holdings.iter().map(|(asset, it)| self.prices.value(*asset, it.quantity())).sum()
     }
 

@@ -127,6 +127,8 @@ pub struct PerformanceQuery {
     pub quote: Option<String>,
     /// The base and quote asset of each symbol, and whether it is a mirror.
     pub pairs: Vec<(AssetName, AssetName, bool)>,
+    /// The wallet of each futures contract.
+    pub wallets: Vec<AssetName>,
     pub rejected: Vec<RejectionCount>,
 }
 

@@ -34,6 +34,7 @@ impl Admin<'_> {
             account: account.name.to_string(),
             quote: self.query_param("quote")?,
             pairs: pairs.collect(),
+            wallets: views.market.contracts().map(|(it, _)| it.definition.quote).collect(),
             rejected: views.rejections.orders_of(account.id).to_vec(),
         })
     }

@@ -1,0 +1,133 @@
+//! The accounting of a futures wallet. The engine reports what each change of a position has realized and paid,
+//! so this only adds it up and values the positions at the mark price.
+
+use std::collections::BTreeMap;
+
+use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
+use protocol::{Amount, AssetId, InstrumentId, Price};
+
+use crate::history::RoundTrip;
+use crate::math::mul_div;
+use crate::prices::Prices;
+use crate::totals::Totals;
+
+/// What only a futures wallet has. Amounts are in the wallet's asset.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct FuturesSummary {
+    /// Funding received, less funding paid.
+    pub funding: Amount,
+    /// The number of positions that were liquidated.
+    pub liquidations: u64,
+    pub liquidation_fees: Amount,
+    /// What the insurance account has paid for losses beyond the wallet.
+    pub insurance_cover: Amount,
+}
+
+/// One position, with the sums over its history.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct TrackedPosition {
+    pub(crate) position: Position,
+    /// The unrealized profit that it had when it arrived without a trade. That is no profit of the account.
+    carried: i128,
+    /// The commissions of opening it, which count against the trade that closes it.
+    opening_fees: i128,
+    pub(crate) totals: Totals,
+    pub(crate) funding: Amount,
+}
+
+/// The part of a fill that only the change of its position tells.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FillEffect {
+    pub(crate) position_side: PositionSide,
+    /// Quantity, cost, proceeds and fees of what it has closed.
+    pub(crate) closed: RoundTrip,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Wallet {
+    pub(crate) asset: AssetId,
+    /// The cross wallet and all isolated wallets.
+    pub(crate) balance: i128,
+    pub(crate) positions: BTreeMap<(InstrumentId, PositionSide), TrackedPosition>,
+    pub(crate) last_trades: BTreeMap<InstrumentId, Price>,
+    pub(crate) summary: FuturesSummary,
+    /// The effect of the fill that comes next.
+    pub(crate) fill: Option<FillEffect>,
+    /// A mark or a position has changed since the account was last valued.
+    pub(crate) has_changed: bool,
+}
+
+impl TrackedPosition {
+    fn open_profit(&self, mark: Option<Price>) -> i128 {
+        mark.map_or(0, |mark| self.position.unrealised(mark).0)
+    }
+
+    pub(crate) fn unrealized(&self, mark: Option<Price>) -> i128 {
+        self.open_profit(mark) - self.carried
+    }
+
+    /// Books a trade that leads to the position `after`. Returns the part that was closed.
+    fn trade(&mut self, after: Position, realized: i128, commission: i128) -> RoundTrip {
+        let Position { quantity: Amount(quantity), cost: Amount(cost), .. } = self.position;
+        let change = after.quantity.0 - quantity;
+        let reduces = change.signum() == -quantity.signum();
+        let closed = if reduces { change.abs().min(quantity.abs()) } else { 0 };
+        let [cost, carried, opening_fees] =
+            [cost, self.carried, self.opening_fees].map(|it| mul_div(it, closed, quantity.abs()));
+        let closing_fees = mul_div(commission, closed, change.abs());
+        self.carried -= carried;
+        self.opening_fees += commission - closing_fees - opening_fees;
+        self.totals.realized += realized - carried;
+        self.totals.fees += commission;
+        let (opened_at, closed_at) = (cost + carried, cost + realized);
+        let (cost, proceeds) =
+            if quantity > 0 { (opened_at, closed_at) } else { (-closed_at, -opened_at) };
+        RoundTrip {
+            quantity: Amount(closed),
+            cost: Amount(cost),
+            proceeds: Amount(proceeds),
+            fees: Amount(opening_fees + closing_fees),
+            ..RoundTrip::default()
+        }
+    }
+}
+
+impl Wallet {
+    /// The balance and the unrealized profit at the mark prices.
+    pub(crate) fn equity(&self, marks: &Prices) -> i128 {
+        let open = self.positions.iter().map(|((id, _), it)| it.open_profit(marks.last(*id)));
+        self.balance + open.sum::<i128>()
+    }
+
+    pub(crate) fn unrealized(&self, marks: &Prices) -> i128 {
+        self.positions.iter().map(|((id, _), it)| it.unrealized(marks.last(*id))).sum()
+    }
+
+    pub(crate) fn change(&mut self, change: &PositionChanged, mark: Option<Price>) {
+        let PositionChanged { instrument, position_side, position, realised, payment, .. } =
+            *change;
+        let tracked = self.positions.entry((instrument, position_side)).or_default();
+        self.balance += (realised + payment).0;
+        self.has_changed = true;
+        match change.cause {
+            PositionCause::Fill | PositionCause::Takeover | PositionCause::Delisting => {
+                let closed = tracked.trade(position, realised.0, -payment.0);
+                self.fill = Some(FillEffect { position_side, closed });
+            }
+            PositionCause::Funding => {
+                tracked.funding += payment;
+                self.summary.funding += payment;
+            }
+            PositionCause::Insurance if payment.0 < 0 => self.summary.liquidation_fees -= payment,
+            PositionCause::Insurance => self.summary.insurance_cover += payment,
+            PositionCause::Margin => {}
+            // As if the old position was withdrawn, and the new one deposited, at the mark price.
+            PositionCause::Operator => {
+                tracked.totals.realized += tracked.unrealized(mark);
+                tracked.position = position;
+                (tracked.carried, tracked.opening_fees) = (tracked.open_profit(mark), 0);
+            }
+        }
+        tracked.position = position;
+    }
+}
