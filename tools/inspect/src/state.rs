@@ -1,15 +1,17 @@
-//! `outcry state`: prints the books, balances and open orders of an exchange after a given command.
+//! `outcry state`: prints the books, balances, positions and open orders of an exchange after a given command.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
-use engine::{Engine, OpenOrder};
+use engine::{Engine, OpenOrder, OpenPosition};
 use node::offline::Folder;
 use node::venue::VenueState;
 use protocol::command::AccountName;
+use protocol::futures::{AlgoAccepted, ContractPricesSet, MarginType, PositionSide};
 use protocol::instrument::Symbol;
-use protocol::{AccountId, InstrumentId, Side};
+use protocol::{AccountId, Amount, Event, InstrumentId, Price, Side};
 use serde_json::{Value, json};
 
 use crate::point_in_time::{PointInTime, utc};
@@ -49,6 +51,10 @@ struct StateView<'a> {
     symbols: Vec<(Symbol, InstrumentId)>,
     accounts: Vec<(AccountName, AccountId)>,
     orders: Vec<OpenOrder>,
+    /// The prices of each contract.
+    prices: BTreeMap<InstrumentId, ContractPricesSet>,
+    positions: Vec<OpenPosition>,
+    algos: Vec<AlgoAccepted>,
     /// A filter by account alone hides the books, and a filter by symbol alone hides the accounts.
     has_books: bool,
     has_accounts: bool,
@@ -81,7 +87,23 @@ impl<'a> StateView<'a> {
         let orders = engine.open_orders().into_iter().filter(|it| is_all || is_shown(it)).collect();
         let has_books = filter.symbol.is_some() || filter.account.is_none();
         let has_accounts = filter.account.is_some() || filter.symbol.is_none();
-        Ok(StateView { engine, venue, symbols, accounts, orders, has_books, has_accounts })
+        let has_symbol = |id: InstrumentId| symbols.iter().any(|it| it.1 == id);
+        let (mut positions, mut algos) = (engine.positions(), engine.open_algo_orders());
+        positions.retain(|it| has_symbol(it.instrument) && !it.position.is_flat());
+        algos.retain(|it| has_symbol(it.request.instrument));
+        let prices = contract_prices(engine);
+        Ok(StateView {
+            engine,
+            venue,
+            symbols,
+            accounts,
+            orders,
+            prices,
+            positions,
+            algos,
+            has_books,
+            has_accounts,
+        })
     }
 
     fn levels(&self, instrument: InstrumentId, side: Side) -> Vec<(String, String, u32)> {
@@ -105,8 +127,21 @@ impl<'a> StateView<'a> {
         self.venue.instruments.get(symbol).map_or("", |it| it.status.as_str())
     }
 
-    fn symbol_of(&self, order: &OpenOrder) -> String {
-        let found = self.symbols.iter().find(|(_, id)| *id == order.request.instrument);
+    fn positions_of(&self, account: AccountId) -> impl Iterator<Item = &OpenPosition> {
+        self.positions.iter().filter(move |it| it.account == account)
+    }
+
+    fn algos_of(&self, account: AccountId) -> impl Iterator<Item = &AlgoAccepted> {
+        self.algos.iter().filter(move |it| it.request.account == account)
+    }
+
+    fn unrealized(&self, open: &OpenPosition) -> Amount {
+        open.position
+            .unrealised(self.prices.get(&open.instrument).map_or(Price::ZERO, |it| it.mark))
+    }
+
+    fn symbol_of(&self, instrument: InstrumentId) -> String {
+        let found = self.symbols.iter().find(|(_, id)| *id == instrument);
         found.map_or_else(String::new, |(symbol, _)| symbol.to_string())
     }
 
@@ -116,12 +151,18 @@ impl<'a> StateView<'a> {
             levels.map(|(price, quantity, orders)| json!([price, quantity, orders])).collect()
         };
         let symbols = self.symbols.iter().filter(|_| self.has_books).map(|(symbol, id)| {
-            json!({
+            let mut json = json!({
                 "symbol": symbol.as_str(),
                 "status": self.status(symbol),
                 "bids": side(*id, Side::Buy),
                 "asks": side(*id, Side::Sell),
-            })
+            });
+            if let Some(it) = self.prices.get(id) {
+                json["markPrice"] = it.mark.to_string().into();
+                json["indexPrice"] = it.index.to_string().into();
+                json["fundingRate"] = Amount(it.funding_rate.into()).to_string().into();
+            }
+            json
         });
         let accounts = self.accounts.iter().filter(|_| self.has_accounts).map(|(name, id)| {
             let balances = self.balances(*id).into_iter();
@@ -133,6 +174,8 @@ impl<'a> StateView<'a> {
                 "account": name.as_str(),
                 "balances": balances.collect::<Value>(),
                 "orders": orders.map(|it| self.order_json(it)).collect::<Value>(),
+                "positions": self.positions_of(*id).map(|it| self.position_json(it)).collect::<Value>(),
+                "algoOrders": self.algos_of(*id).map(|it| self.algo_json(it)).collect::<Value>(),
             })
         });
         json!({
@@ -146,10 +189,10 @@ impl<'a> StateView<'a> {
 
     fn order_json(&self, order: &OpenOrder) -> Value {
         let request = &order.request;
-        json!({
+        let mut json = json!({
             "orderId": order.order.0,
             "clientOrderId": request.client_order_id.as_str(),
-            "symbol": self.symbol_of(order),
+            "symbol": self.symbol_of(request.instrument),
             "side": request.side.as_str(),
             "type": request.kind.as_str(),
             "price": request.price.to_string(),
@@ -157,7 +200,75 @@ impl<'a> StateView<'a> {
             "remaining": order.remaining.to_string(),
             "executedQty": order.executed.to_string(),
             "time": utc(order.placed),
+        });
+        if let Some(terms) = order.contract {
+            json["positionSide"] = terms.position_side.as_str().into();
+            json["reduceOnly"] = terms.is_reduce_only.into();
+        }
+        json
+    }
+
+    fn position_json(&self, open: &OpenPosition) -> Value {
+        json!({
+            "symbol": self.symbol_of(open.instrument),
+            "positionSide": open.position_side.as_str(),
+            "quantity": open.position.quantity.to_string(),
+            "entryPrice": open.position.entry_price().to_string(),
+            "unrealized": self.unrealized(open).to_string(),
+            "leverage": open.leverage,
+            "marginType": open.margin_type.as_str(),
+            "isolatedWallet": open.position.wallet.to_string(),
         })
+    }
+
+    fn algo_json(&self, AlgoAccepted { algo, request }: &AlgoAccepted) -> Value {
+        json!({
+            "algoId": algo.0,
+            "clientAlgoId": request.client_algo_id.as_str(),
+            "symbol": self.symbol_of(request.instrument),
+            "side": request.side.as_str(),
+            "positionSide": request.position_side.as_str(),
+            "type": request.kind.as_str(),
+            "quantity": request.quantity.to_string(),
+            "price": request.price.to_string(),
+            "triggerPrice": request.trigger_price.to_string(),
+            "callbackRate": request.callback_rate,
+            "workingType": request.working_type.as_str(),
+            "closePosition": request.closes_position,
+        })
+    }
+
+    /// Writes an account's positions and algo orders.
+    fn write_futures(&self, account: AccountId, out: &mut dyn Write) -> Result<()> {
+        for open in self.positions_of(account) {
+            let OpenPosition { position, leverage, .. } = open;
+            let side = if position.quantity.0 > 0 { "long" } else { "short" };
+            let margin = match open.margin_type {
+                MarginType::Cross => "cross".to_owned(),
+                MarginType::Isolated => format!("isolated with {}", position.wallet),
+            };
+            writeln!(
+                out,
+                "  {side} {} {} at {}, {leverage}x {margin}, unrealized {}",
+                position.quantity.abs(),
+                self.symbol_of(open.instrument),
+                position.entry_price(),
+                self.unrealized(open)
+            )?;
+        }
+        for AlgoAccepted { algo, request: it } in self.algos_of(account) {
+            let quantity = if it.closes_position { "all".into() } else { it.quantity.to_string() };
+            let (symbol, side, kind) = (self.symbol_of(it.instrument), it.side, it.kind);
+            write!(out, "  #{algo} {side} {kind} {quantity} {symbol}, by {}", it.working_type)?;
+            if !it.trigger_price.is_zero() {
+                write!(out, " at {}", it.trigger_price)?;
+            }
+            if it.callback_rate > 0 {
+                write!(out, ", trailing by {} basis points", it.callback_rate)?;
+            }
+            writeln!(out)?;
+        }
+        Ok(())
     }
 
     fn write(&self, out: &mut dyn Write) -> Result<()> {
@@ -166,6 +277,10 @@ impl<'a> StateView<'a> {
         for (symbol, id) in self.symbols.iter().filter(|_| self.has_books) {
             let (bids, asks) = (self.levels(*id, Side::Buy), self.levels(*id, Side::Sell));
             writeln!(out, "\n{symbol}  {}", self.status(symbol))?;
+            if let Some(it) = self.prices.get(id) {
+                let rate = Amount(it.funding_rate.into());
+                writeln!(out, "  mark {}, index {}, funding rate {rate}", it.mark, it.index)?;
+            }
             for index in 0..LEVELS_SHOWN.min(bids.len().max(asks.len())) {
                 let text = |levels: &[(String, String, u32)]| {
                     levels.get(index).map_or_else(String::new, |(price, quantity, _)| {
@@ -182,8 +297,9 @@ impl<'a> StateView<'a> {
             for (asset, free, locked) in balances {
                 writeln!(out, "  {asset:<10}{free:>24} free{locked:>24} locked")?;
             }
+            self.write_futures(*id, out)?;
             for order in orders {
-                let (request, symbol) = (&order.request, self.symbol_of(order));
+                let (request, symbol) = (&order.request, self.symbol_of(order.request.instrument));
                 writeln!(
                     out,
                     "  #{} {} {} {} {symbol}{}",
@@ -199,6 +315,16 @@ impl<'a> StateView<'a> {
     }
 }
 
+fn contract_prices(engine: &Engine) -> BTreeMap<InstrumentId, ContractPricesSet> {
+    let mut events = Vec::new();
+    engine.describe(&mut events);
+    let prices = events.into_iter().filter_map(|event| match event {
+        Event::ContractPricesSet(it) => Some((it.instrument, it)),
+        _ => None,
+    });
+    prices.collect()
+}
+
 /// Returns the prices that an order has, and what it waits for.
 fn prices(order: &OpenOrder) -> String {
     let (request, mut words) = (&order.request, String::new());
@@ -210,6 +336,14 @@ fn prices(order: &OpenOrder) -> String {
     }
     if order.terms.trailing_delta > 0 {
         words += &format!(", trailing by {} basis points", order.terms.trailing_delta);
+    }
+    if let Some(terms) = order.contract {
+        if terms.position_side != PositionSide::Both {
+            words += &format!(", position {}", terms.position_side);
+        }
+        if terms.is_reduce_only {
+            words += ", reduce-only";
+        }
     }
     match (order.is_pending, order.is_waiting) {
         (true, _) => words + ", waits for its list",

@@ -4,10 +4,11 @@
 
 use protocol::command::{NewOrder, NewOrderList, NewOrderWithTerms, OrderRequest, OrderTerms};
 use protocol::fix_session::is_fix_connection;
+use protocol::futures::{AlgoRequest, ContractTerms, PositionSide};
 use protocol::instrument::filter;
 use protocol::{
     Command, CommandPart, InstrumentDefinition, OrderKind, PegPrice, QuantityUnit, RejectReason,
-    Side,
+    Side, TimeInForce,
 };
 
 use super::facts::VenueFacts;
@@ -17,11 +18,40 @@ use super::facts::VenueFacts;
 pub(super) struct RequestedOrder {
     pub(super) request: OrderRequest,
     pub(super) terms: OrderTerms,
+    /// Present on a contract.
+    pub(super) contract: Option<ContractTerms>,
 }
 
 impl RequestedOrder {
     fn new(request: &OrderRequest, terms: &OrderTerms) -> RequestedOrder {
-        RequestedOrder { request: *request, terms: *terms }
+        RequestedOrder { request: *request, terms: *terms, contract: None }
+    }
+
+    fn on_contract(request: OrderRequest, position_side: PositionSide, reduces: bool) -> Self {
+        let is_reduce_only = reduces || position_side.is_closed_by(request.side);
+        let contract =
+            Some(ContractTerms { position_side, is_reduce_only, ..ContractTerms::PLAIN });
+        RequestedOrder { request, terms: OrderTerms::NONE, contract }
+    }
+
+    /// The order that an algo order would place, with its trigger price as the stop price.
+    pub(super) fn of_algo(algo: &AlgoRequest) -> RequestedOrder {
+        let request = OrderRequest {
+            account: algo.account,
+            instrument: algo.instrument,
+            side: algo.side,
+            kind: algo.order_kind(),
+            time_in_force: algo.time_in_force,
+            stp_mode: algo.stp_mode,
+            quantity_unit: QuantityUnit::Base,
+            quantity: algo.quantity,
+            price: algo.price,
+            stop_price: algo.trigger_price,
+            client_order_id: algo.client_algo_id,
+            strategy_id: 0,
+            strategy_type: 0,
+        };
+        RequestedOrder::on_contract(request, algo.position_side, algo.only_reduces())
     }
 }
 
@@ -35,6 +65,10 @@ pub(super) fn requested_orders(command: &Command) -> Vec<RequestedOrder> {
             let orders = it.orders.iter().take(it.kind.orders());
             orders.map(|order| RequestedOrder::new(&order.request, &order.terms)).collect()
         }
+        Command::NewContractOrder(it) => {
+            vec![RequestedOrder::on_contract(it.request, it.position_side, it.is_reduce_only)]
+        }
+        Command::NewAlgoOrder(it) => vec![RequestedOrder::of_algo(&it.request)],
         _ => Vec::new(),
     }
 }
@@ -88,6 +122,15 @@ impl Case<'_> {
 
     fn has_peg(&self) -> bool {
         self.any(|it| it.terms.peg != PegPrice::None)
+    }
+
+    /// Only an algo order that closes its position has none.
+    fn has_quantity(&self) -> bool {
+        self.any(|it| !it.request.quantity.is_zero())
+    }
+
+    fn reduces(&self) -> bool {
+        self.any(|it| it.contract.is_some_and(|terms| terms.is_reduce_only))
     }
 
     fn has_pair(&self) -> bool {
@@ -275,6 +318,56 @@ const STATE: &[Check] = &[
     }),
 ];
 
+const CONTRACT_REQUEST: &[Check] = &[
+    always("price", &[InvalidPrice]),
+    always("quantity", &[InvalidQuantity]),
+    always("client order id", &[InvalidClientOrderId]),
+    always("combination of fields", &[UnsupportedCombination]),
+    always("self-trade prevention mode allowed", &[StpModeNotAllowed]),
+    always("status of the instrument", &[MarketClosed]),
+];
+
+const CONTRACT_FILTERS: &[Check] = &[
+    only("PRICE_FILTER", &[PriceFilter], |it| {
+        it.has(filter::PRICE) && it.any(|it| it.request.price.max(it.request.stop_price).0 > 0)
+    }),
+    only("LOT_SIZE", &[LotSize], |it| it.has(filter::LOT_SIZE) && it.has_quantity()),
+    only("MARKET_LOT_SIZE", &[MarketLotSize], |it| {
+        it.has(filter::MARKET_LOT_SIZE) && it.has_market() && it.has_quantity()
+    }),
+    only("price times quantity", &[NoValue], |it| it.has_quantity()),
+];
+
+const CONTRACT_STATE: &[Check] = &[
+    always("position side", &[PositionSideMismatch]),
+    only("PERCENT_PRICE", &[PriceAboveMarkLimit, PriceBelowMarkLimit], |it| {
+        it.has(filter::PERCENT_PRICE) && it.has_limit()
+    }),
+    always("duplicate client order id", &[DuplicateClientOrderId]),
+    only("MIN_NOTIONAL", &[MinNotional], |it| it.has(filter::MIN_NOTIONAL) && !it.reduces()),
+    only("reduce-only", &[NothingToReduce, PositionCovered], |it| it.reduces()),
+    only("leverage bracket", &[PositionTooLarge], |it| !it.reduces()),
+    only("margin", &[InsufficientMargin], |it| !it.reduces()),
+    only("would match immediately", &[WouldMatchImmediately], |it| {
+        it.any(|it| it.request.kind == OrderKind::LimitMaker)
+    }),
+    only("would fill completely", &[WouldNotFill], |it| {
+        it.any(|it| it.request.time_in_force == TimeInForce::Fok)
+    }),
+];
+
+const TRIGGER: &[Check] =
+    &[always("trigger price and callback rate", &[InvalidStopPrice, InvalidCallbackRate])];
+
+const ALGO_STATE: &[Check] = &[
+    always("number of algo orders", &[MaxNumAlgoOrders]),
+    always("position side", &[PositionSideMismatch]),
+    always("duplicate client algo id", &[DuplicateClientOrderId]),
+    only("position to close", &[NoPosition], |it| !it.has_quantity()),
+    only("MIN_NOTIONAL", &[MinNotional], |it| it.has(filter::MIN_NOTIONAL) && !it.reduces()),
+    always("would trigger immediately", &[WouldTriggerImmediately]),
+];
+
 /// From this rules version on, a test order is checked only against its instrument (§15).
 const RULES_OF_TESTS: u32 = 3;
 
@@ -291,6 +384,12 @@ fn checks_of(command: &Command, rules: u32) -> &'static [&'static [Check]] {
             if rules >= RULES_OF_TESTS =>
         {
             &[ENVELOPE, IDENTITY, REQUEST]
+        }
+        Command::NewContractOrder(_) => {
+            &[ENVELOPE, IDENTITY, CONTRACT_REQUEST, CONTRACT_FILTERS, COUNTS, RISK, CONTRACT_STATE]
+        }
+        Command::NewAlgoOrder(_) => {
+            &[ENVELOPE, IDENTITY, CONTRACT_REQUEST, TRIGGER, CONTRACT_FILTERS, ALGO_STATE]
         }
         _ => &[ENVELOPE, IDENTITY, REQUEST, COUNTS, RISK, STATE],
     }

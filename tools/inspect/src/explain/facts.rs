@@ -7,6 +7,7 @@ use std::fmt::Display;
 use engine::Engine;
 use marketdata::{History, Instrument, Market};
 use protocol::command::{AccountName, RiskLimits, VenueLimits};
+use protocol::futures::ContractDefinition;
 use protocol::{
     AccountId, Amount, AssetId, Event, InstrumentDefinition, InstrumentId, OrderId, Price,
     Quantity, Side, Stamp,
@@ -38,6 +39,8 @@ pub(super) struct VenueFacts {
     /// The accounts whose kill switch is engaged. `NONE` is the venue.
     killed: BTreeSet<AccountId>,
     icebergs: BTreeMap<OrderId, Iceberg>,
+    /// The contracts, with their mark prices. `market` takes them for spot symbols.
+    pub(super) contracts: BTreeMap<InstrumentId, (ContractDefinition, Price)>,
     /// The instrument whose auction ends in this command.
     uncrossing: Option<InstrumentId>,
 }
@@ -54,6 +57,7 @@ impl VenueFacts {
             risk: BTreeMap::new(),
             killed: BTreeSet::new(),
             icebergs: BTreeMap::new(),
+            contracts: BTreeMap::new(),
             uncrossing: None,
         };
         let mut events = Vec::new();
@@ -85,6 +89,13 @@ impl VenueFacts {
             }
             Event::AccountDefined(it) => {
                 self.accounts.insert(it.account, it.name);
+            }
+            Event::ContractDefined(it) => {
+                let mark = self.mark(it.instrument).unwrap_or(Price::ZERO);
+                self.contracts.insert(it.instrument, (it.contract, mark));
+            }
+            Event::ContractPricesSet(it) => {
+                self.contracts.entry(it.instrument).and_modify(|contract| contract.1 = it.mark);
             }
             Event::VenueLimitsSet(it) => self.limits = it.limits,
             Event::RulesSet(it) => self.rules = it.rules,
@@ -155,11 +166,16 @@ impl VenueFacts {
     // The venue.
 
     pub(super) fn instrument(&self, id: InstrumentId) -> Option<&Instrument> {
-        self.market.instrument(id)
+        self.market.any_instrument(id)
     }
 
     pub(super) fn definition(&self, id: InstrumentId) -> Option<&InstrumentDefinition> {
         self.instrument(id).map(|instrument| &instrument.definition)
+    }
+
+    /// `None` unless it is a contract.
+    pub(super) fn mark(&self, id: InstrumentId) -> Option<Price> {
+        self.contracts.get(&id).map(|contract| contract.1)
     }
 
     pub(super) fn is_collecting(&self, id: InstrumentId) -> bool {
@@ -188,7 +204,7 @@ impl VenueFacts {
     /// The price that filters use (docs/internals/rules.md §9), if the views keep it.
     pub(super) fn filter_price(&self, id: InstrumentId, minutes: u32, now: Stamp) -> Option<Price> {
         let instrument = self.instrument(id)?;
-        if let Some(reference) = instrument.reference_price(now) {
+        if let Some(reference) = self.mark(id).or_else(|| instrument.reference_price(now)) {
             return Some(reference);
         }
         if minutes == 0 {
@@ -238,6 +254,15 @@ pub(super) fn short(number: impl Display) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
+/// `long 10`, `short 10` or `no position`.
+pub(super) fn position_words(quantity: Amount) -> String {
+    match quantity.0.signum() {
+        0 => "no position".to_owned(),
+        1 => format!("long {}", short(quantity)),
+        _ => format!("short {}", short(-quantity)),
+    }
+}
+
 /// The order that an event is about.
 pub(super) fn subject(event: &Event) -> Option<OrderId> {
     Some(match event {
@@ -255,6 +280,7 @@ pub(super) fn subject(event: &Event) -> Option<OrderId> {
         Event::TrailingStarted(it) => it.order,
         Event::IcebergRefilled(it) => it.order,
         Event::OrderRequeued(it) => it.order,
+        Event::ReduceOnlyCut(it) => it.order,
         _ => return None,
     })
 }

@@ -76,6 +76,15 @@ fn trail(it: &AuditTrail, fault_hits: &[&Value]) -> Value {
         "whyNotFilled": it.why,
     });
     json["faults"] = json!(fault_hits);
+    if let Some(terms) = it.contract {
+        json["positionSide"] = terms.position_side.as_str().into();
+        json["reduceOnly"] = terms.is_reduce_only.into();
+        json["source"] = terms.source.as_str().into();
+        json["algoId"] = it.algo.map_or(terms.algo, |algo| algo.algo).0.into();
+    }
+    if let Some(algo) = &it.algo {
+        json["type"] = algo.request.kind.as_str().into();
+    }
     json
 }
 
@@ -112,6 +121,7 @@ fn status(it: &AuditTrail) -> &'static str {
         OrderPhase::Pending => "PENDING_NEW",
         OrderPhase::Filled => "FILLED",
         OrderPhase::Closed(status, _) => status.as_str(),
+        OrderPhase::Algo(status) => status.as_str(),
         OrderPhase::Waiting | OrderPhase::Working | OrderPhase::Resting => {
             match it.executed.is_zero() {
                 true => "NEW",

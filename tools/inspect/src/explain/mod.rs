@@ -7,6 +7,7 @@
 mod checks;
 mod facts;
 mod faults;
+mod futures;
 mod json;
 mod query;
 mod queue;
@@ -69,7 +70,7 @@ fn find(data: &Path, order: &str, shows_progress: bool) -> Result<Explanation> {
     let mut progress = Progress::new("explain", shows_progress);
     let search = match query {
         OrderQuery::Order(id) => find_order(&folder, id, &mut progress)?,
-        OrderQuery::Named(_) => find_named(&folder, query, &mut progress)?,
+        OrderQuery::Named(_) | OrderQuery::Algo(_) => find_named(&folder, query, &mut progress)?,
     };
     progress.end();
     let mut hits = fault_hits::of_orders(data)?;

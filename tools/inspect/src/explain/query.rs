@@ -3,8 +3,9 @@
 use std::fmt;
 
 use anyhow::{Result, bail};
-use protocol::OrderId;
 use protocol::command::ClientOrderId;
+use protocol::futures::ALGO_ID_BASE;
+use protocol::{AlgoId, OrderId};
 use serde_json::Value;
 
 use super::faults::concerns;
@@ -15,12 +16,14 @@ use super::trail::AuditTrail;
 #[derive(Debug, Clone, Copy)]
 pub(super) enum OrderQuery {
     Order(OrderId),
+    /// An algo order, and the order that it has placed.
+    Algo(AlgoId),
     /// By client order id: every order that ever had it, and rejected commands.
     Named(ClientOrderId),
 }
 
 impl OrderQuery {
-    /// Parses an order id, also in its printed form (`#7`). Any other text is a client order id, and the prefix
+    /// Parses an order id or an algo id, also in its printed form (`#7`). Any other text is a client order id, and the prefix
     /// `id:` makes a number one.
     pub(super) fn parse(text: &str) -> Result<OrderQuery> {
         let number = text.strip_prefix('#').filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
@@ -29,7 +32,10 @@ impl OrderQuery {
         if is_number {
             let id = text.parse().ok().filter(|id| *id > 0);
             let Some(id) = id else { bail!("{text} is no order id: they count from 1") };
-            return Ok(OrderQuery::Order(OrderId(id)));
+            return Ok(match AlgoId(id) > ALGO_ID_BASE {
+                true => OrderQuery::Algo(AlgoId(id)),
+                false => OrderQuery::Order(OrderId(id)),
+            });
         }
         let name = text.strip_prefix("id:").unwrap_or(text);
         match ClientOrderId::new(name) {

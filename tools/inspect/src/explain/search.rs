@@ -8,6 +8,7 @@ use engine::Engine;
 use node::offline::{Commands, Folder, ReplayStart};
 use protocol::command::{NewOrder, NewOrderWithTerms, OrderRequest, OrderTerms};
 use protocol::event::{CommandRefused, OrderListAccepted};
+use protocol::futures::{AlgoAccepted, AlgoStatus, ContractTerms, NewContractOrder, OrderSource};
 use protocol::*;
 
 use super::checks::{RequestedOrder, checks, requested_orders};
@@ -82,6 +83,9 @@ impl Search {
 
     /// Whether the rest of the log cannot matter: the order is closed, or was created before this pass.
     fn is_over(&self) -> bool {
+        if let OrderQuery::Algo(_) = self.query {
+            return !self.trails.is_empty() && self.trails.iter().all(|trail| !trail.is_open());
+        }
         let OrderQuery::Order(id) = self.query else { return false };
         let is_closed = self.trails.first().is_some_and(|trail| !trail.is_open());
         is_closed || self.orders.is_some_and(|(first, _)| first > id)
@@ -125,6 +129,7 @@ impl Search {
                 format!("there is no order #{id} {range}; the last one is #{last}")
             }
             (OrderQuery::Order(id), None) => format!("there is no order #{id} {range}"),
+            (OrderQuery::Algo(id), _) => format!("there is no algo order #{id} {range}"),
             (OrderQuery::Named(name), _) => {
                 format!("no order ever had the client order id {name} {range}")
             }
@@ -150,6 +155,10 @@ impl Search {
         };
         self.trails.extend(begun);
         for trail in &mut self.trails {
+            let liquidates = trail.contract.is_some_and(|it| it.source == OrderSource::Liquidation);
+            if liquidates && trail.is_open() {
+                trail.on_liquidation(&applied);
+            }
             trail.observe(&applied);
         }
         let surplus = self.trails.len().saturating_sub(TRAILS_MAX);
@@ -170,6 +179,7 @@ impl Search {
     fn wants(&self, order: OrderId, request: &OrderRequest) -> bool {
         match self.query {
             OrderQuery::Order(id) => order == id,
+            OrderQuery::Algo(_) => false,
             OrderQuery::Named(name) => {
                 request.client_order_id == name || self.also.contains(&order)
             }
@@ -225,7 +235,7 @@ impl Search {
         locked: Option<LockedFunds>,
     ) -> Vec<AuditTrail> {
         let mut begun = Vec::new();
-        let (mut list, mut rejected) = (None, None);
+        let (mut list, mut rejected, mut contract) = (None, None, ContractTerms::PLAIN);
         for (index, event) in self.events.iter().enumerate() {
             let (order, request, terms) = match event {
                 Event::OrderAccepted(it) => (it.order, &it.request, &OrderTerms::NONE),
@@ -238,13 +248,31 @@ impl Search {
                     rejected = Some(*it);
                     continue;
                 }
+                Event::ContractTermsSet(it) => {
+                    contract = it.terms;
+                    continue;
+                }
+                Event::AlgoAccepted(it) => {
+                    begun.extend(self.algo_trail(it, at, command));
+                    continue;
+                }
                 _ => continue,
             };
             let first = self.orders.map_or(order, |(first, _)| first);
             self.orders = Some((first, order));
-            if self.wants(order, request) {
-                let mut trail = self.trail(order, at, command, request, terms);
-                trail.checks = checks(command, None, &self.facts);
+            let contract = Some(std::mem::replace(&mut contract, ContractTerms::PLAIN))
+                .filter(|_| self.facts.contracts.contains_key(&request.instrument));
+            let algo = contract.map(|it| it.algo).filter(|it| *it != AlgoId::NONE);
+            let has_placed_it = |it: &AuditTrail| it.algo.map(|it| it.algo) == algo;
+            if self.wants(order, request) || algo.is_some() && self.trails.iter().any(has_placed_it)
+            {
+                let requested = RequestedOrder { request: *request, terms: *terms, contract };
+                let mut trail = self.trail(order, at, command, &requested);
+                // The checks of the command are not those of the orders that it triggers.
+                let is_requested = matches!(command, Command::NewContractOrder(_));
+                if contract.is_none_or(|it| is_requested && it.source == OrderSource::Client) {
+                    trail.checks = checks(command, None, &self.facts);
+                }
                 trail.list = list.and_then(|list| list_of(&list, order));
                 trail.hold = locked.and_then(|locked| self.hold(index, request, locked));
                 trail.cancel_failed(rejected, at);
@@ -257,20 +285,41 @@ impl Search {
         begun
     }
 
+    /// The trail of an algo order, if it is wanted.
+    fn algo_trail(
+        &self,
+        algo: &AlgoAccepted,
+        at: CommandPosition,
+        command: &Command,
+    ) -> Option<AuditTrail> {
+        let is_wanted = match self.query {
+            OrderQuery::Order(_) => false,
+            OrderQuery::Algo(id) => algo.algo == id,
+            OrderQuery::Named(name) => algo.request.client_algo_id == name,
+        };
+        is_wanted.then(|| {
+            let requested = RequestedOrder::of_algo(&algo.request);
+            let mut trail = self.trail(OrderId::NONE, at, command, &requested);
+            (trail.algo, trail.phase) = (Some(*algo), OrderPhase::Algo(AlgoStatus::New));
+            trail.headline = trail.entry.words.clone();
+            trail.checks = checks(command, None, &self.facts);
+            trail
+        })
+    }
+
     fn trail(
         &self,
         order: OrderId,
         at: CommandPosition,
         command: &Command,
-        request: &OrderRequest,
-        terms: &OrderTerms,
+        requested: &RequestedOrder,
     ) -> AuditTrail {
-        let headline = headline(request, terms, &self.facts);
+        let RequestedOrder { request, terms, contract } = requested;
         let kind = Command::kind_name(command.kind()).unwrap_or("command");
         let words = self.facts.story.command_line(command);
         let entry = Entry { at, command: kind, words, envelope: *command.envelope() };
         let mut trail = AuditTrail::new(order, entry, request, terms, &self.facts);
-        trail.headline = headline;
+        (trail.headline, trail.contract) = (headline(requested, &self.facts), *contract);
         trail
     }
 
@@ -289,8 +338,10 @@ impl Search {
         let orders = requested_orders(command);
         let requested =
             orders.iter().find(|requested| requested.request.client_order_id == name)?;
-        let mut trail =
-            self.trail(OrderId::NONE, at, command, &requested.request, &requested.terms);
+        let mut trail = self.trail(OrderId::NONE, at, command, requested);
+        if let Command::NewAlgoOrder(_) = command {
+            trail.headline = trail.entry.words.clone();
+        }
         trail.phase = if tests { OrderPhase::Tested } else { OrderPhase::Rejected };
         let failed = rejected.filter(|_| !tests).map(|it| (it.part, it.reason));
         trail.checks = checks(command, failed, &self.facts);
@@ -299,9 +350,9 @@ impl Search {
     }
 
     fn add_values(&self, trail: &mut AuditTrail, requested: &RequestedOrder, envelope: &Envelope) {
-        let (engine, facts) = (&self.engine, &self.facts);
+        let (events, engine, facts) = (&self.events[..], &self.engine, &self.facts);
         if let Some(failed) = &mut trail.checks.failed {
-            let rejected = RejectionContext { requested, envelope, engine, facts };
+            let rejected = RejectionContext { requested, envelope, events, engine, facts };
             failed.values = rejected.values(failed.reason);
         }
     }
@@ -331,11 +382,15 @@ impl Search {
 }
 
 /// The request and its order options in the story format.
-fn headline(request: &OrderRequest, terms: &OrderTerms, facts: &VenueFacts) -> String {
-    let (envelope, request, terms) = (Envelope::INTERNAL, *request, *terms);
-    let command = match terms == OrderTerms::NONE {
-        true => NewOrder { envelope, request, dry_run: false }.into(),
-        false => NewOrderWithTerms { envelope, request, terms, dry_run: false }.into(),
+fn headline(requested: &RequestedOrder, facts: &VenueFacts) -> String {
+    let (envelope, dry_run) = (Envelope::INTERNAL, false);
+    let RequestedOrder { request, terms, contract } = *requested;
+    let command = match contract {
+        Some(ContractTerms { position_side, is_reduce_only, .. }) => {
+            NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run }.into()
+        }
+        None if terms == OrderTerms::NONE => NewOrder { envelope, request, dry_run }.into(),
+        None => NewOrderWithTerms { envelope, request, terms, dry_run }.into(),
     };
     facts.story.command_line(&command)
 }

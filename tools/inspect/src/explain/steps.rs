@@ -4,7 +4,7 @@ use protocol::event::*;
 use protocol::*;
 use serde_json::{Value, json};
 
-use super::facts::{VenueFacts, short};
+use super::facts::{VenueFacts, position_words, short};
 use super::timeline::{CommandPosition, Step, fields, text};
 use super::trail::{AppliedCommand, AuditTrail, CommandEffects, OrderPhase};
 
@@ -19,7 +19,7 @@ impl AuditTrail {
         }
     }
 
-    fn add_step<const N: usize>(
+    pub(super) fn add_step<const N: usize>(
         &mut self,
         at: CommandPosition,
         what: &'static str,
@@ -56,6 +56,15 @@ impl AuditTrail {
             false => trade.maker_order,
         });
         self.add_fill(fill, other.unwrap_or(OrderId::NONE), applied);
+        if let Some(change) = effects.position.take() {
+            let (quantity, realized) = (change.position.quantity, change.realised);
+            let mut words = format!("the account now has {}", position_words(quantity));
+            if !realized.is_zero() {
+                words += &format!(", and has realized {}", short(realized));
+            }
+            let details = [("position", text(quantity)), ("realized", text(realized))];
+            self.add_step(applied.at, "position", words, details);
+        }
     }
 
     /// Records that the order has reached the front of its level, so that nothing is ahead of it any more.
@@ -86,7 +95,12 @@ impl AuditTrail {
     fn add_fill(&mut self, fill: &OrderFilled, other: OrderId, applied: &AppliedCommand<'_>) {
         let role = if fill.is_maker { "maker" } else { "taker" };
         let (quantity, price) = (short(fill.quantity), short(fill.price));
-        let mut words = format!("{quantity} @ {price} as {role} against #{other}");
+        let mut words = match (other, self.contract) {
+            (OrderId::NONE, Some(_)) => {
+                format!("{quantity} @ {price} taken over by the insurance account")
+            }
+            _ => format!("{quantity} @ {price} as {role} against #{other}"),
+        };
         words += &format!(", trade {}", fill.trade);
         if !fill.commission.is_zero() {
             let paid = applied.facts.money(fill.commission, fill.commission_asset);
@@ -223,7 +237,13 @@ impl AuditTrail {
                 let words = "goes behind the orders of the mirror, which is back".to_owned();
                 self.add_step(at, "requeued", words, []);
             }
-            Event::OrderClosed(it) => self.on_closed(it, at),
+            Event::ReduceOnlyCut(it) => self.on_cut(it, applied),
+            Event::OrderClosed(it) => {
+                if it.reason == CloseReason::Liquidation {
+                    self.on_liquidation(applied);
+                }
+                self.on_closed(it, at);
+            }
             _ => {}
         }
     }
@@ -425,6 +445,7 @@ fn named(command: &Command) -> Option<(AccountId, OrderId, command::ClientOrderI
         Command::CancelNamedOrder(it) => Some((it.account, it.order, it.client_order_id)),
         Command::AmendOrder(it) => Some((it.account, it.order, it.client_order_id)),
         Command::ModifyOrder(it) => Some((it.account, it.order, it.client_order_id)),
+        Command::ModifyContractOrder(it) => Some((it.account, it.order, it.client_order_id)),
         Command::ReplaceOrder(it) => Some((it.account, it.order, Text::EMPTY)),
         Command::CancelReplace(it) => {
             let order = (it.cancel_order, it.cancel_original_client_order_id);

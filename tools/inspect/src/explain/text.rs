@@ -3,7 +3,8 @@
 use std::io::Write;
 
 use anyhow::Result;
-use protocol::CommandPart;
+use protocol::futures::{AlgoStatus, OrderSource};
+use protocol::{AlgoId, CommandPart};
 use serde_json::Value;
 
 use super::facts::short;
@@ -39,9 +40,10 @@ pub(super) fn write(explanation: &Explanation, all: bool, out: &mut dyn Write) -
 }
 
 fn write_trail(trail: &AuditTrail, hits: &[&Value], all: bool, out: &mut dyn Write) -> Result<()> {
-    let title = match trail.phase {
-        OrderPhase::Rejected => "refused".to_owned(),
-        OrderPhase::Tested => "tested only".to_owned(),
+    let title = match (trail.phase, &trail.algo) {
+        (OrderPhase::Rejected, _) => "refused".to_owned(),
+        (OrderPhase::Tested, _) => "tested only".to_owned(),
+        (_, Some(algo)) => format!("algo order #{}", algo.algo),
         _ => format!("order #{}", trail.order),
     };
     writeln!(out, "{title}, {}: {}", trail.symbol, trail.headline)?;
@@ -56,7 +58,16 @@ fn write_trail(trail: &AuditTrail, hits: &[&Value], all: bool, out: &mut dyn Wri
 fn write_entry(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
     let entry = &trail.entry;
     let (sequence, time) = (entry.at.sequence, utc(entry.at.stamp));
-    writeln!(out, "  asked     command {sequence}, {time}, {}", entry.command)?;
+    let source = trail.contract.filter(|it| it.source != OrderSource::Client);
+    match source.map(|it| it.algo) {
+        None => {}
+        Some(AlgoId::NONE) => {
+            writeln!(out, "  placed    by the exchange, to liquidate a position")?
+        }
+        Some(algo) => writeln!(out, "  placed    by algo order #{algo}")?,
+    }
+    let asked = if source.is_some() { "during" } else { "asked" };
+    writeln!(out, "  {asked:<10}command {sequence}, {time}, {}", entry.command)?;
     if !entry.words.is_empty() && entry.words != trail.headline {
         writeln!(out, "{INDENT}{}", entry.words)?;
     }
@@ -147,7 +158,10 @@ fn write_end(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
     let state = match trail.phase {
         OrderPhase::Rejected | OrderPhase::Tested => return Ok(()),
         OrderPhase::Pending => "pending: its list has not released it yet".to_owned(),
-        OrderPhase::Waiting => "open: waits for its trigger".to_owned(),
+        OrderPhase::Waiting | OrderPhase::Algo(AlgoStatus::New) => {
+            "open: waits for its trigger".to_owned()
+        }
+        OrderPhase::Algo(status) => status.as_str().to_ascii_lowercase(),
         OrderPhase::Working => "open: does not rest in the book".to_owned(),
         OrderPhase::Resting => match &trail.position {
             Some(position) => format!("open: rests, {} of {}", position.number(), position.of),
@@ -158,7 +172,8 @@ fn write_end(trail: &AuditTrail, out: &mut dyn Write) -> Result<()> {
             format!("{}: {reason}", status.as_str().to_ascii_lowercase().replace('_', " "))
         }
     };
-    writeln!(out, "  {state}{}", totals(trail))?;
+    let totals = if trail.algo.is_some() { String::new() } else { totals(trail) };
+    writeln!(out, "  {state}{totals}")?;
     if !trail.why.is_empty() {
         writeln!(
             out,

@@ -3,6 +3,7 @@
 
 use engine::{Engine, Level};
 use protocol::event::*;
+use protocol::futures::PositionCause;
 use protocol::*;
 
 use super::facts::{VenueFacts, subject};
@@ -15,6 +16,9 @@ impl AuditTrail {
         if !self.is_open() {
             return;
         }
+        if let Some(algo) = self.algo {
+            return self.observe_algo(algo, applied);
+        }
         let is_entry = self.entry.at.sequence == applied.at.sequence;
         let mut effects = CommandEffects { began: !is_entry, ..CommandEffects::default() };
         for event in applied.events {
@@ -23,6 +27,7 @@ impl AuditTrail {
                 self.on_event(event, applied, &mut effects);
             }
         }
+        self.on_insurance(applied);
         self.on_rejection(applied);
         if self.is_open() && (effects.is_touched || is_entry) {
             self.update_position(applied, &effects);
@@ -38,6 +43,7 @@ impl AuditTrail {
         match event {
             Event::OrderAccepted(it) => it.order == self.order,
             Event::OrderAcceptedWithTerms(it) => it.order == self.order,
+            Event::ReduceOnlyCut(it) => it.order == self.order,
             _ => false,
         }
     }
@@ -62,6 +68,12 @@ impl AuditTrail {
             {
                 self.on_prevented(it, applied);
                 effects.is_touched = true;
+            }
+            Event::PositionTakenOver(it) if it.order == self.order => effects.trade = None,
+            Event::PositionChanged(it)
+                if it.account == self.request.account && it.cause == PositionCause::Fill =>
+            {
+                effects.position = Some(*it);
             }
             Event::BookChanged(it) => {
                 let position = (it.instrument, it.side, it.price);

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use engine::{Engine, Level};
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::event::*;
+use protocol::futures::{AlgoAccepted, AlgoStatus, ContractTerms, PositionChanged};
 use protocol::*;
 
 use super::checks::Checks;
@@ -46,6 +47,8 @@ pub(super) enum OrderPhase {
     Resting,
     Filled,
     Closed(OrderStatus, CloseReason),
+    /// The trail is that of an algo order.
+    Algo(AlgoStatus),
 }
 
 /// The instrument's trades while the order was open, without the order's own.
@@ -90,6 +93,10 @@ pub(super) struct AuditTrail {
     pub(super) symbol: String,
     pub(super) request: OrderRequest,
     pub(super) terms: OrderTerms,
+    /// Present on a contract.
+    pub(super) contract: Option<ContractTerms>,
+    /// Present for an algo order. `request` is then the order that it would place.
+    pub(super) algo: Option<AlgoAccepted>,
     pub(super) headline: String,
     pub(super) checks: Checks,
     /// The amount and asset of its initial hold.
@@ -142,6 +149,8 @@ impl AuditTrail {
             symbol: facts.symbol(request.instrument),
             request: *request,
             terms: *terms,
+            contract: None,
+            algo: None,
             headline: String::new(),
             checks: Checks::default(),
             hold: None,
@@ -172,7 +181,11 @@ impl AuditTrail {
     pub(super) fn is_open(&self) -> bool {
         matches!(
             self.phase,
-            OrderPhase::Pending | OrderPhase::Waiting | OrderPhase::Working | OrderPhase::Resting
+            OrderPhase::Pending
+                | OrderPhase::Waiting
+                | OrderPhase::Working
+                | OrderPhase::Resting
+                | OrderPhase::Algo(AlgoStatus::New | AlgoStatus::Triggered)
         )
     }
 
@@ -199,6 +212,8 @@ pub(super) struct CommandEffects {
     /// The order exists.
     pub(super) began: bool,
     pub(super) trade: Option<Trade>,
+    /// The last change of its account's positions.
+    pub(super) position: Option<PositionChanged>,
     pub(super) causes: Causes,
     /// The order or its level changed.
     pub(super) is_touched: bool,

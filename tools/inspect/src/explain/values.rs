@@ -2,6 +2,7 @@
 
 use engine::{Engine, OpenOrder};
 use protocol::command::OrderRequest;
+use protocol::futures::{ALGO_ORDERS_MAX, MarginLacked};
 use protocol::instrument::LotSize;
 use protocol::*;
 
@@ -16,6 +17,8 @@ type Values = Vec<(&'static str, String)>;
 pub(super) struct RejectionContext<'a> {
     pub(super) requested: &'a RequestedOrder,
     pub(super) envelope: &'a Envelope,
+    /// The events of the rejected command.
+    pub(super) events: &'a [Event],
     pub(super) engine: &'a Engine,
     pub(super) facts: &'a VenueFacts,
 }
@@ -55,14 +58,22 @@ impl RejectionContext<'_> {
             RejectReason::WouldTriggerImmediately => {
                 let mut values = vec![("stop price", short(it.stop_price))];
                 values.extend(self.last(it));
+                values.extend(self.facts.mark(it.instrument).map(|it| ("mark price", short(it))));
                 values
             }
+            RejectReason::InsufficientMargin => self.margin(),
             RejectReason::DuplicateClientOrderId => self.duplicate(it),
             RejectReason::InsufficientBalance => self.funds(it),
             RejectReason::OrderNotionalLimit
             | RejectReason::OpenOrdersLimit
             | RejectReason::DayQuantityLimit
             | RejectReason::PriceCollar => self.risk(it, reason),
+            RejectReason::MaxNumAlgoOrders if self.requested.contract.is_some() => {
+                vec![("bound", ALGO_ORDERS_MAX.to_string())]
+            }
+            RejectReason::PositionTooLarge
+            | RejectReason::NothingToReduce
+            | RejectReason::PositionCovered => self.contract_position(it),
             RejectReason::MaxNumOrders
             | RejectReason::MaxNumAlgoOrders
             | RejectReason::MaxNumIcebergOrders
@@ -103,7 +114,9 @@ impl RejectionContext<'_> {
             }
             RejectReason::LotSize => self.lot(it, &filters.lot_size),
             RejectReason::MarketLotSize => self.lot(it, &filters.market_lot_size),
-            RejectReason::PercentPrice => {
+            RejectReason::PercentPrice
+            | RejectReason::PriceAboveMarkLimit
+            | RejectReason::PriceBelowMarkLimit => {
                 let band = &filters.percent_price;
                 let bounds = (band.multiplier_up, band.multiplier_down);
                 self.percent(it, bounds, band.average_minutes)
@@ -153,6 +166,38 @@ impl RejectionContext<'_> {
             }
             _ => Vec::new(),
         }
+    }
+
+    /// The order's position, and the largest notional that its leverage allows.
+    fn contract_position(&self, it: &OrderRequest) -> Values {
+        let own = (it.account, it.instrument, self.requested.contract.map(|it| it.position_side));
+        let mut positions = self.engine.positions().into_iter();
+        let open = positions.find(|it| (it.account, it.instrument, Some(it.position_side)) == own);
+        let held = open.map_or(Amount::ZERO, |it| it.position.quantity);
+        let mut values = vec![("quantity", short(it.quantity)), ("position", short(held))];
+        if let Some((open, (contract, _))) = open.zip(self.facts.contracts.get(&it.instrument)) {
+            values.push(("leverage", open.leverage.to_string()));
+            values.push(("largest notional", short(contract.notional_max(open.leverage))));
+        }
+        values
+    }
+
+    fn margin(&self) -> Values {
+        let lacked = self.events.iter().find_map(|event| match event {
+            Event::MarginLacked(it) => Some(*it),
+            _ => None,
+        });
+        let Some(MarginLacked { instrument, available, margin, open_loss, .. }) = lacked else {
+            return Vec::new();
+        };
+        let wallet = self.facts.paying(instrument, Side::Buy);
+        let mut values = vec![
+            ("available", self.facts.money(available, wallet)),
+            ("margin", short(margin)),
+            ("open loss", short(open_loss)),
+        ];
+        values.extend(self.facts.mark(instrument).map(|mark| ("mark price", short(mark))));
+        values
     }
 
     fn lot(&self, it: &OrderRequest, rule: &LotSize) -> Values {

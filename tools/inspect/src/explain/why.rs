@@ -13,6 +13,7 @@ pub(super) fn why(trail: &AuditTrail, facts: &VenueFacts) -> Vec<String> {
     let mut reasons = Vec::new();
     match trail.phase {
         OrderPhase::Rejected | OrderPhase::Tested | OrderPhase::Filled => return reasons,
+        OrderPhase::Algo(status) => return Vec::from_iter(trail.why_not_triggered(status)),
         OrderPhase::Closed(_, reason) => {
             reasons.push(closed(trail, reason, facts));
             if trail.last_position.is_some() {
@@ -114,6 +115,11 @@ fn closed(trail: &AuditTrail, reason: CloseReason, facts: &VenueFacts) -> String
             Some(rejection) => format!("a check failed when it was activated: {rejection}"),
             None => "a check failed when it was activated".to_owned(),
         },
+        CloseReason::ReduceOnly => {
+            "it may only reduce the position, and no part of that was left for it".to_owned()
+        }
+        CloseReason::Liquidation => "a position of its account was liquidated".to_owned(),
+        CloseReason::Countdown => "its owner did not renew the countdown in time".to_owned(),
         CloseReason::PriceRange => {
             format!("the next price is outside of the price range: {}", against_limit(trail))
         }
