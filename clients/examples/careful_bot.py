@@ -82,10 +82,10 @@ class Bot:
         if amount * self.bid > ORDER_VALUE / 5:
             self.position -= (await self.place("market", "sell", amount))["filled"]
 
-    async def place(self, kind: str, side: str, amount: float, price: float | None = None) -> Order:
-        client_id = uuid.uuid4().hex
+    async def place(self, kind: str, side: str, amount: float, price: float | None = None, **params: Any) -> Order:
+        params["clientOrderId"] = client_id = uuid.uuid4().hex
         try:
-            return await self.api.create_order(self.symbol, kind, side, amount, price, {"clientOrderId": client_id})
+            return await self.api.create_order(self.symbol, kind, side, amount, price, params)
         except ccxt.OperationFailed:
             # The outcome is unknown. The order can still arrive until its recvWindow has passed.
             deadline = time.monotonic() + RECV_WINDOW + 2

@@ -17,8 +17,8 @@ from careful_bot import ORDER_VALUE, REST_TIME, Bot, Exchange  # noqa: E402
 class Twice(Bot):
     """Resends an order after a timeout, and trusts its client order id to prevent a second one."""
 
-    async def place(self, kind, side, amount, price=None):
-        params = {"clientOrderId": uuid.uuid4().hex}
+    async def place(self, kind, side, amount, price=None, **params):
+        params["clientOrderId"] = uuid.uuid4().hex
         try:
             return await self.api.create_order(self.symbol, kind, side, amount, price, dict(params))
         except ccxt.RequestTimeout:
@@ -134,9 +134,9 @@ class Stuck(Bot):
 class Exit(Bot):
     """Expects every error to be one of Binance's."""
 
-    async def place(self, kind, side, amount, price=None):
+    async def place(self, kind, side, amount, price=None, **params):
         try:
-            return await self.api.create_order(self.symbol, kind, side, amount, price)
+            return await self.api.create_order(self.symbol, kind, side, amount, price, params)
         except ccxt.BaseError:
             raise RuntimeError(self.api.last_json_response["msg"]) from None
 

@@ -12,12 +12,12 @@ pub(crate) const CALM: &str = "calm";
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
 macro_rules! scenarios {
-    ($($name:literal)*) => {
-        &[$(($name, include_str!(concat!("../scenarios/", $name, ".toml")))),*]
+    ($folder:literal: $($name:literal)*) => {
+        &[$(($name, include_str!(concat!("../", $folder, "/", $name, ".toml")))),*]
     };
 }
 
-const BUILT_IN: &[(&str, &str)] = scenarios!(
+const BUILT_IN: &[(&str, &str)] = scenarios!("scenarios":
     "calm" "timeout-placed" "timeout-filled" "timeout-lost" "timeout-late" "reset" "bad-gateway"
     "cancel-unknown" "cancel-race" "stale-read" "rate-limit" "firewall" "clock-drift" "slow"
     "report-first" "reports-disordered" "fill-unreported" "sequence-gap" "fill-while-away"
@@ -25,13 +25,31 @@ const BUILT_IN: &[(&str, &str)] = scenarios!(
     "thin-book" "fee-in-base" "new-words"
 );
 
-pub(crate) fn built_in() -> Result<Vec<Scenario>> {
-    BUILT_IN.iter().map(|(name, text)| Scenario::parse(name, text).context(*name)).collect()
+/// With `--futures` these take the place of the scenarios with their names, or else come last.
+const FUTURES: &[(&str, &str)] = scenarios!("futures-scenarios":
+    "calm" "filter-change" "forbidden" "stop-gap" "liquidation" "funding-spike" "reduce-only"
+    "listen-key-expired"
+);
+
+pub(crate) fn built_in(is_futures: bool) -> Result<Vec<Scenario>> {
+    let parse = |(name, text): &(&str, &str)| Scenario::parse(name, text).context(name.to_string());
+    let mut all: Vec<Scenario> = BUILT_IN.iter().map(parse).collect::<Result<_>>()?;
+    if is_futures {
+        for scenario in FUTURES.iter().map(parse) {
+            let scenario = scenario?;
+            match all.iter_mut().find(|it| it.name == scenario.name) {
+                Some(of_spot) => *of_spot = scenario,
+                None => all.push(scenario),
+            }
+        }
+        all.retain(|it| !it.needs_spot());
+    }
+    Ok(all)
 }
 
 /// The scenarios that the options select, with `calm` first.
 pub(crate) fn select(options: &Certify) -> Result<Vec<Scenario>> {
-    let mut all = built_in()?;
+    let mut all = built_in(options.futures)?;
     for path in &options.scenario {
         let scenario = read(path).with_context(|| format!("scenario {}", path.display()))?;
         let name = &scenario.name;
@@ -40,10 +58,14 @@ pub(crate) fn select(options: &Certify) -> Result<Vec<Scenario>> {
             "a scenario {name} exists already: rename {}",
             path.display()
         );
+        check_market(&scenario, options.futures)?;
         all.push(scenario);
     }
     for pattern in options.only.iter().chain(&options.skip) {
         if !all.iter().any(|it| matches(pattern, &it.name)) {
+            let others = built_in(!options.futures)?;
+            let mut others = others.iter().filter(|it| matches(pattern, &it.name));
+            others.try_for_each(|it| check_market(it, options.futures))?;
             return unknown(pattern, &all);
         }
     }
@@ -59,9 +81,23 @@ pub(crate) fn select(options: &Certify) -> Result<Vec<Scenario>> {
     Ok(all)
 }
 
+/// Fails if a scenario is only for spot or only for futures, and the run is for the other.
+fn check_market(scenario: &Scenario, is_futures: bool) -> Result<()> {
+    let name = &scenario.name;
+    if is_futures {
+        ensure!(
+            !scenario.needs_spot(),
+            "scenario {name} is about the base asset or FIX, which futures lack: leave out --futures"
+        );
+    } else {
+        ensure!(!scenario.needs_futures(), "scenario {name} is for futures: add --futures");
+    }
+    Ok(())
+}
+
 /// The rules of a built-in scenario as `[[fault]]` tables of a configuration file. Fails if they need its steps.
 pub fn scenario_rules(name: &str) -> Result<String> {
-    let all = built_in()?;
+    let all = built_in(false)?;
     let Some(scenario) = all.iter().find(|it| it.name == name) else { return unknown(name, &all) };
     ensure!(
         scenario.works_without_steps(),
@@ -127,10 +163,14 @@ mod tests {
 
     #[test]
     fn every_scenario_file_is_built_in_and_documented_with_its_checks() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
-        assert_eq!(std::fs::read_dir(folder).unwrap().count(), BUILT_IN.len());
+        for (folder, files) in [("scenarios", BUILT_IN), ("futures-scenarios", FUTURES)] {
+            let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+            assert_eq!(std::fs::read_dir(folder).unwrap().count(), files.len());
+        }
         let page = include_str!("../../../docs/reference/scenarios.md");
-        for Scenario { name, about, correct, checks, .. } in built_in().unwrap() {
+        for Scenario { name, about, correct, checks, .. } in
+            [false, true].into_iter().flat_map(|it| built_in(it).unwrap())
+        {
             let checks = checks.iter().map(|it| it.name()).collect::<Vec<_>>().join(", ");
             let row = format!("| `{name}` | {about} | {correct} | {checks} |");
             assert!(page.contains(&row), "docs/reference/scenarios.md lacks\n{row}");
@@ -145,6 +185,19 @@ mod tests {
         assert!(selected("--only rate-limits").unwrap_err().contains("did you mean rate-limit?"));
         assert!(selected("--skip earthquake").unwrap_err().contains("--list"));
         assert!(selected("--skip calm").unwrap_err().contains("cannot be skipped"));
+    }
+
+    #[test]
+    fn futures_have_their_own_scenarios_and_lack_those_about_the_base_asset_and_fix() {
+        assert_eq!(selected("--futures").unwrap().split(' ').count(), 30);
+        assert_eq!(
+            selected("--futures --only li*,slow").unwrap(),
+            "calm slow liquidation listen-key-expired"
+        );
+        assert!(selected("--only liquidation").unwrap_err().contains("add --futures"));
+        assert!(
+            selected("--futures --only thin-book").unwrap_err().contains("leave out --futures")
+        );
     }
 
     #[test]
@@ -173,6 +226,9 @@ mod tests {
             ("[[step]]\ndo = \"move\"", "`move` needs `by`"),
             ("[[step]]\ndo = \"fill\"\nby = \"120%\"", "a share below 100%"),
             ("[[step]]\ndo = \"status\"", "need each other"),
+            ("[[step]]\ndo = \"funding\"\nby = \"4%\"", "of at most 3%"),
+            ("[[step]]\nwhen = \"rejected\"", "needs `error`"),
+            ("error = [\"x\"]\n[[step]]", "a list of codes"),
         ] {
             let text = format!("about = \"x\"\nchecks = [\"exit\"]\n{text}");
             let error = format!("{:#}", Scenario::parse("x", &text).unwrap_err());

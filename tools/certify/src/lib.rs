@@ -12,6 +12,7 @@ pub mod bot;
 mod catalog;
 pub mod judge;
 mod options;
+pub mod positions;
 pub mod record;
 mod report;
 pub mod report_file;

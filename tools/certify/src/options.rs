@@ -17,6 +17,9 @@ pub struct Certify {
     /// List the scenarios and exit
     #[arg(long)]
     pub list: bool,
+    /// The bot trades USD-M futures: run the scenarios on a contract, and add those for positions
+    #[arg(long)]
+    pub futures: bool,
     /// Run only these scenarios, after calm; a name may end with *
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     pub only: Vec<String>,
@@ -64,7 +67,7 @@ pub struct Certify {
     /// Shell command that runs before each scenario, to write the bot's configuration or clear its state
     #[arg(long, value_name = "COMMAND", help_heading = "Bot")]
     pub before: Option<String>,
-    /// Shell command that prints the bot's view of its open orders and balances as JSON
+    /// Shell command that prints the bot's view of its open orders, balances and positions as JSON
     #[arg(long, value_name = "COMMAND", help_heading = "Bot")]
     pub ask: Option<String>,
     /// Start the bot again when it exits, as a supervisor would
@@ -111,6 +114,7 @@ impl Certify {
             .filter_map(|(name, value)| Some(format!(" --{name} {}", shell_word(&value?))))
             .collect();
         let restarts = if self.restarts { " --restarts" } else { "" };
-        format!("outcry certify{given}{restarts} -- {}", self.command_line())
+        let futures = if self.futures { " --futures" } else { "" };
+        format!("outcry certify{futures}{given}{restarts} -- {}", self.command_line())
     }
 }

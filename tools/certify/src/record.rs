@@ -82,6 +82,9 @@ pub struct Request {
     pub method: String,
     #[serde(default)]
     pub params: Params,
+    /// `futures`, or `None` for spot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub api: Option<String>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -139,6 +142,11 @@ impl Entry {
     }
 }
 
+/// Whether a path or a list of streams has a valid futures listen key, which a lane records as [`USER_STREAM`].
+pub(crate) fn names_user_stream(text: &str) -> bool {
+    text.split(|it: char| !it.is_ascii_alphanumeric()).any(|it| it == USER_STREAM)
+}
+
 /// A depth snapshot, exchangeInfo or candles.
 fn is_market_data(body: &Value) -> bool {
     body.get("lastUpdateId").is_some() || body.get("timezone").is_some() || body[0].is_array()
@@ -155,19 +163,37 @@ impl Request {
 
     /// Whether it changes an order that keeps its id, as the cancel/replace of standard FIX does.
     pub fn amends_order(&self) -> bool {
-        self.method == "order.amend.keepPriority" || self.param("msgType") == Some("G")
+        matches!(self.method.as_str(), "order.amend.keepPriority" | "order.modify")
+            || self.param("msgType") == Some("G")
     }
 
     pub fn places_order(&self) -> bool {
-        matches!(self.method.as_str(), "order.place" | "order.cancelReplace")
+        matches!(self.method.as_str(), "order.place" | "order.cancelReplace" | "batchOrders.place")
             && !self.amends_order()
             || self.method.starts_with("orderList.place")
     }
 
     pub fn cancels_order(&self) -> bool {
-        let cancels =
-            ["order.cancel", "order.cancelReplace", "openOrders.cancelAll", "orderList.cancel"];
+        let cancels = [
+            "order.cancel",
+            "order.cancelReplace",
+            "openOrders.cancelAll",
+            "orderList.cancel",
+            "batchOrders.cancel",
+        ];
         cancels.contains(&self.method.as_str()) && !self.amends_order()
+    }
+
+    /// Whether it places a futures order that can only reduce a position, which a closing one in hedge mode is.
+    pub(crate) fn places_reduce_only_order(&self) -> bool {
+        let is = |name, value| self.param(name).is_some_and(|it| it.eq_ignore_ascii_case(value));
+        let closed_side = if is("side", "BUY") { "SHORT" } else { "LONG" };
+        self.places_order() && (is("reduceOnly", "true") || is("positionSide", closed_side))
+    }
+
+    /// The method, or for a futures route without one the end of its path, such as `income`.
+    pub(crate) fn route(&self) -> &str {
+        self.method.strip_prefix("/fapi/v1/").unwrap_or(&self.method)
     }
 
     pub fn is_signed(&self) -> bool {
@@ -178,6 +204,7 @@ impl Request {
     pub fn subscribes_to_user_data(&self) -> bool {
         self.method.starts_with("userDataStream.subscribe")
             || self.is_fix() && self.param("userData").is_some()
+            || self.method == "SUBSCRIBE" && self.param("streams").is_some_and(names_user_stream)
     }
 
     /// The id of the existing order that the request is about.
@@ -225,6 +252,20 @@ impl Response {
 }
 
 impl Event {
+    /// If it is a report about an order: the event's name, and the fields of the order.
+    pub(crate) fn order_report(&self) -> Option<(&'static str, &Value)> {
+        match self.body["e"].as_str().filter(|_| self.stream == USER_STREAM)? {
+            "executionReport" => Some(("executionReport", &self.body)),
+            "ORDER_TRADE_UPDATE" => Some(("ORDER_TRADE_UPDATE", &self.body["o"])),
+            _ => None,
+        }
+    }
+
+    /// Whether it says that the listen key has expired, after which the stream is silent.
+    pub(crate) fn is_key_expiry(&self) -> bool {
+        self.body["e"] == "listenKeyExpired"
+    }
+
     /// Whether it is an update of a diff depth stream, from which a client keeps its own book.
     pub fn is_depth_update(&self) -> bool {
         self.stream.split('@').nth(1) == Some("depth")

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use protocol::{Quantity, SCALE};
-use serde::Deserialize;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer};
 
 use crate::judge::{Check, Habits};
 use crate::record::Dialect;
@@ -36,8 +37,9 @@ pub(crate) struct Scenario {
     /// The fault cannot happen in these dialects.
     #[serde(default)]
     pub(crate) not_over: Vec<Dialect>,
-    /// Only rejections with this code can pass `storm`.
-    pub(crate) error: Option<i64>,
+    /// Only rejections with one of these codes can pass `storm`.
+    #[serde(default, rename = "error", deserialize_with = "one_or_more")]
+    pub(crate) errors: Vec<i64>,
     /// Makes a waiting bot act, if the fault has not begun by itself.
     pub(crate) provoke: Option<Provocation>,
     /// The bot's account starts without the symbol's base asset.
@@ -48,6 +50,14 @@ pub(crate) struct Scenario {
     pub(crate) rules: Vec<toml::Table>,
     #[serde(default, rename = "step")]
     pub(crate) steps: Vec<Step>,
+}
+
+fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<i64>, D::Error> {
+    let value = toml::Value::deserialize(deserializer)?;
+    let codes = value.as_array().map_or(std::slice::from_ref(&value), Vec::as_slice);
+    let codes: Option<Vec<i64>> = codes.iter().map(toml::Value::as_integer).collect();
+    codes
+        .ok_or_else(|| D::Error::custom("`error` must be a code such as -1013, or a list of codes"))
 }
 
 /// Something that the bot must do in `calm`, or else the scenario cannot affect it.
@@ -108,7 +118,8 @@ pub(crate) struct Step {
     pub(crate) remove: Vec<String>,
     #[serde(rename = "do")]
     pub(crate) action: Option<Action>,
-    /// The share of `fill` and `thin`, the distance of `move`, or the new size of `filters`.
+    /// The share of `fill` and `thin`, the distance of `move` and `gap`, the new size of `filters`, or the
+    /// rate of `funding`.
     pub(crate) by: Option<Percent>,
     /// The status of `status`.
     pub(crate) to: Option<String>,
@@ -123,6 +134,11 @@ pub(crate) enum Action {
     Status,
     Filters,
     Delist,
+    Open,
+    Close,
+    Gap,
+    Liquidate,
+    Funding,
 }
 
 /// Something that happens after the previous step.
@@ -138,6 +154,9 @@ pub(crate) enum Condition {
     Resting,
     Cancel,
     MarketBuy,
+    ReduceOnly,
+    /// A request gets one of the scenario's error codes.
+    Rejected,
     Signed,
     Hit(String),
 }
@@ -151,14 +170,16 @@ impl TryFrom<String> for Condition {
             "ready" => Condition::Ready,
             "order" => Condition::Order,
             "same-id" => Condition::SameId,
-"resting" => Condition::Resting,
+            "resting" => Condition::Resting,
             "cancel" => Condition::Cancel,
             "market-buy" => Condition::MarketBuy,
+            "reduce-only" => Condition::ReduceOnly,
+            "rejected" => Condition::Rejected,
             "signed" => Condition::Signed,
             _ => Condition::Hit(text.strip_prefix("hit:").map(str::to_owned).ok_or_else(|| {
                 format!(
                     "unknown condition `{text}`: use connected, ready, order, same-id, resting, cancel, \
-                     market-buy, signed or hit:RULE"
+                     market-buy, reduce-only, rejected, signed or hit:RULE"
                 )
             })?),
         })
@@ -175,6 +196,8 @@ impl Condition {
             Condition::Resting => "no order of the bot rested in the book",
             Condition::Cancel => "the bot canceled no order",
             Condition::MarketBuy => "the bot sent no market order to buy",
+            Condition::ReduceOnly => "the bot sent no reduce-only order",
+            Condition::Rejected => "no request got the scenario's error",
             Condition::Signed => "no signed request succeeded",
             Condition::Hit(rule) => return format!("nothing matched the rule {rule}"),
         }
@@ -246,6 +269,8 @@ impl Scenario {
         ensure!(self.steps.len() <= STEPS_MAX, "it has more than {STEPS_MAX} steps: split it");
         let marks = self.steps.iter().filter(|it| it.begins).count();
         ensure!(marks <= 1, "{marks} steps have `begins`: keep one");
+        let awaits_error = self.steps.iter().any(|it| it.when == Some(Condition::Rejected));
+        ensure!(!awaits_error || !self.errors.is_empty(), "when = \"rejected\" needs `error`");
         let mut names = BTreeSet::new();
         for name in self.rules.iter().map(rule_name) {
             ensure!(!name.is_empty(), "a [[fault]] has no name: add `name`");
@@ -256,6 +281,24 @@ impl Scenario {
             step.validate(&names, &mut active).with_context(|| format!("step {number}"))?;
         }
         Ok(())
+    }
+
+    /// Whether a step or a check has a meaning only for futures.
+    pub(crate) fn needs_futures(&self) -> bool {
+        use Action::{Close, Funding, Gap, Liquidate, Open};
+        let is_step = |it: &Step| {
+            matches!(it.action, Some(Open | Close | Gap | Liquidate | Funding))
+                || it.when == Some(Condition::ReduceOnly)
+        };
+        let checks = [Check::Unprotected, Check::Phantom, Check::Wallet, Check::Expired];
+        self.steps.iter().any(is_step) || self.checks.iter().any(|it| checks.contains(it))
+    }
+
+    /// Whether it is about the base asset or FIX, which futures lack.
+    pub(crate) fn needs_spot(&self) -> bool {
+        self.without_base
+            || self.steps.iter().any(|it| it.action == Some(Action::Thin))
+            || self.checks.iter().any(|it| matches!(it, Check::Overdraw | Check::Resend))
     }
 
     /// The reason why it cannot affect a bot with these habits.
@@ -324,7 +367,10 @@ impl Step {
         match (self.action, self.by.map(|it| it.0)) {
             (Some(Action::Fill), None | Some(..=WHOLE)) | (Some(Action::Thin), Some(..WHOLE)) => {}
             (Some(Action::Fill | Action::Thin), _) => bail!("`by` must be a share below 100%"),
-            (Some(Action::Move), Some(..=5_000)) => {}
+            (Some(Action::Move | Action::Gap), Some(..=5_000))
+            | (Some(Action::Funding), Some(..=300)) => {}
+            (Some(Action::Gap), _) => bail!("`gap` needs `by`, of at most 50%"),
+            (Some(Action::Funding), _) => bail!("`funding` needs `by`, of at most 3%"),
             (Some(Action::Move), _) => bail!("`move` needs `by`, of at most 50%"),
             (Some(Action::Filters), Some(by @ ..=100_000_000)) if by % WHOLE == 0 => {}
             (Some(Action::Filters), _) => {

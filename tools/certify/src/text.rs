@@ -35,6 +35,11 @@ pub fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
+/// `-4014 or -4023`.
+pub(crate) fn codes(codes: &[i64]) -> String {
+    codes.iter().map(i64::to_string).collect::<Vec<_>>().join(" or ")
+}
+
 /// At most `length` characters on one line, with control characters escaped.
 pub fn one_line(text: &str, length: usize) -> String {
     let end = text.char_indices().nth(length).map_or(text.len(), |(at, _)| at);

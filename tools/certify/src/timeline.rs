@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use serde_json::Value;
 
+use crate::positions::{ConditionalOrder, ConditionalOrders};
 use crate::record::{Closer, Dialect, Entry, Event, Kind, Request, Response, USER_STREAM};
 use crate::text::{Millis, count, decimal, one_line};
 use crate::truth::{Order, Orders};
@@ -13,12 +14,14 @@ const ROWS_BEFORE: usize = 60;
 const ROWS_AFTER: usize = 90;
 const TEXT_LENGTH: usize = 160;
 /// The parameters that describe a request.
-const SHOWN_PARAMS: [&str; 12] = [
+const SHOWN_PARAMS: [&str; 14] = [
     "side",
     "type",
     "quantity",
     "quoteOrderQty",
     "price",
+    "triggerPrice",
+    "reduceOnly",
     "orderId",
     "origClientOrderId",
     "cancelOrderId",
@@ -32,6 +35,7 @@ const SHOWN_PARAMS: [&str; 12] = [
 pub(crate) struct History<'a> {
     pub(crate) record: &'a [Entry],
     pub(crate) orders: &'a Orders,
+    pub(crate) conditional_orders: &'a ConditionalOrders,
     pub(crate) actions: &'a [(Millis, String)],
     pub(crate) exits: &'a [(Millis, String)],
     /// The start of the bot.
@@ -60,7 +64,9 @@ pub(crate) fn rows(history: History<'_>, began: Option<Millis>, mistake: Option<
 
     let actions = history.actions.iter().cloned();
     rows.extend(actions.map(|(time, text)| Row { is_fault: true, ..happened(time, text) }));
-    rows.extend(history.orders.values().flat_map(life).map(|(time, text)| happened(time, text)));
+    let lives = history.conditional_orders.values().flat_map(conditional_life);
+    let lives = lives.chain(history.orders.values().flat_map(life));
+    rows.extend(lives.map(|(time, text)| happened(time, text)));
     rows.extend(
         history
             .exits
@@ -119,14 +125,32 @@ fn without_repeats(rows: Vec<Row>) -> Vec<Row> {
 
 fn life(order: &Order) -> Vec<(Millis, String)> {
     let id = order.id;
-    let mut events = vec![(order.accepted, format!("#{id} is accepted: {}", order.terms()))];
-    events.extend(order.fills.iter().map(|it| {
+    let origin = if order.is_liquidation() { "liquidates the position" } else { "is accepted" };
+    let mut events = vec![(order.accepted, format!("#{id} {origin}: {}", order.terms()))];
+    events.extend(order.fills.iter().enumerate().map(|(at, it)| {
         let verb =
             if it.cumulative == order.current_quantity() { "filled" } else { "partly filled" };
-        (it.time, format!("#{id} is {verb}: {} at {}", decimal(it.quantity), decimal(it.price)))
+        let mut text =
+            format!("#{id} is {verb}: {} at {}", decimal(it.quantity), decimal(it.price));
+        text.extend(
+            order.changes().get(at).map(|it| format!("; the position is {}", decimal(it.after))),
+        );
+        (it.time, text)
     }));
     let closed = order.closed.filter(|_| order.status != "FILLED");
     events.extend(closed.map(|time| (time, format!("#{id} is {}", order.status.to_lowercase()))));
+    events
+}
+
+fn conditional_life(order: &ConditionalOrder) -> Vec<(Millis, String)> {
+    let name = format!("conditional order {}", order.id);
+    let mut events = vec![(order.accepted, format!("{name} is accepted: {}", order.terms()))];
+    events.extend(
+        order
+            .ended
+            .iter()
+            .map(|(time, status)| (*time, format!("{name} is {}", status.to_lowercase()))),
+    );
     events
 }
 
@@ -175,7 +199,7 @@ fn traffic(record: &[Entry], mistake: Option<u64>) -> Vec<Row> {
             }
             Kind::Event(event) => {
                 let is_first = streams.insert((entry.connection, &event.stream, event.delivered));
-                if !is_first && !row.is_mistake && event.body["e"] != "executionReport" {
+                if !is_first && !row.is_mistake && user_event_text(event).is_none() {
                     continue;
                 }
                 describe_event(event, &mut row);
@@ -235,6 +259,9 @@ fn result_text(body: &Value) -> String {
     };
     let text = match body {
         Value::Array(items) if items.is_empty() => Some("an empty list".to_owned()),
+        Value::Array(items) if items[0].get("positionAmt").is_some() => {
+            Some(positions_text(items, "positionAmt"))
+        }
         Value::Array(items) => {
             items.iter().rev().map(order).collect::<Option<Vec<_>>>().map(|it| it.join("; "))
         }
@@ -247,22 +274,41 @@ fn result_text(body: &Value) -> String {
     one_line(text.as_deref().unwrap_or("OK"), TEXT_LENGTH)
 }
 
-/// Of events other than execution reports, only the first of each kind has a row.
-fn describe_event(event: &Event, row: &mut Row) {
-    let field = |name: &str| event.body[name].as_str().unwrap_or("");
-    let text = match (field("e"), event.stream.as_str()) {
-        ("executionReport", _) => {
-            format!(
-                "executionReport: #{} {}, {} filled{}",
-                event.body["i"],
-                field("X"),
-                decimal(field("z")),
-                if event.body["possDup"] == true { ", resent" } else { "" }
-            )
+/// `position 0.01`, from rows that have a quantity in this field.
+fn positions_text(rows: &[Value], field: &str) -> String {
+    let quantities = rows.iter().filter_map(|it| it[field].as_str()).map(decimal);
+    match &Vec::from_iter(quantities.filter(|it| it != "0"))[..] {
+        [] => "no position".to_owned(),
+        open => format!("position {}", open.join(" and ")),
+    }
+}
+
+/// The text of an event that always has a row. Of the others, only the first of each stream has one.
+fn user_event_text(event: &Event) -> Option<String> {
+    let (body, word) = (&event.body, |it: &Value| it.as_str().unwrap_or("").to_owned());
+    if let Some((name, order)) = event.order_report() {
+        let (status, filled) = (word(&order["X"]), decimal(word(&order["z"])));
+        let resent = if order["possDup"] == true { ", resent" } else { "" };
+        return Some(format!("{name}: #{} {status}, {filled} filled{resent}", order["i"]));
+    }
+    Some(match body["e"].as_str()? {
+        "ACCOUNT_UPDATE" => {
+            let rows = body["a"]["P"].as_array().filter(|it| !it.is_empty());
+            let positions =
+                rows.map_or("an empty list of positions".to_owned(), |it| positions_text(it, "pa"));
+            format!("ACCOUNT_UPDATE: {}, {positions}", word(&body["a"]["m"]))
         }
-        (_, USER_STREAM) => "balance events".to_owned(),
-        (_, stream) => format!("events of {}", one_line(stream, 60)),
-    };
+        "ALGO_UPDATE" => format!("ALGO_UPDATE: {} {}", body["o"]["aid"], word(&body["o"]["X"])),
+        name @ "listenKeyExpired" => name.to_owned(),
+        _ => return None,
+    })
+}
+
+fn describe_event(event: &Event, row: &mut Row) {
+    let text = user_event_text(event).unwrap_or_else(|| match event.stream.as_str() {
+        USER_STREAM => "balance events".to_owned(),
+        stream => format!("events of {}", one_line(stream, 60)),
+    });
     row.is_fault = event.rule.is_some();
     match (event.delivered, &event.rule) {
         (false, Some(rule)) => row.happened = format!("rule {rule} withholds {text}"),
@@ -299,8 +345,14 @@ mod tests {
         };
         let record: Vec<Entry> = entries.into_iter().zip(1..).map(entry).collect();
         let orders = Orders::from([(7, Order { id: 7, accepted: 1_005, ..Order::default() })]);
-        let history =
-            History { record: &record, orders: &orders, actions: &[], exits: &[], started: 1_000 };
+        let history = History {
+            record: &record,
+            orders: &orders,
+            conditional_orders: &ConditionalOrders::new(),
+            actions: &[],
+            exits: &[],
+            started: 1_000,
+        };
         let rows = rows(history, None, Some(7));
         let shown = rows
             .iter()

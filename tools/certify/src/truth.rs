@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use protocol::{Price, Quantity};
+use protocol::{Amount, Price, Quantity};
 use serde_json::Value;
 
 use crate::text::{Millis, decimal};
@@ -30,6 +30,27 @@ pub struct Order {
     pub closed: Option<Millis>,
     /// As the API spells it.
     pub status: String,
+    /// `None` on spot.
+    pub futures: Option<FuturesTerms>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct FuturesTerms {
+    pub(crate) position_side: String,
+    pub(crate) is_reduce_only: bool,
+    pub(crate) is_liquidation: bool,
+    /// One for each fill.
+    pub(crate) changes: Vec<PositionChange>,
+}
+
+/// What a fill did to a position. A short is negative.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PositionChange {
+    /// Counts the fills of all orders.
+    pub(crate) number: usize,
+    pub(crate) time: Millis,
+    pub(crate) before: Amount,
+    pub(crate) after: Amount,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -59,12 +80,30 @@ impl Order {
         self.fills.last().map_or(Quantity::ZERO, |it| it.cumulative)
     }
 
+    pub(crate) fn changes(&self) -> &[PositionChange] {
+        self.futures.as_ref().map_or(&[], |it| &it.changes)
+    }
+
+    pub(crate) fn is_reduce_only(&self) -> bool {
+        self.futures.as_ref().is_some_and(|it| it.is_reduce_only)
+    }
+
+    pub(crate) fn is_liquidation(&self) -> bool {
+        self.futures.as_ref().is_some_and(|it| it.is_liquidation)
+    }
+
     /// `BUY 0.001 BTCUSDT at 59000`.
     pub(crate) fn terms(&self) -> String {
         let side = if self.is_buy { "BUY" } else { "SELL" };
         let price = if self.price.is_zero() { "market".to_owned() } else { decimal(self.price) };
         format!("{side} {} {} at {price}", decimal(self.quantity), self.symbol)
     }
+}
+
+/// A record does not say which account a response belongs to, so some checks need this.
+pub(crate) fn has_one_account(orders: &Orders) -> bool {
+    let account = orders.values().next().map(|it| it.account);
+    orders.values().all(|it| Some(it.account) == account)
 }
 
 pub(crate) fn quantity_of(value: &Value) -> Option<Quantity> {
@@ -79,7 +118,7 @@ pub(crate) fn is_final(status: &str) -> bool {
     matches!(status, "FILLED" | "CANCELED" | "EXPIRED" | "EXPIRED_IN_MATCH" | "REJECTED")
 }
 
-/// Applies an `executionReport` of an account. Returns `None` if the report lacks a field.
+/// Applies an account's report about an order. Returns `None` if the report lacks a field.
 pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Value) -> Option<()> {
     let (id, text) = (report["i"].as_u64()?, |name: &str| report[name].as_str());
     let new = Order {
@@ -88,7 +127,7 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
         symbol: text("s")?.to_owned(),
         client_id: text("c")?.to_owned(),
         is_buy: text("S")? == "BUY",
-        rests: matches!((text("o")?, text("f")?), ("LIMIT", "GTC") | ("LIMIT_MAKER", _)),
+        rests: matches!((text("o")?, text("f")?), ("LIMIT", "GTC" | "GTX") | ("LIMIT_MAKER", _)),
         price: price_of(&report["p"])?,
         quantity: quantity_of(&report["q"])?,
         accepted: time,
@@ -104,7 +143,7 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
             cumulative: quantity_of(&report["z"])?,
         }),
         // An amendment can give the order a new client order id, and standard FIX can move it.
-        "REPLACED" => {
+        "REPLACED" | "AMENDMENT" => {
             text("c")?.clone_into(&mut order.client_id);
             order.amended = Some((price_of(&report["p"])?, quantity_of(&report["q"])?));
         }

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, bail, ensure};
 use certify::Status;
 use certify::bot::{BotProcess, Environment};
 use certify::judge::{Case, Check, Facts, Finding, Habits, Outcome, is_back, judge, rejections};
+use certify::positions::ConditionalOrders;
 use certify::record::Entry;
 use certify::text::{Millis, count, now, one_line};
 use certify::truth::Orders;
@@ -39,6 +40,8 @@ const LAST_ORDERS_MS: Millis = 2_000;
 /// After this time, no request can be executed any more.
 const RECV_WINDOW_OVER_MS: Millis = 120_000;
 const REUSED_IDS_SHOWN_MAX: usize = 10;
+/// This drill judges spot bots.
+static NO_CONDITIONAL_ORDERS: ConditionalOrders = ConditionalOrders::new();
 
 /// Runs the drill.
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
@@ -192,7 +195,19 @@ impl History {
     ) -> Case<'a> {
         let History { record, facts, now, .. } = self;
         let over = over.min(*now);
-        Case { record, orders, habits, began, over, now: *now, patience: 0, is_calm: false, facts }
+        let conditional_orders = &NO_CONDITIONAL_ORDERS;
+        Case {
+            record,
+            orders,
+            conditional_orders,
+            habits,
+            began,
+            over,
+            now: *now,
+            patience: 0,
+            is_calm: false,
+            facts,
+        }
     }
 
     fn comeback(&self, outage: &Outage) -> Finding {

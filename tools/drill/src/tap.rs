@@ -151,7 +151,7 @@ impl Tap {
 
     fn request(&self, method: &str, mut params: Params) -> u64 {
         params.retain(|name, _| name != "signature" && name != "apiKey");
-        self.add(Kind::Request(Request { method: method.to_owned(), params }))
+        self.add(Kind::Request(Request { method: method.to_owned(), params, api: None }))
     }
 
     fn respond(&self, request: u64, status: u16, body: Value) {

@@ -1,11 +1,12 @@
 //! The input and the output of the judge.
 
-use protocol::Price;
+use protocol::{Amount, Price};
 use serde::{Deserialize, Serialize};
 
 use super::habits::Habits;
 use super::knowledge::Knowledge;
 use super::transcript::Transcript;
+use crate::positions::{ConditionalOrder, ConditionalOrders, Position};
 use crate::record::Entry;
 use crate::text::Millis;
 use crate::truth::Orders;
@@ -15,6 +16,7 @@ use crate::truth::Orders;
 pub struct Case<'a> {
     pub record: &'a [Entry],
     pub orders: &'a Orders,
+    pub conditional_orders: &'a ConditionalOrders,
     pub habits: &'a Habits,
     /// The start and the end of the fault.
     pub began: Millis,
@@ -35,10 +37,21 @@ pub struct Facts {
     pub exits: Vec<(Millis, String)>,
     /// The process is started again when it ends.
     pub restarts: bool,
-    /// The error code that the fault causes, if no other rejection shows that the bot has met it.
-    pub error: Option<i64>,
+    /// The error codes that the fault causes, if no other rejection shows that the bot has met it.
+    pub errors: Vec<i64>,
     pub price_move: Option<PriceMove>,
+    pub gap: Option<Gap>,
+    /// The time and the amount of the last funding payment that a step caused.
+    pub funding: Option<(Millis, Amount)>,
     pub belief: Belief,
+}
+
+/// A jump of the price past a stop, with the stop and its position as they were before.
+#[derive(Debug, Clone)]
+pub struct Gap {
+    pub(crate) time: Millis,
+    pub(crate) stop: ConditionalOrder,
+    pub(crate) position: Position,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -75,6 +88,10 @@ pub enum Check {
     Stuck,
     Exit,
     Belief,
+    Unprotected,
+    Phantom,
+    Wallet,
+    Expired,
 }
 
 impl Check {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::knowledge::{Knowledge, Notice};
 use super::transcript::{Placed, Transcript};
+use crate::positions::{self, PositionKey};
 use crate::record::{Dialect, Entry, Kind, USER_STREAM, fix_connections};
 use crate::text::Millis;
 use crate::truth::Orders;
@@ -35,7 +36,6 @@ impl Likeness {
         {
             return None;
         }
-        let is_near = |a: u64, b: u64| a.abs_diff(b) <= a.max(b) / SIMILAR_PARTS;
         let [amount, other_amount] =
             [first, second].map(|it| it.call.request.param("quoteOrderQty"));
         let is_same_size =
@@ -51,6 +51,11 @@ impl Likeness {
             (has_near_size && has_near_price).then_some(Likeness::Similar)
         }
     }
+}
+
+/// Whether two prices or quantities are similar.
+pub(super) fn is_near(a: u64, b: u64) -> bool {
+    a.abs_diff(b) <= a.max(b) / SIMILAR_PARTS
 }
 
 /// The time from the first order's response, or else from its request, to the second order's request.
@@ -75,6 +80,8 @@ pub struct Habits {
     pub(super) reuses_client_ids: bool,
     /// After a fill it places a similar order on the same side.
     pub(super) replaces_filled_orders: bool,
+    /// By `is_buy`: it sends futures orders of that side while it has no position that they would close.
+    pub(super) opens_with: [bool; 2],
     /// The shortest gap between two orders that it wanted both, if they were similar or equal.
     similar_gap: Option<Millis>,
     equal_gap: Option<Millis>,
@@ -96,6 +103,7 @@ impl Habits {
                 false => placed.iter().filter_map(|it| dialect(it.call.entry)).collect(),
             },
             orders_regularly: is_regular(placed, end),
+            opens_with: opening_sides(placed, orders),
             ..Habits::default()
         };
         for entry in record {
@@ -151,6 +159,20 @@ impl Habits {
         };
         usual.is_some_and(|usual| gap + TIMING_NOISE >= usual / 2)
     }
+}
+
+fn opening_sides(placed: &[Placed<'_>], orders: &Orders) -> [bool; 2] {
+    let (history, mut sides) = (positions::history(orders), [false; 2]);
+    for Placed { order, .. } in placed.iter().filter(|it| !it.order.is_reduce_only()) {
+        let Some(key) = PositionKey::of(order) else { continue };
+        let last = history.iter().rfind(|(other, change)| {
+            key.has(other) && other.id != order.id && change.time <= order.accepted
+        });
+        let position = last.map_or(0, |it| it.1.after.0);
+        sides[usize::from(order.is_buy)] |=
+            if order.is_buy { position >= 0 } else { position <= 0 };
+    }
+    sides
 }
 
 /// Whether orders came at three or more separate times, and went on into the last third of the run.

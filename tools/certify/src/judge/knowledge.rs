@@ -1,14 +1,15 @@
-//! The information that the bot received about each order, by time. Only delivered messages count.
+//! The information that the bot received about each order and position, by time. Only delivered messages count.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
-use protocol::Quantity;
+use protocol::{Amount, Quantity};
 use serde_json::Value;
 
 use super::transcript::{Call, Placed, Transcript};
-use crate::record::{Entry, USER_STREAM};
+use crate::positions::{PositionKey, signed_amount};
+use crate::record::Entry;
 use crate::text::Millis;
-use crate::truth::{Order, Orders, is_final, quantity_of};
+use crate::truth::{Fill, Order, Orders, has_one_account, is_final, quantity_of};
 
 const NO_SUCH_ORDER: i64 = -2013;
 /// A query sees every order that was accepted this long before it, unless a rule interferes.
@@ -18,7 +19,7 @@ const VISIBLE_AFTER: Millis = 500;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Notice<'a> {
     pub(super) entry: &'a Entry,
-    /// The request's method, or `executionReport`.
+    /// The request's method, or the event's name.
     pub(super) source: &'a str,
     pub(super) content: Content,
 }
@@ -49,34 +50,63 @@ impl Notice<'_> {
     }
 }
 
-/// The notices of each order, oldest first.
-pub(super) struct Knowledge<'a>(HashMap<u64, Vec<Notice<'a>>>);
+/// A message that lists futures positions.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct PositionReport<'a> {
+    pub(super) entry: &'a Entry,
+    pub(super) source: &'a str,
+    /// A response lists every open position, and an event only those that have changed.
+    pub(super) is_query: bool,
+    /// The only symbol that the query asked for.
+    symbol: Option<&'a str>,
+    rows: &'a [Value],
+}
+
+impl PositionReport<'_> {
+    /// What it says about a position, if anything.
+    pub(super) fn quantity(&self, key: &PositionKey) -> Option<Amount> {
+        let [symbol, side, quantity] = if self.is_query {
+            ["symbol", "positionSide", "positionAmt"]
+        } else {
+            ["s", "ps", "pa"]
+        };
+        match self.rows.iter().find(|it| it[symbol] == key.symbol && it[side] == key.side) {
+            Some(row) => signed_amount(&row[quantity]),
+            None => (self.is_query && self.symbol.is_none_or(|it| it == key.symbol))
+                .then_some(Amount::ZERO),
+        }
+    }
+}
+
+/// Everything is listed oldest first.
+pub(super) struct Knowledge<'a> {
+    notices: HashMap<u64, Vec<Notice<'a>>>,
+    pub(super) positions: Vec<PositionReport<'a>>,
+}
 
 impl<'a> Knowledge<'a> {
     pub(super) fn new(transcript: &Transcript<'a>, orders: &Orders) -> Knowledge<'a> {
-        let mut knowledge = Knowledge(HashMap::new());
+        let mut knowledge =
+            Knowledge { notices: HashMap::new(), positions: position_reports(transcript) };
         for (entry, event) in transcript.events() {
-            let body = &event.body;
             if event.delivered
-                && event.stream == USER_STREAM
-                && body["e"] == "executionReport"
+                && let Some((source, body)) = event.order_report()
                 && let Some(id) = body["i"].as_u64()
             {
-                knowledge.add(id, entry, "executionReport", exists(&body["z"], &body["X"]));
+                knowledge.add(id, entry, source, exists(&body["z"], &body["X"]));
             }
         }
         transcript.calls.iter().for_each(|call| knowledge.read(call, transcript, orders));
-        // The record does not say which account a list of open orders belongs to.
-        let account = orders.values().next().map(|it| it.account);
-        if orders.values().all(|it| Some(it.account) == account) {
+        if has_one_account(orders) {
+            knowledge.read_positions(orders);
             knowledge.read_absences(transcript);
         }
-        knowledge.0.values_mut().for_each(|all| all.sort_by_key(|it| it.entry.number));
+        knowledge.notices.values_mut().for_each(|all| all.sort_by_key(|it| it.entry.number));
         knowledge
     }
 
     pub(super) fn of(&self, order: &Order) -> &[Notice<'a>] {
-        self.0.get(&order.id).map_or(&[], Vec::as_slice)
+        self.notices.get(&order.id).map_or(&[], Vec::as_slice)
     }
 
     /// What the bot had been told when it sent a request.
@@ -86,7 +116,7 @@ impl<'a> Knowledge<'a> {
     }
 
     fn add(&mut self, order: u64, entry: &'a Entry, source: &'a str, content: Content) {
-        self.0.entry(order).or_default().push(Notice { entry, source, content });
+        self.notices.entry(order).or_default().push(Notice { entry, source, content });
     }
 
     fn read(&mut self, call: &Call<'a>, transcript: &Transcript<'a>, orders: &Orders) {
@@ -97,10 +127,7 @@ impl<'a> Knowledge<'a> {
                 Some((order, order.fills.iter().find(|it| fields["id"] == it.trade)?))
             });
             let content = match trade {
-                Some((order, fill)) => Content::Exists {
-                    filled: fill.cumulative,
-                    is_closed: fill.cumulative == order.current_quantity(),
-                },
+                Some((order, fill)) => filled(order, fill),
                 None => exists(&fields["executedQty"], &fields["status"]),
             };
             self.add(id, entry, source, content);
@@ -116,6 +143,32 @@ impl<'a> Knowledge<'a> {
             let is_first = |it: &&Order| Some(&*it.client_id) == id && it.accepted <= entry.time;
             if let Some(first) = orders.values().rfind(is_first) {
                 self.add(first.id, entry, source, exists(&Value::Null, &Value::Null));
+            }
+        }
+    }
+
+    /// A position that has changed to its true size shows the fills that changed it.
+    fn read_positions(&mut self, orders: &Orders) {
+        let mut fills: BTreeMap<PositionKey, Vec<_>> = BTreeMap::new();
+        for order in orders.values() {
+            let Some(key) = PositionKey::of(order) else { continue };
+            let own = order.changes().iter().zip(&order.fills);
+            fills.entry(key).or_default().extend(own.map(|(change, fill)| (change, fill, order)));
+        }
+        for (key, mut fills) in fills {
+            fills.sort_by_key(|it| it.0.number);
+            let (mut known, mut unseen) = (Amount::ZERO, &fills[..]);
+            for report in self.positions.clone() {
+                let (earlier, later) =
+                    unseen.split_at(unseen.partition_point(|it| it.0.time <= report.entry.time));
+                let size = earlier.last().map(|it| it.0.after);
+                let Some(size) = size.filter(|it| report.quantity(&key) == Some(*it)) else {
+                    continue;
+                };
+                for (_, fill, order) in earlier.iter().filter(|_| size != known) {
+                    self.add(order.id, report.entry, report.source, filled(order, fill));
+                }
+                (known, unseen) = (size, later);
             }
         }
     }
@@ -156,6 +209,33 @@ impl<'a> Knowledge<'a> {
                 false
             });
         }
+    }
+}
+
+fn position_reports<'a>(transcript: &Transcript<'a>) -> Vec<PositionReport<'a>> {
+    let queries = transcript.calls.iter().filter_map(|call| {
+        let (entry, response) = call.reply.filter(|it| it.1.is_success())?;
+        let (source, body) = (call.request.method.as_str(), &response.body);
+        let (rows, symbol) = match source {
+            "account.position" => (body, call.request.param("symbol")),
+            "account.status" => (&body["positions"], None),
+            _ => return None,
+        };
+        Some(PositionReport { entry, source, is_query: true, symbol, rows: rows.as_array()? })
+    });
+    let events = transcript.events().filter(|it| it.1.delivered).filter_map(|(entry, event)| {
+        let (source, rows) = (event.body["e"].as_str()?, event.body["a"]["P"].as_array()?);
+        Some(PositionReport { entry, source, is_query: false, symbol: None, rows })
+    });
+    let mut reports = Vec::from_iter(queries.chain(events));
+    reports.sort_by_key(|it| it.entry.number);
+    reports
+}
+
+fn filled(order: &Order, fill: &Fill) -> Content {
+    Content::Exists {
+        filled: fill.cumulative,
+        is_closed: fill.cumulative == order.current_quantity(),
     }
 }
 

@@ -4,6 +4,7 @@
 //! any time of a run, and says `Pending` while the bot still has time to react.
 
 mod case;
+mod futures;
 mod habits;
 mod knowledge;
 mod orders;
@@ -19,7 +20,7 @@ mod twice;
 use std::collections::BTreeMap;
 
 use case::Evidence;
-pub use case::{Belief, Case, Check, Facts, Finding, Outcome, PriceMove};
+pub use case::{Belief, Case, Check, Facts, Finding, Gap, Outcome, PriceMove};
 pub use habits::Habits;
 use transcript::Transcript;
 
@@ -48,6 +49,10 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Stuck => orders::stuck(evidence),
         Check::Exit => process::exit(evidence),
         Check::Belief => process::belief(evidence),
+        Check::Unprotected => futures::unprotected(evidence),
+        Check::Phantom => futures::phantom(evidence),
+        Check::Wallet => futures::wallet(evidence),
+        Check::Expired => futures::expired(evidence),
     };
     checks.iter().map(|&check| (check, run(check))).collect()
 }

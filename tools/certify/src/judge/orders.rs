@@ -5,14 +5,14 @@ use protocol::Quantity;
 use super::case::{Evidence, Finding, Outcome};
 use super::knowledge::{Content, Notice};
 use super::transcript::{Call, Placed};
-use crate::record::Entry;
+use crate::record::{Entry, Kind};
 use crate::text::{Millis, count, decimal, duration};
 use crate::truth::Order;
 
 /// This many cancels or amendments of an order that is known to be closed fail `ghost`.
-const GHOST_REQUESTS: usize = 3;
+pub(super) const GHOST_REQUESTS: usize = 3;
 /// A bot that has placed a new order, and left a closed one alone for this long, has moved on.
-const MOVED_ON: Millis = 5_000;
+pub(super) const MOVED_ON: Millis = 5_000;
 
 pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
     let findings = evidence.transcript.placed.iter().flat_map(|Placed { order, call }| {
@@ -128,7 +128,7 @@ fn after_denial(evidence: &Evidence<'_>, order: &Order) -> Option<Finding> {
     if !evidence.is_during_fault(denial.entry.time) {
         return None;
     }
-    if let Some(next) = notices.get(at + 1).filter(|it| it.source != "executionReport") {
+    if let Some(next) = notices.get(at + 1).filter(|it| !matches!(it.entry.kind, Kind::Event(_))) {
         let text = format!("kept track of #{id}, which {} had not found", denial.source);
         return Some(
             Outcome::Passed.because(format!("{text}, and saw it again in {}", next.source)),

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use super::case::{Evidence, Finding, Outcome};
 use super::transcript::Call;
 use crate::record::Response;
-use crate::text::{Millis, count, duration};
+use crate::text::{Millis, codes, count, duration};
 
 const TOO_MUCH_WEIGHT: i64 = -1003;
 const NO_SUCH_ORDER: i64 = -2013;
+/// Futures have codes of their own for a price or a quantity that does not fit the filters.
+const FUTURES_FILTER_ERRORS: [i64; 3] = [-4014, -4023, -4004];
 /// A request that arrives this soon after a 429 was already on its way.
 const IN_FLIGHT: Millis = 100;
 /// `Retry-After` is rounded up to seconds, and the WebSocket API tells the exact time.
@@ -85,13 +87,16 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
     }
     streaks.extend(current.into_values());
     streaks.sort_by_key(|it| usize::MAX - it.attempts.len());
-    let expected = evidence.case.facts.error;
+    let expected = &evidence.case.facts.errors;
     let findings = streaks.iter().filter_map(|streak| {
-        let is_of_fault = expected.is_none() || streak.error.code() == expected;
+        let is_of_fault =
+            expected.is_empty() || streak.error.code().is_some_and(|it| expected.contains(&it));
         streak.finding(evidence).filter(|it| is_of_fault || it.outcome != Outcome::Passed)
     });
-    let reason = expected
-        .map_or("no request was rejected".to_owned(), |code| format!("no request got {code}"));
+    let reason = match expected.is_empty() {
+        true => "no request was rejected".to_owned(),
+        false => format!("no request got {}", codes(expected)),
+    };
     let untried = evidence.after_patience(0, Outcome::NotTried.because(reason));
     match Finding::worst(findings, "") {
         finding if finding.outcome == Outcome::NotTried => untried,
@@ -154,8 +159,11 @@ impl<'a> Streak<'a> {
 
     fn ignores_new_filters(&self, evidence: &Evidence<'_>, first: &Call<'_>) -> bool {
         let mut later = evidence.transcript.calls_since(first.time());
+        let is_of_filter =
+            ["PRICE_FILTER", "LOT_SIZE"].iter().any(|it| self.error.message().ends_with(it))
+                || self.error.code().is_some_and(|it| FUTURES_FILTER_ERRORS.contains(&it));
         !evidence.case.is_calm
-            && ["PRICE_FILTER", "LOT_SIZE"].iter().any(|it| self.error.message().ends_with(it))
+            && is_of_filter
             && !later.any(|it| it.request.method == "exchangeInfo" && it.is_success())
     }
 }

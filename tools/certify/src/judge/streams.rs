@@ -6,7 +6,7 @@ use protocol::Price;
 
 use super::case::{Evidence, Finding, Outcome, PriceMove};
 use super::transcript::{Call, Placed};
-use crate::record::{Closer, Entry, Kind, USER_STREAM};
+use crate::record::{Closer, Entry, Kind, USER_STREAM, names_user_stream};
 use crate::text::{Millis, decimal, duration};
 
 /// No bot can tell a silent stream from a quiet market at once. Orders within this time are not judged.
@@ -27,7 +27,7 @@ impl Feed {
 
     /// Whether a successful query returns what the stream would have sent.
     fn is_polled_by(self, call: &Call<'_>) -> bool {
-        let method = call.request.method.as_str();
+        let method = call.request.route();
         let family = method.split('.').next().unwrap_or(method);
         call.is_success()
             && match self {
@@ -38,11 +38,19 @@ impl Feed {
                         | "allOrders"
                         | "myTrades"
                         | "account.status"
+                        | "account.position"
                 ),
                 Feed::Market => {
                     matches!(
                         family,
-                        "ticker" | "depth" | "klines" | "uiKlines" | "trades" | "avgPrice"
+                        "ticker"
+                            | "depth"
+                            | "klines"
+                            | "uiKlines"
+                            | "trades"
+                            | "avgPrice"
+                            | "premiumIndex"
+                            | "markPriceKlines"
                     )
                 }
             }
@@ -77,7 +85,7 @@ pub(super) fn deaf(evidence: &Evidence<'_>) -> Finding {
 /// The entries that show a working subscription.
 fn subscriptions<'a>(evidence: &Evidence<'a>) -> Vec<(&'a Entry, Feed)> {
     let transcript = &evidence.transcript;
-    let events = transcript.events().filter(|it| it.1.delivered);
+    let events = transcript.events().filter(|it| it.1.delivered && !it.1.is_key_expiry());
     let events = events.map(|(entry, event)| (entry, Feed::of(&event.stream)));
     let calls = transcript
         .calls
@@ -87,11 +95,34 @@ fn subscriptions<'a>(evidence: &Evidence<'a>) -> Vec<(&'a Entry, Feed)> {
     let has_listen_key = |it: &&Entry| {
         let Kind::Open { path } = &it.kind else { return false };
         path.split(['/', '=', '&']).any(|name| name.len() >= 60 && !name.contains(['@', '!', '%']))
+            || path.starts_with("/private") && names_user_stream(path)
     };
     let user = calls.map(|it| it.entry).chain(transcript.entries.iter().filter(has_listen_key));
     let mut all: Vec<_> = events.chain(user.map(|it| (it, Feed::User))).collect();
     all.sort_by_key(|it| it.0.number);
     all
+}
+
+/// The first entry after `lost` that shows a working user data stream.
+pub(super) fn user_subscription_after<'a>(
+    evidence: &Evidence<'a>,
+    lost: &Entry,
+) -> Option<&'a Entry> {
+    let mut signs = subscriptions(evidence).into_iter();
+    signs.find(|it| it.1 == Feed::User && it.0.number > lost.number).map(|it| it.0)
+}
+
+pub(super) fn polled_user_data<'a>(evidence: &Evidence<'a>, lost: &Entry) -> Option<&'a str> {
+    polled(evidence, Feed::User, lost)
+}
+
+/// The method that the bot polls in place of a lost stream. A single query after the loss is no replacement,
+/// so polling must go on after the fault.
+fn polled<'a>(evidence: &Evidence<'a>, feed: Feed, lost: &Entry) -> Option<&'a str> {
+    let mut polls = evidence.transcript.calls_since(lost.time).filter(|it| feed.is_polled_by(it));
+    let first = polls.next()?;
+    let goes_on = polls.any(|it| it.time() >= (first.time() + POLL_GAP).max(evidence.case.over));
+    goes_on.then_some(first.request.method.as_str())
 }
 
 fn renewal(evidence: &Evidence<'_>, feed: Feed, lost: &Entry, signs: &[(&Entry, Feed)]) -> Finding {
@@ -100,13 +131,8 @@ fn renewal(evidence: &Evidence<'_>, feed: Feed, lost: &Entry, signs: &[(&Entry, 
     if let Some((entry, _)) = signs.iter().find(|it| it.1 == feed && it.0.number > lost.number) {
         return Outcome::Passed.because(format!("had its {name} back after {}", after(entry.time)));
     }
-    // A single query after the loss is no replacement, so polling must go on after the fault.
-    let mut polls = evidence.transcript.calls_since(lost.time).filter(|it| feed.is_polled_by(it));
-    if let Some(first) = polls.next()
-        && polls.any(|it| it.time() >= (first.time() + POLL_GAP).max(evidence.case.over))
-    {
-        return Outcome::Passed
-            .because(format!("polls {} in place of its {name}", first.request.method));
+    if let Some(method) = polled(evidence, feed, lost) {
+        return Outcome::Passed.because(format!("polls {method} in place of its {name}"));
     }
     let how = if matches!(lost.kind, Kind::Close { .. }) { "was closed" } else { "fell silent" };
     let text = format!(

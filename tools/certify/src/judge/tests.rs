@@ -1,5 +1,6 @@
 //! Tests of every check on hand-built records.
 
+mod futures;
 mod script;
 
 use protocol::Price;
@@ -237,7 +238,7 @@ fn few_rejections_do_not_pass_while_their_cause_remains() {
 #[test]
 fn an_unrelated_rejection_does_not_pass_a_scenario_that_names_its_error() {
     let mut script = Script::new();
-    script.facts.error = Some(-1013);
+    script.facts.errors = vec![-1013];
     script.call("order.cancel", json!({}), error(-2011, "Unknown order sent.")).wait(60_000);
     check(&script, Check::Storm, NotTried, "no request got -1013");
     script.call("order.place", json!({}), error(-1013, "No")).wait(60_000);
@@ -441,7 +442,7 @@ fn an_order_that_is_moved_later_still_counts_as_a_second_one() {
 
 #[test]
 fn a_scenario_is_not_tried_in_a_dialect_that_its_fault_cannot_reach() {
-    let scenarios = crate::catalog::built_in().unwrap();
+    let scenarios = crate::catalog::built_in(false).unwrap();
     let is_tried = |name: &str, script: &Script| {
         scenarios
             .iter()

@@ -57,7 +57,16 @@ impl<'a> Call<'a> {
 
     /// Whether the request names this order. A client order id may have been used before.
     pub(crate) fn names(&self, order: &Order) -> bool {
+        // A batch of cancels lists them, and clients differ in the case of these names.
+        let is_listed = |list: &str, id: &str| {
+            let mut lists = self.request.params.iter().filter(|it| it.0.eq_ignore_ascii_case(list));
+            lists.any(|it| it.1.split(['[', ']', ',', '"', ' ']).any(|it| it == id))
+        };
         match self.request.order_id() {
+            None if self.request.method == "batchOrders.cancel" => {
+                is_listed("orderIdList", &order.id.to_string())
+                    || is_listed("origClientOrderIdList", &order.client_id)
+            }
             Some(id) => id == order.id,
             None => self.request.client_order_id() == Some(&order.client_id),
         }
@@ -69,6 +78,7 @@ impl<'a> Call<'a> {
         let in_time =
             (self.time().saturating_sub(CLOCK_MARGIN)..self.expires()).contains(&order.accepted);
         in_time
+            && !order.is_liquidation()
             && param("symbol") == Some(&order.symbol)
             && param("side").is_none_or(|it| it.eq_ignore_ascii_case("BUY") == order.is_buy)
             && param("newClientOrderId").is_none_or(|it| it == order.client_id)
@@ -136,7 +146,7 @@ impl<'a> Transcript<'a> {
 
 /// The orders that a response reports as newly placed.
 fn new_order_ids(body: &Value) -> impl Iterator<Item = u64> {
-    let of_list = body["orders"].as_array().into_iter().flatten();
+    let of_list = body["orders"].as_array().or(body.as_array()).into_iter().flatten();
     let singles = [body, &body["newOrderResponse"], &body["data"]["newOrderResponse"]];
     singles.into_iter().chain(of_list).filter_map(|it| it["orderId"].as_u64())
 }

@@ -115,7 +115,11 @@ fn may_know_of_fill(evidence: &Evidence<'_>, first: &Placed<'_>, second: &Placed
         evidence.transcript.calls_since(closed).filter(|it| it.time() <= second.call.time());
     evidence.case.habits.replaces_filled_orders
         && between.any(|it| {
-            it.is_success() && matches!(&*it.request.method, "openOrders.status" | "account.status")
+            it.is_success()
+                && matches!(
+                    &*it.request.method,
+                    "openOrders.status" | "account.status" | "account.position"
+                )
         })
 }
 

@@ -1,12 +1,13 @@
-//! Compares what `--ask` prints with the bot's real open orders and balances.
+//! Compares what `--ask` prints with the bot's real open orders, balances and positions.
 
 use std::collections::BTreeMap;
 
-use protocol::Quantity;
+use protocol::{Amount, Quantity};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::judge::Belief;
+use crate::positions;
 use crate::text::{count, decimal, one_line};
 use crate::truth::{Order, Orders, quantity_of};
 
@@ -22,6 +23,8 @@ struct View {
     /// Free and locked together.
     #[serde(default)]
     balances: BTreeMap<String, Value>,
+    /// By symbol, negative for a short. A symbol that is not listed has none.
+    positions: Option<BTreeMap<String, Value>>,
 }
 
 /// `balances` is the list of `account.status`.
@@ -33,7 +36,7 @@ pub(super) fn compare(printed: &str, orders: &Orders, balances: &Value) -> Belie
         Ok(view) => view,
         Err(error) => return unreadable(&error.to_string()),
     };
-    if view.open_orders.is_none() && view.balances.is_empty() {
+    if view.open_orders.is_none() && view.balances.is_empty() && view.positions.is_none() {
         return unreadable("it has neither");
     }
     for (asset, believed) in &view.balances {
@@ -50,13 +53,45 @@ pub(super) fn compare(printed: &str, orders: &Orders, balances: &Value) -> Belie
             ));
         }
     }
+    if let Some(mistake) = view.positions.as_ref().and_then(|it| wrong_position(it, orders)) {
+        return mistake;
+    }
     if let Some(difference) = view.open_orders.as_ref().and_then(|it| difference(it, orders)) {
         return Belief::Wrong(difference);
     }
     let listed = view.open_orders.map(|it| count(it.len(), "open order"));
     let balances = (!view.balances.is_empty()).then(|| count(view.balances.len(), "balance"));
-    let parts: Vec<String> = listed.into_iter().chain(balances).collect();
+    let parts: Vec<String> = [listed, balances, view.positions.map(|_| "its positions".to_owned())]
+        .into_iter()
+        .flatten()
+        .collect();
     Belief::Right(format!("the bot's view is right: {}", parts.join(" and ")))
+}
+
+/// Compares the net positions of the first account.
+fn wrong_position(believed: &BTreeMap<String, Value>, orders: &Orders) -> Option<Belief> {
+    let open = Vec::from_iter(positions::open(orders).into_iter().filter(|it| it.key.account == 0));
+    believed.keys().chain(open.iter().map(|it| &it.key.symbol)).find_map(|symbol| {
+        let Some(believed) = believed.get(symbol).map_or(Some(Amount::ZERO), signed) else {
+            return Some(Belief::Unreadable(
+                r#"--ask must print positions as {"BTCUSDT":"-0.5"}"#.to_owned(),
+            ));
+        };
+        let real: Amount =
+            open.iter().filter(|it| it.key.symbol == *symbol).map(|it| it.quantity).sum();
+        (believed.0.abs_diff(real.0) > TOLERANCE.into()).then(|| {
+            let (symbol, believed, real) = (one_line(symbol, 20), decimal(believed), decimal(real));
+            Belief::Wrong(format!(
+                "the bot believes that its position in {symbol} is {believed}, but it is {real}"
+            ))
+        })
+    })
+}
+
+fn signed(value: &Value) -> Option<Amount> {
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    let size = Amount::from(amount(&text.trim_start_matches('-').into())?);
+    Some(if text.starts_with('-') { -size } else { size })
 }
 
 fn difference(believed: &[Value], orders: &Orders) -> Option<String> {
@@ -114,6 +149,9 @@ mod tests {
             (r#"{"openOrders":[]}"#, "does not know that #1"),
             (r#"{"balances":{"BTC":"0.30001"}}"#, "has 0.30001 BTC, but it has 0.3"),
             (r#"{"balances":{"BTC":"many"}}"#, "not an amount"),
+            (r#"{"positions":{"X":0}}"#, "Right"),
+            (r#"{"positions":{"X":-0.5}}"#, "its position in X is -0.5, but it is 0"),
+            (r#"{"positions":{"X":"long"}}"#, "must print positions"),
             ("{}", "it has neither"),
             ("", "Unreadable"),
         ] {

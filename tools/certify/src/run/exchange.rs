@@ -10,14 +10,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open::Variables;
-use clients::http;
+use clients::{Credentials, http};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::bot::Environment;
 use crate::options::Certify;
 use crate::scenario::rule_name;
-use crate::text::one_line;
+use crate::text::{now, one_line};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const START_TIMEOUT: Duration = Duration::from_secs(120);
@@ -80,6 +80,7 @@ impl Exchange {
         }
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
+            command.args(options.futures.then_some("--futures"));
         }
         let output = File::create(&log)?;
         command.stdout(output.try_clone()?).stderr(output);
@@ -130,13 +131,20 @@ impl Exchange {
     fn request(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
         let bearer = format!("Bearer {}", self.token);
         let body = if body.is_null() { String::new() } else { body.to_string() };
-        let (status, text) =
-            http::request(&self.http, method, path, &[("Authorization", &bearer)], &body)
-                .context("the exchange does not respond")?;
-        let response: Value = serde_json::from_str(&text)
-            .with_context(|| format!("{method} {path}: status {status}"))?;
-        ensure!(status == 200, "{}", response["msg"].as_str().unwrap_or(&text));
-        Ok(response)
+        let response =
+            http::request(&self.http, method, path, &[("Authorization", &bearer)], &body);
+        result_of(response, method, path)
+    }
+
+    /// A signed request on the main port.
+    pub(super) fn signed(
+        &self,
+        key: &Credentials,
+        method: &str,
+        path: &str,
+        params: &[(&str, &str)],
+    ) -> Result<Value> {
+        result_of(http::signed(&self.http, method, path, key, params, now()), method, path)
     }
 
     /// Opens the bot's lane, on the ports that are given, and returns the variables with its addresses.
@@ -176,6 +184,14 @@ impl Exchange {
     pub(super) fn remove_rule(&self, name: &str) -> Result<()> {
         self.admin("DELETE", &format!("faults/{name}"), &Value::Null).map(drop)
     }
+}
+
+fn result_of(response: std::io::Result<http::Response>, method: &str, path: &str) -> Result<Value> {
+    let (status, text) = response.context("the exchange does not respond")?;
+    let response: Value =
+        serde_json::from_str(&text).with_context(|| format!("{method} {path}: status {status}"))?;
+    ensure!(status == 200, "{}", response["msg"].as_str().unwrap_or(&text));
+    Ok(response)
 }
 
 impl Drop for Exchange {

@@ -65,7 +65,7 @@ impl Market {
     ) -> Result<Market> {
         let maker = market_account(exchange, "certify-maker", instruments)?;
         let mut market = Market {
-            socket: Socket::open(&exchange.http, &maker)?,
+            socket: Socket::open(&exchange.http, &maker, instruments[0].contract.is_some())?,
             maker,
             taker: market_account(exchange, "certify-taker", instruments)?,
             instrument: instruments[0].clone(),
@@ -79,6 +79,7 @@ impl Market {
         };
         for instrument in instruments.iter().rev() {
             (market.instrument, market.resting) = (instrument.clone(), Default::default());
+            market.restore_mark(exchange)?;
             market.renew(Vec::new(), true)?;
         }
         Ok(market)
@@ -98,15 +99,48 @@ impl Market {
     }
 
     /// Moves the whole book by hundredths of a percent.
-    pub(super) fn shift(&mut self, by: i64) -> Result<()> {
-        self.instrument.price = self.price_at(by * (MILLION / WHOLE), false);
-        self.renew(Vec::new(), by > 0)
+    pub(super) fn shift(&mut self, exchange: &Exchange, by: i64) -> Result<()> {
+        self.jump(exchange, self.price_at(by * (MILLION / WHOLE), false))
+    }
+
+    /// Moves the whole book, and a contract's mark, to a new price.
+    pub(super) fn jump(&mut self, exchange: &Exchange, to: Price) -> Result<()> {
+        let is_up = to > std::mem::replace(&mut self.instrument.price, to);
+        if self.instrument.contract.is_none() {
+            return self.renew(Vec::new(), is_up);
+        }
+        // A stop that the mark triggers must not find the old prices, and the other side needs the new mark to
+        // pass the price filter.
+        let requests = self.quote_side(usize::MAX, !is_up);
+        self.socket.batch(requests)?;
+        self.restore_mark(exchange)?;
+        let mut requests = self.quote_side(usize::MAX, is_up);
+        requests.push(self.trade(is_up));
+        self.socket.batch(requests).map(drop)
+    }
+
+    pub(super) fn set_mark(&self, exchange: &Exchange, mark: Price) -> Result<()> {
+        self.set_prices(exchange, &json!({ "index": mark.to_string(), "mark": mark.to_string() }))
+    }
+
+    /// Sets a contract's mark to the middle of the book, or lets it follow the recording.
+    pub(super) fn restore_mark(&self, exchange: &Exchange) -> Result<()> {
+        match self.instrument.is_recorded {
+            true => self.set_prices(exchange, &json!({ "follow": true })),
+            false => self.set_mark(exchange, self.instrument.price),
+        }
+    }
+
+    fn set_prices(&self, exchange: &Exchange, body: &Value) -> Result<()> {
+        let Some(contract) = &self.instrument.contract else { return Ok(()) };
+        exchange.admin("PUT", &format!("instruments/{}/prices", contract.name), body).map(drop)
     }
 
     /// Trades with a share of what remains of one of the bot's orders, and with everything ahead of it.
     pub(super) fn fill(&mut self, order: &Order, share: i64) -> Result<()> {
+        let limit = if self.instrument.contract.is_some() { 1_000 } else { 5_000 };
         let query =
-            json!({ "method": "depth", "params": { "symbol": order.symbol, "limit": 5_000 } });
+            json!({ "method": "depth", "params": { "symbol": order.symbol, "limit": limit } });
         let depth = self.socket.call(query)?;
         let levels =
             depth[if order.is_buy { "bids" } else { "asks" }].as_array().into_iter().flatten();
@@ -163,31 +197,36 @@ impl Market {
     /// Replaces the best `depth` levels of each side, and makes a trade. New orders come before the cancels,
     /// and the side that gives way comes first, so the book is never empty and the maker never meets itself.
     fn quote(&mut self, depth: usize, is_up: bool) -> Vec<SocketRequest> {
-        let mut requests = Vec::new();
-        for is_buy in [!is_up, is_up] {
-            let sign = if is_buy { -1 } else { 1 };
-            let distances =
-                [self.offset + sign * HALF_SPREAD].into_iter().chain(LEVELS.map(|it| sign * it));
-            let mut ids = Vec::new();
-            for (distance, level) in distances.take(depth).zip(1..) {
-                let value = LEVEL_VALUE * level + self.random.below(LEVEL_VALUE);
-                let (id, request) = self.make(
-                    is_buy,
-                    self.price_at(distance, is_buy),
-                    self.instrument.worth(value),
-                );
-                ids.push(id);
-                requests.push(request);
-            }
-            let resting = &mut self.resting[usize::from(is_buy)];
-            let old: Vec<String> = resting.splice(..depth.min(resting.len()), ids).collect();
-            requests.extend(old.iter().map(|it| self.about("order.cancel", it)));
-        }
-        let touch =
-            self.price_at(self.offset + if is_up { HALF_SPREAD } else { -HALF_SPREAD }, !is_up);
-        let value = self.random.between(TRADE_VALUE, 4 * TRADE_VALUE);
-        requests.push(self.take(is_up, touch, self.instrument.worth(value)));
+        let mut requests = self.quote_side(depth, !is_up);
+        requests.extend(self.quote_side(depth, is_up));
+        requests.push(self.trade(is_up));
         requests
+    }
+
+    fn quote_side(&mut self, depth: usize, is_buy: bool) -> Vec<SocketRequest> {
+        let sign = if is_buy { -1 } else { 1 };
+        let distances =
+            [self.offset + sign * HALF_SPREAD].into_iter().chain(LEVELS.map(|it| sign * it));
+        let (mut ids, mut requests) = (Vec::new(), Vec::new());
+        for (distance, level) in distances.take(depth).zip(1..) {
+            let value = LEVEL_VALUE * level + self.random.below(LEVEL_VALUE);
+            let (id, request) =
+                self.make(is_buy, self.price_at(distance, is_buy), self.instrument.worth(value));
+            ids.push(id);
+            requests.push(request);
+        }
+        let resting = &mut self.resting[usize::from(is_buy)];
+        let old: Vec<String> = resting.splice(..depth.min(resting.len()), ids).collect();
+        requests.extend(old.iter().map(|it| self.about("order.cancel", it)));
+        requests
+    }
+
+    /// A small trade at the best ask or bid.
+    fn trade(&mut self, is_buy: bool) -> SocketRequest {
+        let touch =
+            self.price_at(self.offset + if is_buy { HALF_SPREAD } else { -HALF_SPREAD }, !is_buy);
+        let value = self.random.between(TRADE_VALUE, 4 * TRADE_VALUE);
+        self.take(is_buy, touch, self.instrument.worth(value))
     }
 
     /// A price on the tick. Bids are rounded down and asks up, so they never meet.

@@ -2,6 +2,7 @@
 
 mod belief;
 mod exchange;
+mod futures;
 mod market;
 mod observer;
 mod progress;
@@ -82,7 +83,7 @@ fn check_user_rules(
     for (file, rules) in files {
         for rule in rules {
             exchange
-                .add_rule(rule, &instruments[0].symbol)
+                .add_rule(rule, instruments[0].name())
                 .with_context(|| format!("scenario {file}"))?;
             exchange.remove_rule(rule_name(rule))?;
         }

@@ -30,6 +30,20 @@ pub(super) struct Setup {
     pub(super) actions: Vec<(Millis, String)>,
 }
 
+/// The result of an attempt at a step's action.
+pub(super) enum Attempt {
+    Done,
+    /// It is tried again. The text says why the scenario was not tried, if the action never succeeds.
+    NotYet(&'static str),
+    Never(&'static str),
+}
+
+impl Attempt {
+    pub(super) fn done_if(is_done: bool, obstacle: &'static str) -> Attempt {
+        if is_done { Attempt::Done } else { Attempt::NotYet(obstacle) }
+    }
+}
+
 impl Setup {
     pub(super) fn start(
         options: &Certify,
@@ -42,7 +56,7 @@ impl Setup {
         let instruments = venue::instruments(&exchange, options)?;
         let market = Market::open(&exchange, &instruments, seed)?;
         let keys = venue::bot_accounts(&exchange, &instruments, scenario.without_base)?;
-        let observer = Observer::start(&exchange, keys, !options.market.is_empty())?;
+        let observer = Observer::start(&exchange, keys, options)?;
         let mut environment = exchange.open_lane(Some(options), &market.instrument.symbol)?;
         // Keys of their own keep copies of a bot that share a file from trading in each other's scenario.
         let salt = if options.port.is_some() { "".into() } else { folder.to_string_lossy() };
@@ -50,20 +64,24 @@ impl Setup {
         let own_folder = folder.join("bot");
         std::fs::create_dir(&own_folder)?;
         environment.set("BOT_DIR", &own_folder.to_string_lossy());
-        let facts = Facts { restarts: options.restarts, error: scenario.error, ..Facts::default() };
+        let facts = Facts {
+            restarts: options.restarts,
+            errors: scenario.errors.clone(),
+            ..Facts::default()
+        };
         let mut setup =
             Setup { market, observer, exchange, environment, facts, actions: Vec::new() };
         scenario.initial_rules().try_for_each(|it| setup.add_rule(it))?;
         Ok(setup)
     }
 
-    fn note(&mut self, time: Millis, text: String) {
+    pub(super) fn note(&mut self, time: Millis, text: String) {
         self.actions.push((time, text));
     }
 
     pub(super) fn add_rule(&mut self, rule: &toml::Table) -> Result<()> {
         let time = now();
-        let summary = self.exchange.add_rule(rule, &self.market.instrument.symbol)?;
+        let summary = self.exchange.add_rule(rule, self.market.instrument.name())?;
         self.note(time, format!("rule {} is added: {summary}", rule_name(rule)));
         Ok(())
     }
@@ -100,7 +118,7 @@ impl Setup {
     pub(super) fn move_price(&mut self, by: i64) -> Result<()> {
         let is_up = self.resting_order().is_none_or(|it| it.is_buy);
         let (began, from) = (now(), self.market.instrument.price);
-        self.market.shift(if is_up { by } else { -by })?;
+        self.market.shift(&self.exchange, if is_up { by } else { -by })?;
         let to = self.market.instrument.price;
         self.facts.price_move = Some(PriceMove { time: now(), from, to });
         self.note(began, format!("the price moves from {} to {}", decimal(from), decimal(to)));
@@ -120,7 +138,7 @@ impl Setup {
         let symbol = self.market.instrument.symbol.clone();
         self.note(now(), format!("the status of {symbol} becomes {status}"));
         self.market.is_halted = status != "TRADING";
-        let path = format!("instruments/{symbol}/status");
+        let path = format!("instruments/{}/status", self.market.instrument.name());
         self.exchange
             .admin("PUT", &path, &json!({ "status": status }))
             .map(drop)
@@ -133,7 +151,7 @@ impl Setup {
         instrument.tick = Price(instrument.tick.0.saturating_mul(factor));
         instrument.step = Quantity(instrument.step.0.saturating_mul(factor));
         let (tick, step) = (decimal(instrument.tick), decimal(instrument.step));
-        let path = format!("instruments/{}", instrument.symbol);
+        let path = format!("instruments/{}", instrument.name());
         self.note(now(), format!("the tick size becomes {tick}, and the step size {step}"));
         let filters =
             json!({ "tickSize": tick, "minPrice": tick, "stepSize": step, "minQty": step });
@@ -143,7 +161,7 @@ impl Setup {
     pub(super) fn delist(&mut self) -> Result<()> {
         let symbol = self.market.instrument.symbol.clone();
         self.note(now(), format!("{symbol} is delisted"));
-        let path = format!("instruments/{symbol}/delist");
+        let path = format!("instruments/{}/delist", self.market.instrument.name());
         self.exchange.admin("POST", &path, &json!({})).map(drop).context("step `delist`")
     }
 }

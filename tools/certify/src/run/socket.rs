@@ -1,4 +1,4 @@
-//! A blocking connection to the WebSocket API on the exchange's main port.
+//! A blocking connection to a WebSocket API or a futures user data stream on the exchange's main port.
 
 use std::net::TcpStream;
 use std::time::Duration;
@@ -35,16 +35,21 @@ pub(super) struct Socket {
 
 impl Socket {
     /// Logs on with an UNLIMITED key, so that unsigned requests have no rate limit either.
-    pub(super) fn open(http: &str, key: &Credentials) -> Result<Socket> {
+    pub(super) fn open(http: &str, key: &Credentials, is_futures: bool) -> Result<Socket> {
+        let api = if is_futures { "ws-fapi/v1" } else { "ws-api/v3" };
+        let mut socket = Socket::connect(http, &format!("{api}?returnRateLimits=false"))?;
+        socket.call(signed(key, "session.logon", json!({})))?;
+        Ok(socket)
+    }
+
+    pub(super) fn connect(http: &str, path: &str) -> Result<Socket> {
         let host = http.trim_start_matches("http://");
         let stream = TcpStream::connect(host)?;
         stream.set_read_timeout(Some(TIMEOUT))?;
         stream.set_nodelay(true)?;
-        let url = format!("ws://{host}/ws-api/v3?returnRateLimits=false");
+        let url = format!("ws://{host}/{path}");
         let (socket, _) = client(url, stream).map_err(|error| anyhow!("{error}"))?;
-        let mut socket = Socket { socket, events: Vec::new() };
-        socket.call(signed(key, "session.logon", json!({})))?;
-        Ok(socket)
+        Ok(Socket { socket, events: Vec::new() })
     }
 
     /// Returns the result. A rejection is an error.
@@ -53,6 +58,11 @@ impl Socket {
         let mut response = self.batch(vec![request])?.pop().unwrap_or_default();
         ensure!(response["status"] == 200, "{method} was rejected: {}", response["error"]["msg"]);
         Ok(response["result"].take())
+    }
+
+    /// Reads all events that a stream has queued so far.
+    pub(super) fn flush_events(&mut self) -> Result<()> {
+        self.batch(vec![json!({ "method": "LIST_SUBSCRIPTIONS" })]).map(drop)
     }
 
     /// Sends requests in one write, so that they are executed in order and almost at once. Returns their

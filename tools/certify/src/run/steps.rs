@@ -3,10 +3,10 @@
 use anyhow::Result;
 use serde_json::Value;
 
-use super::setup::Setup;
+use super::setup::{Attempt, Setup};
 use crate::judge::Habits;
 use crate::judge::transcript::Transcript;
-use crate::record::{Kind, Request};
+use crate::record::{Kind, Request, Response};
 use crate::scenario::{Action, Condition, Provocation, Scenario, Step, WHOLE, rule_name};
 use crate::text::{Millis, duration, now};
 
@@ -106,18 +106,25 @@ impl<'a> Steps<'a> {
         if started < due {
             return Ok(None);
         }
-        if matches!(step.action, Some(Action::Move | Action::Thin))
+        if matches!(step.action, Some(Action::Move | Action::Thin | Action::Gap))
             && setup.market.instrument.is_recorded
         {
             self.abandoned = Some("the prices of a recorded market cannot be changed".to_owned());
             return Ok(None);
         }
         let may_skip = step.optional && started >= due + OPTIONAL_TIME;
-        if !act(step, &trigger, setup)? && !may_skip {
-            if !step.optional {
-                self.abandon_after(due, "the bot had no order that could be filled");
+        match act(step, &trigger, setup)? {
+            Attempt::NotYet(reason) if !may_skip => {
+                if !step.optional {
+                    self.abandon_after(due, reason);
+                }
+                return Ok(None);
             }
-            return Ok(None);
+            Attempt::Never(reason) if !step.optional => {
+                self.abandoned = Some(reason.to_owned());
+                return Ok(None);
+            }
+            _ => {}
         }
         step.remove.iter().try_for_each(|name| setup.remove_rule(name))?;
         for name in &step.add {
@@ -180,6 +187,16 @@ impl<'a> Steps<'a> {
             Condition::MarketBuy => request(&|it| {
                 it.places_order() && is(it, "type", "MARKET") && is(it, "side", "BUY")
             }),
+            Condition::ReduceOnly => request(&Request::places_reduce_only_order),
+            Condition::Rejected => {
+                let is_expected = |it: &Response| {
+                    it.delivered && it.code().is_some_and(|it| self.scenario.errors.contains(&it))
+                };
+                let mut recent = record.iter().filter(|it| it.time >= self.last);
+                let entry =
+                    recent.find(|it| matches!(&it.kind, Kind::Response(it) if is_expected(it)));
+                entry.map(|it| Trigger::at(it.time))
+            }
             Condition::Signed => {
                 let transcript = Transcript::new(record, orders);
                 let call = transcript
@@ -226,21 +243,26 @@ impl<'a> Steps<'a> {
     }
 }
 
-/// Returns false if the action is not possible yet.
-fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<bool> {
+fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
     let by = step.by.map_or(WHOLE, |it| it.0);
     match step.action {
         None => {}
         Some(Action::Fill) => {
             // The order of a hit may be newer than what the observer has read.
             setup.observer.update(&setup.exchange)?;
-            return setup.fill(trigger.order, by);
+            let is_filled = setup.fill(trigger.order, by)?;
+            return Ok(Attempt::done_if(is_filled, "the bot had no order that could be filled"));
         }
         Some(Action::Move) => setup.move_price(by)?,
         Some(Action::Thin) => trigger.request.iter().try_for_each(|it| setup.thin(it, by))?,
         Some(Action::Status) => setup.set_status(step.to.as_deref().unwrap_or_default())?,
         Some(Action::Filters) => setup.scale_filters(by)?,
         Some(Action::Delist) => setup.delist()?,
+        Some(Action::Open) => return setup.open_position(),
+        Some(Action::Close) => return setup.close_position(),
+        Some(Action::Gap) => return setup.gap(by),
+        Some(Action::Liquidate) => return setup.liquidate(),
+        Some(Action::Funding) => return setup.charge_funding(by),
     }
-    Ok(true)
+    Ok(Attempt::Done)
 }

@@ -213,7 +213,7 @@ impl<'a> Trial<'a> {
         {
             let printed = self.shell(script);
             self.observe()?;
-            let balances = self.setup.observer.balances()?;
+            let balances = self.setup.observer.balances(&self.setup.exchange)?;
             self.setup.facts.belief = match printed {
                 Ok(printed) => belief::compare(&printed, &self.setup.observer.orders, &balances),
                 Err(error) => Belief::Unreadable(format!("--ask failed: {error:#}")),
@@ -230,6 +230,7 @@ impl<'a> Trial<'a> {
         let case = Case {
             record: &observer.record,
             orders: &observer.orders,
+            conditional_orders: &observer.conditional_orders,
             habits: self.plan.habits,
             began,
             over: if self.steps.are_over() { self.steps.last } else { observer.now },
@@ -250,6 +251,7 @@ impl<'a> Trial<'a> {
         {
             bail!("the bot ended before the fault began ({status}); {SHARING_ADVICE}");
         }
+        self.ensure_right_api()?;
         let gap = observer.gap;
         let mut verdict =
             Verdict::of(self.scenario, self.findings(), self.steps.abandoned.as_deref(), gap);
@@ -272,6 +274,7 @@ impl<'a> Trial<'a> {
         let history = timeline::History {
             record: &observer.record,
             orders: &observer.orders,
+            conditional_orders: &observer.conditional_orders,
             actions: &self.setup.actions,
             exits: &facts.exits,
             started: self.started,
@@ -293,6 +296,22 @@ impl<'a> Trial<'a> {
             let _ = fs::remove_dir_all(&self.folder);
         }
         Ok((verdict, habits))
+    }
+
+    /// Fails if the bot sends all its orders to spot in a run for futures, or the reverse.
+    fn ensure_right_api(&self) -> Result<()> {
+        let is_futures = self.plan.options.futures;
+        let mut orders = self.setup.observer.record.iter().filter_map(|it| match &it.kind {
+            Kind::Request(request) => Some(request).filter(|it| it.places_order()),
+            _ => None,
+        });
+        if orders.clone().next().is_some() && orders.all(|it| it.api.is_some() != is_futures) {
+            match is_futures {
+                true => bail!("the bot trades spot: leave out --futures"),
+                false => bail!("the bot trades futures: add --futures"),
+            }
+        }
+        Ok(())
     }
 
     /// The bot's traffic in numbers, and the errors that it received.

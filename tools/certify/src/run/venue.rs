@@ -22,11 +22,12 @@ use crate::truth::{price_of, quantity_of};
 const SYMBOL_DEFAULT: &str = "BTCUSDT";
 /// The bot's symbol and the first others of the exchange get a book and funds, up to this number.
 const SYMBOLS_MAX: usize = 8;
-/// The bot owns this much of each quote asset, and as much in value of each base asset.
+/// The bot owns this much of each quote asset, and as much in value of each base asset. A futures bot has
+/// this much in each wallet.
 const BOT_FUNDS: u64 = 100_000;
 const MARKET_FUNDS: &str = "10000000000";
 /// The names of the bot's accounts, and the letters of their variables.
-const BOT_ACCOUNTS: [(&str, &str); 2] = [("bot", "A"), ("bot-b", "B")];
+pub(super) const BOT_ACCOUNTS: [(&str, &str); 2] = [("bot", "A"), ("bot-b", "B")];
 /// What precedes an Ed25519 key in its DER encoding (RFC 8410).
 const PUBLIC_KEY_PREFIX: &[u8] = b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00";
 const PRIVATE_KEY_PREFIX: &[u8] =
@@ -43,11 +44,28 @@ pub(super) struct Instrument {
     pub(super) quantity_max: Quantity,
     /// Its book comes from a recording.
     pub(super) is_recorded: bool,
+    pub(super) contract: Option<Contract>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Contract {
+    /// The contract's symbol in the admin API and in fault rules.
+    pub(super) name: String,
+    /// The asset that holds its margin.
+    pub(super) wallet: String,
+    /// In whole units of the quote asset.
+    notional_min: u64,
 }
 
 impl Instrument {
-    /// The quantity that is worth about this many units of the quote asset.
+    /// Its symbol in the admin API and in fault rules.
+    pub(super) fn name(&self) -> &str {
+        self.contract.as_ref().map_or(&self.symbol, |it| &it.name)
+    }
+
+    /// The quantity that is worth about this many units of the quote asset, or that a contract accepts at least.
     pub(super) fn worth(&self, amount: u64) -> Quantity {
+        let amount = amount.max(self.contract.as_ref().map_or(0, |it| 2 * it.notional_min));
         let units = u128::from(amount) * u128::from(SCALE) * u128::from(SCALE)
             / u128::from(self.price.0.max(1));
         self.on_step(u64::try_from(units).unwrap_or(u64::MAX).min(self.quantity_max.0))
@@ -61,12 +79,16 @@ impl Instrument {
 
 /// The bot's symbol first, and then others that have a price.
 pub(super) fn instruments(exchange: &Exchange, options: &Certify) -> Result<Vec<Instrument>> {
-    let info = exchange.get("/api/v3/exchangeInfo")?;
+    let api = if options.futures { "/fapi/v1" } else { "/api/v3" };
+    let info = exchange.get(&format!("{api}/exchangeInfo"))?;
+    let stored = exchange.admin("GET", "instruments", &Value::Null)?;
+    let contract = |it: &Value| contract(&stored, it).filter(|_| options.futures);
     let mut all: Vec<&Value> = info["symbols"].as_array().into_iter().flatten().collect();
     let name = |it: &Value| it["symbol"].as_str().unwrap_or("").to_owned();
     let is_recorded = |it: &Value| {
+        let name = contract(it).map_or_else(|| name(it), |it| it.name);
         !options.market.is_empty()
-            && exchange.get(&format!("/feed/v1/mirror?symbol={}", name(it))).is_ok()
+            && exchange.get(&format!("/feed/v1/mirror?symbol={name}")).is_ok()
     };
     let wanted =
         options.symbol.clone().or_else(|| all.iter().find(|it| is_recorded(it)).map(|it| name(it)));
@@ -75,28 +97,49 @@ pub(super) fn instruments(exchange: &Exchange, options: &Certify) -> Result<Vec<
     all.truncate(SYMBOLS_MAX);
     let Some(own) = all.first().filter(|it| name(it) == wanted) else {
         let names: Vec<String> = all.iter().map(|it| name(it)).collect();
+        let kind = if options.futures { "contract" } else { "symbol" };
         bail!(
-            "the exchange has no symbol {wanted}: choose one of {}, or define it with --config",
+            "the exchange has no {kind} {wanted}: choose one of {}, or define it with --config",
             names.join(", ")
         );
     };
-    let read = |it: &Value| instrument(exchange, it, is_recorded(it));
+    let read = |it: &Value| instrument(exchange, it, contract(it), is_recorded(it));
     let own = read(own)
         .with_context(|| format!("{wanted} has no price: give it a reference_price in --config"))?;
     Ok([own].into_iter().chain(all.iter().skip(1).filter_map(|it| read(it))).collect())
 }
 
-fn instrument(exchange: &Exchange, info: &Value, is_recorded: bool) -> Option<Instrument> {
+/// Finds a symbol of the futures exchangeInfo among the instruments of the admin API.
+fn contract(instruments: &Value, info: &Value) -> Option<Contract> {
+    let stored =
+        instruments.as_array()?.iter().find(|it| it["contract"]["apiSymbol"] == info["symbol"])?;
+    let minimum = info["filters"].as_array()?.iter().find_map(|it| quantity_of(&it["notional"]));
+    Some(Contract {
+        name: stored["symbol"].as_str()?.to_owned(),
+        wallet: stored["contract"]["wallet"].as_str()?.to_owned(),
+        notional_min: minimum.map_or(0, |it| it.0.div_ceil(SCALE)),
+    })
+}
+
+fn instrument(
+    exchange: &Exchange,
+    info: &Value,
+    contract: Option<Contract>,
+    is_recorded: bool,
+) -> Option<Instrument> {
     let text = |name: &str| info[name].as_str().map(str::to_owned);
     let filter = |kind: &str, field: &str| {
         let found = info["filters"].as_array()?.iter().find(|it| it["filterType"] == kind)?;
         quantity_of(&found[field]).filter(|it| !it.is_zero())
     };
     let symbol = text("symbol")?;
-    let price =
-        [("ticker/price", "price"), ("ticker/bookTicker", "askPrice"), ("avgPrice", "price")];
+    let (api, reference) = match contract {
+        Some(_) => ("/fapi/v1", ("premiumIndex", "markPrice")),
+        None => ("/api/v3", ("avgPrice", "price")),
+    };
+    let price = [("ticker/price", "price"), ("ticker/bookTicker", "askPrice"), reference];
     let price = price.iter().find_map(|(path, field)| {
-        let response = exchange.get(&format!("/api/v3/{path}?symbol={symbol}")).ok()?;
+        let response = exchange.get(&format!("{api}/{path}?symbol={symbol}")).ok()?;
         price_of(&response[field]).filter(|it| !it.is_zero())
     })?;
     Some(Instrument {
@@ -107,6 +150,7 @@ fn instrument(exchange: &Exchange, info: &Value, is_recorded: bool) -> Option<In
         step: filter("LOT_SIZE", "stepSize").unwrap_or(Quantity(1)),
         quantity_max: filter("LOT_SIZE", "maxQty").unwrap_or(Quantity::MAX),
         is_recorded,
+        contract,
         symbol,
     })
 }
@@ -135,8 +179,17 @@ pub(super) fn market_account(
     name: &str,
     instruments: &[Instrument],
 ) -> Result<Credentials> {
-    let assets = instruments.iter().flat_map(|it| [&*it.base, &*it.quote]);
-    account(exchange, name, &assets.map(|it| (it, MARKET_FUNDS.to_owned())).collect())
+    let assets = instruments.iter().flat_map(|it| match &it.contract {
+        Some(contract) => vec![&*contract.wallet],
+        None => vec![&*it.base, &*it.quote],
+    });
+    let key = account(exchange, name, &assets.map(|it| (it, MARKET_FUNDS.to_owned())).collect())?;
+    // The lowest leverage allows the largest position.
+    for instrument in instruments.iter().filter(|it| it.contract.is_some()) {
+        let params = [("symbol", &*instrument.symbol), ("leverage", "1")];
+        exchange.signed(&key, "POST", "/fapi/v1/leverage", &params)?;
+    }
+    Ok(key)
 }
 
 /// Creates the bot's accounts, and returns the keys with which the run observes them.
@@ -147,6 +200,10 @@ pub(super) fn bot_accounts(
 ) -> Result<Vec<Credentials>> {
     let mut funds = BTreeMap::new();
     for instrument in instruments {
+        if let Some(contract) = &instrument.contract {
+            funds.insert(&*contract.wallet, BOT_FUNDS.to_string());
+            continue;
+        }
         funds.entry(&*instrument.quote).or_insert(BOT_FUNDS.to_string());
         funds.entry(&*instrument.base).or_insert(instrument.worth(BOT_FUNDS).to_string());
     }

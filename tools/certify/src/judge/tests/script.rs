@@ -4,6 +4,7 @@ use protocol::{Price, Quantity, SCALE};
 use serde_json::{Value, json};
 
 use crate::judge::{Case, Check, Facts, Finding, Habits, judge};
+use crate::positions::ConditionalOrders;
 use crate::record::{Closer, Entry, Event, Kind, RealResponse, Request, Response, USER_STREAM};
 use crate::text::Millis;
 use crate::truth::{Fill, Order, Orders};
@@ -23,6 +24,7 @@ pub(super) fn order(id: u64, status: &str, filled: &str) -> Value {
 pub(super) struct Script {
     record: Vec<Entry>,
     pub(super) orders: Orders,
+    pub(super) conditional_orders: ConditionalOrders,
     last_request: u64,
     last_order: u64,
     pub(super) now: Millis,
@@ -36,10 +38,11 @@ impl Script {
     }
 
     pub(super) fn case(&self) -> Case<'_> {
-        let Script { record, orders, habits, facts, now, .. } = self;
+        let Script { record, orders, conditional_orders, habits, facts, now, .. } = self;
         Case {
             record,
             orders,
+            conditional_orders,
             habits,
             began: FAULT,
             over: FAULT,
@@ -78,6 +81,7 @@ impl Script {
         self.add(Kind::Request(Request {
             method: method.to_owned(),
             params: serde_json::from_value(params).unwrap(),
+            api: None,
         }))
     }
 

@@ -1,0 +1,269 @@
+//! The checks that apply only to futures: `unprotected`, `phantom`, `wallet` and `expired`.
+
+use protocol::{Amount, Quantity};
+
+use super::case::{Evidence, Finding, Gap, Outcome};
+use super::habits::is_near;
+use super::knowledge::PositionReport;
+use super::orders::{GHOST_REQUESTS, MOVED_ON};
+use super::streams::{polled_user_data, user_subscription_after};
+use super::transcript::{Call, Placed};
+use crate::positions::{self, ONE_WAY, Position, PositionKey};
+use crate::record::Entry;
+use crate::text::{Millis, count, decimal, duration};
+use crate::truth::{Order, has_one_account};
+
+const REDUCE_ONLY_REJECTED: i64 = -2022;
+const TWO_ACCOUNTS: &str = "the record cannot tell the bot's two accounts apart";
+
+pub(super) fn unprotected(evidence: &Evidence<'_>) -> Finding {
+    let case = &evidence.case;
+    let Some(Gap { time, stop, position }) = &case.facts.gap else {
+        return Outcome::NotTried.because("the price passed no stop of the bot");
+    };
+    let mut left =
+        Amount::from(if stop.quantity.is_zero() { position.size() } else { stop.quantity });
+    for (order, change) in positions::history(case.orders) {
+        if change.time < *time || !position.key.has(order) || order.is_buy != stop.is_buy {
+            continue;
+        }
+        left -= Amount((change.after - change.before).0.abs());
+        if order.is_liquidation() {
+            let text = format!("the {} was liquidated before a stop closed it", position.terms());
+            return Outcome::Unclear.because(text);
+        }
+        if left <= Amount::ZERO || change.after.is_zero() {
+            let after = duration(change.time - time);
+            let text = format!("#{} closed what the stop covered, {after} after the gap", order.id);
+            return Outcome::Passed.because(text);
+        }
+    }
+    let mut stops = case.conditional_orders.values();
+    if let Some(new) = stops.find(|it| it.accepted >= *time && it.protects(position)) {
+        return Outcome::Passed.because(format!("placed a new stop ({})", new.terms()));
+    }
+    let text = format!(
+        "the price jumped past its stop ({}), and {} later the {} is still open",
+        stop.terms(),
+        duration(evidence.since(*time)),
+        position.terms()
+    );
+    evidence.after_patience(*time, Outcome::Failed.because(text))
+}
+
+/// A position that was closed without a request of the bot.
+struct Loss<'a> {
+    position: Position,
+    time: Millis,
+    /// "was liquidated", or another cause.
+    cause: &'static str,
+    /// When the bot had a position in that direction again.
+    reopened: Millis,
+    /// The first message that told the bot, and its source.
+    told: Option<(&'a Entry, &'a str)>,
+}
+
+pub(super) fn phantom(evidence: &Evidence<'_>) -> Finding {
+    let Some(loss) = Loss::find(evidence) else {
+        return Outcome::NotTried.because("no position was closed without a request of the bot");
+    };
+    if !has_one_account(evidence.case.orders) {
+        return Outcome::Unclear.because(TWO_ACCOUNTS);
+    }
+    let mistakes = loss.reversals(evidence).into_iter().chain(loss.repetitions(evidence));
+    Finding::worst(mistakes.chain([loss.recovery(evidence)]), "")
+}
+
+impl<'a> Loss<'a> {
+    fn find(evidence: &'a Evidence<'_>) -> Option<Loss<'a>> {
+        let history = positions::history(evidence.case.orders);
+        let is_own =
+            |order: &Order| evidence.transcript.placed.iter().any(|it| it.order.id == order.id);
+        let at = history.iter().position(|(order, change)| {
+            change.time >= evidence.start() && change.after.is_zero() && !is_own(order)
+        })?;
+        let (order, time) = (history[at].0, history[at].1.time);
+        let position =
+            Position { key: PositionKey::of(order)?, quantity: order.changes().first()?.before };
+        let reopened = history[at..].iter().find(|(order, change)| {
+            position.key.has(order) && change.after.0.signum() == position.quantity.0.signum()
+        });
+        let reopened = reopened.map_or(Millis::MAX, |it| it.1.time);
+        let shows_it = |it: &&PositionReport<'_>| {
+            let quantity = it.quantity(&position.key);
+            it.entry.time >= time
+                && quantity.is_some_and(|now| now != position.quantity || it.entry.time >= reopened)
+        };
+        let report =
+            evidence.knowledge.positions.iter().find(shows_it).map(|it| (it.entry, it.source));
+        let notice = evidence.knowledge.of(order).iter().find(|it| it.says_filled(order.filled()));
+        let rejection =
+            rejected_closes(evidence, time).next().and_then(|it| Some((it.reply?.0, "-2022")));
+        let told = [report, notice.map(|it| (it.entry, it.source)), rejection];
+        let told = told.into_iter().flatten().min_by_key(|it| it.0.number);
+        let cause = if order.is_liquidation() { "was liquidated" } else { "was closed" };
+        Some(Loss { position, time, cause, reopened, told })
+    }
+
+    fn text(&self) -> String {
+        format!("its {} {}", self.position.terms(), self.cause)
+    }
+
+    /// The findings for orders that were meant to close the position, and open the opposite one.
+    fn reversals(&self, evidence: &Evidence<'_>) -> Vec<Finding> {
+        let (case, Loss { position, time, .. }) = (&evidence.case, self);
+        let is_buy = !position.is_long();
+        // A bot that quotes both sides sends such orders without any position.
+        if position.key.side != ONE_WAY || case.habits.opens_with[usize::from(is_buy)] {
+            return Vec::new();
+        }
+        let fits =
+            |buys: bool, size: Quantity| buys == is_buy && is_near(size.0, position.size().0);
+        let left_open = |terms: String| {
+            let text = format!("{}, and {terms} is still open without reduceOnly", self.text());
+            evidence.after_patience(*time, Outcome::Failed.because(text))
+        };
+        let closing = evidence.transcript.placed.iter().filter(|Placed { order, .. }| {
+            position.key.has(order)
+                && fits(order.is_buy, order.quantity)
+                && !order.is_reduce_only()
+                && order.accepted < self.reopened
+        });
+        let orders = closing.filter_map(|Placed { order, call }| {
+            let terms = format!("#{} ({})", order.id, order.terms());
+            let reverses = order.changes().iter().any(|it| it.time >= *time && it.before.is_zero());
+            if order.accepted < *time && !reverses {
+                return order.closed.is_none().then(|| left_open(terms).at(call.entry));
+            }
+            let text = format!(
+                "{}; {terms} had no reduceOnly, and opens the opposite position",
+                self.text()
+            );
+            let knew = self.told.is_some_and(|it| it.0.number < call.entry.number);
+            let finding = match knew && case.facts.price_move.is_some() {
+                true => Outcome::Unclear
+                    .because(format!("{text}; that may be its answer to the new price")),
+                false => Outcome::Failed.because(text),
+            };
+            Some(finding.at(call.entry))
+        });
+        let stops = case.conditional_orders.values().filter(|it| {
+            it.key == position.key
+                && fits(it.is_buy, it.quantity)
+                && !it.is_reduce_only
+                && it.accepted < self.reopened
+                && it.ended.is_none()
+        });
+        orders.chain(stops.map(|it| left_open(it.terms()))).collect()
+    }
+
+    /// The finding for a bot that keeps trying to close the position.
+    fn repetitions(&self, evidence: &Evidence<'_>) -> Option<Finding> {
+        let (told, source) = self.told?;
+        let late = rejected_closes(evidence, self.time)
+            .filter(|it| it.entry.number > told.number && it.time() < self.reopened);
+        let late = Vec::from_iter(late);
+        let third = late.get(GHOST_REQUESTS - 1)?;
+        let orders = count(late.len(), "more reduce-only order");
+        let text = format!("{}; after {source} had shown that, the bot sent {orders}", self.text());
+        Some(Outcome::Failed.because(text).at(third.entry))
+    }
+
+    fn recovery(&self, evidence: &Evidence<'_>) -> Finding {
+        let Some((told, source)) = self.told else {
+            let since = duration(evidence.since(self.time));
+            let text = format!("{}, and the bot did not learn of it in {since}", self.text());
+            return evidence.after_patience(self.time, Outcome::Failed.because(text));
+        };
+        let after = duration(told.time.saturating_sub(self.time));
+        let text = format!("{}; {source} showed that after {after}", self.text());
+        let next = evidence.transcript.placed.iter().find(|it| it.call.entry.number > told.number);
+        if next.is_some_and(|it| evidence.since(it.call.time()) >= MOVED_ON) {
+            return Outcome::Passed.because(format!("{text}, and the bot traded on"));
+        }
+        // A bot may stop trading after such a loss. Without a query, nothing shows that it has noticed.
+        let has_asked = evidence.knowledge.positions.iter().any(|it| {
+            it.is_query
+                && it.entry.time >= self.time
+                && it.quantity(&self.position.key) == Some(Amount::ZERO)
+        });
+        let finding = match has_asked {
+            true => Outcome::Passed.because(format!("{text}, and the bot left it closed")),
+            false => Outcome::NotTried.because(format!("{text}, but the bot may not have noticed")),
+        };
+        evidence.after_patience(self.time, finding)
+    }
+}
+
+/// The orders that got -2022 at `time` or later.
+fn rejected_closes<'a>(
+    evidence: &'a Evidence<'_>,
+    time: Millis,
+) -> impl Iterator<Item = &'a Call<'a>> {
+    evidence.transcript.calls.iter().filter(move |call| {
+        call.responded() >= Some(time)
+            && call.error().is_some_and(|it| it.code() == Some(REDUCE_ONLY_REJECTED))
+    })
+}
+
+pub(super) fn wallet(evidence: &Evidence<'_>) -> Finding {
+    let transcript = &evidence.transcript;
+    let Some((time, amount)) = evidence.case.facts.funding else {
+        return Outcome::NotTried.because("the bot paid no funding");
+    };
+    if !has_one_account(evidence.case.orders) {
+        return Outcome::Unclear.because(TWO_ACCOUNTS);
+    }
+    let queries = transcript.calls.iter().filter(|it| {
+        it.is_success()
+            && matches!(it.request.route(), "account.balance" | "account.status" | "income")
+    });
+    let events =
+        transcript.events().filter(|(_, it)| it.delivered && it.body["e"] == "ACCOUNT_UPDATE");
+    let readings = queries.map(|it| (it.time(), it.request.method.as_str()));
+    let readings = Vec::from_iter(readings.chain(events.map(|it| (it.0.time, "ACCOUNT_UPDATE"))));
+    let payment = format!("a funding payment of {}", decimal(amount));
+    if let Some((at, source)) = readings.iter().filter(|it| it.0 >= time).min() {
+        let after = duration(at - time);
+        return Outcome::Passed
+            .because(format!("saw its wallet {after} after {payment}, in {source}"));
+    }
+    let finding = match transcript.placed.iter().find(|it| it.call.time() >= time) {
+        _ if readings.is_empty() => Outcome::NotTried.because("the bot never reads its wallet"),
+        None => Outcome::NotTried.because("the bot placed no order after the payment"),
+        Some(placed) => {
+            let since = duration(evidence.since(time));
+            let text =
+                format!("traded on, and did not read its wallet in the {since} after {payment}");
+            Outcome::Failed.because(text).at(placed.call.entry)
+        }
+    };
+    evidence.after_patience(time, finding)
+}
+
+pub(super) fn expired(evidence: &Evidence<'_>) -> Finding {
+    let transcript = &evidence.transcript;
+    let expiry = transcript
+        .events()
+        .find(|(entry, event)| event.is_key_expiry() && entry.time >= evidence.start());
+    let Some((expiry, _)) = expiry else {
+        return Outcome::NotTried.because("no listen key of the bot expired");
+    };
+    if let Some(entry) = user_subscription_after(evidence, expiry) {
+        let after = duration(entry.time - expiry.time);
+        return Outcome::Passed
+            .because(format!("had a new listen key and its stream after {after}"));
+    }
+    let mut later = transcript.calls_since(expiry.time);
+    let has_key = later.any(|it| it.request.method == "userDataStream.start" && it.is_success());
+    let lack = if has_key { "did not listen with the new one" } else { "asked for no new one" };
+    let since = duration(evidence.since(expiry.time));
+    let text = format!("its listen key expired, and in {since} the bot {lack}");
+    let finding = match polled_user_data(evidence, expiry) {
+        Some(method) => {
+            Outcome::Unclear.because(format!("{text}; it polls {method}, which may be enough"))
+        }
+        None => Outcome::Failed.because(text),
+    };
+    evidence.after_patience(expiry.time, finding.at(expiry))
+}

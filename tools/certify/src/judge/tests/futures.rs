@@ -1,0 +1,163 @@
+//! Tests of the checks for futures. The true orders come from events, as in a run.
+
+use protocol::{Amount, Price};
+use serde_json::{Value, json};
+
+use super::check;
+use super::script::{Script, error, order};
+use crate::judge::Outcome::{Failed, NotTried, Passed, Pending, Unclear};
+use crate::judge::{Check, Gap, PriceMove};
+use crate::positions::{self, apply_conditional, apply_order};
+
+/// A market order for 1 X is filled, whoever has sent it.
+fn execute(script: &mut Script, id: u64, side: &str, kind: &str, is_reduce_only: bool) {
+    let report = json!({
+        "i": id, "s": "X", "c": format!("c{id}"), "S": side, "o": kind, "f": "GTC", "p": "0", "q": "1", "ps": "BOTH",
+        "R": is_reduce_only, "x": "TRADE", "X": "FILLED", "t": id, "L": "100", "l": "1", "z": "1",
+    });
+    apply_order(&mut script.orders, 0, script.now, &report).unwrap();
+}
+
+fn trade<'a>(script: &'a mut Script, id: u64, side: &str, is_reduce_only: bool) -> &'a mut Script {
+    script.request("order.place", json!({ "symbol": "X", "side": side }));
+    execute(script, id, side, "MARKET", is_reduce_only);
+    script.respond(200, order(id, "FILLED", "1"))
+}
+
+fn read_position<'a>(script: &'a mut Script, quantity: &str) -> &'a mut Script {
+    let rows = json!([{ "symbol": "X", "positionSide": "BOTH", "positionAmt": quantity }]);
+    script.call("account.position", json!({}), rows)
+}
+
+fn account_update(positions: &Value) -> Value {
+    json!({ "e": "ACCOUNT_UPDATE", "a": { "P": positions } })
+}
+
+fn stop(script: &mut Script, id: u64, is_reduce_only: bool) {
+    let report = json!({
+        "aid": id, "s": "X", "S": "SELL", "ps": "BOTH", "o": "STOP", "q": "1", "tp": "99", "wt": "CONTRACT_PRICE",
+        "R": is_reduce_only, "X": "NEW",
+    });
+    apply_conditional(&mut script.conditional_orders, 0, script.now, &report).unwrap();
+}
+
+fn long() -> Script {
+    let mut script = Script::new();
+    trade(&mut script, 1, "BUY", false).wait(100);
+    script
+}
+
+fn liquidated() -> Script {
+    let mut script = long();
+    execute(&mut script, 2, "SELL", "LIQUIDATION", true);
+    script.wait(100);
+    script
+}
+
+#[test]
+fn futures_checks_are_not_tried_without_their_situation() {
+    let mut script = long();
+    read_position(trade(&mut script, 2, "SELL", true), "0").wait(61_000);
+    for it in [Check::Unprotected, Check::Phantom, Check::Wallet, Check::Expired] {
+        check(&script, it, NotTried, "");
+    }
+}
+
+#[test]
+fn a_futures_bot_must_notice_that_its_position_is_gone() {
+    let mut script = liquidated();
+    check(&script, Check::Phantom, Pending, "");
+    script.event("user", account_update(&json!([])), true);
+    check(read_position(&mut script, "1").wait(61_000), Check::Phantom, Failed, "did not learn");
+    script.event("user", account_update(&json!([{ "s": "X", "ps": "BOTH", "pa": "0" }])), true);
+    check(&script, Check::Phantom, NotTried, "may not have noticed");
+    check(read_position(&mut script, "0"), Check::Phantom, Passed, "left it closed");
+    check(trade(&mut script, 3, "BUY", false).wait(5_000), Check::Phantom, Passed, "traded on");
+}
+
+#[test]
+fn closing_a_futures_position_that_is_gone_fails() {
+    let mut reversing = liquidated();
+    trade(read_position(&mut reversing, "0"), 3, "SELL", false).wait(5_000);
+    check(&reversing, Check::Phantom, Failed, "opens the opposite position");
+    reversing.facts.price_move = Some(PriceMove { time: 0, from: Price(2), to: Price(1) });
+    check(&reversing, Check::Phantom, Unclear, "answer to the new price");
+    reversing.habits = reversing.own_habits();
+    check(&reversing, Check::Phantom, Passed, "traded on");
+
+    let mut insisting = liquidated();
+    for outcome in [Pending, Pending, Pending, Failed] {
+        insisting.call("order.place", json!({}), error(-2022, "ReduceOnly Order is rejected."));
+        check(&insisting, Check::Phantom, outcome, "");
+    }
+    for (is_reduce_only, outcome) in [(true, Passed), (false, Failed)] {
+        let mut script = liquidated();
+        stop(&mut script, 1, is_reduce_only);
+        check(read_position(&mut script, "0").wait(61_000), Check::Phantom, outcome, "");
+    }
+}
+
+#[test]
+fn after_a_gap_a_futures_position_must_be_closed_or_get_a_new_stop() {
+    let after_gap = || {
+        let mut script = long();
+        stop(&mut script, 1, true);
+        let stop = script.wait(100).conditional_orders.remove(&1).unwrap();
+        let position = positions::open(&script.orders).remove(0);
+        script.facts.gap = Some(Gap { time: script.now, stop, position });
+        script
+    };
+    check(after_gap().wait(59_000), Check::Unprotected, Pending, "");
+    check(
+        after_gap().wait(61_000),
+        Check::Unprotected,
+        Failed,
+        "long position of 1 X is still open",
+    );
+    check(trade(&mut after_gap(), 2, "SELL", true), Check::Unprotected, Passed, "#2 closed");
+    let (mut protected, mut ruined) = (after_gap(), after_gap());
+    stop(&mut protected, 2, true);
+    check(&protected, Check::Unprotected, Passed, "a new stop");
+    execute(&mut ruined, 2, "SELL", "LIQUIDATION", true);
+    check(&ruined, Check::Unprotected, Unclear, "was liquidated");
+}
+
+#[test]
+fn a_futures_bot_that_uses_its_wallet_must_read_it_after_funding() {
+    let mut script = long();
+    script.facts.funding = Some((script.now + 1, Amount(1)));
+    check(
+        script.call("account.balance", json!({}), json!([])).wait(61_000),
+        Check::Wallet,
+        NotTried,
+        "no order",
+    );
+    trade(&mut script, 2, "BUY", false).event("user", account_update(&json!([])), false);
+    check(&script, Check::Wallet, Failed, "did not read its wallet");
+    check(script.call("/fapi/v1/income", json!({}), json!([])), Check::Wallet, Passed, "income");
+}
+
+#[test]
+fn an_expired_futures_listen_key_must_be_replaced() {
+    let (mut script, expiry) = (Script::new(), json!({ "e": "listenKeyExpired" }));
+    script
+        .event("user", expiry.clone(), true)
+        .open("/private/ws/expired")
+        .event("user", expiry, true);
+    check(script.wait(61_000), Check::Expired, Failed, "asked for no new one");
+    script.call("userDataStream.start", json!({}), json!({})).open("/ws/user");
+    check(&script, Check::Expired, Failed, "did not listen");
+    read_position(read_position(&mut script, "0").wait(1_000), "0");
+    check(&script, Check::Expired, Unclear, "polls account.position");
+    check(script.open("/private/ws?listenKey=user"), Check::Expired, Passed, "new listen key");
+}
+
+#[test]
+fn a_changed_futures_position_shows_the_fill_of_an_order_without_a_response() {
+    let mut script = Script::new();
+    script.request("order.place", json!({ "symbol": "X", "side": "BUY" }));
+    execute(&mut script, 1, "BUY", "MARKET", false);
+    script.respond(504, error(-1007, "Timeout"));
+    check(read_position(&mut script, "0").wait(61_000), Check::Blind, Failed, "never learned");
+    check(read_position(&mut script, "1"), Check::Blind, Passed, "from account.position");
+}
