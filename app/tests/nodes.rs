@@ -48,6 +48,7 @@ fn killed_nodes_lose_nothing_and_a_drill_leaves_nothing_behind() {
     assert!(report["orders"].as_u64() > Some(1_000), "{text}");
     assert_feed_was_checked(&report);
     assert_eq!(result_of(&report, "FIX session"), Some("passed"), "{report}");
+    assert_eq!(result_of(&report, "futures"), Some("passed"), "{report}");
     let left = fs::read_dir(folder.path()).unwrap().count();
     assert_eq!(left, 1, "more than the report is left");
 }

@@ -112,6 +112,10 @@ impl DrillCluster for LocalSite {
         })
     }
 
+    fn contract(&self) -> Result<String, String> {
+        Ok("LTCUSDT.P".to_owned())
+    }
+
     fn acts_immediately(&self) -> bool {
         true
     }

@@ -60,6 +60,9 @@ pub trait DrillCluster {
     /// The symbol to trade.
     fn symbol(&self) -> Result<LoadSymbol>;
 
+    /// The contract to trade, as the admin API names it, or the reason why futures cannot be checked.
+    fn contract(&self) -> Result<String, String>;
+
     /// Whether an action takes effect at the moment when it is requested.
     fn acts_immediately(&self) -> bool;
 

@@ -3,6 +3,7 @@
 //! ```toml
 //! token = "…"                # of the admin API
 //! symbol = "BTCUSDT"
+//! contract = "LTCUSDT.P"     # optional
 //!
 //! [[node]]
 //! http = "http://10.0.0.1:8080"
@@ -50,6 +51,7 @@ const COMMANDS: [&str; 9] =
 pub(super) struct ExternalCluster {
     client: ClusterClient,
     symbol: String,
+    contract: Option<String>,
     /// The commands of each node, by name.
     commands: Vec<Table>,
     venue: Venue,
@@ -85,7 +87,7 @@ impl ExternalCluster {
     }
 
     fn of(all: &Table, folder: &Path) -> Result<ExternalCluster> {
-        check_keys(all, &["token", "symbol", "node", "itch", "fix_comp_id"])?;
+        check_keys(all, &["token", "symbol", "contract", "node", "itch", "fix_comp_id"])?;
         let nodes = all.get("node").and_then(Value::as_array).context("there is no [[node]]")?;
         let (mut http, mut commands) = (Vec::new(), Vec::new());
         for (node, number) in nodes.iter().zip(1..) {
@@ -108,7 +110,20 @@ impl ExternalCluster {
         let (assets, keys, folder) = (Vec::new(), Vec::new(), folder.to_owned());
         let feed = all.get("itch").map(feed_addresses).transpose().context("[itch]")?;
         let fix = fix_ports(all, &commands)?;
-        Ok(ExternalCluster { client, symbol, commands, venue, assets, keys, folder, feed, fix })
+        let contract = all.contains_key("contract").then(|| text(all, "contract")).transpose()?;
+        let contract = contract.map(str::to_owned);
+        Ok(ExternalCluster {
+            client,
+            symbol,
+            contract,
+            commands,
+            venue,
+            assets,
+            keys,
+            folder,
+            feed,
+            fix,
+        })
     }
 
     /// Fails if a node lacks a command that one of the faults needs.
@@ -208,6 +223,11 @@ impl DrillCluster for ExternalCluster {
     fn symbol(&self) -> Result<LoadSymbol> {
         let (mut symbols, _) = self.venue.symbols(std::slice::from_ref(&self.symbol))?;
         symbols.pop().context("no symbol")
+    }
+
+    fn contract(&self) -> Result<String, String> {
+        let reason = "the cluster's file names no contract: add `contract` to it";
+        self.contract.clone().ok_or_else(|| reason.to_owned())
     }
 
     fn acts_immediately(&self) -> bool {
@@ -320,6 +340,18 @@ mod tests {
         for other in ["", "fix = '127.0.0.1'", "fix = 2"] {
             rejected(&file(port, other), &[], "node 2: `fix` must be \"HOST:PORT\"");
         }
+    }
+
+    #[test]
+    fn futures_are_checked_only_if_the_file_names_a_contract() {
+        let file =
+            "token = 't'\nsymbol = 'X'\nnode = [{ http = 'http://127.0.0.1:1', logs = 'true' }]\n";
+        let contract = |file: &str| {
+            ExternalCluster::of(&file.parse().unwrap(), Path::new(".")).unwrap().contract()
+        };
+        assert!(contract(file).unwrap_err().contains("add `contract`"));
+        assert_eq!(contract(&format!("{file}contract = 'Y'")).unwrap(), "Y");
+        rejected(&format!("{file}contract = 1"), &[], "there is no text `contract`");
     }
 
     #[test]

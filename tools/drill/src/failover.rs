@@ -16,6 +16,7 @@ use crate::external::ExternalCluster;
 use crate::fault::{Fault, FaultPlan};
 use crate::feed::FeedCheck;
 use crate::fix_check::{self, FixCheck};
+use crate::futures_check::FuturesCheck;
 use crate::injector::{FaultInjector, interrupt_check};
 use crate::ledger::Evidence;
 use crate::links::Traffic;
@@ -77,6 +78,7 @@ pub(super) struct FailoverDrill<'a> {
     role_poller: RolePoller,
     feed: FeedCheck,
     fix: FixCheck,
+    futures: FuturesCheck,
     cluster: Box<dyn DrillCluster>,
     client: ClusterClient,
     /// The first part of all client order ids.
@@ -134,6 +136,7 @@ impl<'a> FailoverDrill<'a> {
             }
             Err(reason) => FixCheck::LeftOut(reason),
         };
+        let futures = FuturesCheck::start(&*cluster, &drill)?;
         let options = TraderOptions { drill, credentials, symbol, rate: args.load };
         let epoch = Instant::now();
         let role_poller = RolePoller::start(&client, epoch);
@@ -145,6 +148,7 @@ impl<'a> FailoverDrill<'a> {
             role_poller,
             feed,
             fix,
+            futures,
             cluster,
             client,
             drill,
@@ -198,6 +202,7 @@ impl<'a> FailoverDrill<'a> {
         let return_us = later.map_or(0, |at_us| at_us.saturating_sub(healed_us));
         self.feed.compare_retransmissions()?;
         self.fix.trade_on(victim, &mut interrupt_check(self.signals))?;
+        self.futures.wait_for_round(&mut interrupt_check(self.signals))?;
         self.runs.push(Run {
             fault,
             victim,
@@ -303,6 +308,7 @@ impl<'a> FailoverDrill<'a> {
             role_poller,
             feed,
             fix,
+            futures,
             mut cluster,
             client,
             drill,
@@ -315,6 +321,7 @@ impl<'a> FailoverDrill<'a> {
         thread::sleep(CALM);
         let requests = traders.finish()?;
         let fix = fix.finish()?;
+        let futures = futures.finish()?;
         let roles = role_poller.stop();
         let feed = feed.finish(runs.iter().map(|run| run.elections).sum())?;
         let nodes = 1..=client.count();
@@ -329,8 +336,9 @@ impl<'a> FailoverDrill<'a> {
         let evidence = Evidence::read(&cluster.folders()?, &drill)?;
         let findings = check(&requests, &evidence.ledgers);
         let fix = fix.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.fix_reports)));
+        let futures = futures.check(&Vec::from_iter(evidence.ledgers.iter().map(|it| &it.futures)));
         let Evidence { damages, commands, .. } = evidence;
-        let checks = check_traffic(&switches).into_iter().chain([feed, fix]).collect();
+        let checks = check_traffic(&switches).into_iter().chain([feed, fix, futures]).collect();
         Ok((Outcome { runs, requests, roles, findings, damages, commands, checks }, scratch))
     }
 }

@@ -11,6 +11,7 @@ use protocol::{Event, Records};
 use store::segment::LogKind;
 
 use crate::fix_check::LoggedReports;
+use crate::futures_check::FuturesLog;
 use crate::requests::OrderKey;
 
 /// The orders that one node has executed.
@@ -19,6 +20,7 @@ pub(super) struct Ledger {
     /// The order ids under which each client order id was accepted. More than one is a violation.
     pub(super) orders: HashMap<OrderKey, Vec<u64>>,
     pub(super) fix_reports: LoggedReports,
+    pub(super) futures: FuturesLog,
     /// The damage that was found in the folder. Empty if the folder is intact.
     pub(super) damage: String,
 }
@@ -27,7 +29,8 @@ impl Ledger {
     /// Reads this drill's orders from a data folder. `outcry verify` replays the command log and finds the same
     /// events, so what the events show holds for both logs.
     pub(super) fn read(data: &Path, drill: &str) -> Result<Ledger> {
-        let mut ledger = Ledger { fix_reports: LoggedReports::new(drill), ..Ledger::default() };
+        let (fix_reports, futures) = (LoggedReports::new(drill), FuturesLog::new(drill));
+        let mut ledger = Ledger { fix_reports, futures, ..Ledger::default() };
         let mut report = Vec::new();
         if !verify(data, &mut report)? {
             ledger.damage = String::from_utf8_lossy(&report).into_owned();
@@ -48,6 +51,7 @@ impl Ledger {
         for view in Records::new(payload) {
             let event = Event::decode(&view?)?;
             self.fix_reports.observe(&event);
+            self.futures.observe(&event);
             if let Event::OrderAccepted(accepted) = event
                 && let Some(name) =
                     OrderKey::parse(drill, accepted.request.client_order_id.as_str())

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! The check trusts only the traders' files and the nodes' logs. An ITCH receiver checks the feed meanwhile,
-//! and a FIX trader its session.
+//! a FIX trader its session, and a futures trader its positions.
 
 mod audit;
 mod bot;
@@ -22,6 +22,7 @@ mod failover;
 mod fault;
 mod feed;
 mod fix_check;
+mod futures_check;
 mod injector;
 mod ledger;
 mod links;

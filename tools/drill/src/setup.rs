@@ -15,7 +15,7 @@ const SYMBOLS_MAX: usize = 4;
 /// Notional of an order, in the quote asset: above any usual minimum.
 const ORDER_NOTIONAL: u64 = 20;
 /// What each account gets of every asset, once.
-const OPENING: &str = "1000000000";
+pub(crate) const OPENING: &str = "1000000000";
 
 /// The addresses of a venue, and its admin token.
 pub struct Venue {
@@ -58,7 +58,7 @@ impl Venue {
         Ok(Venue { quiet, fix, ..Venue::new(http, ws, values.need("ADMIN_TOKEN")?) })
     }
 
-    fn admin(&self, method: &str, path: &str, body: &Value) -> Result<Response> {
+    pub(crate) fn admin(&self, method: &str, path: &str, body: &Value) -> Result<Response> {
         let bearer = format!("Bearer {}", self.token);
         let headers = [("Authorization", bearer.as_str())];
         let path = format!("/admin/v1/{path}");
@@ -67,13 +67,13 @@ impl Venue {
     }
 
     /// Sends an admin request; a conflict means that it was done before.
-    fn ensure(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
+    pub(crate) fn ensure(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
         let (status, response) = self.admin(method, path, body)?;
         ensure!(status == 200 || status == 409, "{method} {path}: {status} {response}");
         serde_json::from_str(&response).with_context(|| format!("{method} {path}: {response}"))
     }
 
-    fn get(&self, path: &str) -> Result<Value> {
+    pub(crate) fn get(&self, path: &str) -> Result<Value> {
         let (status, response) = http::request(&self.http, "GET", path, &[], "")
             .with_context(|| format!("cannot reach {}", self.http))?;
         ensure!(status == 200, "GET {path}: {status} {response}");
