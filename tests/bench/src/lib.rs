@@ -9,6 +9,7 @@ pub mod comparison;
 pub mod contest;
 pub mod engine_bench;
 pub mod feed_bench;
+pub mod futures_bench;
 pub mod gateway_bench;
 pub mod instructions;
 mod json;

@@ -7,8 +7,9 @@ use std::process::ExitCode;
 use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
-    Result, backtest_bench, cluster_bench, comparison, engine_bench, feed_bench, measuring_bench,
-    mirror_bench, peak, pipeline_bench, report_bench, restart_bench, sandbox, wires,
+    Result, backtest_bench, cluster_bench, comparison, engine_bench, feed_bench, futures_bench,
+    measuring_bench, mirror_bench, peak, pipeline_bench, report_bench, restart_bench, sandbox,
+    wires,
 };
 use clap::{Parser, ValueEnum};
 use node::WaitStrategy;
@@ -19,6 +20,8 @@ use replication::Durability;
 enum Arguments {
     /// The engine alone on a random market and, beside a naive book, on mixes of operations
     Engine(engine_bench::Arguments),
+    /// Orders on a contract beside the same orders on spot, and mark updates
+    Futures(futures_bench::Arguments),
     /// The whole path, for each durability, in temporary folders
     Pipeline {
         /// Commands of the throughput run
@@ -145,6 +148,7 @@ fn run(arguments: Arguments) -> Result<()> {
     let print = &mut |line: &str| println!("{line}");
     match arguments {
         Arguments::Engine(arguments) => engine_bench::run(&arguments, Vec::new(), print),
+        Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),
         Arguments::Feed(arguments) => feed_bench::run(&arguments, print),
