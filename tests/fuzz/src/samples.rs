@@ -26,18 +26,21 @@ pub fn samples() -> &'static Samples {
 
 fn collect() -> Samples {
     let shape = Shape { accounts: 16, open_orders: 200, ..Shape::default() };
-    let mut log = RandomLog::extended(5, shape);
-    let (mut slots, mut engine) = (slots(), Engine::new());
     let (mut commands, mut events) = (BTreeMap::new(), BTreeMap::new());
-    for sequence in 1..=STEPS {
-        let (stamp, command) = slots.resolve(&log.next());
-        let mut happened: Vec<Event> = Vec::new();
-        let sequence = Sequence(sequence);
-        engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut happened);
-        happened.iter().for_each(|event| log.observe(event));
-        commands.entry(command.kind()).or_insert(command);
-        for event in happened {
-            events.entry(event.kind()).or_insert(event);
+    for (mut log, steps) in
+        [(RandomLog::extended(5, shape), STEPS), (RandomLog::futures(5, shape), STEPS / 4)]
+    {
+        let (mut slots, mut engine) = (slots(), Engine::new());
+        for sequence in 1..=steps {
+            let (stamp, command) = slots.resolve(&log.next());
+            let mut happened: Vec<Event> = Vec::new();
+            let sequence = Sequence(sequence);
+            engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut happened);
+            happened.iter().for_each(|event| log.observe(event));
+            commands.entry(command.kind()).or_insert(command);
+            for event in happened {
+                events.entry(event.kind()).or_insert(event);
+            }
         }
     }
     let mirrors = of_mirrors();

@@ -1,6 +1,7 @@
 //! Fuzzes the engine with any command in a well-formed envelope. It must not panic, all totals must add up,
 //! every executed command must get a response, and its state must survive a save and load.
 
+mod futures;
 mod mirror;
 mod values;
 
@@ -29,8 +30,9 @@ const BEGINNING: Stamp = Stamp(1_767_225_600 * SECOND_NS);
 pub fn apply(data: &[u8]) {
     let mut choices = Choices::new(data);
     let mut exchange = Exchange::new();
-    let venue = choices.below(24);
-    exchange.has_mirrors = venue >= 16;
+    let venue = choices.below(40);
+    exchange.has_mirrors = (16..24).contains(&venue) || venue >= 32;
+    exchange.has_futures = venue >= 24;
     match venue % 8 {
         0 => {}
         1 => exchange.open_venue(Amount(1_000 * i128::from(SCALE))),
@@ -47,7 +49,7 @@ pub fn apply(data: &[u8]) {
 
 fn corpus() -> Vec<Vec<u8>> {
     let mut random = Random::new(11);
-    let mut inputs: Vec<Vec<u8>> = (0..24u8)
+    let mut inputs: Vec<Vec<u8>> = (0..40u8)
         .map(|venue| {
             let length = 64 << (venue % 6);
             [venue].into_iter().chain((0..length).map(|_| random.number() as u8)).collect()
@@ -70,6 +72,9 @@ struct Exchange {
     last_list: OrderListId,
     transfers: u64,
     has_mirrors: bool,
+    has_futures: bool,
+    /// The assets that are the wallets of contracts.
+    wallets: Vec<AssetId>,
 }
 
 impl Exchange {
@@ -89,6 +94,8 @@ impl Exchange {
             last_list: OrderListId::NONE,
             transfers: 0,
             has_mirrors: false,
+            has_futures: false,
+            wallets: Vec::new(),
         }
     }
 
@@ -100,14 +107,22 @@ impl Exchange {
             let envelope = Envelope { origin: self.slots[usize::from(slot)], ..envelope };
             self.do_now(GatewayJoined { envelope, nonce: 1 });
         }
-        for index in 0..SYMBOLS.len() {
-            self.do_numbered(DefineInstrument { envelope, definition: definition(index) });
-        }
         for (name, trade_group) in ACCOUNTS.iter().zip([1, 1, 0, 0]) {
             let permissions = account_permission::ALL;
             let name = text(name);
             self.do_numbered(DefineAccount { envelope, name, trade_group, permissions });
-            for asset in ["BTC", "ETH", "USDT"] {
+        }
+        for index in 0..SYMBOLS.len() {
+            match self.has_futures && index < futures::CONTRACTS {
+                true => self.do_numbered(futures::contract(index)),
+                false => {
+                    self.do_numbered(DefineInstrument { envelope, definition: definition(index) })
+                }
+            }
+        }
+        for name in ACCOUNTS {
+            let name = text(name);
+            for asset in [if self.has_futures { futures::WALLET } else { "BTC" }, "ETH", "USDT"] {
                 self.transfers += 1;
                 self.do_numbered(Transfer {
                     envelope,
@@ -146,6 +161,10 @@ impl Exchange {
             twin.apply(&input, &mut others);
             assert_eq!(events, others, "the state that was read back went another way");
         }
+        self.wallets.extend(events.iter().filter_map(|event| match event {
+            Event::ContractDefined(it) => Some(it.wallet),
+            _ => None,
+        }));
         self.check_response(&input, &events);
         self.observe(command, &events);
         if self.sequence.0.is_multiple_of(CHECK_INTERVAL) {
@@ -185,7 +204,9 @@ impl Exchange {
             );
             // A triggered order can take from a synthetic book.
             let is_maker = matches!(event, Event::OrderAccepted(it) if it.request.client_order_id.as_str() == format!("mirror-{}", it.order.0));
-            assert!(!belongs_in_response || is_maker, "behind the answer: {event:?}");
+            // Algo orders and liquidations place orders.
+            let is_placed = matches!(event, Event::OrderAccepted(it) if consequences.iter().any(|terms| matches!(terms, Event::ContractTermsSet(terms) if terms.order == it.order)));
+            assert!(!belongs_in_response || is_maker || is_placed, "behind the answer: {event:?}");
         }
         for event in response {
             match event {
@@ -199,7 +220,7 @@ impl Exchange {
         self.check_records(events);
     }
 
-    /// Every event must survive encoding and decoding, and only the venue's balance may be negative.
+    /// Every event must survive encoding and decoding, and only a futures wallet may be negative.
     fn check_records(&self, events: &[Event]) {
         let mut bytes = Vec::new();
         events.iter().for_each(|event| event.encode(&mut bytes));
@@ -207,7 +228,7 @@ impl Exchange {
         assert!(read.zip(events).all(|(read, event)| read.as_ref() == Ok(event)));
         for event in events {
             match event {
-                Event::BalanceChanged(balance) => {
+                Event::BalanceChanged(balance) if !self.wallets.contains(&balance.asset) => {
                     assert!(balance.free >= Amount::ZERO && balance.locked >= Amount::ZERO);
                 }
                 Event::Trade(trade) => {
@@ -290,6 +311,10 @@ impl Exchange {
         let envelope = Envelope::INTERNAL;
         let mut command: Command = match choices.byte() {
             _ if self.has_mirrors && choices.byte() < 112 => mirror::command(choices),
+            _ if self.has_futures && choices.byte() < 176 => {
+                let (request, order) = (self.request(choices), self.order(choices));
+                futures::command(choices, request, order)
+            }
             0..64 => NewOrder {
                 envelope,
                 request: self.request(choices),
@@ -682,7 +707,7 @@ impl Exchange {
             envelope: Envelope::INTERNAL,
             transfer,
             account: account_name(choices),
-            asset: text(choices.pick(&["BTC", "ETH", "USDT", "USDT", "X", ""])),
+            asset: text(choices.pick(&["BTC", "ETH", "USDT", "USDT", futures::WALLET, "X", ""])),
             direction: choices.pick(TransferDirection::ALL),
             amount: Amount(amount),
         }

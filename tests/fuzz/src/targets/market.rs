@@ -63,7 +63,7 @@ fn load(bytes: &[u8]) {
             return;
         }
     };
-    note(("loaded", market.instruments().len(), bytes.len() == fixture().snapshot.len()));
+    note(("loaded", market.all_instruments().len(), bytes.len() == fixture().snapshot.len()));
     let saved = market.save();
     let again = Market::load(&saved, HISTORY).expect("what was saved");
     assert!(again == market, "a market became another in its snapshot");
@@ -118,6 +118,6 @@ mod tests {
     #[test]
     fn the_snapshot_to_begin_with_is_loaded() {
         let market = Market::load(&fixture().snapshot, HISTORY).unwrap();
-        assert!(market.instruments().len() > 0 && !fixture().after.is_empty());
+        assert!(market.all_instruments().len() > 0 && !fixture().after.is_empty());
     }
 }

@@ -10,6 +10,7 @@ use protocol::instrument::{InstrumentDefinition, Symbol, filter};
 use protocol::*;
 use story::{Numbering, SlotTracker, Step};
 
+use crate::futures::FuturesMarket;
 use crate::market::Market;
 use crate::random::RandomExt;
 use crate::venue::*;
@@ -36,6 +37,7 @@ pub struct RandomLog {
     endings: Vec<Command>,
     /// The log time of the last step.
     now: u64,
+    futures: Option<Box<FuturesMarket>>,
 }
 
 const SLOTS: u64 = 4;
@@ -48,6 +50,13 @@ impl RandomLog {
     /// A log of an extended market.
     pub fn extended(seed: u64, shape: Shape) -> RandomLog {
         RandomLog::build(seed, shape, true)
+    }
+
+    /// A log of an extended market and of three contracts, which get most of the commands. Their insurance
+    /// account follows the accounts of the shape.
+    pub fn futures(seed: u64, shape: Shape) -> RandomLog {
+        let futures = Some(Box::new(FuturesMarket::new(seed, shape)));
+        RandomLog { futures, ..RandomLog::extended(seed, shape) }
     }
 
     /// Runs `commands` commands, and passes the events of each to `on_events`.
@@ -92,6 +101,7 @@ impl RandomLog {
             extended,
             endings: Vec::new(),
             now: SlotTracker::BEGINNING.0,
+            futures: None,
         };
         // A history needs the newest rules, and can only be set before the first trade.
         if extended && seed % 4 == 1 {
@@ -106,6 +116,9 @@ impl RandomLog {
     pub fn next(&mut self) -> Step {
         if let Some(step) = self.setup.pop() {
             return step;
+        }
+        if let Some(command) = self.futures.as_mut().and_then(|it| it.next_scripted()) {
+            return Step::new(command);
         }
         let random = &mut self.random;
         let advance_ns = match random.below(2_000) {
@@ -132,6 +145,7 @@ impl RandomLog {
                 command.envelope_mut().session = self.fix_connection();
                 command
             }
+            300.. if let Some(futures) = &mut self.futures => futures.next(),
             _ => self.market.next(),
         };
         match self.random.below(400) {
@@ -149,6 +163,9 @@ impl RandomLog {
 
     pub fn observe(&mut self, event: &Event) {
         self.market.observe(event);
+        if let Some(futures) = &mut self.futures {
+            futures.observe(event);
+        }
     }
 
     fn venue_command(&mut self) -> Command {
