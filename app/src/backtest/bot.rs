@@ -16,6 +16,7 @@ use protocol::Amount;
 use super::clock::Schedule;
 use super::options::Backtest;
 use super::plan::{Pace, Plan};
+use super::venue::Recorded;
 use crate::serve::embedded::Handles;
 
 /// The time between SIGTERM and SIGKILL.
@@ -75,9 +76,14 @@ impl Bot {
 }
 
 fn environment(exchange: &Handles, folder: &Path) -> Result<Environment> {
-    let first = exchange.instruments.first().context("the recording has no symbol")?;
-    let mut environment =
-        Environment::new(&format!("http://{}", exchange.address), first.symbol.as_str());
+    let recorded = Recorded::of(exchange);
+    let first = recorded.main().next().context("the recording has no symbol")?;
+    let contract = recorded.contract(first).map(|it| it.terms.name);
+    let mut environment = Environment::new(
+        &format!("http://{}", exchange.address),
+        contract.unwrap_or(first.symbol).as_str(),
+    );
+    contract.iter().for_each(|name| environment.set("FUTURES_SYMBOL", name.as_str()));
     for (letter, key) in ["A", "B"].into_iter().zip(&exchange.keys) {
         environment.key(letter, &key.key, &key.secret);
     }

@@ -65,7 +65,8 @@ fn check_paths(options: &Backtest) -> Result<()> {
         let is_same = |it: &Path| {
             fs::canonicalize(it).is_ok_and(|it| fs::canonicalize(file).ok() == Some(it))
         };
-        let is_recording = options.markets.market.iter().any(|it| is_same(it));
+        let is_recording =
+            options.markets.market.iter().chain(&options.markets.read.mark).any(|it| is_same(it));
         ensure!(
             !is_recording,
             "{} is a recording: name another file for the result",

@@ -3,8 +3,9 @@
 use anyhow::{Context, Result};
 use bus::EventReader;
 use performance::{EventTracker, History, Summary, Tracker};
+use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
-use protocol::{Event, Stamp};
+use protocol::{AccountId, Event, Stamp};
 
 use super::venue::ACCOUNT;
 use crate::serve::embedded::Handles;
@@ -13,12 +14,17 @@ use crate::serve::performance::rejected_orders;
 /// The number of events that are read between two checks of the bot and the clock.
 const EVENTS_PER_POLL: usize = 50_000;
 
+/// The first [`performance::ROWS_MAX`] liquidations of the bot, with their times.
+type Liquidations = Vec<(Stamp, LiquidationBegan)>;
+
 pub(super) struct Results {
     reader: EventReader,
     tracker: EventTracker,
     /// What happens after the end of the recording depends on when the bot is stopped, and is left out.
     end: Stamp,
     has_jumped: bool,
+    account: AccountId,
+    liquidations: Liquidations,
 }
 
 impl Results {
@@ -26,7 +32,10 @@ impl Results {
         let clock = exchange.player.clock().context("the recording is not played")?;
         exchange.gateway.core().views.rejections.counted_until = clock.to;
         let tracker = Tracker::new(quote, Some(History::new(clock.candle_ns)));
+        let account = exchange.gateway.core().views.accounts.by_name(ACCOUNT).map(|it| it.id);
         Ok(Results {
+            account: account.context("the bot has no account")?,
+            liquidations: Vec::new(),
             reader: EventReader::from_start(&exchange.readers)?,
             tracker: EventTracker::new(ACCOUNT, tracker),
             end: clock.to.unwrap_or(Stamp::NEVER),
@@ -42,6 +51,12 @@ impl Results {
             }
             if seen.command.stamp <= self.end {
                 self.tracker.apply(seen.event, seen.command.stamp);
+                if let Event::LiquidationBegan(it) = seen.event
+                    && it.account == self.account
+                    && self.liquidations.len() < performance::ROWS_MAX
+                {
+                    self.liquidations.push((seen.command.stamp, *it));
+                }
             }
             Ok(())
         })?;
@@ -53,13 +68,13 @@ impl Results {
         mut self,
         exchange: &Handles,
         warnings: &mut Vec<String>,
-    ) -> Result<(Summary, History)> {
+    ) -> Result<(Summary, History, Liquidations)> {
         while self.poll()? {}
         let views = &exchange.gateway.core().views;
-        let account = views.accounts.by_name(ACCOUNT).context("the bot has no account")?.id;
+        let account = self.account;
         let summary = self.tracker.summary(rejected_orders(views.rejections.orders_of(account)))?;
         let mut late = views.rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
-        let wrong_key = views.rejections.orders_of(protocol::AccountId::NONE);
+        let wrong_key = views.rejections.orders_of(AccountId::NONE);
         let all = [
             (
                 self.has_jumped,
@@ -81,6 +96,12 @@ impl Results {
             ),
         ];
         warnings.extend(all.into_iter().filter(|it| it.0).map(|it| it.1.to_owned()));
-        Ok((summary, self.tracker.tracker.take_history().unwrap_or_default()))
+        if self.has_jumped && summary.futures.is_some() {
+            warnings.push(
+                "The skipped mark prices liquidated no position. Funding was paid.".to_owned(),
+            );
+        }
+        warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
+        Ok((summary, self.tracker.tracker.take_history().unwrap_or_default(), self.liquidations))
     }
 }

@@ -19,6 +19,7 @@ use super::bot::Bot;
 use super::options::Backtest;
 use super::plan::{Pace, Plan};
 use super::results::Results;
+use super::venue::Recorded;
 use super::watch::{Ending, Observation, Watch, announce};
 use super::{clock, venue};
 use crate::serve::embedded::{EmbeddedExchange, Handles};
@@ -56,7 +57,7 @@ impl Run<'_> {
         folder: &Path,
     ) -> Result<ControlFlow<Outcome, Plan>> {
         let Run { options, exchange, stop } = *self;
-        let quote = venue::quote(options, &exchange.instruments)?;
+        let quote = venue::quote(options, Recorded::of(exchange))?;
         let (mut results, settings) =
             (Results::new(exchange, quote.as_str())?, venue::settings(options, exchange));
         if plan.pace != Pace::Undecided {
@@ -127,7 +128,7 @@ impl Run<'_> {
         let Run { options, exchange, .. } = *self;
         let (plan, clock) = (watch.plan.clone(), clock::request(&exchange.player, "pause")?);
         let (mut warnings, too_slow) = watch.finish();
-        let (summary, history) = results.finish(exchange, &mut warnings)?;
+        let (summary, history, liquidations) = results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
         let words = options.command.iter().map(|it| shell_word(&it.to_string_lossy()));
         Ok(Outcome {
@@ -148,6 +149,7 @@ impl Run<'_> {
             settings,
             summary,
             history,
+            liquidations,
         })
     }
 }

@@ -19,6 +19,7 @@ use super::plan::{Pace, Plan};
 use crate::cli;
 use crate::config::{Config, Deposit, Source};
 use crate::markets::Markets;
+use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
 use crate::serve::serve_embedded;
 
@@ -56,35 +57,80 @@ pub(super) fn start(
     let now = options.markets.now || plan.pace == Pace::RealTime;
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };
     let (options, is_lockstep) = (options.clone(), plan.speed().is_none());
-    serve_embedded(serve, markets, !is_lockstep, stop, move |config, demo, recorded| {
-        config.local.gateway.ignores_timestamps = true;
-        // Limits are reset by the clock, which stands while a bot in lockstep works.
-        if is_lockstep && !config.is_given("server.rate_limits") {
-            config.local.gateway.rate_limits = false;
-        }
-        if is_lockstep && !config.is_given("server.stream_messages_per_second") {
-            config.local.gateway.stream_messages_per_second = 0;
-        }
-        demo.venue.deposits = deposits(&options, config, recorded)?;
-        Ok(())
-    })
+    serve_embedded(
+        serve,
+        markets,
+        !is_lockstep,
+        stop,
+        move |config, demo, instruments, contracts| {
+            config.local.gateway.ignores_timestamps = true;
+            // Limits are reset by the clock, which stands while a bot in lockstep works.
+            if is_lockstep && !config.is_given("server.rate_limits") {
+                config.local.gateway.rate_limits = false;
+            }
+            if is_lockstep && !config.is_given("server.stream_messages_per_second") {
+                config.local.gateway.stream_messages_per_second = 0;
+            }
+            demo.venue.deposits = deposits(&options, config, Recorded { instruments, contracts })?;
+            Ok(())
+        },
+    )
+}
+
+/// The symbols of the recording.
+#[derive(Clone, Copy)]
+pub(super) struct Recorded<'a> {
+    pub(super) instruments: &'a [InstrumentDefinition],
+    pub(super) contracts: &'a [MirroredContract],
+}
+
+impl<'a> Recorded<'a> {
+    pub(super) fn of(exchange: &'a Handles) -> Recorded<'a> {
+        Recorded { instruments: &exchange.instruments, contracts: &exchange.contracts }
+    }
+
+    pub(super) fn contract(
+        self,
+        instrument: &InstrumentDefinition,
+    ) -> Option<&'a MirroredContract> {
+        self.contracts.iter().find(|it| it.symbol == instrument.symbol)
+    }
+
+    /// The contracts, or without any all symbols.
+    pub(super) fn main(self) -> impl Iterator<Item = &'a InstrumentDefinition> {
+        self.instruments
+            .iter()
+            .filter(move |it| self.contracts.is_empty() || self.contract(it).is_some())
+    }
+
+    /// The assets that an account can hold. Of a contract, that is only its wallet.
+    fn assets(self) -> BTreeSet<AssetName> {
+        let held = |it: &InstrumentDefinition| self.contract(it).map_or(it.base, |_| it.quote);
+        self.instruments.iter().flat_map(|it| [held(it), it.quote]).collect()
+    }
+
+    /// With contracts in USDT, that name means their wallet.
+    fn asset_named(self, name: AssetName) -> AssetName {
+        let is_meant = |it: &&InstrumentDefinition| {
+            self.contract(it).is_some_and(|it| it.terms.margin_asset == name)
+        };
+        self.instruments.iter().find(is_meant).map_or(name, |it| it.quote)
+    }
 }
 
 /// The asset in which profit is counted.
-pub(super) fn quote(options: &Backtest, recorded: &[InstrumentDefinition]) -> Result<AssetName> {
+pub(super) fn quote(options: &Backtest, recorded: Recorded<'_>) -> Result<AssetName> {
     let Some(name) = &options.quote else { return usual_quote(recorded) };
-    let assets = assets(recorded.iter());
-    let found = assets.iter().find(|it| it.as_str().eq_ignore_ascii_case(name));
-    found.copied().with_context(|| format!("--quote {name}: {}", choices(&assets)))
+    let assets = recorded.assets();
+    let found = AssetName::new(&name.to_uppercase()).ok().map(|it| recorded.asset_named(it));
+    found
+        .filter(|it| assets.contains(it))
+        .with_context(|| format!("--quote {name}: {}", choices(&assets)))
 }
 
-fn usual_quote(recorded: &[InstrumentDefinition]) -> Result<AssetName> {
-    let pairs = Vec::from_iter(recorded.iter().map(|it| (it.base.as_str(), it.quote.as_str())));
+fn usual_quote(recorded: Recorded<'_>) -> Result<AssetName> {
+    let pairs = Vec::from_iter(recorded.main().map(|it| (it.base.as_str(), it.quote.as_str())));
     Ok(AssetName::new(default_quote(&pairs).context("the recording has no symbol")?)?)
-}
-
-fn assets<'a>(instruments: impl Iterator<Item = &'a InstrumentDefinition>) -> BTreeSet<AssetName> {
-    instruments.flat_map(|it| [it.base, it.quote]).collect()
 }
 
 fn choices(assets: &BTreeSet<AssetName>) -> String {
@@ -92,15 +138,14 @@ fn choices(assets: &BTreeSet<AssetName>) -> String {
     format!("no symbol has this asset; choose one of {}", names.join(", "))
 }
 
-fn deposits(
-    options: &Backtest,
-    config: &Config,
-    recorded: &[InstrumentDefinition],
-) -> Result<Vec<Deposit>> {
+fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Result<Vec<Deposit>> {
     quote(options, recorded)?;
-    let known =
-        assets(recorded.iter().chain(config.venue.instruments.iter().map(|it| &it.definition)));
-    let mut funds = options.funds.clone();
+    let mut known = recorded.assets();
+    known.extend(
+        config.venue.instruments.iter().flat_map(|it| [it.definition.base, it.definition.quote]),
+    );
+    let mut funds =
+        Vec::from_iter(options.funds.iter().map(|it| (recorded.asset_named(it.0), it.1)));
     if funds.is_empty() && config.venue.deposits.iter().all(|it| it.account.as_str() != ACCOUNT) {
         funds.push((usual_quote(recorded)?, FUNDS_DEFAULT));
     }
@@ -112,7 +157,7 @@ fn deposits(
         );
     }
     // A demo gives all its accounts funds in any recorded asset that none of them has.
-    let unused = assets(recorded.iter()).into_iter().map(|it| (UNUSED_ACCOUNT, it, Amount(1)));
+    let unused = recorded.assets().into_iter().map(|it| (UNUSED_ACCOUNT, it, Amount(1)));
     let all = funds.into_iter().map(|(asset, amount)| (ACCOUNT, asset, amount)).chain(unused);
     all.map(|(account, asset, amount)| {
         let id = TransferId::new(&format!("backtest/{account}/{asset}"))?;
@@ -127,7 +172,7 @@ pub(super) fn settings(options: &Backtest, exchange: &Handles) -> Vec<(&'static 
     let views = &exchange.gateway.core().views;
     let Some(account) = views.accounts.by_name(ACCOUNT) else { return Vec::new() };
     let rate = |it: u32| format!("{} %", exact(Amount(i128::from(it) * 100)));
-    let fees = views.market.instruments().map(|it| views.accounts.rates(account.id, it.id));
+    let fees = views.market.all_instruments().map(|it| views.accounts.rates(account.id, it.id));
     let fees = fees.map(|it| format!("{} maker, {} taker", rate(it.maker), rate(it.taker)));
     let policies = views.controls.mirrors.values().map(|it| {
         let (queue, impact, crossing) = (it.policy.queue, it.policy.impact, it.policy.crossing);
@@ -149,6 +194,11 @@ pub(super) fn settings(options: &Backtest, exchange: &Handles) -> Vec<(&'static 
         let BookShape { spread, slippage, depth } = exchange.shape;
         let depth = if depth.is_zero() { "auto".to_owned() } else { exact(depth.into()) };
         settings.extend([("spread", rate(spread)), ("slippage", rate(slippage)), ("depth", depth)]);
+    }
+    if !exchange.contracts.is_empty() {
+        let all = || exchange.contracts.iter();
+        settings.push(("markPrice", distinct(all().map(|it| it.mark.clone()).collect())));
+        settings.push(("fundingRates", distinct(all().map(|it| it.funding.clone()).collect())));
     }
     settings
 }

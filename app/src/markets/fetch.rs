@@ -21,7 +21,7 @@ use tracing::warn;
 
 use super::progress_bar::ProgressBar;
 use super::time;
-use catalog::{Dataset, Period};
+use catalog::{Dataset, FUNDING_RATE, MARK_KLINES, Period};
 use transfer::{Outcome, RemoteFile, Server};
 
 const DAY_NS: u64 = 86_400 * SECOND_NS;
@@ -74,6 +74,10 @@ enum Kind {
     Trades,
     #[value(name = "aggTrades", alias = "agg-trades")]
     AggTrades,
+    #[value(name = "markPriceKlines", alias = "mark-price-klines")]
+    MarkPriceKlines,
+    #[value(name = "fundingRate", alias = "funding-rate")]
+    FundingRate,
 }
 
 pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
@@ -87,7 +91,7 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
         "{} has no files of {} for {wanted}: check the symbol and the dates{}",
         dataset.base_url,
         dataset.name(),
-        if args.usdm { "" } else { "; futures need --usdm" }
+        if dataset.is_usdm { "" } else { "; futures need --usdm" }
     );
     let folder = args.out.clone().unwrap_or_else(|| dataset.folder().into());
     let shown = folder.display();
@@ -110,9 +114,15 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
         }
         report.flush()?;
     }
-    warn_of_gaps(&missing);
+    warn_of_gaps(&missing, &dataset);
     writeln!(report, "all files in {shown} match their checksums")?;
-    Ok(writeln!(report, "play them with: outcry serve --demo --market {shown}")?)
+    let flags = match args.kind {
+        Kind::MarkPriceKlines => "--futures --market TRADES --mark",
+        Kind::FundingRate => "--futures --market TRADES",
+        _ if args.usdm => "--futures --market",
+        _ => "--market",
+    };
+    Ok(writeln!(report, "play them with: outcry serve --demo {flags} {shown}")?)
 }
 
 /// Returns the files that exist, and the periods without one. A missing month is looked for day by day.
@@ -144,23 +154,26 @@ async fn find_files(
     Ok((files, catalog::joined(missing)))
 }
 
-fn warn_of_gaps(missing: &[Period]) {
+fn warn_of_gaps(missing: &[Period], dataset: &Dataset) {
     if missing.is_empty() {
         return;
     }
     let named: Vec<String> = missing.iter().take(GAPS_NAMED_MAX).map(Period::to_string).collect();
     warn!(
-        "warning: there is no file for {}{}. The symbol may not have been listed then, and a day's \
-         file is published during the next day",
+        "warning: there is no file for {}{}. The symbol may not have been listed then, and {}",
         named.join(", "),
-        if missing.len() > GAPS_NAMED_MAX { ", and more days" } else { "" }
+        if missing.len() > GAPS_NAMED_MAX { ", and more days" } else { "" },
+        match dataset.has_daily_files() {
+            true => "a day's file is published during the next day",
+            false => "this data is published only after the end of each month",
+        }
     );
 }
 
 impl Fetch {
     fn dataset(&self) -> Result<Dataset> {
         ensure!(
-            self.kind == Kind::Klines || self.interval.is_none(),
+            matches!(self.kind, Kind::Klines | Kind::MarkPriceKlines) || self.interval.is_none(),
             "only klines have an interval: leave --interval or --kind out"
         );
         let base_url = self.base_url.trim_end_matches('/').to_owned();
@@ -172,12 +185,15 @@ impl Fetch {
             Kind::Klines => ("klines", self.interval.or(Some(Interval::Minutes1))),
             Kind::Trades => ("trades", None),
             Kind::AggTrades => ("aggTrades", None),
+            Kind::MarkPriceKlines => (MARK_KLINES, self.interval.or(Some(Interval::Minutes1))),
+            Kind::FundingRate => (FUNDING_RATE, None),
         };
+        let is_usdm = self.usdm || [MARK_KLINES, FUNDING_RATE].contains(&kind);
         ensure!(
-            !self.usdm || interval != Some(Interval::Seconds1),
+            !is_usdm || interval != Some(Interval::Seconds1),
             "futures have no candles of one second: take --interval 1m, or --kind aggTrades"
         );
-        Ok(Dataset { base_url, symbol: self.symbol.clone(), kind, interval, is_usdm: self.usdm })
+        Ok(Dataset { base_url, symbol: self.symbol.clone(), kind, interval, is_usdm })
     }
 
     fn wanted_days(&self, today: u64) -> Result<Period> {

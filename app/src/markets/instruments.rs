@@ -14,39 +14,55 @@ use protocol::{
     SCALE, StpMode, Text, TransferDirection,
 };
 
-use crate::config::{Changes, Venue};
+use super::contracts;
+use crate::config::{Changes, Instrument, Source, Venue};
 use crate::import::import_response;
 
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
 /// What the demo's accounts get of an asset that the demo does not have.
 const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
+/// The same of a futures wallet. With more, no position would ever have a liquidation price.
+const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
 /// The maximum price and quantity if the venue gives none. Clients would treat 0 as a real limit.
 const FILTER_MAX: u64 = 90_000_000_000 * SCALE;
 
 /// Binance Spot's symbols keep their names, as do symbols that occur only once in a recording. Others get
-/// their venue as a suffix.
-pub(crate) fn define(listings: &[Listing], is_live: bool) -> Result<Vec<InstrumentDefinition>> {
-    let mut all: Vec<InstrumentDefinition> = Vec::new();
+/// their venue as a suffix. Contracts count apart from spot symbols.
+pub(crate) fn define(
+    listings: &[Listing],
+    is_live: bool,
+    is_futures: bool,
+) -> Result<Vec<Instrument>> {
+    let mut all = Vec::new();
+    let kinds = match is_futures {
+        true => contracts::choose(listings, is_live)?,
+        false => vec![false; listings.len()],
+    };
+    let listings = || listings.iter().zip(kinds.iter().copied());
     let (mut pairs, mut symbols) = (BTreeMap::<_, usize>::new(), BTreeSet::new());
-    listings.iter().for_each(|it| *pairs.entry((&it.base, &it.quote)).or_default() += 1);
-    for listing in listings {
+    listings().for_each(|(it, kind)| *pairs.entry((&it.base, &it.quote, kind)).or_default() += 1);
+    for (listing, is_contract) in listings() {
         let Listing { venue, market, symbol, .. } = listing;
-        let is_single = pairs.get(&(&listing.base, &listing.quote)) == Some(&1);
+        let is_single = pairs.get(&(&listing.base, &listing.quote, is_contract)) == Some(&1);
         let suffix = match (venue.as_str(), market.as_str()) {
             ("binance", "spot") => String::new(),
-            _ if !is_live && is_single => String::new(),
+            _ if (!is_live || is_contract) && is_single => String::new(),
             ("binance", other) | (other, "spot") => format!("_{other}"),
             _ => format!("_{venue}_{market}"),
         };
         let defined = definition(listing, &suffix.to_uppercase().replace('-', "_"))
+            .and_then(|it| match is_contract {
+                true => contracts::define(listing, it),
+                false => Ok(Instrument::new(it, Source::Default)),
+            })
             .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
         ensure!(
-            symbols.insert(defined.symbol),
+            symbols.insert(defined.definition.symbol),
             "{symbol} of {venue} and another one would both be {}: leave one out",
-            defined.symbol
+            defined.definition.symbol
         );
-        all.push(defined);
+        all.push(Instrument { source: Source::Flag("mirror".to_owned()), ..defined });
     }
     Ok(all)
 }
@@ -107,7 +123,9 @@ pub(crate) fn plan(
         commands
             .push(SetFees { envelope, scope: FeeScope::Account, name, maker: 0, taker: 0 }.into());
     }
-    commands.extend(deposits(mirrored, demo, state)?);
+    let contracts = configured.contracts().chain(demo.into_iter().flat_map(Venue::contracts));
+    let contracts: BTreeSet<Symbol> = contracts.map(|it| it.definition.symbol).collect();
+    commands.extend(deposits(mirrored, &contracts, demo, state)?);
     for &InstrumentDefinition { symbol, .. } in mirrored {
         let table = |symbol| configured.mirrors.iter().find(|it| it.symbol == symbol);
         let given = table(symbol).or(table(Symbol::EMPTY));
@@ -123,15 +141,22 @@ pub(crate) fn plan(
 
 fn deposits(
     mirrored: &[InstrumentDefinition],
+    contracts: &BTreeSet<Symbol>,
     demo: Option<&Venue>,
     state: &VenueState,
 ) -> Result<Vec<Command>> {
-    let assets: BTreeSet<_> = mirrored.iter().flat_map(|it| [it.base, it.quote]).collect();
+    // With whether it is a futures wallet, in which the mirror's account needs no funds.
+    let assets = mirrored.iter().flat_map(|it| match contracts.contains(&it.symbol) {
+        true => [(it.quote, true); 2],
+        false => [(it.base, false), (it.quote, false)],
+    });
     let mut commands = Vec::new();
-    for asset in assets {
+    for (asset, is_wallet) in BTreeSet::from_iter(assets) {
         let lacking = demo.filter(|demo| demo.deposits.iter().all(|it| it.asset != asset));
-        let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, DEMO_FUNDS));
-        for (account, amount) in users.chain([(AccountName::new(MIRROR_ACCOUNT)?, MIRROR_FUNDS)]) {
+        let funds = if is_wallet { DEMO_WALLET_FUNDS } else { DEMO_FUNDS };
+        let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, funds));
+        let mirror = (!is_wallet).then_some((AccountName::new(MIRROR_ACCOUNT)?, MIRROR_FUNDS));
+        for (account, amount) in users.chain(mirror) {
             let transfer = Text::new(&format!("mirror/{account}/{asset}"))?;
             let (envelope, direction) = (Envelope::INTERNAL, TransferDirection::Deposit);
             if !state.transfers.contains_key(&transfer) {

@@ -1,6 +1,7 @@
 //! Command-line arguments for other markets: `outcry market …`, and the markets that `serve` mirrors or
 //! plays.
 
+pub(crate) mod contracts;
 mod fetch;
 pub(crate) mod instruments;
 mod options;
@@ -33,6 +34,9 @@ pub struct Markets {
     /// Backtest against these recordings; the exchange's clock follows the recorded time
     #[arg(long, value_name = "RECORDING", num_args = 1.., value_parser = path_parser())]
     pub market: Vec<PathBuf>,
+    /// Trade the recorded symbols and the binance-usdm mirrors as USD-M perpetual futures, on /fapi
+    #[arg(long, requires = "source")]
+    pub futures: bool,
     #[command(flatten)]
     pub read: ReadOptions,
     #[command(flatten)]
@@ -81,7 +85,7 @@ pub enum Market {
         #[arg(long, short, value_name = "FILE", value_parser = path_parser())]
         out: PathBuf,
     },
-    /// Download candles or trades from Binance's public data
+    /// Download candles, trades, mark prices or funding rates from Binance's public data
     Fetch(Box<Fetch>),
 }
 

@@ -1,6 +1,9 @@
 //! The flags that say how recording files are read.
 
+use std::path::PathBuf;
+
 use clap::Args;
+use cli_support::open::path_parser;
 use recordings::{DateOrder, Interval, Zone};
 
 #[derive(Debug, Clone, Default, Args)]
@@ -17,6 +20,9 @@ pub struct ReadOptions {
     /// Whether a date such as 01/02/2024 has the day or the month first; default: inferred from the files
     #[arg(long, value_name = "dmy|mdy")]
     pub date_order: Option<DateOrder>,
+    /// File or folder whose candles are the mark prices of futures; may be repeated
+    #[arg(long, value_name = "PATH", value_parser = path_parser())]
+    pub mark: Vec<PathBuf>,
 }
 
 impl ReadOptions {
@@ -26,6 +32,7 @@ impl ReadOptions {
             || self.timezone.is_some()
             || self.interval.is_some()
             || self.date_order.is_some()
+            || !self.mark.is_empty()
     }
 
     pub(crate) fn to_options(&self) -> recordings::Options {
@@ -34,6 +41,7 @@ impl ReadOptions {
             timezone: self.timezone.clone(),
             interval: self.interval,
             date_order: self.date_order,
+            marks: self.mark.clone(),
             ..recordings::Options::default()
         }
     }

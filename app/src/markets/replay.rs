@@ -26,6 +26,8 @@ pub(crate) struct Replay {
     pub(crate) listings: Vec<Listing>,
     pub(crate) pasts: Vec<Past>,
     pub(crate) rounds: Rounds,
+    /// The first and the last recorded time that is played.
+    pub(crate) span: (Stamp, Stamp),
 }
 
 impl Replay {
@@ -52,7 +54,8 @@ impl Replay {
         if markets.now && markets.speed.is_none_or(|speed| speed == Speed::REAL) {
             rounds.keep_system_time(Stamp(now_ns()));
         }
-        Ok(Replay { listings, pasts, rounds })
+        let first = schedule.repeats_from.unwrap_or(schedule.from);
+        Ok(Replay { listings, pasts, rounds, span: (first, schedule.last.unwrap_or(first)) })
     }
 }
 

@@ -19,6 +19,7 @@ use protocol::synthetic::BookShape;
 
 use super::threads::{joined, spawn};
 use crate::config::Deposit;
+use crate::markets::contracts::MirroredContract;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -34,6 +35,7 @@ pub(crate) struct Handles {
     pub(crate) clock_requests: Arc<AtomicU64>,
     pub(crate) listings: Vec<Listing>,
     pub(crate) instruments: Vec<InstrumentDefinition>,
+    pub(crate) contracts: Vec<MirroredContract>,
     pub(crate) deposits: Vec<Deposit>,
     pub(crate) shape: BookShape,
 }

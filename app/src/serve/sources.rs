@@ -22,6 +22,7 @@ use crate::cli;
 use crate::config::{Config, Instrument, Source};
 use crate::feed::{history, mirroring};
 use crate::logging::banner;
+use crate::markets::contracts::{self, MirroredContract};
 use crate::markets::replay::Replay;
 use crate::markets::{Markets, instruments};
 
@@ -33,6 +34,8 @@ pub(super) struct Sources {
     pub(super) listings: Vec<Listing>,
     /// The instrument for each listing.
     pub(super) instruments: Vec<InstrumentDefinition>,
+    /// One entry for each instrument that is a contract.
+    pub(super) contracts: Vec<MirroredContract>,
     pub(super) mirror_status: Arc<MirrorStatus>,
     /// The start time of a recording. `None` for live markets.
     pub(super) recorded_from: Option<Stamp>,
@@ -59,6 +62,10 @@ impl Sources {
             !markets.market.is_empty() || !markets.read.is_given(),
             "--symbol and the other flags about files need a recording: add --market FILE"
         );
+        ensure!(
+            markets.futures || markets.read.mark.is_empty(),
+            "only futures have mark prices: add --futures, or leave --mark out"
+        );
         if markets.is_empty() {
             return Ok(None);
         }
@@ -71,21 +78,33 @@ impl Sources {
             (markets.market.is_empty(), markets.shape.over(config.local.book_shape));
         let (sender, pasts) = mpsc::channel();
         let (mut venues, mut rounds, mut past_trades) = (None, None, Vec::new());
+        let mut span = None;
         let listings = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
             mirroring::listings(&markets.mirror, venues.insert(options))?
         } else {
             prepare_recorded(args, markets, config)?;
-            let options =
-                recordings::Options { seed: args.seed, shape, ..markets.read.to_options() };
+            let options = recordings::Options {
+                seed: args.seed,
+                shape,
+                is_futures: markets.futures,
+                ..markets.read.to_options()
+            };
             let replay = open_recording(markets, &options, config, signals)?;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
             replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
-            rounds = Some(replay.rounds);
+            (rounds, span) = (Some(replay.rounds), Some(replay.span));
             replay.listings
         };
-        let mut instruments = instruments::define(&listings, is_live)?;
-        add_instruments(&mut instruments, !is_live, config, demo);
+        let mut defined = instruments::define(&listings, is_live, markets.futures)?;
+        add_instruments(&mut defined, !is_live, config, demo)?;
+        let contracts = listings.iter().zip(&defined).filter_map(|(listing, it)| {
+            let (symbol, terms) = (it.definition.symbol, it.contract.as_ref()?);
+            let recorded = |span| MirroredContract::recorded(listing, (symbol, terms), span);
+            Some(span.map_or_else(|| Ok(MirroredContract::live(symbol, terms)), recorded))
+        });
+        let contracts = contracts.collect::<Result<_>>()?;
+        let instruments = Vec::from_iter(defined.iter().map(|it| it.definition));
         let listed: Vec<_> = instruments.iter().map(|it| it.symbol).zip(listings.clone()).collect();
         for table in config.venue.mirrors.iter().filter(|it| !it.symbol.is_empty()) {
             if listed.iter().all(|it| it.0 != table.symbol) {
@@ -101,6 +120,7 @@ impl Sources {
             requested: markets.clone(),
             listings,
             instruments,
+            contracts,
             mirror_status,
             recorded_from: rounds.as_ref().map(Rounds::start),
             shape,
@@ -127,6 +147,15 @@ impl Sources {
             let line = format!("{} is {}/{} {}", instrument.symbol, it.venue, it.market, it.symbol);
             banner!("  mirror         {}{made_up}", Escaped(&line));
         }
+        for MirroredContract { symbol, mark, funding, .. } in &self.contracts {
+            banner!("  futures        {symbol}: mark price: {mark}; funding: {funding}");
+        }
+        if !self.requested.futures && self.listings.iter().any(|it| it.market == contracts::USDM) {
+            banner!(
+                "  futures        trade as spot here; --futures adds margin, funding and /fapi"
+            );
+        }
+        self.contracts.iter().flat_map(|it| &it.warnings).for_each(|it| warn!("{it}"));
         if let Some(from) = self.recorded_from {
             let does = if self.requested.lockstep { "is paused at" } else { "runs from" };
             let first = if has_admin_api { "" } else { "with admin.token set, " };
@@ -141,39 +170,38 @@ pub(super) fn is_mirrored(instrument: &Instrument) -> bool {
 }
 
 fn add_instruments(
-    all: &mut [InstrumentDefinition],
+    all: &mut [Instrument],
     is_recorded: bool,
     config: &mut Config,
-    demo: Option<&mut Config>,
-) {
+    mut demo: Option<&mut Config>,
+) -> Result<()> {
+    if let Some(demo) = demo.as_mut().filter(|_| all.iter().any(|it| it.contract.is_some())) {
+        demo.venue.remove_contracts(|_| true);
+    }
     let mut new = Vec::new();
-    for definition in all {
-        match config
-            .venue
-            .instruments
-            .iter_mut()
-            .find(|it| it.definition.symbol == definition.symbol)
-        {
-            Some(configured) => {
-                if is_recorded && !definition.reference_price.is_zero() {
-                    configured.definition.reference_price = definition.reference_price;
-                }
-                (*definition, configured.history_seed) = (configured.definition, None)
-            }
-            None => new.push(Instrument {
-                definition: *definition,
-                status_given: false,
-                trading: None,
-                calendar: None,
-                history_seed: None,
-                source: Source::Flag("mirror".to_owned()),
-            }),
+    for wanted in all {
+        let InstrumentDefinition { symbol, reference_price, .. } = wanted.definition;
+        let mut instruments = config.venue.instruments.iter_mut();
+        let Some(configured) = instruments.find(|it| it.definition.symbol == symbol) else {
+            new.push(wanted.clone());
+            continue;
+        };
+        ensure!(
+            configured.contract.is_some() == wanted.contract.is_some(),
+            "{}: {symbol} cannot be both a contract and a spot symbol: give it another name there",
+            configured.source
+        );
+        if is_recorded && !reference_price.is_zero() {
+            configured.definition.reference_price = reference_price;
         }
+        configured.history_seed = None;
+        (wanted.definition, wanted.contract) = (configured.definition, configured.contract);
     }
     let instruments = &mut demo.unwrap_or(config).venue.instruments;
     instruments.retain(|old| new.iter().all(|it| it.definition.symbol != old.definition.symbol));
     // They go first, where the web UI and `outcry top` look.
     instruments.splice(0..0, new);
+    Ok(())
 }
 
 fn open_recording(

@@ -43,6 +43,20 @@ pub fn write_json(outcome: &Outcome, out: &mut dyn Write) -> io::Result<()> {
         })
     });
     write_list(out, "tradeList", trades, ",")?;
+    let liquidations = outcome.liquidations.iter().map(|(time, it)| {
+        json!({
+            "time": ms(*time),
+            "symbol": outcome.symbol(it.instrument),
+            "positionSide": it.position_side.as_str(),
+            "marginType": it.margin_type.as_str(),
+            "quantity": it.quantity.to_string(),
+            "markPrice": it.mark.to_string(),
+            "bankruptcyPrice": it.price.to_string(),
+        })
+    });
+    if summary.futures.is_some() {
+        write_list(out, "liquidationList", liquidations, ",")?;
+    }
     let fills = history.fills.iter().map(|it| {
         json!({
             "time": ms(it.time),

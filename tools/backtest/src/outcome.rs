@@ -6,6 +6,7 @@ use std::time::Duration;
 use certify::text::one_line;
 use performance::text::time;
 use performance::{History, Summary};
+use protocol::futures::LiquidationBegan;
 use protocol::{InstrumentId, MILLISECOND_NS, Stamp};
 
 /// The exit code of a run that is not whole, and of one that a signal has stopped.
@@ -165,6 +166,7 @@ pub struct Outcome {
     pub settings: Vec<(&'static str, String)>,
     pub summary: Summary,
     pub history: History,
+    pub liquidations: Vec<(Stamp, LiquidationBegan)>,
 }
 
 impl Outcome {
@@ -201,6 +203,10 @@ impl Outcome {
             "The recorded market never saw the bot's orders. Nobody reacts to them, and they do not move later \
              prices, so large orders look cheaper than they would be.",
         );
+        limits.extend(self.summary.futures.map(|_| {
+            "Leverage brackets are settings, and the venue's may have been stricter. There is no \
+             auto-deleveraging, so a profitable position is never closed against the bot's will."
+        }));
         limits.push(match self.mode {
             Mode::Lockstep => {
                 "In lockstep the market waits while the bot thinks. Orders are delayed only by --latency."

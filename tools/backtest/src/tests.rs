@@ -56,6 +56,7 @@ fn outcome(minutes: u64) -> Outcome {
         settings: vec![("funds", MARKUP.to_owned())],
         summary: tracker.summary("a", vec![rejected]).unwrap(),
         history: tracker.take_history().unwrap(),
+        liquidations: Vec::new(),
     }
 }
 

@@ -6,11 +6,14 @@ use feed::url::encoded;
 use marketdata::Interval;
 use protocol::date::{day_of_month, day_text, month_of_day};
 
+pub(super) const MARK_KLINES: &str = "markPriceKlines";
+pub(super) const FUNDING_RATE: &str = "fundingRate";
+
 /// One kind of data of one symbol.
 pub(super) struct Dataset {
     pub(super) base_url: String,
     pub(super) symbol: String,
-    /// `klines`, `trades` or `aggTrades`.
+    /// `klines`, `trades`, `aggTrades`, [`MARK_KLINES`] or [`FUNDING_RATE`].
     pub(super) kind: &'static str,
     /// Only klines have one.
     pub(super) interval: Option<Interval>,
@@ -39,7 +42,8 @@ impl Dataset {
     }
 
     pub(super) fn has_daily_files(&self) -> bool {
-        self.interval.is_none_or(|interval| interval <= Interval::Days1)
+        self.kind != FUNDING_RATE
+            && self.interval.is_none_or(|interval| interval <= Interval::Days1)
     }
 
     /// The URL of the file of a day or a month.
@@ -63,7 +67,11 @@ impl Dataset {
 
     /// The default folder. Files of spot and of futures have the same names, so their folders must differ.
     pub(super) fn folder(&self) -> String {
-        self.name() + if self.is_usdm { "-usdm" } else { "" }
+        match self.kind {
+            MARK_KLINES => format!("{}-{MARK_KLINES}", self.name()),
+            FUNDING_RATE => self.name(),
+            _ => self.name() + if self.is_usdm { "-usdm" } else { "" },
+        }
     }
 
     fn label(&self) -> &'static str {

@@ -125,7 +125,8 @@ fn market(outcome: &Outcome, id: InstrumentId, candles: &[Candle]) -> String {
         plot.marker(middle(it.time), it.price, &shape)
     });
     let legend = format!(
-        "<span class=\"key buy\">Buy</span><span class=\"key sell\">Sell</span><span>Candles of {}</span>",
+        "<span class=\"key buy\">Buy</span><span class=\"key sell\">Sell</span><span>{} of {}</span>",
+        if outcome.summary.futures.is_some() { "Mark price, candles" } else { "Candles" },
         span_text(Duration::from_nanos(interval_ns))
     );
     let chart =

@@ -21,6 +21,7 @@ pub fn html(outcome: &Outcome) -> String {
         charts::markets(outcome),
         format!("<h2>Figures</h2>\n{}", figures(outcome)),
         tables::symbols(outcome),
+        tables::liquidations(outcome),
         tables::trades(outcome),
         tables::fills(outcome),
         tables::rejections(outcome),
@@ -39,7 +40,11 @@ fn head(outcome: &Outcome) -> String {
         false => ("bad", "Incomplete"),
     };
     let figures = outcome.summary.figures().concat();
-    let shown = ["Profit", "Return", "Buy and hold", "Maximum drawdown", "Trades", "Win rate"];
+    let last = match outcome.summary.futures {
+        Some(_) => ["Funding", "Liquidations"],
+        None => ["Trades", "Win rate"],
+    };
+    let shown = [["Profit", "Return"], ["Buy and hold", "Maximum drawdown"], last].concat();
     let totals =
         figures.iter().filter(|it| shown.contains(&it.0)).map(|(label, number, remark)| {
             format!("<div><dt>{label}<dd>{number} <span>{}</span></div>", escaped(remark))

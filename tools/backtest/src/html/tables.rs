@@ -3,6 +3,7 @@
 use certify::report_file::escaped;
 use performance::text::{exact, rounded, signed, time};
 use performance::{FillRow, RejectedOrders, RoundTrip, SymbolSummary, mul_div};
+use protocol::futures::{MarginType, PositionSide};
 use protocol::text::grouped;
 use protocol::{Amount, SCALE};
 
@@ -48,7 +49,7 @@ fn table<T>(
 pub(super) fn symbols(outcome: &Outcome) -> String {
     let summary = &outcome.summary;
     let price = |it: Option<Amount>| it.map_or("–".to_owned(), |it| summary.price(it));
-    let columns = [
+    let mut columns = vec![
         "Symbol",
         ">Realized",
         ">Unrealized",
@@ -58,9 +59,13 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
         ">Bought at",
         ">Last price",
     ];
+    if summary.futures.is_some() {
+        columns.splice(5.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
+    }
     table("Symbols", &columns, &summary.symbols, |it: &SymbolSummary| {
+        let side = it.position_side.filter(|side| *side != PositionSide::Both);
         vec![
-            it.symbol.clone(),
+            side.map_or(it.symbol.clone(), |side| format!("{} {}", it.symbol, side.as_str())),
             signed(summary.money(it.realized)),
             signed(summary.money(it.unrealized)),
             summary.money(it.fees),
@@ -68,14 +73,39 @@ pub(super) fn symbols(outcome: &Outcome) -> String {
             exact(it.position),
             price(it.entry_price),
             price(it.last_price),
+            signed(summary.money(it.funding)),
+        ]
+    })
+}
+
+pub(super) fn liquidations(outcome: &Outcome) -> String {
+    let summary = &outcome.summary;
+    if summary.futures.is_none() {
+        return String::new();
+    }
+    let columns =
+        ["Time", "Symbol", "Margin", ">Position", ">Mark price", ">Bankruptcy price", ">Equity"];
+    table("Liquidations", &columns, &outcome.liquidations, |(at, it)| {
+        vec![
+            time(outcome.recorded(*at)),
+            outcome.symbol(it.instrument).to_owned(),
+            if it.margin_type == MarginType::Cross { "cross" } else { "isolated" }.to_owned(),
+            exact(it.quantity),
+            summary.price(Amount(it.mark.0.into())),
+            summary.price(Amount(it.price.0.into())),
+            summary.money(it.equity),
         ]
     })
 }
 
 pub(super) fn trades(outcome: &Outcome) -> String {
     let summary = &outcome.summary;
-    let columns =
-        ["Closed", "Symbol", ">Profit", ">Quantity", ">Entry price", ">Exit price", ">Fees"];
+    // A short position is sold first.
+    let [bought, sold] = match summary.futures {
+        Some(_) => [">Bought at", ">Sold at"],
+        None => [">Entry price", ">Exit price"],
+    };
+    let columns = ["Closed", "Symbol", ">Profit", ">Quantity", bought, sold, ">Fees"];
     table("Trades", &columns, &outcome.history.round_trips, |it: &RoundTrip| {
         let each = |all: Amount| summary.price(Amount(mul_div(all.0, SCALE.into(), it.quantity.0)));
         vec![

@@ -2,6 +2,7 @@
 
 mod candles;
 mod fetch;
+mod futures;
 mod live;
 mod live_history;
 mod mock;

@@ -1,0 +1,190 @@
+//! `--futures`: which markets become contracts, their terms, and where their marks and funding come from
+//! (docs/reference/futures-markets.md).
+
+use anyhow::{Context, Result, bail, ensure};
+use feed::escaped::Escaped;
+use feed::update::{ContractCoverage, Detail, Listing};
+use inspect::point_in_time::utc;
+use performance::text::exact;
+use protocol::futures::ContractDefinition;
+use protocol::instrument::{Filters, LotSize, Symbol, filter};
+use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SECOND_NS, Stamp};
+use recordings::uncovered;
+use serde_json::Value;
+
+use crate::config::{Instrument, contract};
+
+/// The market of Binance's USD-M futures in a listing.
+pub(crate) const USDM: &str = "usdm";
+/// A shorter time without mark prices is not reported.
+const MARK_GAP_MIN_NS: u64 = MINUTE_NS;
+
+/// A mirrored contract, and where its mark price and funding come from.
+#[derive(Debug, Clone)]
+pub(crate) struct MirroredContract {
+    pub(crate) symbol: Symbol,
+    pub(crate) terms: ContractDefinition,
+    pub(crate) mark: String,
+    pub(crate) funding: String,
+    /// What the recording lacks, as whole sentences.
+    pub(crate) warnings: Vec<String>,
+}
+
+/// Returns for each listing whether it becomes a contract. A recorded spot market stays one beside futures of
+/// the same pair.
+pub(crate) fn choose(listings: &[Listing], is_live: bool) -> Result<Vec<bool>> {
+    let has_futures = |spot: &Listing| {
+        listings
+            .iter()
+            .any(|it| it.market != "spot" && (&it.base, &it.quote) == (&spot.base, &spot.quote))
+    };
+    let is_contract = |it: &Listing| match is_live {
+        true => it.market == USDM,
+        false => it.market != "spot" || !has_futures(it),
+    };
+    if let Some(it) = listings.iter().find(|it| it.market == "coinm") {
+        bail!(
+            "--futures: {} is settled in the coin (COIN-M), and only USD-M futures are supported: leave it out",
+            Escaped(&it.symbol)
+        );
+    }
+    ensure!(
+        listings.iter().any(is_contract),
+        "--futures needs a mirror of USD-M futures, as in --mirror binance-usdm:BTCUSDT"
+    );
+    Ok(listings.iter().map(is_contract).collect())
+}
+
+/// Makes the contract of a definition that has the venue's names. Its exchangeInfo, if any, gives the terms.
+pub(super) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<Instrument> {
+    let mut defined = contract::define(shown)?;
+    let response = listing.exchange_info.as_ref().filter(|_| listing.market == USDM);
+    if let Some((response, terms)) = response.zip(defined.contract.as_mut()) {
+        let response: Value = serde_json::from_str(response).context("its exchangeInfo")?;
+        let entry = &response["symbols"][0];
+        let kind = entry["contractType"].as_str().unwrap_or_default();
+        ensure!(
+            kind.ends_with("PERPETUAL"),
+            "it has a delivery date, and only perpetuals are supported"
+        );
+        let rate = |field| number(entry, field).and_then(|it| u32::try_from(it).ok());
+        terms.liquidation_fee = rate("liquidationFee").unwrap_or(terms.liquidation_fee);
+        terms.take_bound = rate("marketTakeBound").unwrap_or(terms.take_bound);
+        for it in entry["filters"].as_array().into_iter().flatten() {
+            set_filter(&mut defined.definition.filters, it);
+        }
+    }
+    Ok(defined)
+}
+
+/// A decimal string above 0, in units of 10^-8.
+fn number(entry: &Value, field: &str) -> Option<u64> {
+    Price::parse(entry[field].as_str()?).ok().map(|it| it.0).filter(|it| *it > 0)
+}
+
+/// The listing has the tick, the lot and the minimum notional already.
+fn set_filter(filters: &mut Filters, given: &Value) -> Option<()> {
+    let lots = || {
+        let [min, max, step] = ["minQty", "maxQty", "stepSize"].map(|it| number(given, it));
+        Some(LotSize { min: Quantity(min?), max: Quantity(max?), step: Quantity(step?) })
+    };
+    filters.present |= match given["filterType"].as_str()? {
+        "PRICE_FILTER" => {
+            let (min, max) = number(given, "minPrice").zip(number(given, "maxPrice"))?;
+            // Ticks are counted from the minimum here.
+            let min = Price(min.next_multiple_of(filters.price.tick.0.max(1)));
+            (filters.price.min, filters.price.max) = (min, Price(max));
+            filter::PRICE
+        }
+        "LOT_SIZE" => {
+            filters.lot_size = lots()?;
+            filter::LOT_SIZE
+        }
+        "MARKET_LOT_SIZE" => {
+            filters.market_lot_size = lots()?;
+            filter::MARKET_LOT_SIZE
+        }
+        "PERCENT_PRICE" => {
+            let band = &mut filters.percent_price;
+            (band.multiplier_up, band.multiplier_down) =
+                number(given, "multiplierUp").zip(number(given, "multiplierDown"))?;
+            filter::PERCENT_PRICE
+        }
+        "MAX_NUM_ORDERS" => {
+            filters.max_num_orders = given["limit"].as_u64()?.try_into().ok()?;
+            filter::MAX_NUM_ORDERS
+        }
+        _ => 0,
+    };
+    Some(())
+}
+
+impl MirroredContract {
+    pub(crate) fn live(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
+        let (mark, funding) = ("the venue's".to_owned(), "the venue's".to_owned());
+        MirroredContract { symbol, terms: *terms, mark, funding, warnings: Vec::new() }
+    }
+
+    /// Fails if funding rates are missing within `span`, or if the marks do not fit the traded prices.
+    pub(crate) fn recorded(
+        listing: &Listing,
+        (symbol, terms): (Symbol, &ContractDefinition),
+        span: (Stamp, Stamp),
+    ) -> Result<MirroredContract> {
+        let ContractCoverage { marks, mark_candle_ns, funding } = &listing.contract;
+        if let Some((from, to)) = uncovered(funding, span).next().filter(|_| !funding.is_empty()) {
+            let when = if from == to { format!("at {}", utc(from)) } else { between(from, to) };
+            bail!(
+                "{symbol}: the funding rates {when} are missing: add their file (`outcry market fetch \
+                 --kind fundingRate` downloads it), or play another time with --from and --to"
+            );
+        }
+        ensure!(
+            marks.is_empty() || *mark_candle_ns + SECOND_NS > listing.candle_ns,
+            "{symbol}: its mark prices are finer than its candles, so they would not fit the prices that are \
+             generated inside those: take traded and mark candles of one length, or leave the marks out"
+        );
+        let traded = match listing.detail {
+            Detail::Trades => "the traded price",
+            _ => "the middle of the recorded book",
+        };
+        let (rate, minutes) =
+            (exact(Amount(i128::from(terms.funding_rate) * 100)), terms.funding_interval_s / 60);
+        let interval = if minutes % 60 == 0 {
+            format!("{} h", minutes / 60)
+        } else {
+            format!("{minutes} min")
+        };
+        let configured = format!("{rate} % every {interval}");
+        let mut gaps = uncovered(marks, span).filter(|it| it.1.0 - it.0.0 >= MARK_GAP_MIN_NS);
+        let mark_warning = match marks.is_empty() {
+            true => Some(format!(
+                "{symbol} has no recorded mark prices, so its mark is {traded}. Name them with --mark."
+            )),
+            false => gaps.next().map(|(from, to)| {
+                let more = if gaps.next().is_some() { " and at later times" } else { "" };
+                format!(
+                    "{symbol} has no mark prices {}{more}. Its mark is {traded} then.",
+                    between(from, to)
+                )
+            }),
+        };
+        let funding_warning = funding.is_empty().then(|| {
+            format!(
+                "{symbol} has no recorded funding rates, so long positions pay the configured {configured}. \
+                 Add the fundingRate files to the recordings."
+            )
+        });
+        Ok(MirroredContract {
+            symbol,
+            terms: *terms,
+            mark: if marks.is_empty() { traded } else { "recorded" }.to_owned(),
+            funding: if funding.is_empty() { configured } else { "recorded".to_owned() },
+            warnings: mark_warning.into_iter().chain(funding_warning).collect(),
+        })
+    }
+}
+
+fn between(from: Stamp, to: Stamp) -> String {
+    format!("from {} to {}", utc(from), utc(to))
+}
