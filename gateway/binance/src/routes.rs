@@ -219,6 +219,9 @@ pub fn open_socket_api(
         Err(error) => return *reject(error),
     };
     let cancel_on_disconnect = match query_value(query, "cancelOnDisconnect").as_deref() {
+        Some("true") if table.scope == LimitScope::Futures => {
+            return *reject(socket_api::no_cancel_on_disconnect());
+        }
         Some("true") => true,
         None | Some("false") => false,
         Some(_) => {

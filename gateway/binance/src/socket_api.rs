@@ -233,6 +233,14 @@ pub fn parse_any_frame(text: &str) -> Result<Frame<'_>, ApiError> {
     Ok(Frame { id: frame.id.map(RawValue::get), method: frame.method, params })
 }
 
+/// Cancel on disconnect covers only spot orders. Ignoring it would let a futures client believe that it is protected.
+pub(crate) fn no_cancel_on_disconnect() -> ApiError {
+    ApiError::new(
+        -1020,
+        "Futures have no cancelOnDisconnect: use POST /fapi/v1/countdownCancelAll.",
+    )
+}
+
 fn unreadable() -> ApiError {
     ApiError::new(-1135, "Invalid JSON Request")
 }
@@ -567,6 +575,10 @@ impl Session<'_> {
         match method {
             "session.logon" => {
                 let requested = params.boolean("cancelOnDisconnect")?;
+                if requested == Some(true) && self.connect_params.table.scope == LimitScope::Futures
+                {
+                    return Err(no_cancel_on_disconnect());
+                }
                 let caller = sign_in(core, &LOGON, params, credentials, self.connect_params.peer)?;
                 self.protection.logged_on(caller.account, requested);
                 self.logged_on = Some((caller, now));

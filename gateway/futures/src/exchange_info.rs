@@ -90,7 +90,6 @@ fn status(instrument: &Instrument) -> &'static str {
     match instrument.definition.status {
         _ if instrument.is_delisted => "SETTLING",
         InstrumentStatus::Trading => "TRADING",
-        InstrumentStatus::CancelOnly => "TRADING_CANCEL_ONLY",
         _ => "TRADING_HALT",
     }
 }

@@ -6,7 +6,7 @@ use gateway_core::state::Views;
 use protocol::futures::{AlgoKind, ContractTerms, WorkingType};
 use protocol::{Amount, InstrumentId, Price};
 
-use crate::fields::{Fields, trimmed};
+use crate::fields::Fields;
 use crate::names;
 use crate::order_params::BASIS_POINT;
 
@@ -57,6 +57,14 @@ pub(crate) fn queried_order(json: &mut Json, views: &Views, queried: &Order) {
 
 /// Writes an algo order as the result of a command.
 pub(crate) fn algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
+    algo_fields(json, views, algo);
+    if algo.request.kind != AlgoKind::TrailingStopMarket {
+        json.word("activatePrice", "");
+        json.word("callbackRate", "");
+    }
+}
+
+fn algo_fields(json: &mut Json, views: &Views, algo: &AlgoOrder) {
     let request = &algo.request;
     let is_trailing = request.kind == AlgoKind::TrailingStopMarket;
     json.count("algoId", algo.id.0);
@@ -77,9 +85,10 @@ pub(crate) fn algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
     json.flag("closePosition", request.closes_position);
     json.flag("priceProtect", request.protects_price);
     json.flag("reduceOnly", request.only_reduces());
-    let trailing = |units: u64| if is_trailing { trimmed(units.into()) } else { String::new() };
-    json.word("activatePrice", &trailing(request.trigger_price.0));
-    json.word("callbackRate", &trailing(u64::from(request.callback_rate) * BASIS_POINT));
+    if is_trailing {
+        json.amount("activatePrice", request.trigger_price);
+        json.trimmed("callbackRate", u64::from(request.callback_rate) * BASIS_POINT);
+    }
     json.stamp("createTime", algo.created);
     json.stamp("updateTime", algo.updated);
     json.stamp("triggerTime", algo.triggered);
@@ -88,7 +97,7 @@ pub(crate) fn algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
 
 /// Writes an algo order as the result of a query.
 pub(crate) fn queried_algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
-    algo_order(json, views, algo);
+    algo_fields(json, views, algo);
     let placed = views.accounts.any_order(algo.order);
     let id = Some(algo.order.0).filter(|id| *id > 0);
     json.word("actualOrderId", &id.map_or(String::new(), |id| id.to_string()));
