@@ -2,6 +2,7 @@
 
 import hashlib
 import hmac
+import json
 import os
 import re
 import time
@@ -40,7 +41,7 @@ class Signed(requests.auth.AuthBase):
         url = urllib.parse.urlsplit(request.url)
         if url.path.startswith("/admin/"):
             request.headers.update(ADMIN)
-        elif url.path.startswith("/api/"):
+        elif url.path.startswith(("/api/", "/fapi/", "/sapi/v1/asset/transfer")):
             request.headers["X-MBX-APIKEY"] = self.key
             if "timestamp=" in url.query:
                 query = re.sub("timestamp=[^&]*", f"timestamp={int(time.time() * 1000)}", url.query)
@@ -50,7 +51,7 @@ class Signed(requests.auth.AuthBase):
 
 
 def call(verb: str, path: str, account: str = "A", **parameters: Any) -> Any:
-    url = f"{HTTP}/api/v3/{path}"
+    url = HTTP + (path if path.startswith("/") else f"/api/v3/{path}")
     answer = requests.request(verb, url, params=parameters | TIMESTAMP, auth=Signed(account))
     answer.raise_for_status()
     return answer.json()
@@ -120,6 +121,53 @@ def good_queries() -> dict[str, list[dict[str, Any]]]:
     }
 
 
+def good_futures_queries() -> dict[str, list[dict[str, Any]]]:
+    """Like `good_queries`. Account A gets an isolated short position, orders and algo orders."""
+    isolated = SYMBOL | {"marginType": "ISOLATED"}
+    call("POST", "/fapi/v1/marginType", **isolated)
+    orders = [SYMBOL | {"orderId": call("POST", "/fapi/v1/order", **SELL)["orderId"]} for _ in range(7)]
+    call("POST", "/fapi/v1/order", "B", **SYMBOL, side="BUY", type="MARKET", quantity="1")
+    change("POST", "instruments/LTCUSDT.P/funding", {"rate": "0.0001"})
+    algo = SYMBOL | {"algoType": "CONDITIONAL", "side": "BUY", "quantity": "1"}
+    stop = algo | {"type": "STOP_MARKET", "triggerPrice": "120"}
+    algos = [{"algoId": call("POST", "/fapi/v1/algoOrder", **stop)["algoId"]} for _ in range(2)]
+    call("POST", "/fapi/v1/listenKey")
+    candles, modified = {"interval": "1m"}, {"side": "SELL", "quantity": "2", "price": "102"}
+    by_symbol = ["Depth", "Trades", "HistoricalTrades", "AggTrades", "FundingRate", "OpenInterest", "OpenOrders",
+                 "AllOrders", "OpenAlgoOrders", "AllAlgoOrders", "UserTrades", "CommissionRate"]
+    one_or_all = ["PremiumIndex", "Ticker24hr", "TickerPrice", "TickerPriceV2", "TickerBook", "PositionsV2",
+                  "PositionsV3", "SymbolConfig", "Brackets", "Income", "ForceOrders"]
+    queries: dict[str, list[dict[str, Any]]] = {
+        **{name: [SYMBOL] for name in by_symbol},
+        **{name: [{}, SYMBOL] for name in one_or_all},
+        **{name: [{}] for name in ("AccountV2", "AccountV3", "BalanceV2", "BalanceV3", "AccountConfig",
+                                   "PositionMode", "MultiAssets", "FeeBurn", "OrderLimits")},
+        "Klines": [SYMBOL | candles],
+        "MarkPriceKlines": [SYMBOL | candles],
+        "ContinuousKlines": [{"pair": "LTCUSDT", "contractType": "PERPETUAL"} | candles],
+        "OrderPlace": [SELL, SELL | {"newOrderRespType": "RESULT", "timeInForce": "GTX"}],
+        "OrderTest": [SELL],
+        "OrderModify": [orders[1] | modified],
+        "OrderCancel": [orders[2]],
+        "OrderStatus": orders,
+        "OpenOrder": [orders[3]],
+        "BatchPlace": [{"batchOrders": json.dumps([SELL, SELL | {"quantity": "0"}])}],
+        "BatchModify": [{"batchOrders": json.dumps([orders[4] | modified])}],
+        "BatchCancel": [SYMBOL | {"orderIdList": json.dumps([orders[5]["orderId"], 1])}],
+        "CancelAll": [{"symbol": "BTCUSDT"}],
+        "Countdown": [SYMBOL | {"countdownTime": 0}],
+        "AlgoPlace": [stop, algo | {"type": "TRAILING_STOP_MARKET", "callbackRate": "5"}],
+        "AlgoStatus": algos,
+        "AlgoCancel": [algos[0]],
+        "AlgoCancelAll": [{"symbol": "BTCUSDT"}],
+        "SetLeverage": [SYMBOL | {"leverage": 25}],
+        "SetMarginType": [isolated | {"symbol": "BTCUSDT"}],
+        "MoveMargin": [SYMBOL | {"amount": "1.5", "type": 1}],
+        "Transfer": [{"type": "MAIN_UMFUTURE", "asset": "USDT", "amount": "1"}],
+    }
+    return {f"fapi{name}": it for name, it in queries.items()}
+
+
 def good_bodies() -> dict[str, list[dict[str, Any]]]:
     """By operation of the admin API. The last one of a list is sent first."""
     money = {"account": "demo-a", "asset": "USDT", "amount": "1"}
@@ -136,6 +184,9 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetCalendar": [{"entries": [{"days": "mon-fri", "time": "09:00:00", "status": "TRADING"}]}],
         "adminPutFault": [HARMLESS_FAULT],
         "adminAddLane": [{"name": "named", "record": True}],
+        "adminSetPrices": [{"follow": True}, {"mark": "100", "fundingRate": "-0.0001"}],
+        "adminSettleFunding": [{"rate": "0.0001"}],
+        "adminSetPosition": [{"quantity": "-1", "entryPrice": "100"}],
         "adminSetMirror": [{"queue": "front"}],
         "adminReplaceOrder": [{"price": "102", "quantity": "2"}],
         "adminSetRisk": [{"account": "demo-b", "openOrdersMax": 50}],
@@ -160,6 +211,8 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
         change("POST", "lanes", {"name": name, "record": True})
     if operation.path.endswith("/mirror"):
         there["symbol"] = "BTCUSDT"
+    if operation.path.endswith(("/prices", "/funding", "/positions/{symbol}")):
+        there["symbol"] = "LTCUSDT.P"
     if "id" in wanted:
         there["id"] = call("POST", "order", **SELL)["orderId"]
     return {part: there[part] for part in wanted}
@@ -189,5 +242,5 @@ def before_call(context: schemathesis.HookContext, case: schemathesis.Case, kwar
         case.query["wait"] = 0  # a valid request would outlast the client's timeout
 
 
-QUERIES = good_queries()
+QUERIES = good_queries() | good_futures_queries()
 BODIES = good_bodies()

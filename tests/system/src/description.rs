@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use gateway::description::{ASYNCAPI_TEXT, OPENAPI_TEXT};
-use gateway_binance::endpoint::Security;
+use gateway_binance::endpoint::{Endpoint, Handler, Security};
 use gateway_binance::request;
 use gateway_binance::streams::Name;
 use serde_json::{Map, Value};
@@ -22,6 +22,11 @@ fn parsed(text: &str) -> Value {
 
 fn object(value: &Value) -> &Map<String, Value> {
     value.as_object().unwrap()
+}
+
+fn rest_endpoints() -> impl Iterator<Item = &'static Endpoint> {
+    let all = request::endpoints().chain(gateway_futures::FUTURES.endpoints());
+    all.filter(|it| !it.rest.1.is_empty())
 }
 
 /// Verb, path and operation.
@@ -55,7 +60,7 @@ fn texts(code: &str, before: &str) -> Vec<String> {
 #[test]
 fn every_route_is_described_and_no_other() {
     let mut there = BTreeSet::new();
-    for endpoint in request::endpoints().filter(|it| !it.rest.1.is_empty()) {
+    for endpoint in rest_endpoints() {
         there.insert(format!("{} {}", endpoint.rest.0, endpoint.rest.1));
     }
     for (verb, path) in admin_routes() {
@@ -83,12 +88,13 @@ fn every_route_is_described_and_no_other() {
 fn requests_have_the_parameters_that_are_described() {
     let description = parsed(OPENAPI_TEXT);
     let operations = operations(&description);
-    for endpoint in request::endpoints().filter(|it| !it.rest.1.is_empty()) {
+    for endpoint in rest_endpoints() {
         let (verb, path) = (endpoint.rest.0.as_str(), endpoint.rest.1);
         let found = operations.iter().find(|it| it.0 == verb && it.1 == path);
         let operation = found.unwrap_or_else(|| panic!("{verb} {path} is not described")).2;
         let is_signed = endpoint.security != Security::None;
-        assert_eq!(operation.get("security").is_some(), is_signed, "{verb} {path}");
+        let needs_key = is_signed || matches!(endpoint.handler, Handler::Keyed(_));
+        assert_eq!(operation.get("security").is_some(), needs_key, "{verb} {path}");
         let none = Vec::new();
         let described =
             operation["parameters"].as_array().unwrap_or(&none).iter().map(|it| {
@@ -141,6 +147,32 @@ fn every_stream_is_described_and_no_other() {
     let cells = rows.filter_map(|row| row.split('|').nth(1));
     let documented = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
     same(described, documented.filter(|name| is_there(name)).map(str::to_owned).collect());
+}
+
+#[test]
+fn every_futures_method_and_stream_is_described_and_no_other() {
+    let (channels, table) = (&parsed(ASYNCAPI_TEXT)["channels"], &gateway_futures::FUTURES);
+    let requests = object(&channels["futuresRequests"]["messages"]).values();
+    let described = requests.filter_map(|it| {
+        let method = it["payload"]["properties"]["method"]["const"].as_str()?;
+        Some(format!("{method} {}", it["x-route"].as_str()?))
+    });
+    let methods = table.endpoints().map(|it| it.method).filter(|it| !table.is_console_method(it));
+    let endpoints = methods.filter_map(|method| table.of_method(method));
+    let there = endpoints.map(|it| format!("{} {} {}", it.method, it.rest.0, it.rest.1));
+    same(described.collect(), there.collect());
+
+    // `.ci/describe` listens to each of these streams. The manual names their speeds apart from them.
+    let messages = ["futuresPublic", "futuresMarket"].map(|it| object(&channels[it]["messages"]));
+    let names =
+        messages.iter().flat_map(|it| it.values()).flat_map(|it| it["x-streams"].as_array());
+    let names = names.flatten().filter_map(Value::as_str);
+    let described = names.filter(|it| !it.ends_with("ms") && !it.ends_with("@1s"));
+    let page = read("docs/reference/futures-streams.md");
+    let rows = page.lines().filter(|row| row.starts_with("| `<s>"));
+    let cells = rows.filter_map(|row| row.split('|').nth(1));
+    let documented = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+    same(described.map(str::to_owned).collect(), documented.map(str::to_owned).collect());
 }
 
 #[test]

@@ -24,6 +24,7 @@ pub const OPENAPI_TEXT: &str = parts![
     "openapi/orders",
     "openapi/lists",
     "openapi/account",
+    "openapi/futures",
     "openapi/server",
     "openapi/admin",
     "openapi/listings",
@@ -32,6 +33,7 @@ pub const OPENAPI_TEXT: &str = parts![
     "openapi/components",
     "openapi/market-responses",
     "openapi/trading-responses",
+    "openapi/futures-schemas",
     "openapi/admin-schemas",
     "openapi/fault-schemas",
     "mirror-schemas",
@@ -41,7 +43,10 @@ pub const ASYNCAPI_TEXT: &str = parts![
     "asyncapi/head",
     "asyncapi/streams",
     "asyncapi/requests",
+    "asyncapi/futures-streams",
+    "asyncapi/futures-requests",
     "asyncapi/events",
+    "asyncapi/futures-events",
     "mirror-schemas",
 ];
 

@@ -46,6 +46,9 @@ components:
         | -2022 | both halves of a cancel-replace failed |
         | -2035, -2036, -2038, -2039, -2042, -2043 | as `msg` says |
       content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }
+    FuturesError:
+      description: An error, with the same HTTP statuses as on spot and with Binance's code for futures
+      content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }
     NoSuchKey:
       description: The key is malformed (-2014), unknown, or may not do this (-2015)
       content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }

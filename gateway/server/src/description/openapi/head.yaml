@@ -4,10 +4,10 @@ info:
   version: "1"
   license: { name: MIT or Apache-2.0, identifier: MIT OR Apache-2.0 }
   description: |
-    An exchange with the Binance Spot API and its own admin API, on one port.
+    An exchange with Binance's APIs for spot and USD-M futures, and its own admin API, on one port.
     `/asyncapi.yaml` describes its WebSocket API and its streams.
 
-    - POST, PUT and DELETE below `/api/v3` take their parameters from the query or from a form in the body.
+    - POST, PUT and DELETE below `/api/v3` and `/fapi` take their parameters from the query or from a form in the body.
     - A signed request has the header `X-MBX-APIKEY`, the parameter `timestamp`, and at its end `signature`: the
       HMAC-SHA256 of all other parameters as they are sent, in hexadecimal. Ed25519 and RSA keys sign in base64.
     - The header `X-MBX-TIME-UNIT: MICROSECOND` makes all times in a response microseconds.
@@ -24,6 +24,8 @@ tags:
   - name: Orders
   - name: Order lists
   - name: Account
+  - name: Futures
+    description: USD-M perpetual contracts. These routes ignore parameters that they do not need
   - name: Other venues
     description: Books that the exchange reads from other venues
   - name: Other APIs

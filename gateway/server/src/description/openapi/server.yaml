@@ -143,16 +143,6 @@
         "418": { $ref: "#/components/responses/Banned" }
         "429": { $ref: "#/components/responses/TooMany" }
         "503": { $ref: "#/components/responses/Unavailable" }
-  /fapi/v1/ping:
-    get:
-      operationId: fapiPing
-      tags: [Other APIs]
-      summary: An empty response
-      responses:
-        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
-        "418": { $ref: "#/components/responses/Banned" }
-        "429": { $ref: "#/components/responses/TooMany" }
-        "503": { $ref: "#/components/responses/Unavailable" }
   /dapi/v1/ping:
     get:
       operationId: dapiPing
@@ -170,16 +160,6 @@
       summary: An empty response
       responses:
         "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
-        "418": { $ref: "#/components/responses/Banned" }
-        "429": { $ref: "#/components/responses/TooMany" }
-        "503": { $ref: "#/components/responses/Unavailable" }
-  /fapi/v1/exchangeInfo:
-    get:
-      operationId: fapiExchangeInfo
-      tags: [Other APIs]
-      summary: No symbols
-      responses:
-        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/NoContracts" } } } }
         "418": { $ref: "#/components/responses/Banned" }
         "429": { $ref: "#/components/responses/TooMany" }
         "503": { $ref: "#/components/responses/Unavailable" }
