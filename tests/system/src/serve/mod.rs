@@ -23,7 +23,10 @@ mod fanout;
 mod feed_live;
 mod feeds;
 mod fix_binance;
+mod futures_admin;
+mod futures_api;
 #[cfg(debug_assertions)]
+mod futures_streams;
 mod halted;
 mod history;
 mod http;
@@ -33,6 +36,7 @@ mod itch_feed;
 mod killed;
 mod latency;
 mod limits;
+mod liquidations;
 mod listen_keys;
 mod listings;
 mod lists;
