@@ -315,6 +315,8 @@ impl Ladder {
         let flip = self.flip;
         *self = Ladder { flip, ..Ladder::new(Side::Sell, Divisor::new(unit)) };
         for (price, level) in prices {
+            // A check of the grid would see only the prices so far, and make it too coarse for the others.
+            self.pages_opened = 0;
             let position = self.position(price);
             self.put(position, level);
         }
@@ -346,6 +348,17 @@ mod tests {
         assert_eq!(ladder.best(), expected.first().copied());
         assert!(model.iter().all(|(price, level)| ladder.find(*price) == Some(*level)));
         assert!(ladder.by_number.len() <= model.len());
+    }
+
+    #[test]
+    fn a_price_between_those_of_many_pages_makes_the_grid_finer() {
+        let (mut ladder, mut model) = (Ladder::new(Side::Sell, Divisor::new(100)), BTreeMap::new());
+        for (level, price) in (0..).zip((1..=1_000).map(|it| Price(it * 100)).chain([Price(101)])) {
+            let position = ladder.position(price);
+            ladder.put(position, level);
+            model.insert(price, level);
+        }
+        check(&ladder, &model, Side::Sell);
     }
 
     #[test]
