@@ -1,7 +1,9 @@
 //! The application of futures events to the accounts, and the queries about margin.
 
 use protocol::event::{OrderFilled, TransferExecuted};
-use protocol::futures::{FundsMoved, PositionSettingsSet, PositionSide};
+use protocol::futures::{
+    ContractDefined, FundsMoved, PositionCause, PositionSettingsSet, PositionSide,
+};
 use protocol::{TransferDirection, notional};
 
 use super::*;
@@ -117,9 +119,16 @@ impl Accounts {
                 None => self.next_terms = Some(*it),
             },
             Event::PositionChanged(it) => {
-                let wallet = self.contracts.get(it.instrument)?.defined.wallet;
+                let ContractDefined { wallet, insurance, .. } =
+                    self.contracts.get(it.instrument)?.defined;
                 let row = Income::transfer(wallet, Amount::ZERO, self.sequence, stamp);
                 self.futures_mut(it.account)?.position_changed(it, row, kept);
+                // The insurance account is the other side of this payment, and has no event for it.
+                if it.cause == PositionCause::Insurance {
+                    let (kind, instrument) = (IncomeKind::Insurance, it.instrument);
+                    let row = Income { kind, instrument, amount: -it.payment, ..row };
+                    self.futures_mut(insurance)?.add_income(row, kept);
+                }
             }
             &Event::PositionSettingsSet(it) => {
                 let PositionSettingsSet { account, instrument, leverage, margin_type } = it;
