@@ -254,6 +254,7 @@ pub(super) fn restore(engine: &Engine, views: &mut Views, state: &mut VenueState
     engine.describe(&mut events);
     *state = VenueState::of(engine);
     balances(engine, state, &mut events);
+    engine.describe_positions(&mut events);
     books(engine, state, &mut events);
     let stamp = engine.now();
     begin_with(&events, engine.last_sequence(), stamp, views);
