@@ -66,6 +66,7 @@ impl Item {
             Command::SetMirror(it) => Item::Mirror(it.symbol),
             Command::SetRiskLimits(it) => Item::Risk(it.account, it.symbol),
             Command::DefineInstrument(it) => Item::Filters(it.definition.symbol),
+            Command::DefineContract(it) => Item::Filters(it.definition.symbol),
             Command::SetFees(it) => Item::Fees(it.scope, it.name),
             Command::SetBnbBurn(it) => Item::BnbBurn(it.account),
             _ => return None,

@@ -8,6 +8,8 @@
 
 mod admin_changes;
 mod changes;
+pub mod contract;
+mod contract_table;
 mod dry_run;
 mod fault;
 mod filters;
@@ -19,6 +21,7 @@ pub mod plan;
 mod reader;
 mod rules;
 mod source;
+mod spot_options;
 pub mod venue;
 
 #[cfg(test)]

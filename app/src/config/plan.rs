@@ -3,11 +3,12 @@
 //! Anything that the configuration does not mention is left alone. A difference that no command can resolve
 //! fails the plan, with the line of the file.
 
+use super::contract::{DEFAULT_RATES, DEMO_WALLET, INSURANCE_ACCOUNT, collision};
 use super::key::Material;
 use super::local::IDEMPOTENCY_WINDOW;
 use super::rules::{calendar_text, risk_text, rules_fields};
 use super::source::{ConfigError, Source};
-use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk};
+use super::venue::{Deposit, Fees, Instrument, Key, KeySettings, Limits, RateLimit, Risk, Venue};
 use super::{Account, Config, history};
 use engine::{Engine, RULES_VERSION};
 use gateway_core::exchange_info::shape::{
@@ -18,6 +19,7 @@ use node::seal::Sealer;
 use node::venue::{KeyState, Rates, VenueState};
 use protocol::command::*;
 use protocol::event::TransferExecuted;
+use protocol::futures::{ContractDefinition, DefineContract};
 use protocol::instrument::Symbol;
 use protocol::{
     Amount, Bytes, Command, Envelope, FeeScope, InstrumentDefinition, KeyKind, OrderKind,
@@ -117,35 +119,61 @@ impl std::error::Error for PlanError {}
 
 /// Compares the configuration with the state.
 pub fn plan(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
+    check_names(&[&config.venue], state)?;
     compare(config, state, sealer)?.checked()
 }
 
-/// Like [`plan`], for a configuration on top of the demo's. The demo's deposits come last, because the
-/// configuration may define their assets in the demo's place.
+/// Like [`plan`], for a configuration on top of the demo's. The demo's contracts and deposits come last, because
+/// the configuration may define their index and their assets in the demo's place.
 pub(crate) fn plan_with_demo(
     (config, demo): (&Config, &Config),
     state: &VenueState,
     sealer: &Sealer,
 ) -> Result<Plan, PlanError> {
-    let (configured, of_demo) = (compare(config, state, sealer)?, compare(demo, state, sealer)?);
-    let (deposits, mut steps): (Vec<_>, Vec<_>) =
-        of_demo.steps.into_iter().partition(|it| matches!(it.command, Command::Transfer(_)));
-    steps.extend(configured.steps.into_iter().chain(deposits));
+    let demo = without_collisions(demo, &config.venue, state);
+    check_names(&[&config.venue, &demo.venue], state)?;
+    let mut spot = demo.clone();
+    spot.venue.remove_contracts(|_| true);
+    let (configured, of_demo) = (compare(config, state, sealer)?, compare(&spot, state, sealer)?);
+    let mut contracts = Planner::new(state, sealer);
+    contracts.contracts(&demo.venue);
+    let mut contracts = contracts.finish()?.steps;
+    // Both may propose the insurance account.
+    contracts.retain(|it| configured.steps.iter().all(|step| step.command != it.command));
+    let is_deposit = |it: &Step| matches!(it.command, Command::Transfer(_));
+    let (demo_deposits, mut steps): (Vec<_>, Vec<_>) =
+        of_demo.steps.into_iter().partition(is_deposit);
+    let (deposits, others): (Vec<_>, Vec<_>) = configured.steps.into_iter().partition(is_deposit);
+    steps.extend([others, contracts, deposits, demo_deposits].concat());
     Plan { steps, ..configured }.checked()
 }
 
+/// The demo without those of its own contracts whose names are in use, and without funds that no contract needs.
+fn without_collisions(demo: &Config, configured: &Venue, state: &VenueState) -> Config {
+    let mut fitting = demo.clone();
+    fitting.venue.remove_contracts(|it| {
+        matches!(it.source, Source::File(_))
+            && collision(it, &[configured, &demo.venue], state).is_some()
+    });
+    let is_used = |it: &Instrument| it.definition.quote.as_str() == DEMO_WALLET;
+    if !fitting.venue.contracts().chain(configured.contracts()).any(is_used) {
+        fitting.venue.deposits.retain(|it| it.asset.as_str() != DEMO_WALLET);
+    }
+    fitting
+}
+
+fn check_names(venues: &[&Venue], state: &VenueState) -> Result<(), PlanError> {
+    let instruments = venues.iter().flat_map(|it| &it.instruments);
+    let found: Vec<_> = instruments.filter_map(|it| collision(it, venues, state)).collect();
+    if found.is_empty() { Ok(()) } else { Err(PlanError(found)) }
+}
+
 fn compare(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
-    let mut planner = Planner {
-        state,
-        sealer,
-        source: Source::Default,
-        steps: Vec::new(),
-        conflicts: Vec::new(),
-    };
+    let mut planner = Planner::new(state, sealer);
     let venue = &config.venue;
     let is_new = state.rules.is_none();
     planner.rules();
-    for instrument in &venue.instruments {
+    for instrument in venue.instruments.iter().filter(|it| it.contract.is_none()) {
         let symbol = instrument.definition.symbol;
         planner.at(&instrument.source).instrument(instrument);
         instrument.history_seed.iter().for_each(|seed| planner.history(instrument, *seed));
@@ -154,6 +182,7 @@ fn compare(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan,
     }
     venue.accounts.iter().for_each(|it| planner.at(&it.source).account(it));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).bnb_burn(it));
+    planner.contracts(venue);
     venue.fees.iter().for_each(|it| planner.at(&it.source).fees(it));
     venue.keys.iter().for_each(|it| planner.at(&it.source).key(it));
     // Limits that are only our default are for a new log: an old one has its own.
@@ -166,10 +195,7 @@ fn compare(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan,
     venue.risk.iter().for_each(|it| planner.at(&it.source).risk(it));
     let holders = venue.accounts.iter().map(|it| (it.name, it.permissions)).collect();
     venue.deposits.iter().for_each(|it| planner.at(&it.source).deposit(it, &holders));
-    if !planner.conflicts.is_empty() {
-        return Err(PlanError(planner.conflicts));
-    }
-    Ok(Plan { is_new, steps: planner.steps })
+    planner.finish()
 }
 
 struct Planner<'p> {
@@ -183,7 +209,18 @@ struct Planner<'p> {
 
 const ENVELOPE: Envelope = Envelope::INTERNAL;
 
-impl Planner<'_> {
+impl<'p> Planner<'p> {
+    fn new(state: &'p VenueState, sealer: &'p Sealer) -> Planner<'p> {
+        Planner { state, sealer, source: Source::Default, steps: Vec::new(), conflicts: Vec::new() }
+    }
+
+    fn finish(self) -> Result<Plan, PlanError> {
+        if !self.conflicts.is_empty() {
+            return Err(PlanError(self.conflicts));
+        }
+        Ok(Plan { is_new: self.state.rules.is_none(), steps: self.steps })
+    }
+
     /// Sets the source of the next steps.
     fn at(&mut self, source: &Source) -> &mut Self {
         self.source = source.clone();
@@ -198,15 +235,48 @@ impl Planner<'_> {
         self.conflicts.push(ConfigError::new(source, what, allowed));
     }
 
+    /// Proposes the contracts, with the insurance account and their default commission.
+    fn contracts(&mut self, venue: &Venue) {
+        let name = insurance_account();
+        let is_missing = !self.state.accounts.contains_key(&name)
+            && venue.accounts.iter().all(|it| it.name != name);
+        if let Some(first) = venue.contracts().next().filter(|_| is_missing) {
+            let permissions = account_permission::DEPOSIT | account_permission::WITHDRAW;
+            let source = first.source.clone();
+            let account = Account { name, trade_group: 0, permissions, bnb_burn: None, source };
+            self.at(&first.source).account(&account);
+        }
+        for contract in venue.contracts() {
+            self.at(&contract.source).instrument(contract);
+            let (scope, name) = (FeeScope::Instrument, contract.definition.symbol);
+            let is_given = venue.fees.iter().any(|it| (it.scope, it.name) == (scope, name));
+            if !is_given && !self.state.instrument_fees.contains_key(&name) {
+                let source = contract.source.clone();
+                self.fees(&Fees { scope, name, rates: DEFAULT_RATES, source });
+            }
+        }
+    }
+
+    fn define(&mut self, wanted: &Instrument, definition: InstrumentDefinition, text: String) {
+        let (envelope, insurance) = (ENVELOPE, insurance_account());
+        match wanted.contract {
+            Some(contract) => {
+                self.propose(DefineContract { envelope, definition, contract, insurance }, text);
+            }
+            None => self.propose(DefineInstrument { envelope, definition }, text),
+        }
+    }
+
     fn instrument(&mut self, wanted: &Instrument) {
         let mut definition = wanted.definition;
         let symbol = definition.symbol;
+        let kind = if wanted.contract.is_some() { "contract" } else { "instrument" };
         let Some(current) = self.state.instruments.get(&symbol) else {
             let filters = FILTERS.iter().filter(|shape| definition.filters.has(shape.bit));
             let filters: String = filters.map(|shape| format!(" {}", shape.name())).collect();
             let InstrumentDefinition { base, quote, status, .. } = definition;
-            let text = format!("+ instrument {symbol} {base}/{quote} {status}{filters}");
-            return self.propose(DefineInstrument { envelope: ENVELOPE, definition }, text);
+            let text = format!("+ {kind} {symbol} {base}/{quote} {status}{filters}");
+            return self.define(wanted, definition, text);
         };
         let assets =
             [("base", current.base, definition.base), ("quote", current.quote, definition.quote)];
@@ -225,24 +295,27 @@ impl Planner<'_> {
         // The status has its own command: a definition may not change it.
         let status = definition.status;
         definition.status = current.status;
-        let (old, new) = (instrument_fields(current), instrument_fields(&definition));
+        let terms = self.state.contracts.get(&symbol);
+        let (mut old, mut new) = (instrument_fields(current), instrument_fields(&definition));
+        old.extend(terms.into_iter().flat_map(contract_fields));
+        new.extend(wanted.contract.iter().flat_map(contract_fields));
         let changes: Vec<String> = old
             .iter()
             .zip(&new)
             .filter(|((_, old), (_, new))| old != new)
-            .map(|((key, old), (_, new))| format!("~ instrument {symbol} {key}  {old} → {new}"))
+            .map(|((key, old), (_, new))| format!("~ {kind} {symbol} {key}  {old} → {new}"))
             .collect();
         let text = match changes.is_empty() {
-            true => format!("~ instrument {symbol} in what its absent filters hold"),
+            true => format!("~ {kind} {symbol} in what its absent filters hold"),
             false => changes.join("\n"),
         };
-        if definition != *current {
-            self.propose(DefineInstrument { envelope: ENVELOPE, definition }, text);
+        if definition != *current || wanted.contract.as_ref() != terms {
+            self.define(wanted, definition, text);
         }
         // A volatility auction ends by itself.
         let is_interrupted = current.status == protocol::InstrumentStatus::VolatilityAuction;
         if status != current.status && !is_interrupted {
-            let text = format!("~ instrument {symbol} status  {} → {status}", current.status);
+            let text = format!("~ {kind} {symbol} status  {} → {status}", current.status);
             self.propose(SetInstrumentStatus { envelope: ENVELOPE, symbol, status }, text);
         }
     }
@@ -571,6 +644,29 @@ fn key_text(account: &AccountName, kind: KeyKind, permissions: u8) -> String {
         (key_permission::UNLIMITED, "UNLIMITED"),
     ];
     format!("of account {account} {kind} {}", bit_names(permissions, NAMES))
+}
+
+fn insurance_account() -> AccountName {
+    AccountName::new(INSURANCE_ACCOUNT).unwrap_or_default()
+}
+
+/// The changeable terms of a contract, as text.
+fn contract_fields(it: &ContractDefinition) -> [(String, String); 6] {
+    let rate = |rate: u32| decimal_text(rate.into());
+    let brackets = it
+        .ranges()
+        .map(|it| it.bracket)
+        .map(|it| format!("{}x at {} to {}", it.leverage, rate(it.rate), amount_text(it.cap)));
+    let sign = if it.funding_rate < 0 { "-" } else { "" };
+    [
+        ("index", format!("{:?}", it.index_symbol.as_str())),
+        ("funding_rate", format!("{sign}{}", decimal_text(it.funding_rate.unsigned_abs().into()))),
+        ("funding_interval_hours", (it.funding_interval_s / 3_600).to_string()),
+        ("liquidation_fee", rate(it.liquidation_fee)),
+        ("market_take_bound", rate(it.take_bound)),
+        ("brackets", brackets.collect::<Vec<_>>().join(", ")),
+    ]
+    .map(|(key, value)| (key.to_owned(), value))
 }
 
 /// All changeable fields of an instrument, as text, always in the same order.

@@ -9,6 +9,7 @@ use protocol::{
 };
 
 mod forms;
+mod futures;
 mod rules;
 
 const EXAMPLE: &str = include_str!("../../../docs/reference/example.toml");

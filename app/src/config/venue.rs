@@ -5,22 +5,21 @@ use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, public_key};
 use super::mirror::{self, Mirror};
 use super::reader::{Item, Result, Section};
 use super::source::{ConfigError, Source, did_you_mean};
-use super::{history, rules};
+use super::spot_options::{instrument_options, self_trade_prevention};
+use super::{contract_table, history, rules};
 use crate::import::import_response;
 use gateway_core::exchange_info::quoted;
-use gateway_core::exchange_info::shape::{
-    CAPABILITIES, Kind, PERMISSIONS, PRECISION_MAX, PRECISIONS, Word, permission_bit, snake_case,
-};
+use gateway_core::exchange_info::shape::{Kind, Word};
 use node::seal::Secret;
 use node::venue::{RateLimitId, Rates};
 use protocol::command::{
     AccountName, ApiKey, COMMISSION_RATE_MAX, Calendar, RiskLimits, TradingRules, TransferId,
     VenueLimits, account_permission, key_permission,
 };
+use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::{
-    Amount, FeeScope, InstrumentDefinition, KeyKind, OrderKind, Price, RateLimitInterval,
-    RateLimitKind, StpMode, Text,
+    Amount, FeeScope, InstrumentDefinition, KeyKind, RateLimitInterval, RateLimitKind, Text,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -59,7 +58,17 @@ pub struct Instrument {
     pub calendar: Option<Calendar>,
     /// The seed of the synthetic history that the instrument gets when it is first defined.
     pub history_seed: Option<u32>,
+    /// `None` for a spot symbol. The quote asset of a contract's definition is its wallet.
+    pub contract: Option<ContractDefinition>,
     pub source: Source,
+}
+
+impl Instrument {
+    /// A spot symbol that has only its definition.
+    pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
+        let (status_given, trading, calendar, history_seed, contract) = Default::default();
+        Instrument { definition, status_given, trading, calendar, history_seed, contract, source }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -179,7 +188,11 @@ impl Venue {
     /// Drops everything that `other` also defines, so that `other` takes precedence.
     pub(crate) fn remove_overridden_by(&mut self, other: &Venue) {
         let symbol = |it: &Instrument| it.definition.symbol;
-        self.instruments.retain(|it| !other.instruments.iter().any(|o| symbol(o) == symbol(it)));
+        // A contract never replaces a spot symbol: the plan rejects its name.
+        let may_replace = |o: &Instrument, it: &Instrument| {
+            symbol(o) == symbol(it) && (o.contract.is_none() || it.contract.is_some())
+        };
+        self.instruments.retain(|it| !other.instruments.iter().any(|o| may_replace(o, it)));
         self.accounts.retain(|it| !other.accounts.iter().any(|o| o.name == it.name));
         self.keys.retain(|it| !other.keys.iter().any(|o| o.key == it.key));
         self.fees
@@ -237,6 +250,9 @@ pub(crate) fn read(top: &mut Section<'_, '_>, read_file: ReadFile<'_>) -> Result
     reader.venue(top.section("venue")?)?;
     for section in top.sections("instrument")? {
         reader.instrument(section)?;
+    }
+    for section in top.sections("contract")? {
+        reader.contract(section)?;
     }
     reader.venue.mirrors = mirror::read(top.sections("mirror")?)?;
     let definitions = reader.venue.instruments.iter().map(|it| &it.definition);
@@ -338,9 +354,7 @@ impl VenueReader<'_> {
     }
 
     fn imported(&mut self, definition: InstrumentDefinition, file: &Item<'_, '_>) {
-        let source = file.source();
-        let (status_given, trading, calendar, history_seed) = (true, None, None, None);
-        self.put(Instrument { definition, status_given, trading, calendar, history_seed, source });
+        self.put(Instrument { status_given: true, ..Instrument::new(definition, file.source()) });
     }
 
     /// The later definition of a symbol replaces an imported one.
@@ -386,7 +400,31 @@ impl VenueReader<'_> {
         section.finish()?;
         // With a calendar, the calendar controls the status from then on.
         let status_given = status.is_some() && calendar.is_none();
-        self.put(Instrument { definition, status_given, trading, calendar, history_seed, source });
+        let plain = Instrument::new(definition, source);
+        self.put(Instrument { status_given, trading, calendar, history_seed, ..plain });
+        Ok(())
+    }
+
+    fn contract(&mut self, section: Section<'_, '_>) -> Result<()> {
+        let source = section.source();
+        let table = contract_table::read(section)?;
+        let symbol = table.definition.symbol;
+        if let Some(first) = self.venue.instruments.iter().find(|it| it.definition.symbol == symbol)
+        {
+            let kind = if first.contract.is_some() { "contract" } else { "spot symbol" };
+            let what = format!("{symbol} is already a {kind}, at {}", first.source.short());
+            return Err(ConfigError::new(
+                source,
+                what,
+                "another symbol, such as one that ends in .P",
+            ));
+        }
+        let (contract, status_given) = (Some(table.terms), table.status_given);
+        self.put(Instrument {
+            contract,
+            status_given,
+            ..Instrument::new(table.definition, source)
+        });
         Ok(())
     }
 
@@ -674,67 +712,6 @@ impl VenueReader<'_> {
         }
         section.finish()
     }
-}
-
-/// Precision, order types, capabilities, permissions, reference price.
-fn instrument_options(
-    section: &mut Section<'_, '_>,
-    definition: &mut InstrumentDefinition,
-) -> Result<()> {
-    let max = u32::from(PRECISION_MAX);
-    for precision in PRECISIONS {
-        let default = u32::from((precision.get)(definition));
-        let digits =
-            section.value(&snake_case(precision.json), default, &default.to_string(), |item| {
-                item.integer(0, max)
-            })?;
-        (precision.set)(definition, digits as u8);
-    }
-    let all = definition.order_kinds;
-    let shown = shown_list(&OrderKind::names(all));
-    definition.order_kinds =
-        section.value("order_types", all, &shown, |item| item.words::<OrderKind>())?;
-    for capability in CAPABILITIES {
-        let default = definition.flags & capability.bit != 0;
-        let key = snake_case(capability.json);
-        match section.value(&key, default, &default.to_string(), |item| item.flag())? {
-            true => definition.flags |= capability.bit,
-            false => definition.flags &= !capability.bit,
-        }
-    }
-    let names: Vec<(&str, u32)> =
-        PERMISSIONS.iter().filter_map(|name| Some((*name, permission_bit(name)?))).collect();
-    let default = definition.permissions;
-    definition.permissions =
-        section.value("permissions", default, "[\"SPOT\"]", |item| item.bits(&names))?;
-    let price = section.value("reference_price", 0, "0", |item| item.number(Kind::Decimal))?;
-    definition.reference_price = Price(u64::try_from(price).unwrap_or(Price::MAX.0));
-    Ok(())
-}
-
-fn self_trade_prevention(
-    section: &mut Section<'_, '_>,
-    definition: &mut InstrumentDefinition,
-) -> Result<()> {
-    let allowed = definition.allowed_stp_modes;
-    let shown = shown_list(&StpMode::names(allowed));
-    let key = "allowed_self_trade_prevention_modes";
-    let allowed = section.value(key, allowed, &shown, |item| item.words::<StpMode>())?;
-    let key = "default_self_trade_prevention_mode";
-    let default = definition.default_stp_mode;
-    let shown = quoted(default.as_str());
-    let default = section.value(key, default, &shown, |item| item.word::<StpMode>())?;
-    if allowed & default.bit() == 0 {
-        let what = format!("`{}`: the default mode {default} is not allowed", section.path);
-        return Err(section.error(what, StpMode::names(allowed).join(", ")));
-    }
-    (definition.allowed_stp_modes, definition.default_stp_mode) = (allowed, default);
-    Ok(())
-}
-
-fn shown_list(names: &[&str]) -> String {
-    let names: Vec<String> = names.iter().map(|name| quoted(name)).collect();
-    format!("[{}]", names.join(", "))
 }
 
 fn key_kind(item: &Item<'_, '_>) -> Result<KeyKind> {

@@ -6,6 +6,7 @@ use protocol::command::{
     TradingRules, TransferId, VenueLimits,
 };
 use protocol::event::{FeesSet, TransferExecuted};
+use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::mirror::{MirrorPolicy, MirrorSet};
 use protocol::{
@@ -46,6 +47,8 @@ pub struct VenueState {
     /// The version of the rules. `None` before genesis.
     pub rules: Option<u32>,
     pub instruments: BTreeMap<Symbol, InstrumentDefinition>,
+    /// The terms of those instruments that are contracts.
+    pub contracts: BTreeMap<Symbol, ContractDefinition>,
     pub accounts: BTreeMap<AccountName, AccountState>,
     pub keys: BTreeMap<ApiKey, KeyState>,
     pub venue_fees: Option<Rates>,
@@ -66,6 +69,8 @@ pub struct VenueState {
     /// Checksums of the configuration file's fields when it was last applied, by item.
     pub configuration: BTreeMap<u64, FieldChecksums>,
     symbols: BTreeMap<InstrumentId, Symbol>,
+    /// The terms of a new contract, until its instrument is defined.
+    new_contracts: BTreeMap<InstrumentId, ContractDefinition>,
     names: BTreeMap<AccountId, AccountName>,
     assets: BTreeMap<AssetId, AssetName>,
 }
@@ -102,6 +107,14 @@ impl VenueState {
             Event::InstrumentDefined(event) => {
                 self.symbols.insert(event.instrument, event.definition.symbol);
                 self.instruments.insert(event.definition.symbol, event.definition);
+                let terms = self.new_contracts.remove(&event.instrument);
+                self.contracts.extend(terms.map(|it| (event.definition.symbol, it)));
+            }
+            Event::ContractDefined(event) => {
+                match self.symbols.get(&event.instrument) {
+                    Some(symbol) => self.contracts.insert(*symbol, event.contract),
+                    None => self.new_contracts.insert(event.instrument, event.contract),
+                };
             }
             Event::InstrumentStatusSet(event) => {
                 let symbol = self.symbols.get(&event.instrument);

@@ -41,7 +41,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "history.fills",
         default: "4000",
-        about: "Fills kept for each account and symbol.",
+        about: "Fills kept for each account and symbol. Four times as many rows of futures income are \
+                kept for each account.",
         value: Number(1..=10_000_000, "{} fills", Usize(|it| &mut it.gateway.fills_max)),
     },
     Setting {
