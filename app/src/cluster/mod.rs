@@ -62,7 +62,8 @@ pub fn demo(args: &cli::Cluster, signals: &Signals) -> Result<()> {
     let mut bots = Bots::start(&config, contacts.ws(), &keys, args.seed)?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
     let (price, token) = (demo::reference_price(&config), nodes.venue.admin_token());
-    let mut more = Vec::new();
+    let contracts = addresses.get(leader - 1).map(|it| listed_contracts(it)).unwrap_or_default();
+    let mut more = Vec::from_iter(demo::futures_variable(contracts.iter().map(String::as_str)));
     if has_tls {
         more.extend(certificates::variables(&args.data, &nodes, &addresses)?);
     }
@@ -83,6 +84,15 @@ pub fn demo(args: &cli::Cluster, signals: &Signals) -> Result<()> {
     watched?;
     info!("stopped");
     Ok(())
+}
+
+/// The symbols that a node lists on `/fapi`; none if it does not respond.
+fn listed_contracts(address: &str) -> Vec<String> {
+    let response = clients::http::request(address, "GET", "/fapi/v1/exchangeInfo", &[], "");
+    let body = response.map(|(_, body)| body).unwrap_or_default();
+    let info: serde_json::Value = serde_json::from_str(&body).unwrap_or_default();
+    let symbols = info["symbols"].as_array().into_iter().flatten();
+    symbols.filter_map(|it| Some(it["symbol"].as_str()?.to_owned())).collect()
 }
 
 /// One port for each node: those from `--listen` on, or the usual ones, or else free ones.
@@ -126,8 +136,11 @@ fn prepare(
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
     let before = folder.join("node-1.toml");
-    let mut venue =
-        if before.exists() { Venue::of_file(&before)? } else { Venue::demo()?.with_history(seed) };
+    let mut venue = if before.exists() {
+        Venue::of_file(&before)?.with_contracts()?
+    } else {
+        Venue::demo()?.with_history(seed)
+    };
     let page_token = venue.generate_page_token()?;
     let config =
         crate::commands::load(&cli::Settings { config: None, data: None, set: Vec::new() }, None)?;

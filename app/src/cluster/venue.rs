@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use clients::Credentials;
 use toml::{Table, Value};
 
+use crate::config::contract::DEMO_WALLET;
 use crate::config::{self, Config, history};
 use crate::serve::demo;
 use crate::serve::demo_tls::{self, Ed25519Key};
@@ -45,6 +46,22 @@ impl Venue {
         let text = fs::read_to_string(path);
         let text = text.with_context(|| format!("cannot read {}", path.display()))?;
         Ok(Venue(text.parse().with_context(|| path.display().to_string())?))
+    }
+
+    /// Adds the demo's contracts and their funds to the venue of a release that had none.
+    pub(crate) fn with_contracts(mut self) -> Result<Venue> {
+        let mut demo = Venue(demo::VENUE.parse().context("the demo's venue")?);
+        let Some(contracts) = demo.0.remove("contract") else { return Ok(self) };
+        self.0.entry("contract").or_insert(contracts);
+        for of_demo in demo.accounts() {
+            let account = self.accounts().find(|it| name_of(it) == name_of(of_demo));
+            let balances = account.and_then(|it| it.get_mut("balances")?.as_table_mut());
+            let funds = of_demo.get("balances").and_then(|it| it.get(DEMO_WALLET));
+            if let Some((balances, funds)) = balances.zip(funds) {
+                balances.entry(DEMO_WALLET).or_insert_with(|| funds.clone());
+            }
+        }
+        Ok(self)
     }
 
     /// Adds an account with large balances of some assets, and a key that is exempt from rate limits.
@@ -167,7 +184,7 @@ mod tests {
         let read = config::load(Some(&path), [], &[]).unwrap();
         assert_eq!(read.local.listen.port(), 7);
         assert_eq!(read.venue.accounts.len(), demo::USERS.len() + 1);
-        assert_eq!(read.venue.instruments.len(), 4);
+        assert_eq!(read.venue.instruments.len(), 6);
         let again = Venue::of_file(&path).unwrap();
         assert_eq!(again.admin_token(), venue.admin_token());
         for name in ["demo-a", "demo-taker", "drill-1"] {

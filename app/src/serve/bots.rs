@@ -22,8 +22,9 @@ const RATES: Rates = Rates { maker: 120, noise: 40, taker: 40 };
 const IDLE_SLOWDOWN: u64 = 25;
 /// They keep their full rate for this long after the last client has disconnected.
 const IDLE_AFTER: Duration = Duration::from_secs(1);
-/// The number of the bots' own connections.
+/// The number of connections of the bots of spot, and of those of futures.
 const CONNECTIONS: u64 = 3;
+const FUTURES_CONNECTIONS: u64 = 2;
 /// Notional of the usual order, in the quote asset.
 const NOTIONAL: u64 = 500;
 /// The start waits at most this long for the market maker to fill the books.
@@ -34,6 +35,8 @@ pub(crate) struct Bots {
     thread: JoinHandle<Result<()>>,
     stop: watch::Sender<bool>,
     slower: Arc<AtomicU64>,
+    /// The number of the bots' own connections.
+    connections: u64,
     /// The total number of connections so far, and when another client was last connected.
     connections_total: u64,
     client_seen_at: Instant,
@@ -48,12 +51,19 @@ impl Bots {
         seed: u64,
     ) -> Result<Bots> {
         let instruments = demo.venue.instruments.iter();
-        let traded = instruments.filter(|it| it.definition.symbol.as_str() != demo::QUIET_SYMBOL);
+        let traded = instruments.filter(|it| api_symbol(it) != demo::QUIET_SYMBOL);
+        let (contracts, spot): (Vec<_>, Vec<_>) = traded.partition(|it| it.contract.is_some());
+        let contracts = contracts.into_iter().filter(|it| !is_mirrored(it));
+        let contracts: Vec<_> = contracts.map(symbol).collect();
+        let connections = CONNECTIONS + if contracts.is_empty() { 0 } else { FUTURES_CONNECTIONS };
+        // The makers of spot and of futures each report when their books are filled.
+        let makers = 1 + usize::from(!contracts.is_empty());
         let slower = Arc::new(AtomicU64::new(1));
-        let (opened, has_opened) = std::sync::mpsc::sync_channel(1);
+        let (opened, has_opened) = std::sync::mpsc::sync_channel(makers);
         let options = BotOptions {
             ws,
-            symbols: traded.map(symbol).collect(),
+            symbols: spot.into_iter().map(symbol).collect(),
+            contracts,
             maker: keys.maker.clone(),
             noise: keys.noise.clone(),
             taker: keys.taker.clone(),
@@ -71,13 +81,17 @@ impl Bots {
             Ok(())
         })?;
         // If the bots cannot trade, they say why, and the exchange runs without them.
-        let _ = has_opened.recv_timeout(OPENING_TIMEOUT);
-        Ok(Bots { thread, stop, slower, connections_total: 0, client_seen_at: Instant::now() })
+        let began = Instant::now();
+        for _ in 0..makers {
+            let _ = has_opened.recv_timeout(OPENING_TIMEOUT.saturating_sub(began.elapsed()));
+        }
+        let client_seen_at = Instant::now();
+        Ok(Bots { thread, stop, slower, connections, connections_total: 0, client_seen_at })
     }
 
     /// Adjusts the bots' rate to whether other clients are connected. `all` counts all connections so far.
     pub(crate) fn adjust_rate(&mut self, all: u64, open: u64) {
-        if open > CONNECTIONS || std::mem::replace(&mut self.connections_total, all) != all {
+        if open > self.connections || std::mem::replace(&mut self.connections_total, all) != all {
             self.client_seen_at = Instant::now();
         }
         let slower = if self.client_seen_at.elapsed() < IDLE_AFTER { 1 } else { IDLE_SLOWDOWN };
@@ -90,6 +104,11 @@ impl Bots {
     }
 }
 
+fn api_symbol(instrument: &Instrument) -> &str {
+    let contract = instrument.contract.as_ref();
+    contract.map_or(&instrument.definition.symbol, |it| &it.name).as_str()
+}
+
 fn symbol(instrument: &Instrument) -> BotSymbol {
     let definition = &instrument.definition;
     let (price, step) = (definition.reference_price, definition.filters.lot_size.step);
@@ -99,7 +118,7 @@ fn symbol(instrument: &Instrument) -> BotSymbol {
     let steps = quantity / u128::from(step.0.max(1));
     let quantity = u64::try_from(steps).unwrap_or(1).max(1).saturating_mul(step.0.max(1));
     BotSymbol {
-        symbol: definition.symbol.as_str().to_owned(),
+        symbol: api_symbol(instrument).to_owned(),
         base: definition.base.as_str().to_owned(),
         quote: definition.quote.as_str().to_owned(),
         reference_price: price,

@@ -12,7 +12,7 @@ use gateway_core::Views;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{ClusterView, Links, NodeFile, NodeHandle, NodeOptions, venue};
-use protocol::rules::RULES_BNB;
+use protocol::rules::{RULES_BNB, RULES_FUTURES};
 use protocol::{Bytes, Command, KeyKind, RollingHash, Stamp};
 use tracing::{info, warn};
 
@@ -110,11 +110,17 @@ impl ViewLoader<'_> {
             self.catch_up_with_cluster(node, may_wait)?;
             let leads = node.cluster_view().is_some_and(|view| view.status.is_leader);
             if leads || self.state.rules.is_some() {
-                break start.missing(self.state, sealer)?;
+                break start.missing(self.state, sealer, true)?;
             }
         };
         if self.state.rules.is_some() && !missing.is_empty() {
             let is_agreed = wait_for_agreement(node, may_wait)?;
+            let has_contracts = start.config.venue.contracts().next().is_some();
+            let knows_futures = node.common_rules() >= RULES_FUTURES;
+            if has_contracts && !knows_futures && self.state.rules < Some(RULES_FUTURES) {
+                warn!("the contracts are not defined yet: upgrade all nodes, then restart one");
+                missing = start.missing(self.state, sealer, false)?;
+            }
             // Older nodes cannot read these. After an upgrade the leader sets the rules, and the next start records.
             let is_bookkeeping =
                 |it: &Command| matches!(it, Command::SetRules(_) | Command::RecordConfiguration(_));

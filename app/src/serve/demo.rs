@@ -18,7 +18,7 @@ use crate::config::{self, Config};
 
 /// The venue of the demo, as a configuration file.
 pub(crate) const VENUE: &str = include_str!("demo.toml");
-/// The symbol that no bot trades.
+/// The symbol that no bot trades, on spot and on `/fapi`.
 pub(crate) const QUIET_SYMBOL: &str = "LTCUSDT";
 /// The default size limit of a demo's logs.
 pub(crate) const RETENTION_BYTES: u32 = 2 << 30;
@@ -49,7 +49,8 @@ pub(crate) struct Keys {
 pub(crate) fn configuration(seed: u64) -> Result<Config> {
     let mut demo = config::parse(VENUE, "the demo's venue")?;
     let history_seed = Some(config::history::seed_of_flag(seed));
-    demo.venue.instruments.iter_mut().for_each(|it| it.history_seed = history_seed);
+    let spot = demo.venue.instruments.iter_mut().filter(|it| it.contract.is_none());
+    spot.for_each(|it| it.history_seed = history_seed);
     Ok(demo)
 }
 
@@ -139,6 +140,14 @@ pub(crate) fn reference_price(demo: &Config) -> String {
     let quiet = definitions.find(|it| it.symbol.as_str() == QUIET_SYMBOL);
     let price = quiet.map_or(Price::ZERO, |it| it.reference_price).to_string();
     price.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// `FUTURES_SYMBOL`, if the contract that no bot trades is among these symbols of `/fapi`.
+pub(crate) fn futures_variable<'a>(
+    mut symbols: impl Iterator<Item = &'a str>,
+) -> Option<(String, String)> {
+    let is_listed = symbols.any(|it| it == QUIET_SYMBOL);
+    is_listed.then(|| ("FUTURES_SYMBOL".to_owned(), QUIET_SYMBOL.to_owned()))
 }
 
 /// Writes `demo.env`, ready to be sourced, and returns its path. With several addresses, the unnumbered

@@ -58,6 +58,8 @@ pub(super) struct GatewayThread {
     bots: Option<Bots>,
     demo: Option<(demo::Keys, Lock)>,
     ed25519_key: Option<Ed25519Key>,
+    /// The symbols of `/fapi`.
+    contracts: Vec<String>,
     /// What the venue lacks before anyone can trade.
     lacks: Option<&'static str>,
     pub(super) address: SocketAddr,
@@ -88,6 +90,7 @@ impl GatewayThread {
         let binance = Binance::new(&options, host.as_ref()).map_err(|it| anyhow!(it))?;
         let mut core = GatewayCore::new(Box::new(link), views, options);
         core.register(binance);
+        gateway_futures::streams::register(&mut core);
         let fix = std::mem::take(&mut port.fix);
         if !fix.is_empty() {
             gateway_fix::register(&mut core).map_err(|it| anyhow!(it))?;
@@ -119,6 +122,9 @@ impl GatewayThread {
                 let trades_mirrors =
                     start.sources.as_ref().is_some_and(|it| it.requested.mirror_bots);
                 venue.venue.instruments.retain(|it| trades_mirrors || !is_mirrored(it));
+                venue
+                    .venue
+                    .remove_contracts(|it| !state.contracts.contains_key(&it.definition.symbol));
                 Some(Bots::start(&venue, vec![format!("ws://{address}")], keys, start.args.seed)?)
             }
             _ => None,
@@ -131,6 +137,7 @@ impl GatewayThread {
             bots,
             demo,
             ed25519_key,
+            contracts: state.contracts.values().map(|it| it.name.to_string()).collect(),
             lacks,
             address,
             fix_addresses,
@@ -167,6 +174,9 @@ impl GatewayThread {
         ];
         for (_, line) in lines.iter().filter(|it| [it.0, Role::All].contains(&local.gateway.role)) {
             banner!("  {line}");
+        }
+        if !self.contracts.is_empty() && local.gateway.role != Role::Streams {
+            banner!("  futures        http://{address}/fapi/v1  ws://{address}/ws-fapi/v1");
         }
         fix_ports::announce(&self.fix_addresses);
         if start.has_tls() {
@@ -212,6 +222,7 @@ impl GatewayThread {
         let token = start.admin_token.as_deref().unwrap_or("");
         let reference = start.demo.as_ref().map_or_else(String::new, demo::reference_price);
         let (addresses, mut more) = (std::slice::from_ref(&address), Vec::new());
+        more.extend(demo::futures_variable(self.contracts.iter().map(String::as_str)));
         if start.has_tls() {
             let ca = certificate::ca_file(&start.config.local);
             more.extend(demo_tls::variables(addresses, ca.as_deref())?);
@@ -276,9 +287,14 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
 
 fn fault_injection(start: &Startup<'_>, gateway: &Arc<Gateway>) -> Result<Arc<Faults>> {
     let venue = &start.config.venue;
+    let spot = venue.instruments.iter().filter(|it| it.contract.is_none());
+    let names_of_contract = |it: &crate::config::Instrument| {
+        Some((it.definition.symbol.to_string(), it.contract.as_ref()?.name.to_string()))
+    };
     let configured = VenueNames {
         accounts: venue.accounts.iter().map(|it| it.name.to_string()).collect(),
-        symbols: venue.instruments.iter().map(|it| it.definition.symbol.to_string()).collect(),
+        symbols: spot.map(|it| it.definition.symbol.to_string()).collect(),
+        contracts: venue.instruments.iter().filter_map(names_of_contract).collect(),
     };
     let may_move_clock = start.embedding.as_ref().is_none_or(|it| !it.moves_clock);
     let latency = start.args.latency.filter(|it| !it.is_zero());

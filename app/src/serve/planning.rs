@@ -34,7 +34,7 @@ impl Startup<'_> {
             return Ok(StartupPlan { venue: Vec::new(), keys: Vec::new(), sealer });
         }
         let sealer = Arc::new(self.sealer(state)?);
-        let mut venue = self.missing(state, &sealer)?;
+        let mut venue = self.missing(state, &sealer, true)?;
         let keys = self.missing_keys(state, &sealer)?;
         if self.has_ed25519_key() {
             // Not among `keys`, whose addition makes the banner show the demo's secrets.
@@ -56,9 +56,18 @@ impl Startup<'_> {
     }
 
     /// The commands that apply what the configuration has changed, and then those that record it.
-    pub(super) fn missing(&self, state: &VenueState, sealer: &Sealer) -> Result<Vec<Command>> {
+    /// Without `allows_futures`, contracts and the deposits to their wallets are left for a later start.
+    pub(super) fn missing(
+        &self,
+        state: &VenueState,
+        sealer: &Sealer,
+        allows_futures: bool,
+    ) -> Result<Vec<Command>> {
         let (mut commands, mut changes) = (Vec::new(), Changes::new(state, sealer, self.data()));
-        let config = changes.of(&self.config)?;
+        let mut config = changes.of(&self.config)?;
+        if !allows_futures {
+            config.venue.remove_futures();
+        }
         let plan = match &self.demo {
             Some(demo) => plan_with_demo((&config, &changes.of(demo)?), state, sealer)?,
             None => plan(&config, state, sealer)?,

@@ -74,8 +74,14 @@ pub(crate) struct Connection {
 
 impl Connection {
     pub(crate) async fn open(endpoint: &Endpoint) -> Result<Connection, ConnectionError> {
-        let connect =
-            async { client_async(endpoint.url(API_PATH), endpoint.connect().await?).await };
+        Connection::open_path(endpoint, API_PATH).await
+    }
+
+    pub(crate) async fn open_path(
+        endpoint: &Endpoint,
+        path: &str,
+    ) -> Result<Connection, ConnectionError> {
+        let connect = async { client_async(endpoint.url(path), endpoint.connect().await?).await };
         let (socket, _) =
             timeout(TIMEOUT, connect).await.map_err(|_| ConnectionError::Timeout)??;
         Ok(Connection { socket, next_id: 1 })

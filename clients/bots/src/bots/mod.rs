@@ -1,13 +1,16 @@
-//! Three bots that generate activity for the demo: a market maker, a noise trader and a taker.
+//! Three bots that generate activity for the demo: a market maker, a noise trader and a taker. The maker and
+//! the taker also trade perpetual contracts.
 //!
 //! A bot's decisions depend only on its seed and on the server's messages. The strategies ([`Trader`]) use no
 //! sockets or clocks. Each bot has its own connection and account.
 
 mod deep;
+mod futures;
 mod maker;
 mod market;
 mod message;
 mod noise;
+mod options;
 mod random_walk;
 mod state;
 mod taker;
@@ -18,20 +21,20 @@ mod trading;
 mod tests;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::mpsc::SyncSender;
-use std::time::Duration;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use tokio::sync::watch;
 
 pub use market::BotSymbol;
+pub use options::{BotOptions, Rates};
 pub use trading::Tally;
 
 use crate::connection::stopped;
-use crate::credentials::Credentials;
 use crate::handshake::Endpoint;
+use futures::Role;
 use maker::Maker;
 use noise::Noise;
+use options::{BACK_OFF_MAX, BACK_OFF_MIN};
 use taker::Taker;
 use trader::Trader;
 use trading::Bot;
@@ -48,45 +51,6 @@ pub const DEEP_LEVELS_MAX: u64 = 12;
 
 /// The maximum number of lines that one run reports.
 const LINES_MAX: u32 = 100;
-
-/// Pauses between attempts to connect.
-const BACK_OFF_MIN: Duration = Duration::from_millis(200);
-const BACK_OFF_MAX: Duration = Duration::from_secs(5);
-
-/// The maximum requests per second of each bot, over all symbols.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Rates {
-    pub maker: u32,
-    pub noise: u32,
-    pub taker: u32,
-}
-
-impl Default for Rates {
-    fn default() -> Rates {
-        Rates { maker: 60, noise: 20, taker: 20 }
-    }
-}
-
-#[derive(Debug, Clone)]
-pub struct BotOptions {
-    /// `ws://host:port` of each node of the venue. A bot whose node is down moves to the next.
-    pub ws: Vec<String>,
-    pub symbols: Vec<BotSymbol>,
-    pub maker: Credentials,
-    pub noise: Credentials,
-    pub taker: Credentials,
-    pub seed: u64,
-    pub rates: Rates,
-    /// The current slowdown factor; 1 is full speed. The caller may change it while the bots run.
-    pub slowdown: Arc<AtomicU64>,
-    /// Levels of the market maker per side, at most [`LEVELS_MAX`].
-    pub levels: u64,
-    /// Large orders of the market maker behind those levels, per side, at most [`DEEP_LEVELS_MAX`]. If there are
-    /// any, it fills its books at once after connecting.
-    pub deep_levels: u64,
-    /// Receives a message whenever the market maker has connected and filled its books.
-    pub opened: Option<SyncSender<()>>,
-}
 
 /// The statistics of one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -127,19 +91,23 @@ pub async fn run(
     let mut maker = Maker::new(&made, options.levels.min(LEVELS_MAX), seed(0));
     maker.deep_levels = options.deep_levels.min(DEEP_LEVELS_MAX);
     let rates = options.rates;
-    let mut maker = Bot::new("maker", maker, options.maker, &made, rates.maker);
-    let mut noise = Bot::new("noise", Noise::new(seed(1)), options.noise, &symbols, rates.noise);
-    let mut taker = Bot::new("taker", Taker::new(seed(2)), options.taker, &symbols, rates.taker);
+    let mut maker = Bot::new("maker", maker, options.maker.clone(), &made, rates.maker);
+    let mut noise =
+        Bot::new("noise", Noise::new(seed(1)), options.noise.clone(), &symbols, rates.noise);
+    let mut taker =
+        Bot::new("taker", Taker::new(seed(2)), options.taker.clone(), &symbols, rates.taker);
     for slowdown in [&mut maker.slowdown, &mut noise.slowdown, &mut taker.slowdown] {
         *slowdown = Arc::clone(&options.slowdown);
     }
-    maker.opened = options.opened;
+    maker.opened = options.opened.clone();
     noise.polls_touches = true;
     taker.polls_touches = true;
     tokio::join!(
         run_bot(&mut maker, nodes(0), stop.clone(), &report),
         run_bot(&mut noise, nodes(1), stop.clone(), &report),
-        run_bot(&mut taker, nodes(2), stop, &report),
+        run_bot(&mut taker, nodes(2), stop.clone(), &report),
+        futures::run(Role::Maker, &options, stop.clone(), &report),
+        futures::run(Role::Taker, &options, stop, &report),
     );
     BotsReport { maker: maker.tally, noise: noise.tally, taker: taker.tally }
 }

@@ -250,6 +250,7 @@ fn options(ws: &str) -> BotOptions {
     BotOptions {
         deep_levels: 0,
         opened: None,
+        contracts: Vec::new(),
         ws: vec![ws.to_owned()],
         symbols: vec![symbols().swap_remove(0)],
         maker: credentials("maker"),

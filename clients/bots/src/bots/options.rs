@@ -1,0 +1,50 @@
+//! What the bots trade, where, and how fast.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::mpsc::SyncSender;
+use std::time::Duration;
+
+use super::market::BotSymbol;
+use crate::credentials::Credentials;
+
+/// Pauses between attempts to connect.
+pub(super) const BACK_OFF_MIN: Duration = Duration::from_millis(200);
+pub(super) const BACK_OFF_MAX: Duration = Duration::from_secs(5);
+
+/// The maximum requests per second of each bot, over all symbols.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rates {
+    pub maker: u32,
+    pub noise: u32,
+    pub taker: u32,
+}
+
+impl Default for Rates {
+    fn default() -> Rates {
+        Rates { maker: 60, noise: 20, taker: 20 }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub struct BotOptions {
+    /// `ws://host:port` of each node of the venue. A bot whose node is down moves to the next.
+    pub ws: Vec<String>,
+    pub symbols: Vec<BotSymbol>,
+    /// Perpetual contracts, by their symbols on `/fapi`. The maker and the taker trade them.
+    pub contracts: Vec<BotSymbol>,
+    pub maker: Credentials,
+    pub noise: Credentials,
+    pub taker: Credentials,
+    pub seed: u64,
+    pub rates: Rates,
+    /// The current slowdown factor; 1 is full speed. The caller may change it while the bots run.
+    pub slowdown: Arc<AtomicU64>,
+    /// Levels of the market maker per side, at most [`LEVELS_MAX`](super::LEVELS_MAX).
+    pub levels: u64,
+    /// Large orders of the market maker behind those levels, per side, at most
+    /// [`DEEP_LEVELS_MAX`](super::DEEP_LEVELS_MAX). If there are any, it fills its books at once after connecting.
+    pub deep_levels: u64,
+    /// Receives a message whenever the maker of spot or of futures has connected and filled its books.
+    pub opened: Option<SyncSender<()>>,
+}
