@@ -10,6 +10,7 @@ use protocol::command::{
     OrderTerms, SetIdempotencyWindow, SetInstrumentStatus, Transfer, TransferId,
     account_permission,
 };
+use protocol::futures::NewContractOrder;
 use protocol::instrument::Symbol;
 use protocol::{
     AccountId, Amount, AssetId, Command, Envelope, InstrumentStatus, OrderKind, OrderListId,
@@ -17,11 +18,12 @@ use protocol::{
 };
 
 use super::Views;
+use super::futures_checkpoint::{self, FuturesCheckpoint, local_accounts};
 
 /// The maximum number of checkpoints.
 pub const CHECKPOINTS_MAX: usize = 64;
 
-/// The balances, open orders and instrument statuses at one time.
+/// The balances, open orders, positions and instrument statuses at one time.
 #[derive(Debug, Clone)]
 pub struct Checkpoint {
     pub stamp: Stamp,
@@ -30,6 +32,7 @@ pub struct Checkpoint {
     /// Commands that place the open orders again, by ascending order id.
     orders: Vec<Command>,
     statuses: Vec<(Symbol, InstrumentStatus)>,
+    futures: FuturesCheckpoint,
     /// The outcome of the last revert to it, as JSON.
     pub last_revert: Option<String>,
 }
@@ -41,23 +44,31 @@ impl Checkpoint {
             balances: balances(views),
             orders: open(views),
             statuses: statuses(views),
+            futures: FuturesCheckpoint::of(views),
             last_revert: None,
         }
     }
 
-    /// Returns the number of orders and order lists that were open.
+    /// Returns the number of orders, order lists and algo orders that were open.
     pub fn open_count(&self) -> usize {
-        self.orders.len()
+        self.orders.len() + self.futures.algo_orders.len()
     }
 
-    /// Returns the commands that restore the checkpoint. All open orders must have been canceled.
+    /// Returns the commands that remove the positions of all users.
+    pub fn remove_positions(views: &Views) -> Vec<Command> {
+        futures_checkpoint::remove_positions(views)
+    }
+
+    /// Returns the commands that restore the checkpoint. All open orders and positions must be gone.
     pub fn revert_commands(&self, views: &Views) -> Vec<Command> {
         // The orders reuse the client order ids of orders that were just closed.
         let window_s = Some(views.controls.idempotency_window_s).filter(|window_s| *window_s > 0);
         let mut commands: Vec<Command> = window_s.map(|_| set_window(0)).into_iter().collect();
         commands.extend(openings(views));
         commands.extend(self.transfers(views));
-        commands.extend(self.orders.iter().cloned());
+        commands.extend(self.futures.restore_settings(views));
+        let FuturesCheckpoint { positions, algo_orders, .. } = &self.futures;
+        commands.extend(positions.iter().chain(&self.orders).chain(algo_orders).cloned());
         commands.extend(self.closings());
         commands.extend(window_s.map(set_window));
         commands
@@ -128,20 +139,16 @@ fn set_status(symbol: Symbol, status: InstrumentStatus) -> Command {
 }
 
 fn statuses(views: &Views) -> Vec<(Symbol, InstrumentStatus)> {
-    let own = views.market.instruments().filter(|it| !views.controls.mirrors.contains_key(&it.id));
+    let own =
+        views.market.all_instruments().filter(|it| !views.controls.mirrors.contains_key(&it.id));
     own.map(|it| (it.definition.symbol, it.definition.status)).collect()
-}
-
-fn local_accounts(views: &Views) -> impl Iterator<Item = &Account> {
-    let is_local = |it: &&Account| views.controls.mirrors.values().all(|set| set.account != it.id);
-    views.accounts.iter().filter(is_local)
 }
 
 fn balances(views: &Views) -> BTreeMap<(AccountId, AssetId), Amount> {
     let of_account = |account: &Account| {
         let id = account.id;
-        let balances = account.balances.iter();
-        let all = balances.map(move |(asset, it)| ((id, *asset), Amount(it.free.0 + it.locked.0)));
+        let balances = account.all_balances();
+        let all = balances.map(move |(asset, it)| ((id, asset), Amount(it.free.0 + it.locked.0)));
         all.collect::<Vec<_>>()
     };
     local_accounts(views).flat_map(of_account).collect()
@@ -150,8 +157,8 @@ fn balances(views: &Views) -> BTreeMap<(AccountId, AssetId), Amount> {
 /// Returns the commands that place all open orders in their current state.
 fn open(views: &Views) -> Vec<Command> {
     let accounts = &views.accounts;
-    let ids = local_accounts(views).flat_map(Account::open);
-    let mut orders: Vec<&Order> = ids.filter_map(|id| accounts.order(id)).collect();
+    let ids = local_accounts(views).flat_map(Account::all_open);
+    let mut orders: Vec<&Order> = ids.filter_map(|id| accounts.any_order(id)).collect();
     orders.sort_unstable_by_key(|order| order.id);
     let mut lists: BTreeMap<OrderListId, Vec<&Order>> = BTreeMap::new();
     for order in orders.iter().filter(|order| order.is_of_list()) {
@@ -173,7 +180,14 @@ fn open(views: &Views) -> Vec<Command> {
 
 fn place_single(order: &Order) -> Command {
     let ListedOrder { request, terms } = recreate(order);
-    NewOrderWithTerms { envelope: Envelope::INTERNAL, request, terms, dry_run: false }.into()
+    let (envelope, dry_run) = (Envelope::INTERNAL, false);
+    let Some(contract) = order.contract else {
+        return NewOrderWithTerms { envelope, request, terms, dry_run }.into();
+    };
+    // In hedge mode the position side says that an order reduces.
+    let position_side = contract.position_side;
+    let is_reduce_only = contract.is_reduce_only && !position_side.is_closed_by(order.side);
+    NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run }.into()
 }
 
 fn place_list(accounts: &Accounts, legs: &[&Order]) -> Command {

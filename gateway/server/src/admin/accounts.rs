@@ -11,6 +11,7 @@ use protocol::text::is_name;
 use protocol::{Bytes, Envelope, KeyKind, TransferDirection};
 use serde::Deserialize;
 
+use super::futures::write_positions;
 use super::request::{Admin, AdminResult, amount, find, list, object, rejection};
 use accounts::{Account, Key};
 
@@ -287,17 +288,18 @@ fn write_account(json: &mut Json, views: &Views, account: &Account) {
     json.number_field("uid", account.id.0);
     json.number_field("tradeGroup", account.trade_group);
     write_words(json, "permissions", account.permissions, &ACCOUNT_PERMISSIONS);
-    json.number_field("openOrders", account.open().len() as u64);
+    json.number_field("openOrders", account.all_open().len() as u64);
     json.array_field("balances", |json| {
-        for (asset, balance) in &account.balances {
+        for (asset, balance) in account.all_balances() {
             json.object(|json| {
-                let name = views.market.asset(*asset).map_or("", |name| name.as_str());
+                let name = views.market.asset(asset).map_or("", |name| name.as_str());
                 json.text_field("asset", name);
                 json.decimal_field("free", balance.free);
                 json.decimal_field("locked", balance.locked);
             });
         }
     });
+    json.array_field("positions", |json| write_positions(json, views, account));
 }
 
 fn write_key(json: &mut Json, views: &Views, key: &ApiKey, it: &Key) {

@@ -8,14 +8,16 @@ use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::state::Views;
 use marketdata::Instrument;
 use protocol::command::{COMMISSION_RATE_MAX, DefineInstrument, DelistInstrument, SetFees};
+use protocol::futures::DefineContract;
 use protocol::instrument::filter;
 use protocol::rules::RULES_BNB;
 use protocol::{
-    Command, Envelope, FeeScope, Filters, InstrumentStatus, MILLISECOND_NS, RejectReason, Stamp,
-    Text,
+    Command, Envelope, FeeScope, Filters, InstrumentDefinition, InstrumentStatus, MILLISECOND_NS,
+    Stamp, Text,
 };
 use serde::Deserialize;
 
+use super::futures::write_contract;
 use super::request::{Admin, AdminResult, decimal, find, find_instrument, object, rejection};
 
 /// A smaller time is probably in seconds: as milliseconds it would be before March 1973.
@@ -53,6 +55,7 @@ impl Admin<'_> {
                 Some(at) => json.time_field("delistTime", at),
                 None => json.null_field("delistTime"),
             }
+            write_contract(json, instrument);
         }))
     }
 
@@ -67,7 +70,8 @@ impl Admin<'_> {
             ));
         }
         adjust(&mut definition.filters, &requested)?;
-        self.ensure(DefineInstrument { envelope: Envelope::INTERNAL, definition }).await?;
+        let command = redefinition(&self.core()?.views, definition);
+        self.ensure(command).await?;
         self.instrument(symbol)
     }
 
@@ -108,14 +112,17 @@ impl Admin<'_> {
         self.ensure(command).await?;
         self.instrument(symbol)
     }
+}
 
-    /// Executes a command. It also succeeds if the state is already as the command wants it.
-    async fn ensure(&self, command: impl Into<Command>) -> Result<(), ApiError> {
-        match self.submit(command).await {
-            Err(error) if error == ApiError::plain(RejectReason::NoChange) => Ok(()),
-            result => result.map(drop),
-        }
-    }
+fn redefinition(views: &Views, definition: InstrumentDefinition) -> Command {
+    let (envelope, current) =
+        (Envelope::INTERNAL, views.market.any_by_symbol(definition.symbol.as_str()));
+    let Some(contract) = current.and_then(|it| it.contract.as_deref()) else {
+        return DefineInstrument { envelope, definition }.into();
+    };
+    let insurance =
+        views.accounts.account(contract.insurance).map(|it| it.name).unwrap_or_default();
+    DefineContract { envelope, definition, contract: contract.definition, insurance }.into()
 }
 
 fn adjust(filters: &mut Filters, requested: &BTreeMap<String, String>) -> Result<(), ApiError> {

@@ -5,6 +5,7 @@
 mod accounts;
 mod checkpoints;
 mod cluster;
+mod futures;
 mod latency;
 mod listing;
 mod mirror;
@@ -198,6 +199,11 @@ impl Admin<'_> {
             ("PUT", ["instruments", symbol, "calendar"]) => self.set_calendar(symbol).await,
             ("GET", ["instruments", symbol, "mirror"]) => self.mirror(symbol),
             ("PUT", ["instruments", symbol, "mirror"]) => self.set_mirror(symbol).await,
+            ("GET", ["instruments", symbol, "prices"]) => self.prices(symbol),
+            ("PUT", ["instruments", symbol, "prices"]) => self.set_prices(symbol).await,
+            ("POST", ["instruments", symbol, "funding"]) => self.settle_funding(symbol).await,
+            ("GET", ["accounts", name, "positions"]) => self.positions(name),
+            ("PUT", ["accounts", name, "positions", of]) => self.set_position(name, of).await,
             ("GET", ["clock"]) => self.clock(),
             ("POST", ["clock"]) => self.move_clock().await,
             ("GET", ["risk"]) => self.risk(),
@@ -225,7 +231,7 @@ impl Admin<'_> {
             ("POST", ["checkpoints", name, "revert"]) => self.revert(name).await,
             ("GET", ["bans"]) => Ok(self.bans()),
             ("DELETE", ["bans"]) => {
-                self.gateway.core().views.limits.usage.lift_all();
+                self.gateway.core().views.limits.lift_all_bans();
                 Ok("{}".to_owned())
             }
             ("DELETE", ["bans", client]) => self.lift(client),

@@ -48,9 +48,10 @@ impl Admin<'_> {
         let (command, symbol) = {
             let core = self.core()?;
             let order =
-                core.views.accounts.order(id).ok_or_else(|| rejection(404, "no such order"))?;
+                core.views.accounts.any_order(id).ok_or_else(|| rejection(404, "no such order"))?;
             let (account, instrument) = (order.account, order.instrument);
-            let symbol = core.views.market.instrument(instrument).map(|it| it.definition.symbol);
+            let symbol =
+                core.views.market.any_instrument(instrument).map(|it| it.definition.symbol);
             let envelope = Envelope::INTERNAL;
             (ReplaceOrder { envelope, account, instrument, order: id, price, quantity }, symbol)
         };

@@ -10,7 +10,7 @@ use gateway_core::state::{
 };
 use gateway_core::wire::http::decode;
 use marketdata::Instrument;
-use protocol::{AccountId, Amount, Command, CommandPart, Event, Price};
+use protocol::{AccountId, Amount, Command, CommandPart, Event, Price, RejectReason};
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
@@ -66,6 +66,14 @@ impl Admin<'_> {
 
     pub(super) async fn execute(&self, command: impl Into<Command>) -> AdminResult {
         self.submit(command).await.map(|_| "{}".to_owned())
+    }
+
+    /// Executes a command. It also succeeds if the state is already as the command wants it.
+    pub(super) async fn ensure(&self, command: impl Into<Command>) -> Result<(), ApiError> {
+        match self.submit(command).await {
+            Err(error) if error == ApiError::plain(RejectReason::NoChange) => Ok(()),
+            result => result.map(drop),
+        }
     }
 
     pub(super) fn query_param(&self, name: &str) -> Result<Option<String>, ApiError> {
@@ -147,7 +155,7 @@ pub(super) fn find_instrument<'c>(
     views: &'c Views,
     symbol: &str,
 ) -> Result<&'c Instrument, ApiError> {
-    views.market.by_symbol(symbol).ok_or_else(|| rejection(404, "no such symbol"))
+    views.market.any_by_symbol(symbol).ok_or_else(|| rejection(404, "no such symbol"))
 }
 
 /// Parses a price or a quantity, in units of 10^-8.

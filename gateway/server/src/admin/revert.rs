@@ -98,8 +98,16 @@ impl Admin<'_> {
             Err(error) if error.code == OUTCOME_UNKNOWN => outcome.fail(&everything, &error),
             canceled => drop(canceled?),
         }
+        // This may change wallets, so the other steps are planned afterwards.
+        let removals = Checkpoint::remove_positions(&self.core()?.views);
+        self.run_steps(&removals, &mut outcome).await;
         let steps = checkpoint.revert_commands(&self.core()?.views);
         outcome.transfers = steps.iter().filter(|it| matches!(it, Command::Transfer(_))).count();
+        self.run_steps(&steps, &mut outcome).await;
+        Ok(outcome)
+    }
+
+    async fn run_steps(&self, steps: &[Command], outcome: &mut Outcome) {
         for steps in steps.chunks(IN_FLIGHT_MAX) {
             let mut sent = Vec::new();
             if !outcome.is_interrupted {
@@ -122,7 +130,6 @@ impl Admin<'_> {
                 }
             }
         }
-        Ok(outcome)
     }
 }
 
@@ -135,6 +142,13 @@ fn describe(command: &Command) -> String {
         Command::DefineAccount(it) => format!("permissions of {}", it.name),
         Command::SetInstrumentStatus(it) => format!("status of {}", it.symbol),
         Command::SetIdempotencyWindow(_) => "the window of client order ids".to_owned(),
+        Command::NewContractOrder(it) => format!("order {}", it.request.client_order_id),
+        Command::NewAlgoOrder(it) => format!("algo order {}", it.request.client_algo_id),
+        Command::SetPosition(it) => format!("a position of the account with uid {}", it.account.0),
+        Command::SetLeverage(_) | Command::SetMarginType(_) | Command::SetPositionMode(_) => {
+            "a futures setting of an account".to_owned()
+        }
+        Command::SetContractPrices(_) => "the prices of a contract".to_owned(),
         _ => "command".to_owned(),
     }
 }

@@ -94,7 +94,7 @@ impl Admin<'_> {
                     symbol: core
                         .views
                         .market
-                        .instrument(instrument)
+                        .any_instrument(instrument)
                         .map_or(Symbol::EMPTY, |it| it.definition.symbol),
                     ids: (account, instrument),
                 };

@@ -6,6 +6,7 @@ use protocol::instrument::Symbol;
 use protocol::{Envelope, InstrumentStatus};
 use serde::Deserialize;
 
+use super::futures::write_contract;
 use super::request::{Admin, AdminResult, list, object, rejection};
 
 #[derive(Deserialize)]
@@ -46,10 +47,11 @@ impl Admin<'_> {
     pub(super) fn instruments(&self) -> AdminResult {
         let core = self.core()?;
         Ok(list(|json| {
-            for instrument in core.views.market.instruments() {
+            for instrument in core.views.market.all_instruments() {
                 json.object(|json| {
                     json.text_field("symbol", instrument.definition.symbol.as_str());
                     json.text_field("status", instrument.definition.status.as_str());
+                    write_contract(json, instrument);
                 });
             }
         }))
@@ -71,7 +73,7 @@ impl Admin<'_> {
     pub(super) fn bans(&self) -> String {
         let core = self.gateway.core();
         list(|json| {
-            for (client, until) in core.views.limits.usage.bans(core.now()) {
+            for (client, until) in core.views.limits.bans(core.now()) {
                 json.object(|json| {
                     json.text_field("client", &client.to_string());
                     json.time_field("until", until);
@@ -82,10 +84,10 @@ impl Admin<'_> {
 
     pub(super) fn lift(&self, client: &str) -> AdminResult {
         let mut core = self.gateway.core();
-        let bans = core.views.limits.usage.bans(core.now());
+        let bans = core.views.limits.bans(core.now());
         let found = bans.iter().find(|(it, _)| it.to_string() == client);
         let (client, _) = found.ok_or_else(|| rejection(404, "no such ban"))?;
-        core.views.limits.usage.lift(client);
+        core.views.limits.lift_ban(client);
         Ok("{}".to_owned())
     }
 }

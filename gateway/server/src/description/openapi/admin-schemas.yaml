@@ -51,7 +51,7 @@
       properties:
         name: { type: string }
         time: { $ref: "#/components/schemas/Time" }
-        orders: { type: integer, description: Orders and order lists that were open }
+        orders: { type: integer, description: "Orders, order lists and algo orders that were open" }
         lastRevert: { $ref: "#/components/schemas/Reverted" }
     Reverted:
       type: object
@@ -169,14 +169,15 @@
         waitedFor: { type: string }
     AdminAccount:
       type: object
-      required: [name, uid, tradeGroup, permissions, openOrders, balances]
+      required: [name, uid, tradeGroup, permissions, openOrders, balances, positions]
       properties:
         name: { type: string }
         uid: { type: integer }
         tradeGroup: { type: integer }
         permissions: { type: array, items: { $ref: "#/components/schemas/AccountPermission" } }
         openOrders: { type: integer }
-        balances: { type: array, items: { $ref: "#/components/schemas/Balance" } }
+        balances: { type: array, items: { $ref: "#/components/schemas/AdminBalance" } }
+        positions: { $ref: "#/components/schemas/AdminPositions" }
     NewAccount:
       type: object
       required: [name]
@@ -239,6 +240,7 @@
       properties:
         symbol: { $ref: "#/components/schemas/Symbol" }
         status: { type: string }
+        contract: { $ref: "#/components/schemas/AdminContract" }
     Listing:
       type: object
       required: [symbol, status, tickSize, minPrice, maxPrice, stepSize, minQty, maxQty, minNotional, delisted,
@@ -255,6 +257,84 @@
         minNotional: { $ref: "#/components/schemas/Decimal" }
         delisted: { type: boolean }
         delistTime: { type: [integer, "null"], description: The announced time in milliseconds }
+        contract: { $ref: "#/components/schemas/AdminContract" }
+    AdminSignedDecimal: { type: string, pattern: "^-?[0-9]+(\\.[0-9]+)?$" }
+    AdminBalance:
+      description: Of a futures wallet, `free` is the cross wallet and `locked` the sum of the isolated ones.
+      type: object
+      required: [asset, free, locked]
+      properties:
+        asset: { type: string }
+        free: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        locked: { $ref: "#/components/schemas/AdminSignedDecimal" }
+    AdminContract:
+      type: object
+      required: [apiSymbol, wallet, index, mark, fundingRate, nextFundingTime, pinned, openInterest]
+      properties:
+        apiSymbol: { $ref: "#/components/schemas/Symbol" }
+        wallet: { type: string }
+        index: { $ref: "#/components/schemas/Decimal" }
+        mark: { $ref: "#/components/schemas/Decimal" }
+        fundingRate: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        nextFundingTime: { $ref: "#/components/schemas/Time" }
+        pinned: { type: boolean }
+        openInterest: { $ref: "#/components/schemas/Decimal" }
+    ContractPrices:
+      type: object
+      required: [symbol, index, mark, fundingRate, nextFundingTime, pinned]
+      properties:
+        symbol: { $ref: "#/components/schemas/Symbol" }
+        index: { $ref: "#/components/schemas/Decimal" }
+        mark: { $ref: "#/components/schemas/Decimal" }
+        fundingRate: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        nextFundingTime: { $ref: "#/components/schemas/Time" }
+        pinned: { type: boolean }
+    NewContractPrices:
+      description: Any of the prices, or only `follow`. The index is the mark by default.
+      type: object
+      properties:
+        index: { $ref: "#/components/schemas/Decimal" }
+        mark: { $ref: "#/components/schemas/Decimal" }
+        fundingRate: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        follow: { type: boolean }
+    NewFunding:
+      type: object
+      properties:
+        rate: { $ref: "#/components/schemas/AdminSignedDecimal" }
+    PaidFunding:
+      type: object
+      required: [symbol, rate, mark, time]
+      properties:
+        symbol: { $ref: "#/components/schemas/Symbol" }
+        rate: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        mark: { $ref: "#/components/schemas/Decimal" }
+        time: { $ref: "#/components/schemas/Time" }
+    AdminPosition:
+      type: object
+      required: [symbol, positionSide, quantity, entryPrice, mark, unrealized, liquidationPrice, leverage, marginType]
+      properties:
+        symbol: { $ref: "#/components/schemas/Symbol" }
+        positionSide: { enum: [BOTH, LONG, SHORT] }
+        quantity: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        entryPrice: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        mark: { $ref: "#/components/schemas/Decimal" }
+        unrealized: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        liquidationPrice: { $ref: "#/components/schemas/Decimal" }
+        leverage: { type: integer }
+        marginType: { enum: [CROSSED, ISOLATED] }
+        isolatedWallet: { $ref: "#/components/schemas/AdminSignedDecimal" }
+    AdminPositions: { type: array, items: { $ref: "#/components/schemas/AdminPosition" } }
+    NewPosition:
+      description: A negative quantity is short, and 0 removes the position.
+      type: object
+      required: [quantity]
+      properties:
+        quantity: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        entryPrice: { $ref: "#/components/schemas/Decimal" }
+        positionSide: { enum: [BOTH, LONG, SHORT] }
+        leverage: { type: integer, minimum: 1, maximum: 1000 }
+        marginType: { enum: [CROSSED, ISOLATED] }
+        isolatedWallet: { $ref: "#/components/schemas/Decimal" }
     NewFilters:
       type: object
       minProperties: 1
@@ -423,11 +503,18 @@
         rejections: { type: array, items: { $ref: "#/components/schemas/RejectedOrders" } }
         unpriced: { type: array, items: { type: string } }
         symbols: { type: array, items: { $ref: "#/components/schemas/SymbolPerformance" } }
+        funding: { $ref: "#/components/schemas/Decimal" }
+        liquidations: { type: integer, description: Only a futures wallet has this and the fields around it }
+        liquidationFees: { $ref: "#/components/schemas/Decimal" }
+        insuranceCover: { $ref: "#/components/schemas/Decimal" }
+        otherWallets: { type: array, items: { type: string }, description: Futures wallets that are left out }
     SymbolPerformance:
       type: object
       required: [symbol, position, entryPrice, lastPrice, realized, unrealized, fees, fills]
       properties:
         symbol: { type: string }
+        positionSide: { type: string, enum: [BOTH, LONG, SHORT], description: Only on a contract }
+        funding: { $ref: "#/components/schemas/Decimal" }
         position: { $ref: "#/components/schemas/Decimal" }
         entryPrice: { $ref: "#/components/schemas/DecimalOrNull" }
         lastPrice: { $ref: "#/components/schemas/DecimalOrNull" }

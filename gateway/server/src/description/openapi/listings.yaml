@@ -79,3 +79,87 @@
         "404": { $ref: "#/components/responses/NotFound" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/instruments/{symbol}/prices:
+    get:
+      operationId: adminPrices
+      tags: [Admin]
+      summary: Index, mark and funding rate of a contract
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/ContractPrices" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+    put:
+      operationId: adminSetPrices
+      tags: [Admin]
+      summary: Pins the prices of a contract, or releases them
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewContractPrices" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/ContractPrices" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/instruments/{symbol}/funding:
+    post:
+      operationId: adminSettleFunding
+      tags: [Admin]
+      summary: Pays funding now
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewFunding" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/PaidFunding" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/accounts/{name}/positions:
+    get:
+      operationId: adminPositions
+      tags: [Admin]
+      summary: Open positions of an account
+      security: [{ Token: [] }]
+      parameters:
+        - { name: name, in: path, required: true, schema: { $ref: "#/components/schemas/AccountName" } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/AdminPositions" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/accounts/{name}/positions/{symbol}:
+    put:
+      operationId: adminSetPosition
+      tags: [Admin]
+      summary: Replaces a position without a trade
+      security: [{ Token: [] }]
+      parameters:
+        - { name: name, in: path, required: true, schema: { $ref: "#/components/schemas/AccountName" } }
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewPosition" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/AdminPosition" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
