@@ -8,20 +8,24 @@ const ws = http.replace(/^http/, 'ws');
 const LINES = {
   ccxt: `http, ws = "${http}", "${ws}"
 # Replace every URL, or some calls go to the real Binance.
-api = exchange.urls["api"]
-for name, url in api.items():
-    if isinstance(url, str):
-        api[name] = http + "/" + url.split("/", 3)[3]
-for name, url in api.get("ws", {}).items():
-    api["ws"][name] = ({kind: ws + "/ws-api/v3" for kind in url}
-                       if isinstance(url, dict) else ws + "/ws")`,
+def local(url):
+    if isinstance(url, dict):
+        return {name: local(it) for name, it in url.items()}
+    host = ws if url.startswith("ws") else http
+    return host + "/" + url.split("/", 3)[3]
+
+api = exchange.urls["api"] = local(exchange.urls["api"])
+if "ws" in api:
+    api["ws"]["spot"] += "/stream"`,
   'python-binance': `class Outcry(AsyncClient):
     API_URL = "${http}/api"
     MARGIN_API_URL = "${http}/sapi"
+    FUTURES_URL = "${http}/fapi"
     WS_API_URL = "${ws}/ws-api/v3"
+    WS_FUTURES_URL = "${ws}/ws-fapi/v1"
 
 class Sockets(BinanceSocketManager):
-    STREAM_URL = "${ws}/"`,
+    STREAM_URL = FSTREAM_URL = "${ws}/"`,
   'official Python': `ConfigurationRestAPI(..., base_path="${http}")
 ConfigurationWebSocketAPI(..., stream_url="${ws}/ws-api/v3")
 ConfigurationWebSocketStreams(stream_url="${ws}")`,
