@@ -7,12 +7,28 @@ export type Key = {
     key: string;
     secret: string;
 };
+export type PositionOptions = {
+    entryPrice?: Amount;
+    leverage?: number;
+    marginType?: 'CROSSED' | 'ISOLATED';
+    /**
+     * the position to remove in hedge mode
+     */
+    side?: 'LONG' | 'SHORT';
+};
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {import('./server.js').Running} Running */
 /** @typedef {Record<string, Amount>} Funds by asset */
 /** @typedef {Record<string, any>} Order as the API returns it */
 /** @typedef {Record<string, string | number>} Parameters */
 /** @typedef {{ key: string, secret: string }} Key */
+/**
+ * @typedef {object} PositionOptions
+ * @property {Amount} [entryPrice]
+ * @property {number} [leverage]
+ * @property {'CROSSED' | 'ISOLATED'} [marginType]
+ * @property {'LONG' | 'SHORT'} [side] the position to remove in hedge mode
+ */
 /**
  * The default balances of a test account.
  * @type {Funds}
@@ -23,6 +39,8 @@ export declare const FUNDS: Funds;
  *
  * `call` and `order` use `key`, as a bot does. All other methods use the admin API or a second key with the
  * permission UNLIMITED, so fault rules and rate limits neither affect nor count them.
+ *
+ * A symbol such as LTCUSDT is the spot symbol. The contract of that name is LTCUSDT.P, and its wallet is USDT.F.
  */
 export declare class Account {
     #private;
@@ -31,6 +49,8 @@ export declare class Account {
     key: string;
     secret: string;
     _unlimitedKey: Key;
+    /** @type {Set<string>} */
+    _fundedContracts: Set<string>;
     /**
      * @param {Running} server
      * @param {string} name
@@ -61,6 +81,11 @@ export declare class Account {
      */
     _direct(method: string, path: string, parameters?: {}): Promise<any>;
     /**
+     * The stored name of a contract, given that or its symbol on `/fapi`.
+     * @param {string} symbol
+     */
+    _contract(symbol: string): Promise<string>;
+    /**
      * The same for market data. Its weight is counted per connection, so each request closes its own.
      * @param {string} path
      * @param {Parameters} parameters
@@ -78,22 +103,38 @@ export declare class Account {
      */
     order(symbol: string, side: 'BUY' | 'SELL', price: Amount, quantity: Amount): Promise<Order>;
     /**
-     * The total balance of each asset, free plus locked, with eight decimals.
+     * The total balance of each spot asset, free plus locked, with eight decimals.
      * @returns {Promise<Record<string, string>>}
      */
     balances(): Promise<Record<string, string>>;
     /**
-     * The total balance of an asset, free plus locked, with eight decimals.
+     * The total balance of an asset, free plus locked, with eight decimals. That of a futures wallet excludes
+     * unrealized profit.
      * @param {string} asset
      */
     balance(asset: string): Promise<string>;
+    /**
+     * The open position in a contract, with the fields of the admin API. Amounts are exact strings.
+     * @param {string} symbol
+     * @param {'LONG' | 'SHORT'} [side] chooses one in hedge mode
+     * @returns {Promise<Record<string, any> | undefined>}
+     */
+    position(symbol: string, side?: 'LONG' | 'SHORT'): Promise<Record<string, any> | undefined>;
+    /**
+     * Gives the account a position without a trade, and returns it. The entry price is the mark by default.
+     * @param {string} symbol
+     * @param {Amount} quantity negative for a short position; 0 removes it
+     * @param {PositionOptions} [options]
+     * @returns {Promise<Record<string, any>>}
+     */
+    setPosition(symbol: string, quantity: Amount, options?: PositionOptions): Promise<Record<string, any>>;
     /**
      * The account's open and closed orders, as returned by `allOrders`.
      * @param {string} symbol
      */
     orders(symbol: string): Promise<Record<string, any>[]>;
     /**
-     * The account's open orders, as returned by `openOrders`.
+     * The account's open orders, as returned by `openOrders`. Without a symbol, those of spot.
      * @param {string} [symbol]
      * @returns {Promise<Order[]>}
      */

@@ -2,8 +2,9 @@
 
 import { createHmac } from 'node:crypto';
 
-import { decimal, text, units } from './amounts.js';
+import { decimal, sum, text, units } from './amounts.js';
 import { query, send } from './connection.js';
+import { checkNames } from './venue.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {import('./server.js').Running} Running */
@@ -11,6 +12,13 @@ import { query, send } from './connection.js';
 /** @typedef {Record<string, any>} Order as the API returns it */
 /** @typedef {Record<string, string | number>} Parameters */
 /** @typedef {{ key: string, secret: string }} Key */
+/**
+ * @typedef {object} PositionOptions
+ * @property {Amount} [entryPrice]
+ * @property {number} [leverage]
+ * @property {'CROSSED' | 'ISOLATED'} [marginType]
+ * @property {'LONG' | 'SHORT'} [side] the position to remove in hedge mode
+ */
 
 /**
  * The default balances of a test account.
@@ -19,15 +27,21 @@ import { query, send } from './connection.js';
 export const FUNDS = { BTC: 10, ETH: 100, LTC: 1000, USDT: 1_000_000 };
 
 const PAGE_LENGTH = 1000;
+/** @type {Record<string, string>} */
+const FUTURES_PATHS = { myTrades: 'userTrades' };
 
 /**
  * An account with an API key, and helpers for tests.
  *
  * `call` and `order` use `key`, as a bot does. All other methods use the admin API or a second key with the
  * permission UNLIMITED, so fault rules and rate limits neither affect nor count them.
+ *
+ * A symbol such as LTCUSDT is the spot symbol. The contract of that name is LTCUSDT.P, and its wallet is USDT.F.
  */
 export class Account {
   #marketNumber;
+  /** @type {Set<string>} */
+  _fundedContracts = new Set();
 
   /**
    * @param {Running} server
@@ -81,8 +95,34 @@ export class Account {
    * A signed request that is exempt from fault rules and rate limits.
    * @type {Account['call']}
    */
-  _direct(method, path, parameters = {}) {
-    return this.#signed(this._unlimitedKey, method, `${this.server.http}/api/v3/${path}`, parameters);
+  async _direct(method, path, parameters = {}) {
+    const [route, sent] = await this.#route(path, parameters);
+    return this.#signed(this._unlimitedKey, method, this.server.http + route, sent);
+  }
+
+  /**
+   * The path and parameters of a request: those of futures if its symbol is a contract.
+   * @param {string} path
+   * @param {Parameters} parameters
+   * @returns {Promise<[string, Parameters]>}
+   */
+  async #route(path, parameters) {
+    this.#checkMarket();
+    const contract = (await this.server._contracts()).get(String(parameters.symbol));
+    if (!contract) return [`/api/v3/${path}`, parameters];
+    return [`/fapi/v1/${FUTURES_PATHS[path] ?? path}`, { ...parameters, symbol: contract.apiSymbol }];
+  }
+
+  /**
+   * The stored name of a contract, given that or its symbol on `/fapi`.
+   * @param {string} symbol
+   */
+  async _contract(symbol) {
+    const contracts = await this.server._contracts();
+    const name = contracts.has(symbol) ? symbol : [...contracts].find(([, it]) => it.apiSymbol === symbol)?.[0];
+    if (name !== undefined) return name;
+    const known = [...contracts.keys()].join(', ') || 'none';
+    throw new RangeError(`${symbol} is no futures contract: this exchange has ${known}`);
   }
 
   /**
@@ -91,9 +131,9 @@ export class Account {
    * @param {Parameters} parameters
    */
   async _public(path, parameters) {
-    this.#checkMarket();
+    const [route, sent] = await this.#route(path, parameters);
     const headers = { 'x-mbx-apikey': this._unlimitedKey.key, connection: 'close' };
-    return this.server.call('GET', `/api/v3/${path}?${query(parameters)}`, headers);
+    return this.server.call('GET', `${route}?${query(sent)}`, headers);
   }
 
   /** @type {Running['admin']} */
@@ -133,11 +173,12 @@ export class Account {
    */
   async order(symbol, side, price, quantity) {
     const limit = { symbol, side, type: 'LIMIT', timeInForce: 'GTC' };
-    return this.call('POST', '/api/v3/order', { ...limit, price: text(price), quantity: text(quantity) });
+    const [path, sent] = await this.#route('order', { ...limit, price: text(price), quantity: text(quantity) });
+    return this.call('POST', path, sent);
   }
 
   /**
-   * The total balance of each asset, free plus locked, with eight decimals.
+   * The total balance of each spot asset, free plus locked, with eight decimals.
    * @returns {Promise<Record<string, string>>}
    */
   async balances() {
@@ -147,11 +188,49 @@ export class Account {
   }
 
   /**
-   * The total balance of an asset, free plus locked, with eight decimals.
+   * The total balance of an asset, free plus locked, with eight decimals. That of a futures wallet excludes
+   * unrealized profit.
    * @param {string} asset
    */
   async balance(asset) {
-    return (await this.balances())[asset] ?? decimal(0n);
+    const isWallet = [...(await this.server._contracts()).values()].some((it) => it.wallet === asset);
+    if (!isWallet) return (await this.balances())[asset] ?? decimal(0n);
+    /** @type {{ balances: { asset: string, free: string, locked: string }[] }} */
+    const { balances } = await this._admin('GET', `accounts/${encodeURIComponent(this.name)}`);
+    const parts = balances.filter((it) => it.asset === asset).flatMap((it) => [it.free, it.locked]);
+    const total = sum(parts.map((it) => (it.startsWith('-') ? -units(it.slice(1)) : units(it))));
+    return total < 0n ? `-${decimal(-total)}` : decimal(total);
+  }
+
+  /**
+   * The open position in a contract, with the fields of the admin API. Amounts are exact strings.
+   * @param {string} symbol
+   * @param {'LONG' | 'SHORT'} [side] chooses one in hedge mode
+   * @returns {Promise<Record<string, any> | undefined>}
+   */
+  async position(symbol, side) {
+    const name = await this._contract(symbol);
+    /** @type {Record<string, any>[]} */
+    const positions = await this._admin('GET', `accounts/${encodeURIComponent(this.name)}/positions`);
+    const found = positions.filter((it) => it.symbol === name && (side === undefined || it.positionSide === side));
+    if (found.length > 1) throw new TypeError(`the account is both long and short in ${name}: pass 'LONG' or 'SHORT'`);
+    return found[0];
+  }
+
+  /**
+   * Gives the account a position without a trade, and returns it. The entry price is the mark by default.
+   * @param {string} symbol
+   * @param {Amount} quantity negative for a short position; 0 removes it
+   * @param {PositionOptions} [options]
+   * @returns {Promise<Record<string, any>>}
+   */
+  async setPosition(symbol, quantity, options = {}) {
+    checkNames('setPosition()', options, ['entryPrice', 'leverage', 'marginType', 'side']);
+    const { entryPrice, side: positionSide, ...settings } = options;
+    const amounts = { quantity: text(quantity), entryPrice: entryPrice === undefined ? undefined : text(entryPrice) };
+    const path = `accounts/${encodeURIComponent(this.name)}/positions/`;
+    const body = { ...amounts, ...settings, positionSide };
+    return this._admin('PUT', path + encodeURIComponent(await this._contract(symbol)), body);
   }
 
   /**
@@ -163,7 +242,7 @@ export class Account {
   }
 
   /**
-   * The account's open orders, as returned by `openOrders`.
+   * The account's open orders, as returned by `openOrders`. Without a symbol, those of spot.
    * @param {string} [symbol]
    * @returns {Promise<Order[]>}
    */

@@ -1,9 +1,10 @@
 /**
  * @param {boolean} pro
+ * @param {boolean} futures
  * @param {object} config
  * @returns {Promise<any>}
  */
-export declare function create(pro: boolean, config: object): Promise<any>;
+export declare function create(pro: boolean, futures: boolean, config: object): Promise<any>;
 /**
  * Makes the client's `milliseconds()` and `seconds()` the recorded time. Requests are still signed with system time,
  * which stays valid however far the recorded time moves.

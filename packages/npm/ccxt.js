@@ -1,19 +1,21 @@
 // Points a ccxt client at the test's exchange, without changing how it reads responses.
 
 const ORIGIN = /^(http|ws)s?:\/\/[^/]+/;
+const SPOT_STREAMS = /^wss:\/\/(demo-)?stream\.[^/]+\/ws$/;
 
 /**
  * @param {boolean} pro
+ * @param {boolean} futures
  * @param {object} config
  * @returns {Promise<any>}
  */
-export async function create(pro, config) {
+export async function create(pro, futures, config) {
   // A variable keeps this optional package out of the type declarations.
   const name = 'ccxt';
   const { default: ccxt } = await import(name).catch((cause) => {
     throw new Error(`exchange.ccxt() needs ccxt: run \`npm install ccxt\` (${cause.message})`, { cause });
   });
-  return new (pro ? ccxt.pro : ccxt).binance(config);
+  return new (pro ? ccxt.pro : ccxt)[futures ? 'binanceusdm' : 'binance'](config);
 }
 
 /**
@@ -45,7 +47,9 @@ export async function redirect(client, http, ws) {
       return Object.fromEntries(Object.entries(value).map(([name, it]) => [name, local(it)]));
     }
     if (typeof value !== 'string' || !ORIGIN.test(value)) return value;
-    const url = value.replace(ORIGIN, (_, scheme) => (scheme === 'ws' ? ws : http));
+    // ccxt takes a socket for spot's only if its URL has this word, which Binance has in the host.
+    const suffix = SPOT_STREAMS.test(value) ? '/stream' : '';
+    const url = value.replace(ORIGIN, (_, scheme) => (scheme === 'ws' ? ws : http)) + suffix;
     if (!originals.has(url)) originals.set(url, value);
     return url;
   };
@@ -58,14 +62,12 @@ export async function redirect(client, http, ws) {
   // Several URLs become the same one. The first wins, which is Spot's production URL.
   client.urls = local({ api: client.urls.api, ...client.urls });
 
-  // ccxt chooses its exception classes, and between spot and futures markets, by the host in the URL.
+  // ccxt chooses its exception classes, which differ between spot and futures, by the host in the URL.
   const exceptions = client.getExceptionsByUrl?.bind(client);
-  const isSpot = client.isSpotUrl?.bind(client);
   if (exceptions) {
     client.getExceptionsByUrl = (/** @type {string} */ url, /** @type {string} */ table) =>
       exceptions(original(url), table);
   }
-  if (isSpot) client.isSpotUrl = (/** @type {{ url: string }} */ socket) => isSpot({ url: original(socket.url) });
 
   // Without this, ccxt rejects WebSockets that do not use TLS.
   await client.loadHttpProxyAgent?.();

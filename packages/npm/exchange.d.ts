@@ -39,13 +39,15 @@ export declare class Exchange extends Trader {
         CA_FILE?: string | undefined;
     };
     /**
-     * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`. It is closed with the test.
+     * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`. With `futures` it is a `binanceusdm`.
+     * It is closed with the test.
      * @override
-     * @param {{ pro?: boolean } & Record<string, unknown>} [config] `pro`, and ccxt's own options
+     * @param {{ pro?: boolean, futures?: boolean } & Record<string, unknown>} [config] these two, and ccxt's own options
      * @returns {Promise<any>}
      */
     ccxt(config?: {
         pro?: boolean;
+        futures?: boolean;
     } & Record<string, unknown>): Promise<any>;
     /**
      * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
@@ -96,7 +98,7 @@ export declare class Exchange extends Trader {
      *
      * Resting orders on the way are filled at their own prices. Stops are triggered, and trade at the price that the step
      * ends at. A bid and an ask remain one tick from the price, each for the quantity `liquidity`: by default the largest
-     * that the symbol allows, and none for 0.
+     * that the symbol allows, and none for 0. On a contract, the mark moves too.
      * @param {string} symbol
      * @param {Amount} price
      * @param {{ steps?: number, liquidity?: Amount }} [options]
@@ -105,6 +107,24 @@ export declare class Exchange extends Trader {
         steps?: number;
         liquidity?: Amount;
     }): Promise<void>;
+    /**
+     * Returns the mark price of a contract with eight decimals, after setting it and the index if `price` is given.
+     *
+     * A bid and an ask move with it, as in `setPrice`, but the last price stays. The stops and liquidations that the mark
+     * causes are done when this returns.
+     * @param {string} symbol
+     * @param {Amount} [price]
+     * @param {{ liquidity?: Amount }} [options]
+     */
+    mark(symbol: string, price?: Amount, { liquidity }?: {
+        liquidity?: Amount;
+    }): Promise<string>;
+    /**
+     * Pays funding on a contract now, at the mark. With a positive rate longs pay shorts; '0.0001' is 0.01 %.
+     * @param {string} symbol
+     * @param {Amount} rate
+     */
+    funding(symbol: string, rate: Amount): Promise<void>;
     /**
      * Fills a resting order of this account, completely or by `quantity`, and returns its new state. Orders ahead of it
      * are filled first.
@@ -139,7 +159,7 @@ export declare class Exchange extends Trader {
         taker: Amount;
     }): Promise<void>;
     /**
-     * Saves the balances and open orders of all accounts, for `revert`.
+     * Saves the balances, positions and open orders of all accounts, for `revert`.
      * @param {string} [name]
      */
     checkpoint(name?: string): Promise<void>;

@@ -3,9 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
-import { decimal, short, sum, text, units } from './amounts.js';
+import { decimal, positive, short, sum, text, units } from './amounts.js';
 import { Bot } from './bots.js';
 import { Refused, ignore } from './connection.js';
+import { ContractMarket } from './contract-market.js';
 import { Fault, ruleOf } from './faults.js';
 import { Market } from './market.js';
 import * as report from './report.js';
@@ -22,6 +23,8 @@ const POLL_MS = 20;
 export class Exchange extends Trader {
   /** @type {Map<string, object>} */
   #undo = new Map();
+  /** @type {Map<string, Record<string, any>>} the prices of contracts before the test, by their path */
+  #pricesBefore = new Map();
   #isClosed = false;
   #ruleCount = 0;
   /** @type {Fault[]} */
@@ -71,9 +74,10 @@ export class Exchange extends Trader {
   }
 
   /**
-   * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`. It is closed with the test.
+   * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`. With `futures` it is a `binanceusdm`.
+   * It is closed with the test.
    * @override
-   * @param {{ pro?: boolean } & Record<string, unknown>} [config] `pro`, and ccxt's own options
+   * @param {{ pro?: boolean, futures?: boolean } & Record<string, unknown>} [config] these two, and ccxt's own options
    * @returns {Promise<any>}
    */
   async ccxt(config) {
@@ -136,6 +140,11 @@ export class Exchange extends Trader {
 
   // The market
 
+  /** @param {string} symbol */
+  async #market(symbol) {
+    return ((await this.server._contracts()).has(symbol) ? ContractMarket : Market).read(this.others, symbol);
+  }
+
   /**
    * Places a limit buy order from the counterparty account.
    * @param {string} symbol
@@ -143,7 +152,7 @@ export class Exchange extends Trader {
    * @param {Amount} quantity
    */
   async bid(symbol, price, quantity) {
-    return (await Market.read(this.others, symbol)).place('BUY', price, quantity);
+    return (await this.#market(symbol)).place('BUY', price, quantity);
   }
 
   /**
@@ -153,7 +162,7 @@ export class Exchange extends Trader {
    * @param {Amount} quantity
    */
   async ask(symbol, price, quantity) {
-    return (await Market.read(this.others, symbol)).place('SELL', price, quantity);
+    return (await this.#market(symbol)).place('SELL', price, quantity);
   }
 
   /**
@@ -161,7 +170,7 @@ export class Exchange extends Trader {
    * @param {string} symbol
    */
   async price(symbol) {
-    return decimal(await (await Market.read(this.others, symbol)).price());
+    return decimal(await (await this.#market(symbol)).price());
   }
 
   /**
@@ -169,20 +178,68 @@ export class Exchange extends Trader {
    *
    * Resting orders on the way are filled at their own prices. Stops are triggered, and trade at the price that the step
    * ends at. A bid and an ask remain one tick from the price, each for the quantity `liquidity`: by default the largest
-   * that the symbol allows, and none for 0.
+   * that the symbol allows, and none for 0. On a contract, the mark moves too.
    * @param {string} symbol
    * @param {Amount} price
    * @param {{ steps?: number, liquidity?: Amount }} [options]
    */
   async setPrice(symbol, price, { steps = 1, liquidity } = {}) {
     this.#checkNotRecorded(symbol);
-    const market = await Market.read(this.others, symbol);
+    const market = await this.#market(symbol);
     const size = liquidity === undefined ? undefined : units(liquidity);
+    if (market instanceof ContractMarket) {
+      await this.#notePrices(symbol);
+      const partner = await this.server._secondCounterparty();
+      for (const step of market.pathTo(price, steps)) await market.moveTo(step, size, partner);
+      return;
+    }
     const rules = `${instrument(symbol)}/rules`;
     for (const step of await market.pathTo(price, steps)) {
       // The percent price filters use the reference price, so they move with the market.
       await this.#change(rules, { referencePrice: short(step) }, await this._admin('GET', rules));
       await market.moveTo(step, sum((await this.openOrders(symbol)).map((it) => units(it.origQty))), size);
+    }
+  }
+
+  /**
+   * Returns the mark price of a contract with eight decimals, after setting it and the index if `price` is given.
+   *
+   * A bid and an ask move with it, as in `setPrice`, but the last price stays. The stops and liquidations that the mark
+   * causes are done when this returns.
+   * @param {string} symbol
+   * @param {Amount} [price]
+   * @param {{ liquidity?: Amount }} [options]
+   */
+  async mark(symbol, price, { liquidity } = {}) {
+    const name = await this._contract(symbol);
+    const market = await ContractMarket.read(this.others, name);
+    if (price !== undefined) {
+      this.#checkNotRecorded(name);
+      await this.#notePrices(name);
+      await market.moveTo(positive('the mark', price), liquidity === undefined ? undefined : units(liquidity));
+    }
+    return decimal(market.mark);
+  }
+
+  /**
+   * Pays funding on a contract now, at the mark. With a positive rate longs pay shorts; '0.0001' is 0.01 %.
+   * @param {string} symbol
+   * @param {Amount} rate
+   */
+  async funding(symbol, rate) {
+    await this._admin('POST', `${instrument(await this._contract(symbol))}/funding`, { rate: text(rate) });
+  }
+
+  /** @param {string} symbol */
+  async #notePrices(symbol) {
+    const path = `${instrument(symbol)}/prices`;
+    if (!this.#pricesBefore.has(path)) this.#pricesBefore.set(path, await this._admin('GET', path));
+  }
+
+  async #restorePrices() {
+    for (const [path, { mark, index, pinned }] of this.#pricesBefore) {
+      await this.#put(path, { mark, index });
+      if (!pinned) await this.#put(path, { follow: true });
     }
   }
 
@@ -193,12 +250,13 @@ export class Exchange extends Trader {
    * @param {Amount} [quantity]
    */
   async fill(order, quantity) {
-    const { symbol, orderId } = order.info ?? order;
+    const { symbol, orderId, positionSide } = order.info ?? order;
     if (symbol === undefined || orderId === undefined) {
       throw new TypeError('fill() needs an order, or the hit of a request that was executed: use executed: true');
     }
-    this.#checkNotRecorded(symbol);
-    return (await Market.read(this.others, symbol)).fill(this, Number(orderId), quantity);
+    const name = positionSide === undefined ? symbol : await this._contract(symbol);
+    this.#checkNotRecorded(name);
+    return (await this.#market(name)).fill(this, Number(orderId), quantity);
   }
 
   /** @param {string} symbol */
@@ -238,10 +296,18 @@ export class Exchange extends Trader {
    */
   async setFilters(symbol, filters) {
     checkNames('setFilters()', filters, Object.keys(FILTER_TYPES));
-    const market = await Market.read(this.others, symbol);
-    const before = Object.entries(FILTER_TYPES).map(([field, type]) => [field, short(market.filter(type, field))]);
     const changes = Object.entries(filters).map(([field, value]) => [field, text(value)]);
-    await this.#change(instrument(symbol), Object.fromEntries(changes), Object.fromEntries(before));
+    await this.#change(instrument(symbol), Object.fromEntries(changes), await this.#filters(symbol));
+  }
+
+  /**
+   * @param {string} symbol
+   * @returns {Promise<Record<string, unknown>>}
+   */
+  async #filters(symbol) {
+    const market = await this.#market(symbol);
+    if (market instanceof ContractMarket) return this._admin('GET', instrument(symbol));
+    return Object.fromEntries(Object.entries(FILTER_TYPES).map(([it, type]) => [it, short(market.filter(type, it))]));
   }
 
   /**
@@ -274,7 +340,7 @@ export class Exchange extends Trader {
   }
 
   /**
-   * Saves the balances and open orders of all accounts, for `revert`.
+   * Saves the balances, positions and open orders of all accounts, for `revert`.
    * @param {string} [name]
    */
   async checkpoint(name = 'tests') {
@@ -391,6 +457,7 @@ export class Exchange extends Trader {
       ...[...this.#undo].map(([path, fields]) => () => this.#put(path, fields)),
       () => this.cancel(),
       () => this.others.cancel(),
+      () => this.#restorePrices(),
       this._onClosed,
     ]);
   }

@@ -2,6 +2,9 @@ export type Account = import('./account.js').Account;
 export type Order = import('./account.js').Order;
 export type Amount = import('./amounts.js').Amount;
 export type Side = 'BUY' | 'SELL';
+export declare const ROUNDS_MAX = 100;
+export declare const QUOTE_PREFIX = "set-price-";
+export declare const OPEN: string[];
 /** A symbol with its current filters. Prices and quantities of type `bigint` are in units of 10^-8. */
 export declare class Market {
     #private;

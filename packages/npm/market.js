@@ -13,10 +13,10 @@ import { ignore } from './connection.js';
 const ORDER_VALUE_MAX = 10_000_000n * ONE;
 const ORDER_QUANTITY_MAX = 1_000_000_000n * ONE;
 // Limits the loops that a bot could prolong by replacing every order that is filled.
-const ROUNDS_MAX = 100;
+export const ROUNDS_MAX = 100;
 // Client order ids with this prefix mark the orders of `moveTo`.
-const QUOTE_PREFIX = 'set-price-';
-const OPEN = ['NEW', 'PARTIALLY_FILLED'];
+export const QUOTE_PREFIX = 'set-price-';
+export const OPEN = ['NEW', 'PARTIALLY_FILLED'];
 
 /** A symbol with its current filters. Prices and quantities of type `bigint` are in units of 10^-8. */
 export class Market {

@@ -16,6 +16,8 @@ export type RecordingOptions = {
     slippage?: Amount;
     depth?: Amount;
     seed?: number;
+    futures?: boolean;
+    mark?: string;
 };
 /** @typedef {import('./amounts.js').Amount} Amount */
 /**
@@ -31,6 +33,8 @@ export type RecordingOptions = {
  * @property {Amount} [slippage]
  * @property {Amount} [depth]
  * @property {number} [seed]
+ * @property {boolean} [futures]
+ * @property {string} [mark]
  */
 /** @type {(keyof RecordingOptions)[]} */
 export declare const FLAGS: (keyof RecordingOptions)[];

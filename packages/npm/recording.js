@@ -21,21 +21,25 @@ import { durationMs, timeMs } from './clock.js';
  * @property {Amount} [slippage]
  * @property {Amount} [depth]
  * @property {number} [seed]
+ * @property {boolean} [futures]
+ * @property {string} [mark]
  */
 
 /** @type {(keyof RecordingOptions)[]} */
-export const FLAGS = ['from', 'to', 'symbol', 'speed', 'latency', 'spread', 'slippage', 'depth', 'seed'];
+export const FLAGS = ['from', 'to', 'symbol', 'speed', 'latency', 'spread', 'slippage', 'depth', 'seed', 'mark'];
 
 /** @param {RecordingOptions} options */
 export function recordingArguments(options) {
   const given = FLAGS.filter((name) => options[name] !== undefined);
   if (options.market === undefined) {
+    if (options.futures) given.push('futures');
     if (given.length === 0) return [];
     throw new TypeError(`${given.join(', ')} can only be used with a recording: pass its path as \`market\``);
   }
   const paths = [options.market].flat().map((it) => (it instanceof URL ? fileURLToPath(it) : resolve(it)));
   if (paths.length === 0) throw new TypeError('`market` is empty: pass the path of a recording');
   const flags = given.flatMap((name) => [options[name]].flat().map((it) => `--${name}=${valueOf(name, it)}`));
+  if (options.futures) flags.push('--futures');
   return ['--market', ...paths, '--own-clock', ...(given.includes('speed') ? [] : ['--lockstep']), ...flags];
 }
 
@@ -46,5 +50,6 @@ export function recordingArguments(options) {
 function valueOf(name, value) {
   if (value instanceof Date) return timeMs(value);
   if (name === 'latency' && typeof value === 'number') return `${durationMs(value)}ms`;
+  if (name === 'mark') return resolve(value);
   return name === 'speed' ? value : text(value);
 }

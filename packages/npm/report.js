@@ -45,7 +45,8 @@ async function requests(exchange) {
   const counts = mostCommon(all.map((it) => it.method)).map(([method, count]) => `${count} ${method}`);
   const lines = mostCommon(errors).map(([error, count]) => `${count} x ${error}`);
   const readsMarket = all.some((it) => /^(depth|ticker)/.test(it.method));
-  const isEmpty = readsMarket && !exchange._recorded.length && (await exchange.others.openOrders()).length === 0;
+  const { openOrders } = await exchange._admin('GET', `accounts/${encodeURIComponent(exchange.others.name)}`);
+  const isEmpty = readsMarket && !exchange._recorded.length && openOrders === 0;
   const hints = isEmpty ? [EMPTY_BOOK] : [];
   return [`requests: ${counts.join(', ')}`, ...hints, ...section('error responses', lines)];
 }

@@ -134,6 +134,12 @@ export declare class Running {
      * @returns {string | undefined}
      */
     keepData(): string | undefined;
+    /** The futures contracts, by their stored names. */
+    _contracts(): Promise<Map<string, {
+        apiSymbol: string;
+        wallet: string;
+    }>>;
+    _secondCounterparty(): Promise<Account>;
     /** @param {string} token of the process that replaces the previous one */
     _openMarket(token: string): void;
     /**

@@ -46,6 +46,10 @@ export class Running {
   #taken;
   /** @type {Promise<Account> | undefined} */
   #others;
+  /** @type {Promise<Account> | undefined} */
+  #partner;
+  /** @type {Map<string, { apiSymbol: string, wallet: string }> | undefined} */
+  #contracts;
   /** @type {Set<Exchange>} */
   _exchanges = new Set();
   _marketNumber = 0;
@@ -199,6 +203,18 @@ export class Running {
     return undefined;
   }
 
+  /** The futures contracts, by their stored names. */
+  async _contracts() {
+    if (this.#contracts) return this.#contracts;
+    /** @type {{ symbol: string, contract?: { apiSymbol: string, wallet: string } }[]} */
+    const instruments = await this._admin('GET', 'instruments');
+    return (this.#contracts = new Map(instruments.flatMap((it) => (it.contract ? [[it.symbol, it.contract]] : []))));
+  }
+
+  _secondCounterparty() {
+    return (this.#partner ??= this.#name('others').then((name) => Account.open(this, name, {}, true)));
+  }
+
   async #openCounterparty() {
     const name = (await this.#takenNames()).has('others') ? await this.#name('others') : 'others';
     const others = await Account.open(this, name, {}, true);
@@ -226,6 +242,7 @@ export class Running {
   /** @param {string} token of the process that replaces the previous one */
   _openMarket(token) {
     this._marketNumber += 1;
+    this.#contracts = this.#partner = undefined;
     this.#token = token;
     this.#lastNumber = 0;
     this.#taken = this.#others = undefined;
@@ -276,7 +293,7 @@ export class Server extends Running {
    * @returns {Promise<Server>}
    */
   static async start(options = {}) {
-    checkNames('Server.start()', options, [...OPTIONS, 'tls', 'itch', 'market', ...FLAGS]);
+    checkNames('Server.start()', options, [...OPTIONS, 'tls', 'itch', 'market', 'futures', ...FLAGS]);
     const { bots, settings = [], program = binary(), symbols = {}, fees = {}, rateLimits, config } = options;
     const toml = configuration(symbols, fees, typeof rateLimits === 'object' ? rateLimits : {});
     if (config !== undefined && toml) {
@@ -307,7 +324,8 @@ export class Server extends Running {
     /** @type {{ symbols: { symbol: string, quoteAsset: string }[] }} */
     const { symbols } = await this.call('GET', '/api/v3/exchangeInfo', {});
     const quotes = symbols.filter((it) => recorded.includes(it.symbol)).map((it) => it.quoteAsset);
-    return Object.fromEntries(quotes.map((it) => [it, RECORDING_FUNDS]));
+    const wallets = [...(await this._contracts())].filter(([it]) => recorded.includes(it)).map(([, it]) => it.wallet);
+    return Object.fromEntries([...quotes, ...wallets].map((it) => [it, RECORDING_FUNDS]));
   }
 
   /** The data folder of the current market. */

@@ -17,12 +17,13 @@ export declare class Trader extends Account {
         ws: string;
     }, recorded: string[]);
     /**
-     * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`.
-     * @param {{ pro?: boolean } & Record<string, unknown>} [config] `pro`, and ccxt's own options
+     * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`. With `futures` it is a `binanceusdm`.
+     * @param {{ pro?: boolean, futures?: boolean } & Record<string, unknown>} [config] these two, and ccxt's own options
      * @returns {Promise<any>}
      */
-    ccxt({ pro, ...config }?: {
+    ccxt({ pro, futures, ...config }?: {
         pro?: boolean;
+        futures?: boolean;
     } & Record<string, unknown>): Promise<any>;
     /**
      * Gives an existing ccxt client for Binance this exchange's URLs and this account's key, and returns it.

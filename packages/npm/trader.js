@@ -22,14 +22,14 @@ export class Trader extends Account {
   }
 
   /**
-   * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`.
-   * @param {{ pro?: boolean } & Record<string, unknown>} [config] `pro`, and ccxt's own options
+   * A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`. With `futures` it is a `binanceusdm`.
+   * @param {{ pro?: boolean, futures?: boolean } & Record<string, unknown>} [config] these two, and ccxt's own options
    * @returns {Promise<any>}
    */
-  async ccxt({ pro = false, ...config } = {}) {
+  async ccxt({ pro = false, futures = false, ...config } = {}) {
     // ccxt would wait in real time between requests, while a recorded market has a time of its own.
     const defaults = this._recorded.length > 0 ? { enableRateLimit: false } : {};
-    return this.redirect(await ccxt.create(pro, { ...defaults, ...config }));
+    return this.redirect(await ccxt.create(pro, futures, { ...defaults, ...config }));
   }
 
   /**

@@ -39,6 +39,26 @@ def test_an_own_client_is_redirected(exchange):
         client.create_order("BTC/USDT", "limit", "sell", 11, 60_000)
 
 
+def test_a_pro_client_with_only_its_hosts_replaced_gets_spot_although_futures_have_the_symbol(exchange):
+    async def watch():
+        client = ccxt.pro.binance({"enableRateLimit": False})
+        local = lambda origin: exchange.ws if origin[1] == "ws" else exchange.http
+        client.urls["api"] = json.loads(re.sub(r'(http|ws)s?://[^/"]+', local, json.dumps(client.urls["api"])))
+        try:
+            assert "BTC/USDT:USDT" in await client.load_markets()
+            trades = asyncio.ensure_future(client.watch_trades("BTC/USDT"))
+            while not trades.done():
+                exchange.set_price("BTCUSDT", 60_000)
+                await asyncio.sleep(0.05)
+            assert (await trades)[0]["symbol"] == "BTC/USDT"
+        finally:
+            await client.close()
+
+    # A rule on the stream still applies.
+    with exchange.fault("stream:btcusdt@trade", drop=True, times=1):
+        asyncio.run(asyncio.wait_for(watch(), 30))
+
+
 def test_the_pro_client_sees_spot_markets_and_its_fills(exchange):
     async def watch():
         client = exchange.ccxt(pro=True, enableRateLimit=False)

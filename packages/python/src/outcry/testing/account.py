@@ -21,6 +21,7 @@ FUNDS: Mapping[str, Number] = {"BTC": 10, "ETH": 100, "LTC": 1000, "USDT": 1_000
 """The default balances of a test account."""
 
 PAGE_LENGTH = 1000
+_FUTURES_PATHS = {"myTrades": "userTrades"}
 _NAME_FIELDS = ("account", "quote", "symbol")
 
 
@@ -29,7 +30,11 @@ class Account:
 
     `call` and `order` use `key`, as a bot does. All other methods use the admin API or a second key with the
     permission UNLIMITED, so fault rules and rate limits neither affect nor count them.
+
+    A symbol such as LTCUSDT is the spot symbol. The contract of that name is LTCUSDT.P, and its wallet is USDT.F.
     """
+
+    _funded_contracts: frozenset[str] = frozenset()
 
     def __init__(self, server: Running, name: str, funds: Mapping[str, Number], *, unlimited: bool = False) -> None:
         self.server = server
@@ -55,14 +60,30 @@ class Account:
 
     def _direct(self, method: str, path: str, **parameters: Any) -> Any:
         """A signed request that is exempt from fault rules and rate limits."""
-        return self._signed(self.server._connection, self._unlimited_key, method, f"/api/v3/{path}", parameters)
+        return self._signed(self.server._connection, self._unlimited_key, method, *self._route(path, parameters))
+
+    def _route(self, path: str, parameters: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]]:
+        """The path and parameters of a request: those of futures if its symbol is a contract."""
+        contract = self.server._contracts().get(parameters.get("symbol", ""))
+        if contract is None:
+            return f"/api/v3/{path}", parameters
+        return f"/fapi/v1/{_FUTURES_PATHS.get(path, path)}", {**parameters, "symbol": contract["apiSymbol"]}
+
+    def _contract(self, symbol: str) -> str:
+        """The stored name of a contract, given that or its symbol on `/fapi`."""
+        contracts = self.server._contracts()
+        names = {it["apiSymbol"]: name for name, it in contracts.items()} | {name: name for name in contracts}
+        if symbol not in names:
+            raise ValueError(f"{symbol} is no futures contract: this exchange has {', '.join(contracts) or 'none'}")
+        return names[symbol]
 
     def _public(self, path: str, **parameters: Any) -> Any:
         """The same for market data. Its weight is counted per connection, so each request closes its own."""
         self._check_market()
         connection, headers = self.server._connection, {"x-mbx-apikey": self._unlimited_key[0]}
+        route, query = self._route(path, parameters)
         try:
-            return connection.call("GET", f"/api/v3/{path}?{urlencode(parameters)}", headers)
+            return connection.call("GET", f"{route}?{urlencode(query)}", headers)
         finally:
             connection.close()
 
@@ -87,27 +108,59 @@ class Account:
 
     def order(self, symbol: str, side: str, price: Number, quantity: Number) -> dict[str, Any]:
         """Places a limit order."""
-        order: dict[str, Any] = self.call(
-            "POST", "/api/v3/order", symbol=symbol, side=side, type="LIMIT", timeInForce="GTC",
-            price=text(price), quantity=text(quantity),
-        )
+        limit = {"type": "LIMIT", "timeInForce": "GTC", "price": text(price), "quantity": text(quantity)}
+        path, parameters = self._route("order", {"symbol": symbol, "side": side, **limit})
+        order: dict[str, Any] = self.call("POST", path, **parameters)
         return order
 
     def balances(self) -> dict[str, Decimal]:
-        """The total balance of each asset, free plus locked."""
+        """The total balance of each spot asset, free plus locked."""
         balances = self._direct("GET", "account")["balances"]
         return {it["asset"]: Decimal(it["free"]) + Decimal(it["locked"]) for it in balances}
 
     def balance(self, asset: str) -> Decimal:
-        """The total balance of an asset, free plus locked."""
-        return self.balances().get(asset, Decimal(0))
+        """The total balance of an asset, free plus locked. That of a futures wallet excludes unrealized profit."""
+        if all(it["wallet"] != asset for it in self.server._contracts().values()):
+            return self.balances().get(asset, Decimal(0))
+        balances = self._admin("GET", f"accounts/{escaped(self.name)}")["balances"]
+        return sum((Decimal(it["free"]) + Decimal(it["locked"]) for it in balances if it["asset"] == asset), Decimal(0))
+
+    def position(self, symbol: str, side: str | None = None) -> dict[str, Any] | None:
+        """The open position in a contract, with the fields of the admin API, or None. Amounts are `Decimal`.
+
+        In hedge mode, `side` chooses between "LONG" and "SHORT".
+        """
+        symbol, positions = self._contract(symbol), self._admin("GET", f"accounts/{escaped(self.name)}/positions")
+        found = [it for it in positions if it["symbol"] == symbol and side in (None, it["positionSide"])]
+        if len(found) > 1:
+            raise ValueError(f'the account is both long and short in {symbol}: pass side="LONG" or side="SHORT"')
+        return _with_decimals(found[0]) if found else None
+
+    def set_position(
+        self,
+        symbol: str,
+        quantity: Number,
+        entry_price: Number | None = None,
+        *,
+        leverage: int | None = None,
+        margin_type: str | None = None,
+        side: str | None = None,
+    ) -> dict[str, Any]:
+        """Gives the account a position without a trade, and returns it. A negative quantity is short, and 0 removes it.
+
+        The entry price is the mark by default. `margin_type` is "CROSSED" or "ISOLATED".
+        """
+        fields = {"quantity": text(quantity), "entryPrice": None if entry_price is None else text(entry_price)}
+        body = {**fields, "leverage": leverage, "marginType": margin_type, "positionSide": side}
+        path = f"accounts/{escaped(self.name)}/positions/{escaped(self._contract(symbol))}"
+        return _with_decimals(self._admin("PUT", path, body))
 
     def orders(self, symbol: str) -> list[dict[str, Any]]:
         """The account's open and closed orders, as returned by `allOrders`."""
         return self._pages("allOrders", symbol, "orderId", "orderId")
 
     def open_orders(self, symbol: str | None = None) -> list[dict[str, Any]]:
-        """The account's open orders, as returned by `openOrders`."""
+        """The account's open orders, as returned by `openOrders`. Without a symbol, those of spot."""
         orders: list[dict[str, Any]] = self._direct("GET", "openOrders", **({"symbol": symbol} if symbol else {}))
         return orders
 

@@ -6,18 +6,18 @@ import importlib
 import re
 import time
 from collections.abc import Callable, Mapping
-from types import SimpleNamespace
 from typing import Any
 
 _ORIGIN = re.compile(r"^(http|ws)s?://[^/]+")
+_SPOT_STREAMS = re.compile(r"^wss://(demo-)?stream\.[^/]+/ws$")
 
 
-def create(pro: bool, config: Mapping[str, Any]) -> Any:
+def create(pro: bool, futures: bool, config: Mapping[str, Any]) -> Any:
     try:
         module = importlib.import_module("ccxt.pro" if pro else "ccxt")
     except ModuleNotFoundError as error:
         raise ModuleNotFoundError(f"exchange.ccxt() needs ccxt: run `pip install ccxt` ({error})") from None
-    return module.binance(dict(config))
+    return (module.binanceusdm if futures else module.binance)(dict(config))
 
 
 def follow(client: Any, recorded_ms: Callable[[], int]) -> None:
@@ -42,6 +42,8 @@ def redirect(client: Any, http: str, ws: str) -> None:
         if not isinstance(value, str) or not _ORIGIN.match(value):
             return value
         url = _ORIGIN.sub(lambda origin: ws if origin[1] == "ws" else http, value)
+        # ccxt takes a socket for spot's only if its URL has this word, which Binance has in the host.
+        url += "/stream" if _SPOT_STREAMS.match(value) else ""
         originals.setdefault(url, value)
         return url
 
@@ -52,8 +54,6 @@ def redirect(client: Any, http: str, ws: str) -> None:
     # Several URLs become the same one. The first wins, which is Spot's production URL.
     client.urls = local({"api": client.urls["api"], **client.urls})
 
-    # ccxt chooses its exception classes, and between spot and futures markets, by the host in the URL.
+    # ccxt chooses its exception classes, which differ between spot and futures, by the host in the URL.
     if exceptions := getattr(client, "get_exceptions_by_url", None):
         client.get_exceptions_by_url = lambda url, table: exceptions(original(url), table)
-    if is_spot := getattr(client, "is_spot_url", None):
-        client.is_spot_url = lambda socket: is_spot(SimpleNamespace(url=original(socket.url)))

@@ -17,6 +17,7 @@ from outcry.testing.account import Account
 from outcry.testing.amounts import Number, positive, text
 from outcry.testing.bots import Bot
 from outcry.testing.connection import Connection, Refused, escaped
+from outcry.testing.contract_market import ContractMarket
 from outcry.testing.faults import Fault, Hit, rule_of
 from outcry.testing.lane import Lane
 from outcry.testing.market import Market
@@ -40,6 +41,7 @@ class Exchange(Trader):
         self._faults: list[Fault] = []
         self._bots: list[Bot] = []
         self._undo: dict[str, dict[str, Any]] = {}
+        self._moved_contracts: set[str] = set()
         self._cleanup = contextlib.ExitStack()
         self._is_closed = False
         self._lane = self._open_lane()
@@ -76,9 +78,11 @@ class Exchange(Trader):
         # The bot needs the token to move the clock.
         return {**variables, "ADMIN_TOKEN": self.server._token} if self._recorded_symbols() else variables
 
-    def ccxt(self, config: Mapping[str, Any] | None = None, *, pro: bool = False, **more: Any) -> Any:
+    def ccxt(
+        self, config: Mapping[str, Any] | None = None, *, pro: bool = False, futures: bool = False, **more: Any
+    ) -> Any:
         """As `Trader.ccxt`. A client without `pro` is closed with the test."""
-        client = super().ccxt(config, pro=pro, **more)
+        client = super().ccxt(config, pro=pro, futures=futures, **more)
         if not pro:
             self._cleanup.callback(client.session.close)
         return client
@@ -126,33 +130,68 @@ class Exchange(Trader):
 
     # The market
 
+    def _market(self, symbol: str) -> Market | ContractMarket:
+        return (ContractMarket if symbol in self.server._contracts() else Market)(self.others, symbol)
+
     def bid(self, symbol: str, price: Number, quantity: Number) -> dict[str, Any]:
         """Places a limit buy order from the counterparty account."""
-        return Market(self.others, symbol).place("BUY", price, quantity)
+        return self._market(symbol).place("BUY", price, quantity)
 
     def ask(self, symbol: str, price: Number, quantity: Number) -> dict[str, Any]:
         """Places a limit sell order from the counterparty account."""
-        return Market(self.others, symbol).place("SELL", price, quantity)
+        return self._market(symbol).place("SELL", price, quantity)
 
     def price(self, symbol: str) -> Decimal:
         """The last price, or the configured one before the first trade."""
-        return Market(self.others, symbol).price()
+        return self._market(symbol).price()
 
     def set_price(self, symbol: str, price: Number, *, steps: int = 1, liquidity: Number | None = None) -> None:
         """Moves the last price, in one jump or in equal `steps`.
 
         Resting orders on the way are filled at their own prices. Stops are triggered, and trade at the price that
         the step ends at. A bid and an ask remain one tick from the price, each for the quantity `liquidity`: by
-        default the largest that the symbol allows, and none for 0.
+        default the largest that the symbol allows, and none for 0. On a contract, the mark moves too.
         """
         self._check_not_recorded(symbol)
-        market = Market(self.others, symbol)
-        size = None if liquidity is None else Decimal(0) if text(liquidity) == "0" else positive("liquidity", liquidity)
+        market, size = self._market(symbol), _size(liquidity)
+        if isinstance(market, ContractMarket):
+            self._restore_prices_later(symbol)
+            for step in market.path_to(price, steps):
+                market.move_to(step, size, self.server._second_counterparty())
+            return
         rules = f"instruments/{escaped(symbol)}/rules"
         for step in market.path_to(price, steps):
             # The percent price filters use the reference price, so they move with the market.
             self._change(rules, {"referencePrice": text(step)}, self._admin("GET", rules))
             market.move_to(step, sum((Decimal(it["origQty"]) for it in self.open_orders(symbol)), Decimal(0)), size)
+
+    def mark(self, symbol: str, price: Number | None = None, *, liquidity: Number | None = None) -> Decimal:
+        """Returns the mark price of a contract, after setting it and the index if `price` is given.
+
+        A bid and an ask move with it, as in `set_price`, but the last price stays. The stops and liquidations that the
+        mark causes are done when this returns.
+        """
+        symbol = self._contract(symbol)
+        market = ContractMarket(self.others, symbol)
+        if price is not None:
+            self._check_not_recorded(symbol)
+            self._restore_prices_later(symbol)
+            market.move_to(positive("the mark", price), _size(liquidity), None)
+        return market.mark
+
+    def funding(self, symbol: str, rate: Number) -> None:
+        """Pays funding on a contract now, at the mark. With a positive rate longs pay shorts; "0.0001" is 0.01 %."""
+        self._admin("POST", f"instruments/{escaped(self._contract(symbol))}/funding", {"rate": text(rate)})
+
+    def _restore_prices_later(self, symbol: str) -> None:
+        """Lets `close` restore the prices of a contract, after the test's orders are gone."""
+        if symbol not in self._moved_contracts:
+            self._moved_contracts.add(symbol)
+            path = f"instruments/{escaped(symbol)}/prices"
+            before = self._admin("GET", path)
+            if not before["pinned"]:
+                self._cleanup.callback(self._put, path, {"follow": True})
+            self._cleanup.callback(self._put, path, {"mark": before["mark"], "index": before["index"]})
 
     def fill(self, order: Mapping[str, Any], quantity: Number | None = None) -> dict[str, Any]:
         """Fills a resting order of this account, completely or by `quantity`, and returns its new state.
@@ -162,8 +201,9 @@ class Exchange(Trader):
         fields = order.get("info", order)
         if "orderId" not in fields or "symbol" not in fields:
             raise ValueError("fill() needs an order, or the hit of a request that was executed: use executed=True")
-        self._check_not_recorded(fields["symbol"])
-        return Market(self.others, fields["symbol"]).fill(self, int(fields["orderId"]), quantity)
+        symbol = self._contract(fields["symbol"]) if "positionSide" in fields else fields["symbol"]
+        self._check_not_recorded(symbol)
+        return self._market(symbol).fill(self, int(fields["orderId"]), quantity)
 
     def _check_not_recorded(self, symbol: str) -> None:
         if symbol in self._recorded_symbols():
@@ -186,10 +226,13 @@ class Exchange(Trader):
     def set_filters(self, symbol: str, **filters: Number) -> None:
         """Changes filters of a symbol: `set_filters("BTCUSDT", tick_size="0.1")`."""
         check_names("set_filters()", filters, FILTER_FIELDS)
+        path = f"instruments/{escaped(symbol)}"
+        before = self._admin("GET", path) if symbol in self.server._contracts() else self._spot_filters(symbol)
+        self._change(path, {FILTER_FIELDS[name][1]: text(value) for name, value in filters.items()}, before)
+
+    def _spot_filters(self, symbol: str) -> dict[str, str]:
         market = Market(self.others, symbol)
-        before = {field: text(market.filter(kind, field)) for kind, field in FILTER_FIELDS.values()}
-        changes = {FILTER_FIELDS[name][1]: text(value) for name, value in filters.items()}
-        self._change(f"instruments/{escaped(symbol)}", changes, before)
+        return {field: text(market.filter(kind, field)) for kind, field in FILTER_FIELDS.values()}
 
     def set_fees(self, maker: Number, taker: Number) -> None:
         """Changes this account's commission rates. "0.001" is 0.1 %."""
@@ -209,7 +252,7 @@ class Exchange(Trader):
                 raise
 
     def checkpoint(self, name: str = "tests") -> None:
-        """Saves the balances and open orders of all accounts, for `revert`."""
+        """Saves the balances, positions and open orders of all accounts, for `revert`."""
         self._admin("POST", "checkpoints", {"name": name})
 
     def revert(self, name: str = "tests") -> None:
@@ -326,3 +369,7 @@ class Exchange(Trader):
         elif error is not None:
             self._dismiss_faults()
         self.close()
+
+
+def _size(liquidity: Number | None) -> Decimal | None:
+    return None if liquidity is None else Decimal(0) if text(liquidity) == "0" else positive("liquidity", liquidity)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from http.client import HTTPException
 from typing import TYPE_CHECKING, Any
 
-from outcry.testing.connection import Refused
+from outcry.testing.connection import Refused, escaped
 
 if TYPE_CHECKING:
     from outcry.testing.exchange import Exchange
@@ -56,7 +56,8 @@ def _requests(exchange: Exchange) -> list[str]:
     errors = Counter(_error(it) for it in requests if (it["status"] or 0) >= 400).most_common(LINES_SHOWN)
     lines = ["requests: " + ", ".join(f"{count} {method}" for method, count in counts)]
     reads_market = any(it["method"].startswith(("depth", "ticker")) for it in requests)
-    if reads_market and not exchange._recorded_symbols() and not exchange.others.open_orders():
+    has_book = exchange._admin("GET", f"accounts/{escaped(exchange.others.name)}")["openOrders"] > 0
+    if reads_market and not exchange._recorded_symbols() and not has_book:
         lines.append("the test has no orders in the book: set_price() gives the bot a price, a bid and an ask")
     return lines + _section("error responses", [f"{count} x {error}" for error, count in errors])
 

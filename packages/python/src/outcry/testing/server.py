@@ -40,6 +40,8 @@ class Running:
         self._has_lanes = lanes
         self._exchanges: list[Exchange] = []
         self._market_number = 0
+        self._known_contracts: dict[str, dict[str, Any]] | None = None
+        self._partner: Account | None = None
         self._funds: Mapping[str, Number] = FUNDS
         self._connect(http, token)
         self._open_market()
@@ -77,6 +79,7 @@ class Running:
 
     def _open_market(self) -> None:
         self._market_number += 1
+        self._known_contracts = self._partner = None
         self._numbers = itertools.count(1)
         self._taken = {it["name"] for it in self._admin("GET", "accounts")}
         name = self._name("others") if "others" in self._taken else "others"
@@ -84,6 +87,17 @@ class Running:
         symbols = self._others._public("exchangeInfo")["symbols"]
         for asset in sorted({it[side] for it in symbols for side in ("baseAsset", "quoteAsset")}):
             self._others.deposit(asset, COUNTERPARTY_BALANCE)
+
+    def _contracts(self) -> Mapping[str, Mapping[str, Any]]:
+        """The futures contracts, by their stored names."""
+        if self._known_contracts is None:
+            instruments = self._admin("GET", "instruments")
+            self._known_contracts = {it["symbol"]: it["contract"] for it in instruments if "contract" in it}
+        return self._known_contracts
+
+    def _second_counterparty(self) -> Account:
+        self._partner = self._partner or Account(self, self._name("others"), {}, unlimited=True)
+        return self._partner
 
     def admin(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
         """Sends an admin API request: `admin("GET", "state")`."""
@@ -187,6 +201,8 @@ class Server(Running):
         slippage: Number | None = None,
         depth: Number | None = None,
         seed: int | None = None,
+        futures: bool = False,
+        mark: str | os.PathLike[str] | None = None,
     ) -> None:
         limits = rate_limits if isinstance(rate_limits, Mapping) else {}
         configuration = venue.configuration(symbols or {}, fees or {}, limits)
@@ -198,6 +214,10 @@ class Server(Running):
         options += [] if config is None else ["--config", os.path.abspath(config)]
         playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
         options += recording.arguments(market, {**playback, "spread": spread, "slippage": slippage, "depth": depth})
+        if (futures or mark) and market is None:
+            raise ValueError("`futures` and `mark` can only be used with a recording: pass its path as `market`")
+        options += ["--futures"] if futures else []
+        options += [] if mark is None else ["--mark", os.path.abspath(mark)]
         self._is_recorded = market is not None
         self._extras = Extras(tls=tls, itch=itch)
         self._recipe = (os.fspath(program or binary()), options, configuration, self._extras)
@@ -216,7 +236,9 @@ class Server(Running):
         if not self._is_recorded:
             return FUNDS
         recorded, symbols = self._others._recorded_symbols(), self._others._public("exchangeInfo")["symbols"]
-        return {it["quoteAsset"]: RECORDING_FUNDS for it in symbols if it["symbol"] in recorded}
+        assets = [it["quoteAsset"] for it in symbols if it["symbol"] in recorded]
+        assets += [it["wallet"] for symbol, it in self._contracts().items() if symbol in recorded]
+        return dict.fromkeys(assets, RECORDING_FUNDS)
 
     @property
     def data(self) -> Path:

@@ -24,14 +24,16 @@ class Trader(Account):
         """The clock of the recorded market."""
         return Clock(self)
 
-    def ccxt(self, config: Mapping[str, Any] | None = None, *, pro: bool = False, **more: Any) -> Any:
+    def ccxt(
+        self, config: Mapping[str, Any] | None = None, *, pro: bool = False, futures: bool = False, **more: Any
+    ) -> Any:
         """A `ccxt.binance` for this account, or with `pro` a `ccxt.pro.binance`, which the caller must close.
 
-        `config` and `more` are ccxt's own options: `ccxt(timeout=2000)`.
+        With `futures` it is a `binanceusdm`. `config` and `more` are ccxt's own options: `ccxt(timeout=2000)`.
         """
         # ccxt would wait in real time between requests, while a recorded market has a time of its own.
         defaults = {"enableRateLimit": False} if self._recorded_symbols() else {}
-        return self.redirect(ccxt_client.create(pro, {**defaults, **(config or {}), **more}))
+        return self.redirect(ccxt_client.create(pro, futures, {**defaults, **(config or {}), **more}))
 
     def redirect(self, client: T) -> T:
         """Gives an existing ccxt client for Binance this exchange's URLs and this account's key, and returns it."""

@@ -1,0 +1,38 @@
+// Tests of the helpers for futures.
+
+import ccxt from 'ccxt';
+import { test } from 'outcry/vitest';
+import { expect } from 'vitest';
+
+const [PAIR, CONTRACT] = ['LTC/USDT:USDT', 'LTCUSDT.P'];
+const prices = (fills) => fills.map((it) => Number(it.price));
+
+test('a position pays funding and is liquidated at the new price', async ({ exchange }) => {
+  await expect(exchange.mark('ETHUSDT', 1)).rejects.toThrow('ETHUSDT is no futures contract');
+  await exchange.deposit('USDT.F', 1000);
+  expect(await exchange.balances()).not.toHaveProperty(['USDT.F']);
+  const given = await exchange.setPosition('LTCUSDT', -10, { entryPrice: 100, leverage: 10, marginType: 'ISOLATED' });
+  expect(given).toMatchObject({ quantity: '-10.00000000', isolatedWallet: '100.00000000' });
+  await exchange.funding('LTCUSDT', '-0.001');
+  expect(await exchange.balance('USDT.F')).toBe('999.00000000');
+  expect(await exchange.mark('LTCUSDT', 105)).toBe('105.00000000');
+  expect(await exchange.position('LTCUSDT')).toMatchObject({ unrealized: '-50.00000000' });
+  await exchange.mark('LTCUSDT', '109.5');
+  expect(await exchange.position('LTCUSDT')).toBeUndefined();
+  expect(prices(await exchange.fills(CONTRACT))).toEqual([109.51]);
+  expect(await exchange.balance('USDT.F')).toBe('900.00000000');
+});
+
+test('ccxt trades and throws the errors of futures', async ({ exchange }) => {
+  await exchange.deposit('USDT.F', 100);
+  const client = await exchange.ccxt({ futures: true, enableRateLimit: false });
+  await exchange.setPrice(CONTRACT, 100);
+  await expect(client.createOrder(PAIR, 'market', 'buy', 100)).rejects.toBeInstanceOf(ccxt.InsufficientFunds);
+  const filled = await exchange.fill(await client.createOrder(PAIR, 'limit', 'buy', 2, 99), 1);
+  expect(Number(filled.executedQty)).toBe(1);
+  await client.cancelAllOrders(PAIR);
+  await client.createOrder(PAIR, 'market', 'sell', 1, undefined, { stopLossPrice: 90 });
+  await exchange.setPrice(CONTRACT, 80);
+  expect(prices(await exchange.fills(CONTRACT))).toEqual([99, 79.99]);
+  expect(await exchange.price(CONTRACT)).toBe('79.99000000');
+});
