@@ -75,7 +75,11 @@ export const symbolsLoaded = new Promise((resolve) => on('symbol', resolve));
 const tabs = new Map();
 
 export async function openSymbols() {
-  const [{ symbols }, tickers] = await Promise.all([get('/api/v3/exchangeInfo'), get('/api/v3/ticker/24hr')]);
+  const [{ symbols }, tickers, contracts] = await Promise.all([
+    get('/api/v3/exchangeInfo'),
+    get('/api/v3/ticker/24hr'),
+    fetch('/page/contracts').then((it) => it.json()),
+  ]);
   for (const it of symbols) {
     S.instruments.set(it.symbol, {
       symbol: it.symbol,
@@ -85,17 +89,19 @@ export async function openSymbols() {
       status: it.status,
     });
   }
-  for (const { symbol, base, quote } of S.instruments.values()) {
+  if (contracts.length) await (await import('./futures.js')).openFutures(contracts);
+  for (const { symbol, base, quote, contract } of S.instruments.values()) {
     const last = h('span', { class: 'num' }, '\u2013');
     const change = h('span', { class: 'num dim' });
-    const name = h('b', {}, base, h('i', {}, '/' + quote));
+    const name = h('b', {}, base, h('i', {}, '/' + quote), contract && ' Perp');
     const button = h('button', { 'aria-pressed': false, onclick: () => choose(symbol) }, name, last, change);
     tabs.set(symbol, { button, last, change });
   }
   fill($('symbols'), ...[...tabs.values()].map((tab) => tab.button));
   storeTickers(tickers);
   readStatuses();
-  const known = S.instruments.has(S.symbol) ? S.symbol : [...S.instruments.keys()][0];
+  const wanted = S.symbol || (sessionStorage.getItem('symbol') ?? '');
+  const known = S.instruments.has(wanted) ? wanted : [...S.instruments.keys()][0];
   if (known) choose(known);
 }
 

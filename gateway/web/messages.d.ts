@@ -11,6 +11,33 @@ interface Instrument {
   /** The filters of exchangeInfo, by type. */
   filters: Record<string, any>;
   status: string;
+  /** Present if it is a futures contract. */
+  contract?: Contract;
+}
+
+/** An entry of `GET /page/contracts`. */
+interface Contract {
+  /** The stored symbol, which the admin API and the web UI use. */
+  symbol: string;
+  /** The symbol in the futures API. */
+  name: string;
+  maxLeverage: number;
+}
+
+/** The prices of a contract, its funding rate, and the time of the next funding. */
+interface Mark {
+  mark: string;
+  index: string;
+  rate: string;
+  next: number;
+}
+
+/** What futures.js takes over. Each function returns nothing for a spot symbol. */
+interface Futures {
+  get(path: string): Promise<any> | undefined;
+  call(method: string, params: Record<string, any>): Promise<{ result: any; took: number }> | undefined;
+  /** The request that a bot would send for this order. */
+  request(order: Record<string, any>): string | undefined;
 }
 
 interface Ticker {
@@ -200,6 +227,11 @@ interface Events {
   depth: any;
   candle: any;
   tickers: any[];
+  mark: Mark;
+  /** The account's positions, wallet or conditional orders may have changed. */
+  positions: null;
+  /** They were loaded. */
+  margin: null;
   imbalance: any;
   consolidated: any;
   /** An event of the account. */

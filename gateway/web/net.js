@@ -10,8 +10,8 @@ const RESUBSCRIBE_MS = 700;
 
 /** State shared by all panels. */
 export const S = {
-  /** Most exchanges list BTCUSDT, so its book can load before the list of symbols does. */
-  symbol: sessionStorage.getItem('symbol') ?? 'BTCUSDT',
+  /** Most exchanges list BTCUSDT, so its book can load before the list of symbols does. A contract must wait. */
+  symbol: sessionStorage.getItem('contract') ? '' : (sessionStorage.getItem('symbol') ?? 'BTCUSDT'),
   /** The chart's candle interval. */
   interval: sessionStorage.getItem('interval') ?? '1m',
   /** @type {Map<string, Instrument>} */
@@ -40,6 +40,8 @@ export const S = {
   ahead: 0,
   /** The origin of the node that receives our requests. */
   base: location.origin,
+  /** Takes over the requests about contracts, once futures.js is loaded. @type {Futures | null} */
+  futures: null,
 };
 
 /** The exchange's time. */
@@ -75,8 +77,8 @@ async function fetchJson(url, init) {
   return body;
 }
 
-/** @param {string} path */
-export const get = (path) => fetchJson(S.base + path);
+/** @param {string} path @returns {Promise<any>} */
+export const get = (path) => S.futures?.get(path) ?? fetchJson(S.base + path);
 
 /**
  * Calls the admin API. The web UI's token is valid for only some of its routes.
@@ -121,7 +123,7 @@ let requests = 0;
 const waiting = new Map();
 
 /** `webUi` exempts the socket from fault rules. @param {string} path with a query */
-const socket = (path) => new WebSocket(`${S.base.replace(/^http/, 'ws')}${path}&webUi=true`);
+export const socket = (path) => new WebSocket(`${S.base.replace(/^http/, 'ws')}${path}&webUi=true`);
 
 function streams() {
   const symbol = S.symbol.toLowerCase();
@@ -264,7 +266,8 @@ export function call(method, params = {}) {
 }
 
 /** Sends a request for the logged-in account. @param {string} method @param {Record<string, any>} [params] */
-export const accountCall = (method, params = {}) => call(method, { ...params, timestamp: Math.round(now()) });
+export const accountCall = (method, params = {}) =>
+  S.futures?.call(method, params) ?? call(method, { ...params, timestamp: Math.round(now()) });
 
 async function logOn() {
   S.isOperator = false;

@@ -33,9 +33,9 @@ export const statusLabel = (status) => STATUSES.get(status) ?? status;
 
 /** @param {Order} order */
 export function titleOf({ side, symbol, refusal }) {
-  const { base } = instrument(symbol);
+  const { base, contract } = instrument(symbol);
   const verb = { BUY: 'Buy', SELL: 'Sell' }[side.toUpperCase()];
-  if (verb) return `${verb} ${base}`;
+  if (verb) return `${verb} ${base}${contract ? ' Perp' : ''}`;
   const list = /^orderList\.place\.(\w+)$/.exec(refusal?.method ?? '')?.[1];
   if (list) return `${list.toUpperCase()} ${base}`;
   return refusal?.method.includes('ancel') ? `Cancel ${base}` : (refusal?.method ?? base);

@@ -41,7 +41,7 @@ function drawTicket() {
   set($('quote'), quote);
   set($('base'), base);
   set($('as'), S.isOperator ? 'as ' + S.account : '');
-  set($('sent'), 'POST /api/v3/order?' + new URLSearchParams(orderParams()));
+  set($('sent'), S.futures?.request(orderParams()) ?? 'POST /api/v3/order?' + new URLSearchParams(orderParams()));
   for (const it of form.querySelectorAll('input, button')) {
     /** @type {HTMLInputElement} */ (it).disabled = !S.isOperator || (it === fields.price && isMarket);
   }
@@ -58,7 +58,7 @@ function drawTicket() {
  * @param {string} [first]
  * @param {string} [rest]
  */
-function showMessage(kind, first = '', rest = '') {
+export function showMessage(kind, first = '', rest = '') {
   $('result').dataset.is = kind;
   fill($('result'), first && h('b', {}, first), rest);
 }
@@ -102,16 +102,21 @@ async function send() {
   const order = orderParams();
   try {
     const { result, took } = await accountCall('order.place', order);
-    acknowledge(order.symbol, result.orderId);
+    if (result.orderId) acknowledge(order.symbol, result.orderId);
     showMessage(
       'good',
-      statusLabel(result.status),
-      ` order ${result.orderId}, response in ${took.toFixed(1)} ms`,
+      statusLabel(result.status ?? result.algoStatus),
+      ` order ${result.orderId ?? result.algoId}, response in ${took.toFixed(1)} ms`,
     );
   } catch (error) {
-    const code = error instanceof ApiError && error.code ? ` ${error.code}` : '';
-    showMessage('bad', 'Rejected', `${code} ${/** @type {Error} */ (error).message}`);
+    showError(error);
   }
+}
+
+/** @param {unknown} error */
+export function showError(error) {
+  const code = error instanceof ApiError && error.code ? ` ${error.code}` : '';
+  showMessage('bad', 'Rejected', `${code} ${/** @type {Error} */ (error).message}`);
 }
 
 export function openTicket() {

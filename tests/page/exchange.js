@@ -70,13 +70,13 @@ export class Exchange {
   }
 
   /** Sends a signed POST as the bot of account A or B would. Returns the response's body. */
-  async send(account, route, parameters) {
+  async send(account, route, parameters, api = '/api/v3') {
     const query = new URLSearchParams({ ...parameters, timestamp: Date.now() }).toString();
     const signature = createHmac('sha256', this.env['SECRET_' + account])
       .update(query)
       .digest('hex');
     const headers = { 'X-MBX-APIKEY': this.env['KEY_' + account] };
-    const url = `${this.origin}/api/v3/${route}?${query}&signature=${signature}`;
+    const url = `${this.origin}${api}/${route}?${query}&signature=${signature}`;
     return (await fetch(url, { method: 'POST', headers })).json();
   }
 

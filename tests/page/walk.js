@@ -20,6 +20,7 @@ import {
 } from './browser.js';
 import { Exchange, eventually, until } from './exchange.js';
 import { checkFaults, checkFaultsOff, checkNodeFaults } from './faults.js';
+import { checkFutures } from './futures.js';
 import { checkRecording, recordingArguments } from './recording.js';
 
 const WIDTHS = [390, 768, 1180, 1440];
@@ -380,6 +381,7 @@ async function main() {
     'keyboard shortcuts': () => useKeys(page),
     'layout shift': () => checkLayoutShift(page),
     account: () => checkAccount(page, one).then(() => isSilent(page)),
+    futures: () => checkFutures(one),
     faults: () => checkFaults(page, one),
     // One rule is still active, so the views are checked with the notice in the header.
     'all views': () => checkViews(one),

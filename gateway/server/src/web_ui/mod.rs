@@ -16,6 +16,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use gateway_binance::rest;
 use gateway_core::Gateway;
+use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::http::{empty, error_response};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::check_web_ui_host;
@@ -31,7 +32,8 @@ pub(crate) async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: Request)
     let name = path.strip_prefix("/page/").unwrap_or("index.html");
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     let is_wanted = reads && (path != "/" || wants_html(request.headers()));
-    let Some(file) = files::find(name).filter(|_| is_wanted) else {
+    let file = if name == "contracts" { Some(contracts(&gateway)) } else { files::find(name) };
+    let Some(file) = file.filter(|_| is_wanted) else {
         return rest::handle(gateway, peer, request).await;
     };
     let headers = request.headers();
@@ -42,6 +44,20 @@ pub(crate) async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: Request)
     let own = headers.get(HOST).and_then(|it| it.to_str().ok()).unwrap_or("");
     add_headers(response.headers_mut(), &file, &policy(own, &gateway.options.addresses));
     response
+}
+
+/// Lists the contracts with their stored symbols, which the futures API does not show.
+fn contracts(gateway: &Gateway) -> files::File {
+    let list = Json::list(TimeUnit::Millisecond, |json| {
+        for (instrument, contract) in gateway.core().views.market.contracts() {
+            json.object(|json| {
+                json.text_field("symbol", instrument.symbol());
+                json.text_field("name", contract.symbol());
+                json.number_field("maxLeverage", u32::from(contract.definition.leverage_max()));
+            });
+        }
+    });
+    files::File::new("application/json", list.into())
 }
 
 /// Whether to serve the web UI. Programs that request JSON get JSON instead.

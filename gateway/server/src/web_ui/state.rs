@@ -160,7 +160,7 @@ impl Watch {
 
     /// Returns `true` if an instrument's status has changed.
     fn read_statuses(&mut self, core: &GatewayCore) -> bool {
-        let definitions = core.views.market.instruments().map(|it| &it.definition);
+        let definitions = core.views.market.all_instruments().map(|it| &it.definition);
         let definitions =
             definitions.filter(|it| it.status != InstrumentStatus::Trading).take(STATUSES_MAX);
         let statuses: Vec<_> = definitions.map(|it| (it.symbol.to_string(), it.status)).collect();

@@ -1,0 +1,212 @@
+// The connection to the futures API. The other panels use spot's requests and events with a contract's stored
+// symbol, and this module translates them.
+import { emit, on } from './base.js';
+import { ApiError, S, call, get, now, socket } from './net.js';
+
+/** A listen key lives for an hour. */
+const KEEP_ALIVE_MS = 600_000;
+/** A busy tab knows the exchange's time only roughly. Its rejected queries would show among the account's orders. */
+const WINDOW_MS = 60_000;
+
+/** Stored symbols, by the names that the futures API uses. @type {Map<string, string>} */
+export const symbols = new Map();
+
+/** @param {string} [symbol] a stored symbol */
+export const contractOf = (symbol = S.symbol) => S.instruments.get(symbol)?.contract;
+
+/** @param {string} name */
+export const stored = (name) => symbols.get(name) ?? name;
+
+// ---- Market data
+
+/** Returns nothing for a request that is spot's alone. @param {string} path */
+export function getContract(path) {
+  const [, route, symbol = '', rest = ''] = /^\/api\/v3\/(\w+)\?symbol=([^&]+)(.*)/.exec(path) ?? [];
+  const contract = contractOf(symbol);
+  if (!contract) return undefined;
+  const query = `?symbol=${encodeURIComponent(contract.name)}${rest}`;
+  if (route !== 'avgPrice') return get(`/fapi/v1/${route}${query}`);
+  return get('/fapi/v1/premiumIndex' + query).then((it) => ({ price: it.markPrice }));
+}
+
+/** The open market data sockets, by path. @type {Map<string, WebSocket>} */
+const feeds = new Map();
+
+/** Opens the streams of the selected contract, closes the others, and reconnects. */
+export function follow() {
+  const name = contractOf()?.name.toLowerCase();
+  const paths = [
+    '/market/stream?streams=!miniTicker@arr',
+    ...(name
+      ? [
+          `/public/stream?streams=${name}@depth20@100ms/${name}@trade`,
+          `/market/stream?streams=${name}@markPrice@1s/${name}@kline_${S.interval}`,
+        ]
+      : []),
+  ].filter(() => S.isLive && !S.isPolling);
+  for (const [path, feed] of feeds) {
+    if (paths.includes(path) && feed.readyState <= WebSocket.OPEN) continue;
+    // Closing a socket that still connects logs an error.
+    if (feed.readyState === WebSocket.CONNECTING) feed.onopen = () => feed.close();
+    else feed.close();
+    feed.onmessage = null;
+    feeds.delete(path);
+  }
+  for (const path of paths.filter((it) => !feeds.has(it))) {
+    const feed = socket(path);
+    feed.onmessage = (message) => handleStream(JSON.parse(message.data).data);
+    feeds.set(path, feed);
+  }
+}
+
+/** @param {any} data */
+function handleStream(data) {
+  if (Array.isArray(data)) {
+    const tickers = data.map((it) => ({ ...it, s: stored(it.s) }));
+    return emit('tickers', tickers);
+  }
+  if (data?.e === 'depthUpdate') emit('depth', { bids: data.b, asks: data.a });
+  if (data?.e === 'trade') emit('trade', data);
+  if (data?.e === 'kline') emit('candle', data);
+  if (data?.e === 'markPriceUpdate') emit('mark', { mark: data.p, index: data.i, rate: data.r, next: data.T });
+}
+
+// ---- The account's session
+
+/** @typedef {(method: string, params?: Record<string, any>) => Promise<{ result: any, took: number }>} Send */
+
+/** @type {{ owner: string, ready: Promise<Send>, end: () => void } | undefined} */
+let session;
+
+/** Logs on as the selected account, and opens its user data stream. @param {string} owner */
+function openSession(owner) {
+  const api = socket('/ws-fapi/v1?returnRateLimits=false');
+  const sockets = [api];
+  /** @type {Map<number, (response: any) => void>} */
+  const waiting = new Map();
+  let [requests, keepAlive, isOpen] = [0, 0, false];
+  const closed = new ApiError('the connection closed', 0);
+  /** @type {Send} */
+  const send = (method, params = {}) =>
+    new Promise((resolve, reject) => {
+      if (api.readyState !== WebSocket.OPEN) return reject(closed);
+      const began = performance.now();
+      waiting.set(++requests, ({ result, error, status }) => {
+        if (error) reject(new ApiError(error.msg, error.code, status));
+        else resolve({ result, took: performance.now() - began });
+      });
+      api.send(JSON.stringify({ id: requests, method, params }));
+    });
+  const end = () => {
+    isOpen = false;
+    if (session?.end === end) session = undefined;
+    clearInterval(keepAlive);
+    for (const it of sockets) it.close();
+    for (const response of waiting.values()) response({ error: { msg: closed.message, code: 0 } });
+    waiting.clear();
+  };
+  // Events may have been missed, so the panels load the account again.
+  const lose = () => {
+    const wasOpen = isOpen;
+    end();
+    if (wasOpen) setTimeout(() => S.isLive && emit('who', null), 1000);
+  };
+  /** @param {WebSocket} it */
+  const opened = (it) =>
+    new Promise((resolve, reject) => {
+      it.onopen = resolve;
+      it.onclose = () => {
+        reject(closed);
+        lose();
+      };
+    });
+  api.onmessage = (message) => {
+    const response = JSON.parse(message.data);
+    waiting.get(response.id)?.(response);
+    waiting.delete(response.id);
+  };
+  const logOn = async () => {
+    const login = { token: S.token, account: S.account };
+    await opened(api);
+    await send('console.logon', login);
+    const { result } = await send('userDataStream.start');
+    const user = socket('/private/ws?listenKey=' + result.listenKey);
+    sockets.push(user);
+    user.onmessage = (message) => {
+      const event = JSON.parse(message.data);
+      if (event.e === 'listenKeyExpired') lose();
+      else handleUser(event);
+    };
+    await opened(user);
+    keepAlive = setInterval(() => send('userDataStream.ping').catch(lose), KEEP_ALIVE_MS);
+    isOpen = true;
+    return send;
+  };
+  const ready = logOn();
+  ready.catch(end);
+  return { owner, ready, end };
+}
+
+/** Sends a request for the selected account. @type {Send} */
+export async function futuresCall(method, params = {}) {
+  const owner = `${S.base} ${S.account}`;
+  if (session?.owner !== owner) session?.end();
+  session ??= openSession(owner);
+  const send = await session.ready;
+  return send(method, { ...params, recvWindow: WINDOW_MS, timestamp: Math.round(now()) });
+}
+
+on('live', (is) => is || session?.end());
+
+// ---- Orders in spot's formats
+
+/** @param {{ type: string, timeInForce: string, reduceOnly: boolean, clientOrderId: string }} order */
+function typeOf({ type, timeInForce, reduceOnly, clientOrderId }) {
+  if (type === 'LIQUIDATION' || (reduceOnly && /^autoclose-/.test(clientOrderId))) {
+    return { type: 'Liquidation', timeInForce: '' };
+  }
+  if (timeInForce === 'GTX') return { type: 'LIMIT_MAKER', timeInForce: '' };
+  return { type: type === 'LIMIT' && reduceOnly ? 'Reduce-only limit' : type, timeInForce };
+}
+
+/** The futures API does not say why an order expired. */
+const EXPIRY_REASON = 'select it to see why';
+
+/** @param {any} order */
+const spotOrder = (order) => ({
+  ...order,
+  ...typeOf(order),
+  symbol: stored(order.symbol),
+  cummulativeQuoteQty: order.cumQuote,
+  isWorking: true,
+  orderListId: -1,
+  expiryReason: EXPIRY_REASON,
+});
+
+/** @param {any} event */
+function handleUser(event) {
+  emit('positions', null);
+  if (event.e !== 'ORDER_TRADE_UPDATE') return;
+  const { o } = event;
+  const { type, timeInForce } = typeOf({ type: o.o, timeInForce: o.f, reduceOnly: o.R, clientOrderId: o.c });
+  const [s, Z] = [stored(o.s), String(o.ap * o.z)];
+  emit('user', { ...o, e: 'executionReport', s, o: type, f: timeInForce, P: '', Z, w: true, g: -1, eR: EXPIRY_REASON });
+}
+
+/** Returns nothing for a request that is spot's alone. @param {string} method @param {Record<string, any>} params */
+export function callContract(method, params) {
+  if (method === 'openOrders.status') return allOpenOrders();
+  const contract = params.symbol && contractOf(params.symbol);
+  if (!contract) return undefined;
+  return futuresCall(method, { ...params, symbol: contract.name }).then(({ result, took }) => {
+    if (method === 'allOrders') return { result: result.map(spotOrder), took };
+    if (method !== 'myTrades') return { result, took };
+    return { result: result.map((/** @type {any} */ it) => ({ ...it, isBuyer: it.buyer })), took };
+  });
+}
+
+async function allOpenOrders() {
+  const method = 'openOrders.status';
+  const [spot, futures] = await Promise.all([call(method, { timestamp: Math.round(now()) }), futuresCall(method)]);
+  return { ...spot, result: [...spot.result, ...futures.result.map(spotOrder)] };
+}
