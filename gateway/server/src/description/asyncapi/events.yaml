@@ -5,6 +5,15 @@ operations:
   publishSbe:
     action: send
     channel: { $ref: "#/channels/sbeStreams" }
+  publishFuturesPublic:
+    action: send
+    channel: { $ref: "#/channels/futuresPublic" }
+  publishFuturesMarket:
+    action: send
+    channel: { $ref: "#/channels/futuresMarket" }
+  publishFuturesPrivate:
+    action: send
+    channel: { $ref: "#/channels/futuresPrivate" }
   control:
     action: receive
     channel: { $ref: "#/channels/controls" }
@@ -13,6 +22,10 @@ operations:
     action: receive
     channel: { $ref: "#/channels/requests" }
     reply: { channel: { $ref: "#/channels/answers" }, messages: [{ $ref: "#/channels/answers/messages/answer" }] }
+  requestFutures:
+    action: receive
+    channel: { $ref: "#/channels/futuresRequests" }
+    reply: { channel: { $ref: "#/channels/futuresResponses" }, messages: [{ $ref: "#/channels/futuresResponses/messages/answer" }] }
   tell:
     action: send
     channel: { $ref: "#/channels/answers" }

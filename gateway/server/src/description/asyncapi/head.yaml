@@ -3,9 +3,9 @@ info:
   title: Open Outcry
   version: "1"
   description: |
-    The WebSocket interface of an exchange with the Binance Spot API: market streams, the WebSocket API and user
-    data. `/openapi.yaml` describes REST. Its `info` says how a request is signed; here the parameters are signed
-    sorted by name.
+    The WebSocket interface of an exchange with Binance's APIs for spot and USD-M futures: market streams, the
+    WebSocket API and user data. `/openapi.yaml` describes REST. Its `info` says how a request is signed; here the
+    parameters are signed sorted by name.
 
     `timeUnit=MICROSECOND` in the URL makes all times microseconds. The server sends a ping every 20 s.
 
