@@ -1,6 +1,7 @@
 //! Fault injection on a real server: what a client receives, beside what the exchange did.
 
 mod events;
+mod futures;
 mod requests;
 mod rules;
 mod support;
