@@ -1,7 +1,8 @@
 //! A blocking connection to a WebSocket API or a futures user data stream on the exchange's main port.
 
 use std::net::TcpStream;
-use std::time::Duration;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clients::Credentials;
@@ -11,6 +12,8 @@ use tokio_tungstenite::tungstenite::{Message, WebSocket, client};
 use crate::text::now;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
+/// A futures stream is closed if it gets more than 10 messages in a second.
+const FLUSH_INTERVAL: Duration = Duration::from_millis(110);
 
 /// A request as it is sent, without its id.
 pub(super) type SocketRequest = Value;
@@ -31,6 +34,7 @@ pub(super) struct Socket {
     socket: WebSocket<TcpStream>,
     /// The user data events that arrived between responses, with their envelopes. The owner takes them.
     pub(super) events: Vec<Value>,
+    next_flush: Instant,
 }
 
 impl Socket {
@@ -49,7 +53,7 @@ impl Socket {
         stream.set_nodelay(true)?;
         let url = format!("ws://{host}/{path}");
         let (socket, _) = client(url, stream).map_err(|error| anyhow!("{error}"))?;
-        Ok(Socket { socket, events: Vec::new() })
+        Ok(Socket { socket, events: Vec::new(), next_flush: Instant::now() })
     }
 
     /// Returns the result. A rejection is an error.
@@ -62,7 +66,10 @@ impl Socket {
 
     /// Reads all events that a stream has queued so far.
     pub(super) fn flush_events(&mut self) -> Result<()> {
-        self.batch(vec![json!({ "method": "LIST_SUBSCRIPTIONS" })]).map(drop)
+        thread::sleep(self.next_flush.saturating_duration_since(Instant::now()));
+        self.batch(vec![json!({ "method": "LIST_SUBSCRIPTIONS" })])?;
+        self.next_flush = Instant::now() + FLUSH_INTERVAL;
+        Ok(())
     }
 
     /// Sends requests in one write, so that they are executed in order and almost at once. Returns their
