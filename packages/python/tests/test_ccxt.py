@@ -42,8 +42,8 @@ def test_an_own_client_is_redirected(exchange):
 def test_a_pro_client_with_only_its_hosts_replaced_gets_spot_although_futures_have_the_symbol(exchange):
     async def watch():
         client = ccxt.pro.binance({"enableRateLimit": False})
-        local = lambda origin: exchange.ws if origin[1] == "ws" else exchange.http
-        client.urls["api"] = json.loads(re.sub(r'(http|ws)s?://[^/"]+', local, json.dumps(client.urls["api"])))
+        local, urls = {"ws": exchange.ws, "http": exchange.http}, json.dumps(client.urls["api"])
+        client.urls["api"] = json.loads(re.sub(r'(http|ws)s?://[^/"]+', lambda it: local[it[1]], urls))
         try:
             assert "BTC/USDT:USDT" in await client.load_markets()
             trades = asyncio.ensure_future(client.watch_trades("BTC/USDT"))
