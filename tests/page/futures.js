@@ -43,7 +43,7 @@ export async function checkFutures(exchange) {
   await page.fill('[name=price]', '90');
   await page.click('#go');
   await hasRow(page, '.algos', /^Cancel sell LTC \| 50\.000 \| last 90\.00 \| stop market$/);
-  for (const it of ['#go', '#result', '.positions tbody tr', '#mine tbody tr']) await isInView(page, it);
+  for (const it of ['#go', '#result', '.positions button', '#mine .name']) await isInView(page, it);
   await picture(page, 'futures-dark');
   await isAccessible(page, 'a contract');
   await page.click('.algos button');
