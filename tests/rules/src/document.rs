@@ -1,4 +1,4 @@
-//! Tests that docs/internals/rules.md and docs/internals/rules-venue.md list exactly the reject reasons that exist.
+//! Tests that docs/internals/rules.md and the pages that continue it list exactly the reject reasons that exist.
 
 use std::fs;
 
@@ -67,9 +67,11 @@ fn the_rules_say_when_each_reason_is_given() {
     let page = docs.join("rules.md");
     let text = fs::read_to_string(&page).unwrap();
     let (rules, found) = text.split_once(REASONS).unwrap();
-    let both = rules.to_owned() + &fs::read_to_string(docs.join("rules-venue.md")).unwrap();
-    let expected = index(&both);
-    assert_eq!(unknown_reasons(&both), [""; 0]);
+    let others =
+        ["rules-venue.md", "rules-futures.md"].map(|it| fs::read_to_string(docs.join(it)).unwrap());
+    let all = rules.to_owned() + &others.concat();
+    let expected = index(&all);
+    assert_eq!(unknown_reasons(&all), [""; 0]);
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(&page, [rules, REASONS, &expected].concat()).unwrap();
         return;

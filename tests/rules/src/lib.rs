@@ -6,6 +6,8 @@
 mod document;
 #[cfg(test)]
 mod fix;
+#[cfg(test)]
+mod futures;
 pub mod golden;
 mod model;
 #[cfg(test)]

@@ -11,6 +11,7 @@ mod client_ids;
 mod discount;
 mod filters;
 mod fix;
+mod futures;
 mod limits;
 mod listing;
 mod lists;
@@ -79,6 +80,7 @@ pub struct Model {
     /// The time in seconds for which the client order ids of closed orders stay reserved.
     window_s: u32,
     closed: Vec<ClosedClientId>,
+    futures: futures::Futures,
     events: Vec<Event>,
     /// Set during the dry run that sizes an order by quote quantity (§15): the quantity still wanted at its end.
     probe: Option<u64>,
@@ -200,6 +202,8 @@ struct Order {
     /// As accepted, with the quantity and the client order id of the last amend.
     request: OrderRequest,
     terms: OrderTerms,
+    /// Set if its instrument is a contract.
+    contract: Option<protocol::futures::ContractTerms>,
     /// The price determined by its peg; 0 if it is not pegged or has no price yet.
     pegged_price: Price,
     /// The list that it came with, whether that is still open or not.
@@ -273,12 +277,12 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=7;
+const RULES: std::ops::RangeInclusive<u32> = 2..=8;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
 const HASH_INTERVAL: u64 = 4_096;
-/// Commands between two checks of the model's own totals.
+/// Commands between two checks of the model's own totals, unless there are contracts.
 const CHECK_INTERVAL: u64 = 16;
 const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
@@ -307,7 +311,8 @@ impl Model {
             EnvelopeCheck::Passed => Ok(()),
         };
         self.emit(CommandBegan { sequence, stamp, origin, session, request, kind });
-        if let Err(reason) = checked.and_then(|()| self.execute(command)) {
+        let executed = checked.and_then(|()| self.execute(command));
+        if let Err(reason) = executed {
             self.emit(CommandRefused { part: CommandPart::Whole, reason });
         }
         self.emit(CommandAnswered { sequence });
@@ -315,14 +320,21 @@ impl Model {
         if ticks {
             self.tick();
         }
-        if ticks || !self.trades.is_empty() {
+        let sets_prices =
+            matches!(command, Command::SetContractPrices(_) | Command::SettleFunding(_));
+        let scans = ticks || sets_prices && executed.is_ok();
+        if scans || !self.trades.is_empty() {
             self.run_triggers();
+        }
+        if scans {
+            self.run_liquidations();
         }
         if sequence.0.is_multiple_of(HASH_INTERVAL) {
             self.emit(StateHashed { sequence, state_hash: 0 });
         }
-        if sequence.0.is_multiple_of(CHECK_INTERVAL) {
+        if sequence.0.is_multiple_of(CHECK_INTERVAL) || self.has_contracts() {
             self.check_sums();
+            self.check_futures_sums();
         }
         std::mem::take(&mut self.events)
     }
@@ -400,7 +412,14 @@ impl Model {
             | Command::PlayTrades(_)
             | Command::SkipTradeIds(_)
             | Command::MoveClock(_) => unreachable!("mirrors have a model of their own"),
+            _ => self.execute_futures(command),
         }
+    }
+
+    /// The free balances of the venue's own account, which no event shows.
+    pub fn venue_balances(&self) -> impl Iterator<Item = (AssetId, Amount)> {
+        let own = self.balances.iter().filter(|((account, _), _)| *account == AccountId::VENUE);
+        own.map(|((_, asset), balance)| (*asset, Amount(balance.free)))
     }
 
     fn emit(&mut self, event: impl Into<Event>) {
@@ -448,6 +467,7 @@ impl Order {
             id: OrderId(u64::MAX),
             request,
             terms,
+            contract: None,
             pegged_price: Price::ZERO,
             list: OrderListId::NONE,
             paid: false,
@@ -500,6 +520,7 @@ impl Order {
         let OrderRequest { kind, side, .. } = self.request;
         let is_collected = self.location == OrderLocation::Collected;
         match side {
+            _ if self.contract.is_some() => 0,
             Side::Buy if kind.is_limit() => notional(self.price(), Quantity(self.remaining())).0,
             Side::Buy if is_collected => notional(self.upper, Quantity(self.remaining())).0,
             Side::Sell if kind != OrderKind::Market || is_collected || self.paid => {

@@ -177,14 +177,20 @@ mod random_markets {
         let rare = [RejectReason::TooManyDefinitions, RejectReason::LiquidityBelowMarketLotSize];
         let missing: Vec<_> = RejectReason::ALL
             .iter()
-            .filter(|reason| !rare.contains(reason))
+            .filter(|reason| !rare.contains(reason) && !crate::futures::is_of_futures(**reason))
             .filter(|reason| !reasons.iter().any(|(_, found)| found == *reason))
             .collect();
         assert!(missing.is_empty(), "never refused because of {missing:?}");
         for part in [CommandPart::Cancel, CommandPart::New] {
             assert!(reasons.iter().any(|(found, _)| *found == part), "{part} never refused");
         }
-        let closed = CloseReason::ALL.iter().map(|reason| format!("closed {reason}"));
+        // The tests of futures reach these.
+        let of_futures =
+            [CloseReason::ReduceOnly, CloseReason::Liquidation, CloseReason::Countdown];
+        let closed = CloseReason::ALL
+            .iter()
+            .filter(|it| !of_futures.contains(it))
+            .map(|reason| format!("closed {reason}"));
         let missing: Vec<_> = closed.filter(|it| !kinds.contains(it)).collect();
         assert!(missing.is_empty(), "never {missing:?}");
         let closings = kinds.iter().filter(|kind| kind.starts_with("closed ")).count();

@@ -59,6 +59,14 @@ impl Pair {
         Pair { engine: Engine::new(), model: Model::new(), sequence: Sequence(0) }
     }
 
+    /// Asserts that both agree on the balances of the venue's own account.
+    #[cfg(test)]
+    pub(crate) fn check_venue_balances(&self) {
+        for (asset, free) in self.model.venue_balances() {
+            assert_eq!(self.engine.balance(AccountId::VENUE, asset).0, free, "asset {asset}");
+        }
+    }
+
     /// Applies the next command to both and returns the engine's events.
     pub(crate) fn apply(
         &mut self,

@@ -103,7 +103,10 @@ impl Model {
         if status != InstrumentStatus::Trading && !status.is_auction() {
             return Err(RejectReason::MarketClosed);
         }
-        if self.lists.contains_key(&order.list) || order.terms.peg != PegPrice::None {
+        if order.contract.is_some()
+            || self.lists.contains_key(&order.list)
+            || order.terms.peg != PegPrice::None
+        {
             return Err(RejectReason::UnsupportedCombination);
         }
         // As if it were new, without its iceberg part.

@@ -105,9 +105,13 @@ impl Model {
         instrument: InstrumentId,
         cause: MassCancelCause,
     ) {
+        let is_administrator = cause == MassCancelCause::Administrator;
         let ids = self
             .orders
             .values()
+            .filter(|it| {
+                it.contract.is_none() || is_administrator || instrument != InstrumentId::NONE
+            })
             .filter(|it| account == AccountId::NONE || it.request.account == account)
             .filter(|it| instrument == InstrumentId::NONE || it.request.instrument == instrument)
             .map(|it| it.id)
@@ -118,6 +122,11 @@ impl Model {
             MassCancelCause::Administrator => (OrderStatus::Expired, CloseReason::Exchange),
         };
         self.close_each(ids, status, reason);
+        self.end_algos(protocol::futures::AlgoStatus::Expired, |it| {
+            is_administrator
+                && [AccountId::NONE, it.account].contains(&account)
+                && [InstrumentId::NONE, it.instrument].contains(&instrument)
+        });
     }
 
     pub(super) fn cancel_order_list(&mut self, command: &CancelOrderList) -> CheckResult {

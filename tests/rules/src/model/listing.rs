@@ -50,5 +50,6 @@ impl Model {
         (it.delists_at, it.is_delisted) = (None, true);
         self.emit(InstrumentDelisted { instrument });
         self.cancel_everything(AccountId::NONE, instrument, MassCancelCause::Administrator);
+        self.close_positions(instrument);
     }
 }

@@ -36,6 +36,13 @@ pub(super) struct TakerState {
     previous_price: Option<Price>,
 }
 
+impl TakerState {
+    /// The state of an order by base quantity.
+    pub(super) fn by_base(taker: OrderId) -> TakerState {
+        TakerState { fitted: None, taker, rest: 0, previous_price: None }
+    }
+}
+
 /// The taker's state after matching one maker.
 #[derive(PartialEq)]
 pub(super) enum MatchOutcome {
@@ -94,6 +101,9 @@ impl Model {
     pub(super) fn run(&mut self, id: OrderId) {
         let OrderRequest { kind, time_in_force, .. } = self.order(id).request;
         self.order_mut(id).location = OrderLocation::Running;
+        if self.order(id).contract.is_some() {
+            return self.run_on_contract(id);
+        }
         if time_in_force == TimeInForce::Fok && !self.dry_run(self.order(id)).is_filled {
             return self.expire(id, OrderStatus::Expired, CloseReason::FillOrKill);
         }
@@ -112,7 +122,7 @@ impl Model {
     }
 
     /// The best opposite order, if the incoming one crosses it.
-    fn next_maker(&self, taker: &Order) -> Option<Order> {
+    pub(super) fn next_maker(&self, taker: &Order) -> Option<Order> {
         let OrderRequest { instrument, side, .. } = taker.request;
         let best = self.book(instrument, side.opposite()).first().copied()?;
         taker.crosses(best.price()).then(|| best.clone())
@@ -160,16 +170,8 @@ impl Model {
             if self.rules >= 3 && !self.is_self_trade(&taker, &maker) {
                 let quantity = Quantity(wanted.min(maker.shown()));
                 if notional(price, quantity).is_zero() {
-                    // No trade has a notional of zero: the order that limits the quantity expires. (§15)
-                    let is_maker = quantity.0 == maker.shown();
-                    let reason = match taker.request.time_in_force {
-                        _ if is_maker => CloseReason::Exchange,
-                        _ if !taker.request.kind.is_limit() => CloseReason::NoLiquidity,
-                        TimeInForce::Gtc => CloseReason::Exchange,
-                        TimeInForce::Ioc | TimeInForce::Fok => CloseReason::ImmediateOrCancel,
-                    };
-                    self.expire(if is_maker { maker.id } else { id }, OrderStatus::Expired, reason);
-                    if is_maker {
+                    if self.expire_without_value(&taker, &maker, quantity) == MatchOutcome::Continue
+                    {
                         continue;
                     }
                     return MatchOutcome::Stopped;
@@ -190,6 +192,24 @@ impl Model {
             }
         }
         MatchOutcome::Continue
+    }
+
+    /// No trade has a notional of zero: the order that limits the quantity expires. (§15)
+    pub(super) fn expire_without_value(
+        &mut self,
+        taker: &Order,
+        maker: &Order,
+        quantity: Quantity,
+    ) -> MatchOutcome {
+        let is_maker = quantity.0 == maker.shown();
+        let reason = match taker.request.time_in_force {
+            _ if is_maker => CloseReason::Exchange,
+            _ if !taker.request.kind.is_limit() => CloseReason::NoLiquidity,
+            TimeInForce::Gtc => CloseReason::Exchange,
+            TimeInForce::Ioc | TimeInForce::Fok => CloseReason::ImmediateOrCancel,
+        };
+        self.expire(if is_maker { maker.id } else { taker.id }, OrderStatus::Expired, reason);
+        if is_maker { MatchOutcome::Continue } else { MatchOutcome::Stopped }
     }
 
     /// Base quantity that the incoming order wants of a maker at this price.

@@ -13,7 +13,8 @@ impl Model {
 
     pub(super) fn emit_balance(&mut self, account: AccountId, asset: AssetId) {
         let Balance { free, locked } = self.balance(account, asset);
-        assert!(free >= 0 && locked >= 0, "the model lets account {account} overdraw");
+        let is_covered = free >= 0 && locked >= 0;
+        assert!(is_covered || self.is_wallet(asset), "the model lets account {account} overdraw");
         self.emit(BalanceChanged { account, asset, free: Amount(free), locked: Amount(locked) });
     }
 
@@ -60,11 +61,15 @@ impl Model {
         self.balance(order.request.account, self.held_asset(order)).free
     }
 
-    /// Asserts that each asset is conserved, and that locked balances equal the holds of the orders.
+    /// Asserts that each asset is conserved, and that locked balances equal the holds of the orders and
+    /// the isolated wallets.
     pub(super) fn check_sums(&self) {
         let mut held: BTreeMap<(AccountId, AssetId), i128> = BTreeMap::new();
         for order in self.orders.values() {
             *held.entry((order.request.account, self.held_asset(order))).or_default() += order.held;
+        }
+        for (key, wallet) in self.isolated_wallets() {
+            *held.entry(key).or_default() += wallet;
         }
         let mut sums: BTreeMap<AssetId, i128> = BTreeMap::new();
         for ((account, asset), balance) in &self.balances {

@@ -180,5 +180,6 @@ impl Model {
         if matches!(order.location, OrderLocation::Resting(_)) {
             self.emit_level(instrument, side, order.price());
         }
+        self.finish_algo(&order);
     }
 }

@@ -13,6 +13,9 @@ impl Model {
         if command.status == InstrumentStatus::VolatilityAuction {
             return Err(RejectReason::InvalidDefinition);
         }
+        if command.status.is_auction() && self.is_contract(*id) {
+            return Err(RejectReason::UnsupportedCombination);
+        }
         if definition.status == command.status {
             return Err(RejectReason::NoChange);
         }
@@ -85,6 +88,7 @@ impl Model {
                 self.refresh_with_indication(id);
             }
         }
+        self.tick_futures(last);
     }
 
     /// Returns the status of the latest calendar entry that came due since the last tick.
@@ -110,8 +114,16 @@ impl Model {
 
     // Settings.
 
+    fn check_spot(&self, at: usize) -> CheckResult {
+        match self.is_contract(self.instruments[at].id) {
+            true => Err(RejectReason::UnsupportedCombination),
+            false => Ok(()),
+        }
+    }
+
     pub(super) fn set_trading_rules(&mut self, command: &SetTradingRules) -> CheckResult {
         let at = self.find_instrument(&command.symbol).ok_or(RejectReason::UnknownInstrument)?;
+        self.check_spot(at)?;
         let rules = command.rules;
         check_trading_rules(&rules)?;
         let it = &mut self.instruments[at];
@@ -130,6 +142,7 @@ impl Model {
 
     pub(super) fn set_calendar(&mut self, command: &SetCalendar) -> CheckResult {
         let at = self.find_instrument(&command.symbol).ok_or(RejectReason::UnknownInstrument)?;
+        self.check_spot(at)?;
         let entries = command.entries;
         check_calendar(&entries)?;
         let it = &mut self.instruments[at];

@@ -27,11 +27,15 @@ impl Model {
         }
         passed_over.append(&mut self.queue);
         self.queue = passed_over;
+        while self.events.len() <= EVENTS_MAX && self.run_next_algo() {
+            self.process_trades();
+        }
     }
 
     fn process_trades(&mut self) {
         while let Some((instrument, price)) = self.trades.pop_front() {
             self.process_trade(instrument, price);
+            self.watch(instrument, protocol::futures::WorkingType::LastPrice, price);
         }
     }
 

@@ -54,6 +54,7 @@ impl Model {
         if self.bypasses_a_phase_change(at, definition.status) {
             return Err(RejectReason::InvalidDefinition);
         }
+        self.check_beside_contracts(at, definition)?;
         if let Some(at) = at {
             let known = &self.instruments[at].definition;
             if known.base != definition.base || known.quote != definition.quote {
@@ -70,7 +71,19 @@ impl Model {
         {
             return Err(RejectReason::TooManyDefinitions);
         }
-        let [base, quote] = pair.map(|name| self.find_or_define_asset(name));
+        let defined = self.store_instrument(at, definition);
+        self.emit(defined);
+        Ok(())
+    }
+
+    /// Stores a new instrument, or the one at this index. Returns its event.
+    pub(super) fn store_instrument(
+        &mut self,
+        at: Option<usize>,
+        definition: &InstrumentDefinition,
+    ) -> InstrumentDefined {
+        let [base, quote] =
+            [definition.base, definition.quote].map(|name| self.find_or_define_asset(name));
         let definition = *definition;
         let instrument = match at {
             Some(at) => {
@@ -84,8 +97,7 @@ impl Model {
                 id
             }
         };
-        self.emit(InstrumentDefined { instrument, base, quote, definition });
-        Ok(())
+        InstrumentDefined { instrument, base, quote, definition }
     }
 
     /// Auctions begin and end by `SetInstrumentStatus` alone.
@@ -101,7 +113,7 @@ impl Model {
         self.instruments.iter().position(|it| it.definition.symbol == *symbol)
     }
 
-    fn find_asset(&self, name: &AssetName) -> Option<AssetId> {
+    pub(super) fn find_asset(&self, name: &AssetName) -> Option<AssetId> {
         let at = self.assets.iter().position(|it| it == name)?;
         Some(AssetId(at as u32 + 1))
     }
@@ -313,10 +325,10 @@ impl Model {
         if self.account(account).permissions & permission == 0 {
             return Err(RejectReason::TransferNotPermitted);
         }
-        if self.balance(AccountId::VENUE, asset).free - signed < -Amount::MAX.0 {
+        if self.balance(AccountId::VENUE, asset).free - signed < self.venue_floor(asset) {
             return Err(RejectReason::InvalidAmount);
         }
-        if self.balance(account, asset).free + signed < 0 {
+        if signed < 0 && self.withdrawable(account, asset) < amount.0 {
             return Err(RejectReason::InsufficientBalance);
         }
         self.transfers.insert(transfer);
