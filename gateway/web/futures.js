@@ -102,7 +102,8 @@ function drawLeverage() {
 leverage.addEventListener('change', async () => {
   try {
     const { result } = await futuresCall('leverage', { symbol: contractOf()?.name, leverage: Number(leverage.value) });
-    showMessage('good', `Leverage ${result.leverage}x`, `, for up to ${grouped(result.maxNotionalValue)} ${instrument().quote}`);
+    const most = `${grouped(result.maxNotionalValue)} ${instrument().quote}`;
+    showMessage('good', `Leverage ${result.leverage}x`, `, for up to ${most}`);
   } catch (error) {
     showError(error);
   }
@@ -119,7 +120,8 @@ function convert({ type, stopPrice, newOrderRespType: _, ...order }) {
   const name = contractOf(order.symbol)?.name;
   const isHedged = settingsOf(name).some((it) => it.positionSide !== 'BOTH');
   const positionSide = (order.side === 'BUY') === reduceOnly.checked ? 'SHORT' : 'LONG';
-  const params = { ...order, symbol: name, ...(isHedged ? { positionSide } : reduceOnly.checked && { reduceOnly: true }) };
+  const position = isHedged ? { positionSide } : reduceOnly.checked && { reduceOnly: true };
+  const params = { ...order, symbol: name, ...position };
   if (type === 'STOP_LOSS') {
     return ['algoOrder', { ...params, algoType: 'CONDITIONAL', type: 'STOP_MARKET', triggerPrice: stopPrice }];
   }

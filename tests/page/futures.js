@@ -35,7 +35,8 @@ export async function checkFutures(exchange) {
   await hasRow(page, '#mine', /Buy LTC Perp .* Filled \| at 100\.00 on average/);
   await has(page, '#trades', /100\.0050\.000/);
   await setMark('102');
-  const position = /^Long LTC \| 50\.000 \| 100\.00 \| 102\.00 \| 80\.42 \| \+100\.00 \| 510\.00 \| 25\.50 \| Cross 10x$/;
+  const position =
+    /^Long LTC \| 50\.000 \| 100\.00 \| 102\.00 \| 80\.42 \| \+100\.00 \| 510\.00 \| 25\.50 \| Cross 10x$/;
   await hasRow(page, '.positions', position);
 
   await page.check('[value=SELL]');
