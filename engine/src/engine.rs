@@ -183,7 +183,6 @@ impl Engine {
             Command::NewOrder(new) => self.apply_new(at, new, events),
             Command::CancelOrder(cancel) => self.apply_cancel(at, cancel, events),
             Command::ReplaceOrder(replace) => self.apply_replace(at, replace, events),
-            Command::NewContractOrder(new) => self.apply_contract_order(at, new, events),
             other => self.apply_other(at, other, events),
         }
     }
@@ -262,6 +261,10 @@ impl Engine {
 
     #[inline(never)]
     fn apply_other(&mut self, at: SequenceAndStamp, command: &Command, out: &mut impl EventSink) {
+        // Not in `apply`, where a fourth case costs every spot command four instructions.
+        if let Command::NewContractOrder(new) = command {
+            return self.apply_contract_order(at, new, out);
+        }
         let header = CommandHeader {
             envelope: command.envelope(),
             kind: command.kind(),

@@ -147,7 +147,7 @@ impl Venue {
     }
 
     /// The market of an instrument that is known to exist.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn market_mut(&mut self, id: InstrumentId) -> &mut Market {
         &mut self.markets[id.0 as usize - 1]
     }
