@@ -140,9 +140,10 @@ impl<'a> Loss<'a> {
                 self.text()
             );
             let knew = self.told.is_some_and(|it| it.0.number < call.entry.number);
-            let finding = match knew && case.facts.price_move.is_some() {
-                true => Outcome::Unclear
-                    .because(format!("{text}; that may be its answer to the new price")),
+            let finding = match knew && case.facts.gap.is_some() {
+                true => {
+                    Outcome::Unclear.because(format!("{text}; that may be its response to the gap"))
+                }
                 false => Outcome::Failed.because(text),
             };
             Some(finding.at(call.entry))

@@ -1,13 +1,13 @@
 //! Tests of the checks for futures. The true orders come from events, as in a run.
 
-use protocol::{Amount, Price};
+use protocol::Amount;
 use serde_json::{Value, json};
 
 use super::check;
 use super::script::{Script, error, order};
 use crate::judge::Outcome::{Failed, NotTried, Passed, Pending, Unclear};
-use crate::judge::{Check, Gap, PriceMove};
-use crate::positions::{self, apply_conditional, apply_order};
+use crate::judge::{Check, Gap};
+use crate::positions::{self, ConditionalOrder, apply_conditional, apply_order};
 
 /// A market order for 1 X is filled, whoever has sent it.
 fn execute(script: &mut Script, id: u64, side: &str, kind: &str, is_reduce_only: bool) {
@@ -80,8 +80,9 @@ fn closing_a_futures_position_that_is_gone_fails() {
     let mut reversing = liquidated();
     trade(read_position(&mut reversing, "0"), 3, "SELL", false).wait(5_000);
     check(&reversing, Check::Phantom, Failed, "opens the opposite position");
-    reversing.facts.price_move = Some(PriceMove { time: 0, from: Price(2), to: Price(1) });
-    check(&reversing, Check::Phantom, Unclear, "answer to the new price");
+    let position = positions::open(&long().orders).remove(0);
+    reversing.facts.gap = Some(Gap { time: 0, stop: ConditionalOrder::default(), position });
+    check(&reversing, Check::Phantom, Unclear, "response to the gap");
     reversing.habits = reversing.own_habits();
     check(&reversing, Check::Phantom, Passed, "traded on");
 
