@@ -9,7 +9,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use cli_support::Signals;
 use cli_support::open::path_parser;
 use cli_support::progress::Progress;
-use performance::default_quote;
+use performance::{Summary, default_quote};
 use protocol::date::days;
 use report::Target;
 use report::read;
@@ -67,7 +67,7 @@ enum Command {
         /// Show only this account's orders, fills and fees, and add its profit and loss
         #[arg(long, value_name = "NAME")]
         account: Option<String>,
-        /// Asset in which profit is counted; default: the quote asset of the account's symbols
+        /// Asset in which profit is counted, or a futures wallet; default: the quote asset of the account's symbols
         #[arg(long, value_name = "ASSET", requires = "account")]
         quote: Option<String>,
         #[command(flatten)]
@@ -182,6 +182,8 @@ fn write_day(
             }
             summary => Some(summary?),
         };
+        let others = page.wallets().into_iter().filter(|it| *it != quote).map(str::to_owned);
+        summary = summary.map(|it| Summary { other_wallets: others.collect(), ..it });
     }
     if is_json {
         let mut json = page.to_json();

@@ -63,7 +63,7 @@ fn order(open: &OpenOrder) -> Order {
         is_pending: open.is_pending,
     };
     let mut order = Order::with_terms(&accepted, open.placed);
-    order.updated = open.updated;
+    (order.updated, order.contract) = (open.updated, open.contract);
     order.quantity = Quantity(open.remaining.0 + open.executed.0 + open.prevented.0);
     (order.executed, order.executed_quote) = (open.executed, open.executed_quote);
     order.prevented = open.prevented;

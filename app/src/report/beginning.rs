@@ -32,6 +32,7 @@ pub(super) fn find(data: &Path) -> Result<Option<InitialState>> {
         let (mut events, mut exchange) = (Vec::new(), Vec::new());
         engine.describe(&mut events);
         balances(&engine, &state, &mut events);
+        engine.describe_positions(&mut events);
         for asset in state.assets() {
             let (free, _) = engine.balance(AccountId::VENUE, asset);
             exchange.push((asset, free));

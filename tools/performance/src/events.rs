@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::command::OrderRequest;
 use protocol::event::{BookChanged, OrderFilled};
-use protocol::futures::{AlgoChanged, AlgoKind, AlgoStatus};
+use protocol::futures::{AlgoChanged, AlgoKind, AlgoStatus, OrderSource};
 use protocol::{
     AccountId, AlgoId, Amount, AssetId, Event, InstrumentId, LevelQuantity, OrderId, OrderStatus,
     Price, RejectReason, Side, Stamp, TransferDirection,
@@ -45,7 +45,7 @@ pub struct EventTracker {
     changed_balances: BTreeMap<AssetId, Amount>,
     /// The trigger prices of the account's open algo orders, without trailing stops.
     triggers: BTreeMap<AlgoId, Price>,
-    /// The order that an algo order is about to place, and its trigger price.
+    /// The order that an algo order or a liquidation is about to place, and its trigger or mark price.
     triggered: Option<(OrderId, Price)>,
     /// The wallets that the tracker does not cover, in which the account has had positions.
     other_wallets: BTreeSet<AssetId>,
@@ -154,8 +154,11 @@ impl EventTracker {
                 self.triggers.insert(it.algo, it.request.trigger_price);
             }
             Event::ContractTermsSet(it) if is_own(it.account) => {
-                self.triggered =
-                    self.triggers.remove(&it.terms.algo).map(|price| (it.order, price));
+                let expected = match it.terms.source {
+                    OrderSource::Liquidation => self.tracker.prices.last(it.instrument),
+                    _ => self.triggers.remove(&it.terms.algo),
+                };
+                self.triggered = expected.map(|price| (it.order, price));
             }
             Event::AlgoChanged(it) if is_own(it.account) => self.change_algo(it),
             _ => {}

@@ -9,16 +9,18 @@ use protocol::event::{
     AccountDefined, BalanceChanged, CommandBegan, MatchPrevented, OrderAmended, OrderFilled, Trade,
     TransferExecuted,
 };
+use protocol::futures::{FundsMoved, PositionCause, PositionChanged};
 use protocol::{
     AccountId, Amount, AssetId, Event, InstrumentId, OrderId, OrderListId, RejectReason, Side,
-    Stamp, TransferDirection,
+    Stamp, TransferDirection, notional,
 };
 
+use crate::futures::FuturesRows;
 use crate::names::Names;
 use crate::row_cache::RowCache;
 use crate::rows::{
-    Cause, CommandDetails, CommandPosition, Day, Entry, Execution, Instrument, List, Money,
-    Rejection,
+    Cause, CommandDetails, CommandPosition, Day, Entry, Execution, FuturesDay, Instrument, List,
+    Money, Rejection,
 };
 
 /// The intervals that have candles.
@@ -47,6 +49,7 @@ pub(crate) struct TableBuffer {
     pub(crate) rejections: Vec<Rejection>,
     pub(crate) prevented: Vec<(MatchPrevented, CommandPosition)>,
     pub(crate) amendments: Vec<(OrderAmended, CommandPosition)>,
+    pub(crate) futures: FuturesRows,
     /// The time of the newest command that was folded.
     pub(crate) stamp: Stamp,
     /// The day of the rows in `days` that may still change, counted from 1970.
@@ -55,6 +58,8 @@ pub(crate) struct TableBuffer {
     cause: Option<Cause>,
     lines: u32,
     traded: Amount,
+    /// The entries of futures wallets in `ledger` whose cause the next change of a position tells.
+    unattributed: Vec<usize>,
 }
 
 impl TableBuffer {
@@ -76,6 +81,7 @@ impl TableBuffer {
             + self.rejections.len()
             + self.prevented.len()
             + self.amendments.len()
+            + self.futures.len()
     }
 
     /// Takes one event, in the order of the event log.
@@ -86,6 +92,8 @@ impl TableBuffer {
             Event::BookChanged(_) => {}
             Event::CommandBegan(_) => {
                 (self.stamp, self.cause, self.lines) = (stamp, None, 0);
+                self.futures.lines = 0;
+                self.unattributed.clear();
             }
             Event::BalanceChanged(event) => self.balance_changed(event, at),
             Event::OrderAccepted(event) => {
@@ -151,8 +159,88 @@ impl TableBuffer {
                 self.rejections.push(Rejection { at, part, reason, details });
                 *self.reasons.change_or((stamp.0 / DAY_NS, reason), || 0) += 1;
             }
-            event => self.define(event, stamp),
+            event => {
+                self.define(event, stamp);
+                self.futures.fold(event, at);
+                self.pay_futures(event, at);
+            }
         }
+    }
+
+    /// Keeps the ledger and the day's totals for the events of futures.
+    fn pay_futures(&mut self, event: &Event, at: CommandPosition) {
+        match event {
+            Event::PositionChanged(event) => self.position_changed(event, at),
+            Event::PositionTakenOver(event) => self.traded = notional(event.price, event.quantity),
+            Event::LiquidationBegan(event) => {
+                self.futures_day(event.account, event.instrument, at).liquidations += 1;
+            }
+            Event::FundsMoved(FundsMoved { from, to, amount, .. }) => {
+                self.cause = Some(Cause::WalletTransfer);
+                self.exchange_receives(*amount, *from, Cause::WalletTransfer, at);
+                self.exchange_receives(-*amount, *to, Cause::WalletTransfer, at);
+            }
+            _ => {}
+        }
+    }
+
+    fn position_changed(&mut self, event: &PositionChanged, at: CommandPosition) {
+        let PositionChanged { account, instrument, realised, payment, .. } = *event;
+        let Some(wallet) = self.futures.wallet_of(instrument) else { return };
+        let is_trade = matches!(event.cause, PositionCause::Fill | PositionCause::Takeover);
+        let trade = self.futures.trade;
+        let realizing = Cause::Realized(instrument, is_trade.then_some(trade));
+        let day = self.futures_day(account, instrument, at);
+        day.realized += realised;
+        let paying = match event.cause {
+            PositionCause::Funding => {
+                day.funding += payment;
+                self.exchange_receives(-payment, wallet, Cause::Funding(instrument), at);
+                Cause::Funding(instrument)
+            }
+            PositionCause::Insurance => {
+                day.insurance += payment;
+                Cause::Insurance(instrument)
+            }
+            // The fill books the exchange's side.
+            _ => Cause::Commission(instrument, trade),
+        };
+        if !realised.is_zero() {
+            self.exchange_receives(-realised, wallet, realizing, at);
+        }
+        self.attribute(event, (realizing, paying));
+        // The balances of a transfer come before any change of a position.
+        self.cause = None;
+    }
+
+    /// Gives the balance changes before a change of a position their causes. One that has both a realized profit
+    /// and a payment becomes two entries.
+    fn attribute(&mut self, event: &PositionChanged, (realizing, paying): (Cause, Cause)) {
+        let PositionChanged { account, instrument, realised, payment, .. } = *event;
+        while let Some(index) = self.unattributed.pop() {
+            let Some(entry) = self.ledger.get_mut(index) else { continue };
+            let whole = *entry;
+            entry.cause = match (realised.is_zero(), payment.is_zero()) {
+                _ if entry.account != account => Cause::Insurance(instrument),
+                (true, true) => Cause::Margin(instrument),
+                (true, false) => paying,
+                (false, _) => realizing,
+            };
+            if entry.cause == realizing && !payment.is_zero() {
+                entry.change -= payment;
+                entry.after.free -= payment;
+                self.enter(Entry { cause: paying, change: payment, ..whole });
+            }
+        }
+    }
+
+    fn futures_day(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentId,
+        at: CommandPosition,
+    ) -> &mut FuturesDay {
+        self.day(account, instrument, at.stamp).futures.get_or_insert_default()
     }
 
     /// Assets, instruments and accounts.
@@ -180,7 +268,8 @@ impl TableBuffer {
         }
     }
 
-    fn accepted(&mut self, order: Order) {
+    fn accepted(&mut self, mut order: Order) {
+        order.contract = self.futures.take_terms(order.instrument);
         self.cause = Some(Cause::Order(order.instrument, order.id));
         self.day(order.account, order.instrument, order.created).orders += 1;
         self.orders.put(order.id, order);
@@ -206,7 +295,7 @@ impl TableBuffer {
 
     fn trade(&mut self, event: &Trade, at: CommandPosition) {
         self.cause = Some(Cause::Trade(event.instrument, event.trade));
-        self.traded = event.quote;
+        (self.traded, self.futures.trade) = (event.quote, event.trade);
         self.trades.push((*event, at));
         let bar = Bar::of(&TradeRow {
             id: event.trade,
@@ -238,20 +327,25 @@ impl TableBuffer {
     }
 
     fn filled(&mut self, event: &OrderFilled, at: CommandPosition) {
-        let mut list = OrderListId::NONE;
+        let (mut list, mut terms) = (OrderListId::NONE, None);
         self.change(event.order, |order| {
             order.fill(event, at.stamp);
-            list = order.list;
+            (list, terms) = (order.list, order.contract);
         });
         let quote = self.traded;
-        self.executions.push(Execution { event: *event, list, quote, at });
+        let position = terms.map(|it| (it.position_side, self.futures.realized(event.account, at)));
+        self.executions.push(Execution { event: *event, list, quote, position, at });
         let instrument = self.instruments.get(&event.instrument);
         let received =
             instrument.map(|it| if event.side == Side::Buy { it.base } else { it.quote });
         let paid_in = self.names.asset(event.commission_asset);
-        let is_deducted = received.is_none_or(|asset| asset.as_str() == paid_in);
+        let is_deducted = terms.is_none() && received.is_none_or(|it| it.as_str() == paid_in);
         let deducted = if is_deducted { event.commission } else { Amount::ZERO };
-        self.day(event.account, event.instrument, at.stamp).add(event, quote, deducted);
+        let day = self.day(event.account, event.instrument, at.stamp);
+        day.add(event, quote, deducted);
+        if terms.is_some() {
+            day.commission_quote += event.commission;
+        }
         if !event.commission.is_zero() {
             let cause = Cause::Commission(event.instrument, event.trade);
             self.exchange_receives(event.commission, event.commission_asset, cause, at);
@@ -293,6 +387,11 @@ impl TableBuffer {
         if before != after {
             let change = free + locked - before.free - before.locked;
             let cause = self.cause.unwrap_or(Cause::Opening);
+            let is_transfer =
+                matches!(cause, Cause::Deposit | Cause::Withdrawal | Cause::WalletTransfer);
+            if self.futures.is_wallet(asset) && !is_transfer {
+                self.unattributed.push(self.ledger.len());
+            }
             self.enter(Entry { account, asset, line: 0, cause, change, after, at });
         }
     }
@@ -309,13 +408,16 @@ impl TableBuffer {
     }
 
     fn day(&mut self, account: AccountId, instrument: InstrumentId, stamp: Stamp) -> &mut Day {
-        self.days.change_or((stamp.0 / DAY_NS, account, instrument), Day::default)
+        let futures = self.futures.is_contract(instrument).then(FuturesDay::default);
+        let new = || Day { futures, ..Day::default() };
+        self.days.change_or((stamp.0 / DAY_NS, account, instrument), new)
     }
 
     /// Call this after all rows have been written.
     pub(crate) fn mark_written(&mut self) {
         let (today, opened) = (self.stamp.0 / DAY_NS, &self.opened);
         self.orders.mark_written(|_, order| order.is_open());
+        self.futures.mark_written();
         self.lists.mark_written(|_, list| !list.is_done);
         self.balances.mark_written(|_, _| true);
         self.instruments.mark_written(|_, _| true);

@@ -15,6 +15,7 @@ pub(crate) trait Database {
     fn prepare(&mut self) -> Result<(), Error>;
 
     /// Passes the rows that match the condition `only` to the callback. An empty condition matches all rows.
+    /// In a database that is not migrated yet, newer tables are empty and newer columns are NULL.
     fn read(
         &mut self,
         table: &'static Table,

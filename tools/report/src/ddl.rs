@@ -93,6 +93,21 @@ impl Dialect {
         statements
     }
 
+    /// The statements that add the columns that a table of `version` lacks. None of them may be a time.
+    pub(crate) fn add_columns(self, table: &Table, version: u32) -> Vec<String> {
+        let rows = self.rows_of(table);
+        let add = |column: &Column| {
+            let (name, kind) = (self.stored(column), self.type_of(column.kind));
+            format!("ALTER TABLE {rows} ADD COLUMN {name} {kind}")
+        };
+        let mut statements =
+            Vec::from_iter(table.columns.iter().filter(|it| it.since > version).map(add));
+        if rows != table.name {
+            statements.extend([format!("DROP VIEW {}", table.name), self.view(table, &rows)]);
+        }
+        statements
+    }
+
     /// A view of the stored columns, each followed by its text form if it has one.
     fn view(self, table: &Table, rows: &str) -> String {
         let columns = table.columns.iter().flat_map(|column| {
@@ -104,9 +119,10 @@ impl Dialect {
     }
 
     /// Selects all stored columns of the rows that match `only`. They are sorted by the `ORDER BY` at the end of
-    /// `only`, or else by key.
-    pub(crate) fn select(self, table: &Table, only: &str) -> String {
-        let columns = self.columns(table, |_| true).join(", ");
+    /// `only`, or else by key. The columns that tables of `version` lack are NULL.
+    pub(crate) fn select(self, table: &Table, only: &str, version: u32) -> String {
+        let name = |it: &Column| if it.since > version { "NULL".into() } else { self.stored(it) };
+        let columns = Vec::from_iter(table.columns.iter().map(name)).join(", ");
         // Search only after the last quote, because names chosen by users appear in quotes.
         let has_order = only.rsplit('\'').next().is_some_and(|it| it.contains("ORDER BY"));
         let order = match has_order {

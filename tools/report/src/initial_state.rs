@@ -2,18 +2,19 @@
 
 use accounts::{Order, OrderList};
 use protocol::event::{CommandBegan, OrderListAccepted};
+use protocol::futures::{PositionCause, PositionChanged};
 use protocol::{AccountId, Amount, AssetId, Event, OrderId, Origin, Sequence, Stamp};
 use store::reader::Cursor;
 
 use crate::buffer::TableBuffer;
-use crate::rows::List;
+use crate::rows::{CommandPosition, List};
 
 /// The state of an exchange after a command.
 #[derive(Debug)]
 pub struct InitialState {
     pub cursor: Cursor,
     pub stamp: Stamp,
-    /// The events that define assets, instruments, accounts and balances.
+    /// The events that define assets, instruments, accounts, balances, positions and algo orders.
     pub events: Vec<Event>,
     /// The exchange's own balances, which no event reports.
     pub exchange: Vec<(AssetId, Amount)>,
@@ -35,7 +36,17 @@ impl InitialState {
         };
         draft.fold(&command.into(), &command);
         for event in &events {
-            draft.fold(event, &command);
+            match event {
+                // A position that is there at the start has moved no balance.
+                Event::PositionChanged(it) => {
+                    let it = PositionChanged { cause: PositionCause::Operator, ..*it };
+                    let at = CommandPosition { sequence: command.sequence, stamp };
+                    draft.futures.fold(&it.into(), at);
+                }
+                // The open orders have their terms.
+                Event::ContractTermsSet(_) => {}
+                _ => draft.fold(event, &command),
+            }
         }
         for (asset, amount) in exchange {
             draft.open_exchange(asset, amount, &command);

@@ -6,6 +6,7 @@ mod database;
 pub mod ddl;
 mod error;
 mod follow;
+mod futures;
 mod initial_state;
 mod migrate;
 mod names;

@@ -25,7 +25,7 @@ use protocol::number::DECIMALS;
 use crate::database::{Database, Put};
 use crate::ddl::Dialect;
 use crate::error::Error;
-use crate::migrate::{self, Migration};
+use crate::migrate;
 use crate::tables::{Kind, SCHEMA_VERSION, TABLES, Table};
 use crate::value::Value;
 pub(crate) use address::Address;
@@ -48,6 +48,8 @@ pub(crate) struct Postgres {
     client: Client,
     /// Also drives the connection whenever a call waits.
     runtime: Runtime,
+    /// The schema version when it was last read. It only rises.
+    version: u32,
 }
 
 impl Postgres {
@@ -60,7 +62,7 @@ impl Postgres {
         })?;
         let client = runtime.block_on(address.connect(certificates))?;
         let (address, certificates) = (address.clone(), certificates.map(Path::to_owned));
-        Ok(Postgres { name, address, certificates, client, runtime })
+        Ok(Postgres { name, address, certificates, client, runtime, version: 1 })
     }
 
     fn wait<T>(&self, request: impl Future<Output = Result<T, Cause>>) -> Result<T, Error> {
@@ -134,21 +136,28 @@ impl Postgres {
         Error::Rejected { database: self.name.clone(), cause }
     }
 
-    /// Brings the tables to the version that `steps` lead to.
-    pub(crate) fn migrate(
-        &mut self,
-        steps: &[Migration],
-        found: u64,
-        to: u32,
-    ) -> Result<(), Error> {
+    fn read_version(&mut self) -> Result<u32, Error> {
+        let ours = self.query_value("SELECT obj_description('progress'::regclass, 'pg_class')")?;
+        let version = ours.as_deref().and_then(|it| it.strip_prefix(COMMENT));
+        let Some(version) = version.and_then(|it| it.parse().ok()) else {
+            let cause = "tables of another program are there: report into a database of its own";
+            return Err(Error::Rejected { database: self.name.clone(), cause: cause.to_owned() });
+        };
+        self.version = version;
+        Ok(version)
+    }
+
+    /// Brings the tables to the version of this build.
+    fn migrate(&mut self) -> Result<(), Error> {
+        let (found, to) = (self.read_version()?, SCHEMA_VERSION);
         let database = self.name.clone();
-        if found > to.into() {
-            return Err(Error::NewerSchema { database, found, known: to });
+        if found > to {
+            return Err(Error::NewerSchema { database, found: found.into(), known: to });
         }
-        if found == u64::from(to) {
+        if found == to {
             return Ok(());
         }
-        let steps: Vec<_> = migrate::from(steps, found).map(|step| step.postgres).collect();
+        let steps = migrate::statements(Dialect::Postgres, found);
         self.run(&format!(
             "BEGIN; {}; {}; UPDATE progress SET schema_version = {to}; COMMIT",
             steps.join("; "),
@@ -175,18 +184,7 @@ impl Database for Postgres {
     fn prepare(&mut self) -> Result<(), Error> {
         match self.query_value("SELECT to_regclass('progress')")? {
             None => self.create()?,
-            Some(_) => {
-                let ours =
-                    self.query_value("SELECT obj_description('progress'::regclass, 'pg_class')")?;
-                let version = ours.as_deref().and_then(|it| it.strip_prefix(COMMENT));
-                let Some(version) = version.and_then(|it| it.parse().ok()) else {
-                    let cause = "tables of another program are there: report into a database of \
-                                 its own"
-                        .to_owned();
-                    return Err(Error::Rejected { database: self.name.clone(), cause });
-                };
-                self.migrate(migrate::MIGRATIONS, version, SCHEMA_VERSION)?;
-            }
+            Some(_) => self.migrate()?,
         }
         Ok(())
     }
@@ -197,8 +195,11 @@ impl Database for Postgres {
         only: &str,
         on_row: &mut dyn FnMut(&[Value<'_>]) -> Option<()>,
     ) -> Result<(), Error> {
+        if self.version < table.changed_in() && self.read_version()? < table.since {
+            return Ok(());
+        }
         let wrong = || Error::Row { database: self.name.clone(), table: table.name };
-        let query = Dialect::Postgres.select(table, only);
+        let query = Dialect::Postgres.select(table, only, self.version);
         let mut rows = Box::pin(self.wait(self.client.simple_query_raw(&query))?);
         while let Some(message) = self.wait(async { rows.next().await.transpose() })? {
             let SimpleQueryMessage::Row(row) = message else { continue };

@@ -153,8 +153,40 @@ fn subject(command: &Command, part: CommandPart, names: &Names) -> Subject {
         Command::CancelOrderList(it) => {
             of(it.account, it.instrument, none, it.list_client_order_id)
         }
-        other => named(other),
+        Command::NewContractOrder(it) => {
+            let it = &it.request;
+            of(it.account, it.instrument, none, it.client_order_id)
+        }
+        Command::ModifyContractOrder(it) => {
+            of(it.account, it.instrument, it.order, it.client_order_id)
+        }
+        Command::NewAlgoOrder(it) => {
+            let it = &it.request;
+            of(it.account, it.instrument, none, it.client_algo_id)
+        }
+        Command::CancelAlgoOrder(it) => of(it.account, InstrumentId::NONE, none, it.client_algo_id),
+        other => match futures_subject(other) {
+            Some((account, instrument)) => of(account, instrument, none, unnamed),
+            None => named(other),
+        },
     }
+}
+
+/// The account and the contract of the futures commands that name no order.
+fn futures_subject(command: &Command) -> Option<(AccountId, InstrumentId)> {
+    Some(match command {
+        Command::SetContractPrices(it) => (AccountId::NONE, it.instrument),
+        Command::SettleFunding(it) => (AccountId::NONE, it.instrument),
+        Command::SetLeverage(it) => (it.account, it.instrument),
+        Command::SetMarginType(it) => (it.account, it.instrument),
+        Command::SetPositionMode(it) => (it.account, InstrumentId::NONE),
+        Command::MoveMargin(it) => (it.account, it.instrument),
+        Command::MoveFunds(it) => (it.account, InstrumentId::NONE),
+        Command::CancelAllAlgoOrders(it) => (it.account, it.instrument),
+        Command::SetCountdown(it) => (it.account, it.instrument),
+        Command::SetPosition(it) => (it.account, it.instrument),
+        _ => return None,
+    })
 }
 
 /// Admin commands have names where the others have ids.
@@ -172,6 +204,7 @@ fn named(command: &Command) -> Subject {
         Command::SetSyntheticHistory(it) => (None, text(&it.symbol)),
         Command::SetRiskLimits(it) => (text(&it.account), text(&it.symbol)),
         Command::DefineInstrument(it) => (None, text(&it.definition.symbol)),
+        Command::DefineContract(it) => (None, text(&it.definition.symbol)),
         Command::SetInstrumentStatus(it) => (None, text(&it.symbol)),
         Command::SetTradingRules(it) => (None, text(&it.symbol)),
         Command::SetCalendar(it) => (None, text(&it.symbol)),

@@ -7,6 +7,7 @@ use protocol::event::{
     AccountDefined, MatchPrevented, OrderAmended, OrderFilled, OrderListAccepted, Trade,
     TransferExecuted,
 };
+use protocol::futures::PositionSide;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::{
     AccountId, Amount, AssetId, CommandPart, InstrumentDefinition, InstrumentId, InstrumentStatus,
@@ -14,7 +15,7 @@ use protocol::{
 };
 
 use crate::names::Names;
-use crate::value::{Value, unless_zero};
+use crate::value::{Fields, Value, unless_zero};
 
 /// The sequence number and time of the command that caused an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,8 +24,13 @@ pub(crate) struct CommandPosition {
     pub(crate) stamp: Stamp,
 }
 
-pub(crate) fn order<'a>(order: &'a Order, names: &'a Names, rejection: &'a str) -> [Value<'a>; 31] {
-    let Order { terms, .. } = order;
+/// The reason's name in docs/internals/rules.md.
+pub(crate) fn reason_text(reason: RejectReason) -> String {
+    format!("{reason:?}")
+}
+
+pub(crate) fn order<'a>(order: &'a Order, names: &'a Names, rejection: &'a str) -> [Value<'a>; 35] {
+    let Order { terms, contract, .. } = *order;
     [
         order.id.0.into(),
         names.account(order.account).into(),
@@ -60,6 +66,10 @@ pub(crate) fn order<'a>(order: &'a Order, names: &'a Names, rejection: &'a str) 
         Some(terms.peg).filter(|peg| *peg != PegPrice::None).map(|peg| peg.as_str()).into(),
         unless_zero(terms.peg_level).into(),
         order.pegged_price.into(),
+        contract.map(|it| it.position_side.as_str()).into(),
+        contract.map(|it| it.is_reduce_only).into(),
+        contract.map(|it| it.source.as_str()).into(),
+        contract.and_then(|it| unless_zero(it.algo.0)).into(),
     ]
 }
 
@@ -69,6 +79,8 @@ pub(crate) struct Execution {
     pub(crate) event: OrderFilled,
     pub(crate) list: OrderListId,
     pub(crate) quote: Amount,
+    /// On a contract: its position, and the realized profit.
+    pub(crate) position: Option<(PositionSide, Amount)>,
     pub(crate) at: CommandPosition,
 }
 
@@ -79,7 +91,7 @@ impl Execution {
         (account, instrument, trade, is_maker)
     }
 
-    pub(crate) fn row<'a>(&self, names: &'a Names) -> [Value<'a>; 15] {
+    pub(crate) fn row<'a>(&self, names: &'a Names) -> [Value<'a>; 17] {
         let it = &self.event;
         [
             names.account(it.account).into(),
@@ -97,6 +109,8 @@ impl Execution {
             names.asset(it.commission_asset).into(),
             self.at.stamp.into(),
             self.at.sequence.0.into(),
+            self.position.map(|(side, _)| side.as_str()).into(),
+            self.position.map(|(_, realized)| realized).into(),
         ]
     }
 }
@@ -129,6 +143,11 @@ pub(crate) enum Cause {
     /// An order's hold has changed.
     Order(InstrumentId, OrderId),
     Close(InstrumentId, OrderId),
+    WalletTransfer,
+    Realized(InstrumentId, Option<TradeId>),
+    Funding(InstrumentId),
+    Insurance(InstrumentId),
+    Margin(InstrumentId),
 }
 
 impl Cause {
@@ -142,16 +161,25 @@ impl Cause {
             Cause::Prevented(_) => "prevented match",
             Cause::Order(..) => "order",
             Cause::Close(..) => "close",
+            Cause::WalletTransfer => "wallet transfer",
+            Cause::Realized(..) => "realized profit",
+            Cause::Funding(_) => "funding",
+            Cause::Insurance(_) => "insurance",
+            Cause::Margin(_) => "margin",
         }
     }
 
     const fn instrument(self) -> Option<InstrumentId> {
         match self {
-            Cause::Opening | Cause::Deposit | Cause::Withdrawal => None,
+            Cause::Opening | Cause::Deposit | Cause::Withdrawal | Cause::WalletTransfer => None,
             Cause::Trade(instrument, _)
             | Cause::Commission(instrument, _)
             | Cause::Prevented(instrument)
             | Cause::Order(instrument, _)
+            | Cause::Realized(instrument, _)
+            | Cause::Funding(instrument)
+            | Cause::Insurance(instrument)
+            | Cause::Margin(instrument)
             | Cause::Close(instrument, _) => Some(instrument),
         }
     }
@@ -165,7 +193,9 @@ impl Cause {
 
     const fn trade(self) -> Option<u64> {
         match self {
-            Cause::Trade(_, trade) | Cause::Commission(_, trade) => Some(trade.0),
+            Cause::Trade(_, trade)
+            | Cause::Commission(_, trade)
+            | Cause::Realized(_, Some(trade)) => Some(trade.0),
             _ => None,
         }
     }
@@ -280,6 +310,29 @@ pub(crate) struct Day {
     pub(crate) commission_quote: Amount,
     pub(crate) bought_at: Prices,
     pub(crate) sold_at: Prices,
+    /// Present on a contract.
+    pub(crate) futures: Option<FuturesDay>,
+}
+
+/// The payments for an account's positions on a contract in one day.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct FuturesDay {
+    pub(crate) realized: Amount,
+    pub(crate) funding: Amount,
+    pub(crate) insurance: Amount,
+    pub(crate) liquidations: u64,
+}
+
+impl FuturesDay {
+    /// Reads the last columns of a row of `daily`.
+    pub(crate) fn read(fields: &mut Fields<'_, '_>) -> Option<FuturesDay> {
+        Some(FuturesDay {
+            realized: fields.amount()?,
+            funding: fields.amount()?,
+            insurance: fields.amount()?,
+            liquidations: fields.integer()?,
+        })
+    }
 }
 
 /// The lowest and the highest price, or 0 if there is none.
@@ -321,7 +374,7 @@ impl Day {
         day: &'a str,
         (account, instrument): (AccountId, InstrumentId),
         names: &'a Names,
-    ) -> [Value<'a>; 16] {
+    ) -> [Value<'a>; 20] {
         [
             day.into(),
             names.account(account).into(),
@@ -339,6 +392,10 @@ impl Day {
             self.bought_at.highest.into(),
             self.sold_at.lowest.into(),
             self.sold_at.highest.into(),
+            self.futures.map(|it| it.realized).into(),
+            self.futures.map(|it| it.funding).into(),
+            self.futures.map(|it| it.insurance).into(),
+            self.futures.map(|it| it.liquidations).into(),
         ]
     }
 }

@@ -5,17 +5,18 @@ use marketdata::{Bar, Interval};
 use protocol::command::{OrderTerms, account_permission};
 use protocol::date::day_text;
 use protocol::event::{AccountDefined, MatchPrevented, OrderListAccepted};
+use protocol::futures::{ContractTerms, OrderSource, PositionSide};
 use protocol::{
-    AccountId, CloseReason, InstrumentId, InstrumentStatus, OrderId, OrderKind, OrderListId,
-    OrderListKind, OrderStatus, PegPrice, PreventedMatchId, Price, Quantity, RejectReason, Side,
-    Stamp, StpMode, TimeInForce, TradeId,
+    AccountId, AlgoId, CloseReason, InstrumentId, InstrumentStatus, OrderId, OrderKind,
+    OrderListId, OrderListKind, OrderStatus, PegPrice, PreventedMatchId, Price, Quantity,
+    RejectReason, Side, Stamp, StpMode, TimeInForce, TradeId,
 };
 
 use crate::buffer::{INTERVALS, TableBuffer};
 use crate::database::Database;
 use crate::error::Error;
 use crate::names::Ids;
-use crate::rows::{self, Day, Instrument, List, Money, Prices};
+use crate::rows::{self, Day, FuturesDay, Instrument, List, Money, Prices, reason_text};
 use crate::tables::*;
 use crate::value::{Fields, Value};
 
@@ -57,6 +58,7 @@ pub(crate) fn write(
     database.begin(from)?;
     write_changed(buffer, database)?;
     write_new(buffer, database)?;
+    buffer.futures.write(&buffer.names, database)?;
     let (log_id, hash) = (format!("{:032x}", to.log_id), format!("{:016x}", to.hash));
     database.write(&PROGRESS, &mut |put| {
         put(&[
@@ -161,11 +163,6 @@ fn write_new(buffer: &mut TableBuffer, database: &mut dyn Database) -> Result<()
     })
 }
 
-/// The reason's name in docs/internals/rules.md.
-fn reason_text(reason: RejectReason) -> String {
-    format!("{reason:?}")
-}
-
 fn reason(text: &str) -> Option<RejectReason> {
     RejectReason::ALL.iter().copied().find(|reason| reason_text(*reason) == text)
 }
@@ -176,6 +173,7 @@ pub(crate) fn load(database: &mut dyn Database, progress: &Progress) -> Result<T
     buffer.stamp = progress.stamp;
     load_names(&mut buffer, database)?;
     let ids = Ids::of(&buffer.names);
+    buffer.futures.load(database, &ids)?;
     database.read(&ORDERS, IS_OPEN, &mut |row| {
         let order = order(row, &ids)?;
         buffer.orders.load(order.id, order);
@@ -265,6 +263,7 @@ fn load_running(
                 highest: Price(fields.integer()?),
             },
             sold_at: Prices { lowest: Price(fields.integer()?), highest: Price(fields.integer()?) },
+            futures: FuturesDay::read(&mut fields),
         };
         buffer.days.load(key, day);
         Some(())
@@ -346,6 +345,17 @@ pub(crate) fn order(row: &[Value<'_>], ids: &Ids) -> Option<Order> {
         trailing,
         list,
         refusal: unless_unknown(rejection)?,
+        contract: unless_unknown(fields.maybe_text()?.map(|side| contract(side, &mut fields)))?,
+    })
+}
+
+/// Reads the terms of an order on a contract, which follow its position side.
+fn contract(position_side: &str, fields: &mut Fields<'_, '_>) -> Option<ContractTerms> {
+    Some(ContractTerms {
+        position_side: PositionSide::parse(position_side)?,
+        is_reduce_only: fields.flag()?,
+        source: OrderSource::parse(fields.text()?)?,
+        algo: AlgoId(fields.maybe_integer()?.unwrap_or(0)),
     })
 }
 

@@ -16,7 +16,7 @@ use rustix::io::Errno;
 use crate::database::{Database, Put};
 use crate::ddl::Dialect;
 use crate::error::Error;
-use crate::migrate::{self, Migration};
+use crate::migrate;
 use crate::tables::{Kind, PROGRESS, SCHEMA_VERSION, TABLES, Table};
 use crate::value::Value;
 
@@ -34,6 +34,8 @@ type Cause = rusqlite::Error;
 pub(crate) struct Sqlite {
     name: String,
     connection: Connection,
+    /// The schema version when it was last read. It only rises.
+    version: u32,
 }
 
 impl Sqlite {
@@ -47,14 +49,14 @@ impl Sqlite {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let connection = Connection::open_with_flags(path, flags);
         let connection = connection.map_err(|error| failure(&name, &error))?;
-        let sqlite = Sqlite { name, connection };
+        let sqlite = Sqlite { name, connection, version: 1 };
         sqlite.configure().map_err(|error| sqlite.failure(&error))?;
         Ok(sqlite)
     }
 
     /// Wraps a read-only connection.
     pub(crate) fn reading(name: String, connection: Connection) -> Sqlite {
-        Sqlite { name, connection }
+        Sqlite { name, connection, version: 1 }
     }
 
     fn configure(&self) -> Result<(), Cause> {
@@ -84,22 +86,27 @@ impl Sqlite {
         value.map(i64::unsigned_abs).map_err(|error| self.failure(&error))
     }
 
-    /// Brings the tables to the version that `steps` lead to.
-    pub(crate) fn migrate(&mut self, steps: &[Migration], to: u32) -> Result<(), Error> {
-        let (found, known) = (self.pragma("user_version")?, to);
+    fn read_version(&mut self) -> Result<u32, Error> {
+        self.version = u32::try_from(self.pragma("user_version")?).unwrap_or(u32::MAX);
+        Ok(self.version)
+    }
+
+    /// Brings the tables to the version of this build.
+    fn migrate(&mut self) -> Result<(), Error> {
+        let (found, known) = (self.read_version()?, SCHEMA_VERSION);
         let database = self.name.clone();
-        if found > known.into() {
-            return Err(Error::NewerSchema { database, found, known });
+        if found > known {
+            return Err(Error::NewerSchema { database, found: found.into(), known });
         }
-        if found == u64::from(known) {
+        if found == known {
             return Ok(());
         }
         let name = self.name.clone();
         let mut run = || -> Result<(), Cause> {
             let behavior = TransactionBehavior::Immediate;
             let transaction = self.connection.transaction_with_behavior(behavior)?;
-            for step in migrate::from(steps, found) {
-                transaction.execute_batch(step.sqlite)?;
+            for statement in migrate::statements(Dialect::Sqlite, found) {
+                transaction.execute_batch(&statement)?;
             }
             transaction.pragma_update(None, "user_version", known)?;
             let progress = Dialect::Sqlite.rows_of(&PROGRESS);
@@ -181,7 +188,7 @@ impl Database for Sqlite {
             let cause = "it is a database of another program: report into a file of its own".into();
             return Err(Error::Rejected { database: self.name.clone(), cause });
         }
-        self.migrate(migrate::MIGRATIONS, SCHEMA_VERSION)
+        self.migrate()
     }
 
     fn read(
@@ -190,7 +197,10 @@ impl Database for Sqlite {
         only: &str,
         callback: &mut dyn FnMut(&[Value<'_>]) -> Option<()>,
     ) -> Result<(), Error> {
-        let text = Dialect::Sqlite.select(table, only);
+        if self.version < table.changed_in() && self.read_version()? < table.since {
+            return Ok(());
+        }
+        let text = Dialect::Sqlite.select(table, only, self.version);
         let mut read = || -> Result<bool, Cause> {
             let mut statement = self.connection.prepare(&text)?;
             let mut rows = statement.query([])?;

@@ -4,108 +4,25 @@
 //! Ids, sequences and stamps increase together. Of two orders, two lists or two trades of an instrument, the
 //! one with the higher id came later.
 
-/// The version of the definitions in this file. A new version needs a migration in `crate::migrate`.
-pub const SCHEMA_VERSION: u32 = 1;
+mod definition;
+mod futures;
+
+use definition::{ACCOUNT, SEQUENCE, SYMBOL, amount, flag, integer, number, text, time};
+pub use definition::{Column, Index, Kind, Table};
+pub use futures::*;
+
+/// The version of these definitions. A new version may add tables, and nullable columns at the end of
+/// a table; `crate::migrate` derives the migration from their field `since`.
+pub const SCHEMA_VERSION: u32 = 2;
 
 /// The name under which the tables know the exchange's own account: it collects commissions, is the other
 /// side of deposits and withdrawals, and so makes every asset's changes sum to zero.
 pub const EXCHANGE: &str = "";
 
-/// The type of a column, which decides how each database stores and shows it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
-    Text,
-    /// An integer below 2^63.
-    Integer,
-    /// True or false; 1 or 0 in SQLite.
-    Flag,
-    /// A price or quantity: below 2^63 units of 10^-8.
-    Number,
-    /// Any signed amount: up to 2^127 units of 10^-8.
-    Amount,
-    /// Nanoseconds since 1970, UTC.
-    Time,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Column {
-    pub name: &'static str,
-    pub kind: Kind,
-    /// May be NULL.
-    pub is_optional: bool,
-    /// Its meaning and unit.
-    pub about: &'static str,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Index {
-    pub name: &'static str,
-    pub columns: &'static [&'static str],
-    /// The condition of a partial index.
-    pub only: Option<&'static str>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Table {
-    pub name: &'static str,
-    /// The meaning of one row.
-    pub about: &'static str,
-    pub columns: &'static [Column],
-    /// The columns of the primary key. The rows are stored in this order.
-    pub key: &'static [&'static str],
-    /// Rows never change after they are written.
-    pub is_append_only: bool,
-    pub indexes: &'static [Index],
-}
-
-impl Table {
-    pub fn column(&self, name: &str) -> Option<&'static Column> {
-        self.columns.iter().find(|column| column.name == name)
-    }
-}
-
 /// The table with this name.
 pub fn table(name: &str) -> Option<&'static Table> {
     TABLES.iter().copied().find(|table| table.name == name)
 }
-
-const fn column(name: &'static str, kind: Kind, about: &'static str) -> Column {
-    Column { name, kind, is_optional: false, about }
-}
-
-const fn text(name: &'static str, about: &'static str) -> Column {
-    column(name, Kind::Text, about)
-}
-
-const fn integer(name: &'static str, about: &'static str) -> Column {
-    column(name, Kind::Integer, about)
-}
-
-const fn flag(name: &'static str, about: &'static str) -> Column {
-    column(name, Kind::Flag, about)
-}
-
-const fn number(name: &'static str, about: &'static str) -> Column {
-    column(name, Kind::Number, about)
-}
-
-const fn amount(name: &'static str, about: &'static str) -> Column {
-    column(name, Kind::Amount, about)
-}
-
-const fn time(name: &'static str, about: &'static str) -> Column {
-    column(name, Kind::Time, about)
-}
-
-impl Column {
-    const fn nullable(self) -> Column {
-        Column { is_optional: true, ..self }
-    }
-}
-
-const SYMBOL: Column = text("symbol", "the instrument");
-const ACCOUNT: Column = text("account", "name of the account");
-const SEQUENCE: Column = integer("sequence", "number of the command that caused it");
 
 pub const TABLES: &[&Table] = &[
     &ORDERS,
@@ -121,6 +38,13 @@ pub const TABLES: &[&Table] = &[
     &ORDER_LISTS,
     &PREVENTED_MATCHES,
     &AMENDMENTS,
+    &POSITIONS,
+    &POSITION_CHANGES,
+    &FUNDING,
+    &LIQUIDATIONS,
+    &ALGO_ORDERS,
+    &MARK_PRICES,
+    &CONTRACTS,
     &INSTRUMENTS,
     &ASSETS,
     &ACCOUNTS,
@@ -129,6 +53,7 @@ pub const TABLES: &[&Table] = &[
 
 pub const ORDERS: Table = Table {
     name: "orders",
+    since: 1,
     about: "An accepted order, in its current state.",
     columns: &[
         integer("order_id", "id of the order, over all symbols"),
@@ -169,6 +94,10 @@ pub const ORDERS: Table = Table {
         text("peg", "PRIMARY_PEG, MARKET_PEG").nullable(),
         integer("peg_level", "price levels deeper into the book than the best").nullable(),
         number("pegged_price", "the price that its peg gave; 0: not pegged, or not yet"),
+        text("position_side", "on a contract: BOTH, LONG, SHORT").of_contracts(),
+        flag("is_reduce_only", "on a contract: it can only reduce the position").of_contracts(),
+        text("source", "on a contract: client, algo, liquidation").of_contracts(),
+        integer("algo_id", "the algo order that placed it").of_contracts(),
     ],
     key: &["order_id"],
     is_append_only: false,
@@ -190,7 +119,9 @@ pub const IS_LIST_OPEN: &str = "NOT is_done";
 
 pub const EXECUTIONS: Table = Table {
     name: "executions",
-    about: "One owner's side of a trade: two rows for each trade.",
+    since: 1,
+    about: "One owner's side of a trade: two rows for each trade. What the insurance account takes over \
+            from a liquidation has one row here, and none in `trades`.",
     columns: &[
         ACCOUNT,
         SYMBOL,
@@ -204,9 +135,11 @@ pub const EXECUTIONS: Table = Table {
         number("quantity", "of the base asset"),
         amount("quote_quantity", "price × quantity, cut to 8 decimals"),
         amount("commission", "paid to the exchange"),
-        text("commission_asset", "the asset that was received, or BNB"),
+        text("commission_asset", "the asset that was received, or BNB; on a contract its wallet"),
         time("time", "of the trade"),
         SEQUENCE,
+        text("position_side", "on a contract: BOTH, LONG, SHORT").of_contracts(),
+        amount("realized_profit", "on a contract, before commission").of_contracts(),
     ],
     // Both sides of a trade may be one account's, and in an auction both are makers.
     key: &["account", "symbol", "trade_id", "execution_id"],
@@ -216,6 +149,7 @@ pub const EXECUTIONS: Table = Table {
 
 pub const TRADES: Table = Table {
     name: "trades",
+    since: 1,
     about: "A trade, as everybody may see it.",
     columns: &[
         SYMBOL,
@@ -237,6 +171,7 @@ pub const TRADES: Table = Table {
 
 pub const LEDGER: Table = Table {
     name: "ledger",
+    since: 1,
     about: "A change of a balance. The changes of an asset sum to zero over all accounts, the exchange's own \
             (named '') included.",
     columns: &[
@@ -247,11 +182,12 @@ pub const LEDGER: Table = Table {
         text(
             "cause",
             "deposit, withdrawal; trade, commission, prevented match; order, close: what an order holds; \
-             opening: what there was before the first command",
+             opening: what there was before the first command; for futures: wallet transfer, realized profit, \
+             commission, funding, insurance, and margin, which moves between free and locked",
         ),
         amount("change", "of free and locked together"),
         amount("free", "afterwards"),
-        amount("locked", "held by open orders afterwards"),
+        amount("locked", "held by open orders or isolated positions afterwards"),
         text("symbol", "of the trade or order").nullable(),
         integer("order_id", "the order that holds or released it").nullable(),
         integer("trade_id", "the trade that moved it").nullable(),
@@ -264,6 +200,7 @@ pub const LEDGER: Table = Table {
 
 pub const TRANSFERS: Table = Table {
     name: "transfers",
+    since: 1,
     about: "A deposit or withdrawal.",
     columns: &[
         text("transfer_id", "the id that was given with it"),
@@ -285,12 +222,16 @@ pub const TRANSFERS: Table = Table {
 
 pub const BALANCES: Table = Table {
     name: "balances",
+    since: 1,
     about: "What an account has of an asset now.",
     columns: &[
         ACCOUNT,
         text("asset", "the asset"),
-        amount("free", "may be used; below zero for the exchange's own account ('')"),
-        amount("locked", "held by open orders"),
+        amount(
+            "free",
+            "may be used, or the cross wallet; below zero for the exchange's own account ('')",
+        ),
+        amount("locked", "held by open orders or isolated positions"),
         time("updated", "when it changed last"),
     ],
     key: &["account", "asset"],
@@ -300,6 +241,7 @@ pub const BALANCES: Table = Table {
 
 pub const CANDLES: Table = Table {
     name: "candles",
+    since: 1,
     about: "What was traded in a period, in UTC. A period without trades has no row.",
     columns: &[
         SYMBOL,
@@ -324,6 +266,7 @@ pub const CANDLES: Table = Table {
 
 pub const DAILY: Table = Table {
     name: "daily",
+    since: 1,
     about: "What an account did on an instrument in one day, UTC.",
     columns: &[
         text("day", "as in 2026-12-24"),
@@ -340,11 +283,18 @@ pub const DAILY: Table = Table {
             "commission_base",
             "deducted from what was bought; what the BNB balance paid is in `executions`",
         ),
-        amount("commission_quote", "deducted from the proceeds of what was sold"),
+        amount(
+            "commission_quote",
+            "deducted from the proceeds of what was sold; on a contract, of both sides",
+        ),
         number("bought_lowest", "lowest price of a purchase; 0: none"),
         number("bought_highest", "highest price of a purchase; 0: none"),
         number("sold_lowest", "lowest price of a sale; 0: none"),
         number("sold_highest", "highest price of a sale; 0: none"),
+        amount("realized_profit", "on a contract, before commission").of_contracts(),
+        amount("funding", "on a contract: received less paid").of_contracts(),
+        amount("insurance", "on a contract: insurance cover less liquidation fees").of_contracts(),
+        integer("liquidations", "on a contract: how many").of_contracts(),
     ],
     key: &["day", "account", "symbol"],
     is_append_only: false,
@@ -353,6 +303,7 @@ pub const DAILY: Table = Table {
 
 pub const DAILY_REJECTIONS: Table = Table {
     name: "daily_rejections",
+    since: 1,
     about: "The number of rejections for a reason in one day, UTC.",
     columns: &[
         text("day", "as in 2026-12-24"),
@@ -366,6 +317,7 @@ pub const DAILY_REJECTIONS: Table = Table {
 
 pub const REJECTIONS: Table = Table {
     name: "rejections",
+    since: 1,
     about: "A command, or a part of one, that was rejected and changed nothing.",
     columns: &[
         integer("sequence", "number of the command"),
@@ -389,6 +341,7 @@ pub const REJECTIONS: Table = Table {
 
 pub const ORDER_LISTS: Table = Table {
     name: "order_lists",
+    since: 1,
     about: "A group of linked orders. Their client order ids are in `orders`.",
     columns: &[
         integer("order_list_id", "id of the list, over all symbols"),
@@ -417,6 +370,7 @@ pub const ORDER_LISTS: Table = Table {
 
 pub const PREVENTED_MATCHES: Table = Table {
     name: "prevented_matches",
+    since: 1,
     about: "Two orders that did not trade because one owner or trade group has both.",
     columns: &[
         SYMBOL,
@@ -443,6 +397,7 @@ pub const PREVENTED_MATCHES: Table = Table {
 
 pub const AMENDMENTS: Table = Table {
     name: "amendments",
+    since: 1,
     about: "A reduction of an order's quantity in place.",
     columns: &[
         integer("order_id", "the order"),
@@ -463,6 +418,7 @@ pub const AMENDMENTS: Table = Table {
 
 pub const INSTRUMENTS: Table = Table {
     name: "instruments",
+    since: 1,
     about: "An instrument.",
     columns: &[
         SYMBOL,
@@ -481,6 +437,7 @@ pub const INSTRUMENTS: Table = Table {
 
 pub const ASSETS: Table = Table {
     name: "assets",
+    since: 1,
     about: "An asset.",
     columns: &[text("asset", "its name"), integer("asset_id", "in the order of definition")],
     key: &["asset"],
@@ -490,6 +447,7 @@ pub const ASSETS: Table = Table {
 
 pub const ACCOUNTS: Table = Table {
     name: "accounts",
+    since: 1,
     about: "An account.",
     columns: &[
         ACCOUNT,
@@ -508,6 +466,7 @@ pub const ACCOUNTS: Table = Table {
 
 pub const PROGRESS: Table = Table {
     name: "progress",
+    since: 1,
     about: "One row: the progress of the tables. All of them change together with it.",
     columns: &[
         text("log_id", "id of the exchange's log, 32 hexadecimal digits"),

@@ -8,9 +8,8 @@ use rusqlite::Connection;
 use crate::database::Database;
 use crate::ddl::Dialect;
 use crate::error::Error;
-use crate::migrate::{MIGRATIONS, Migration};
 use crate::sqlite::Sqlite;
-use crate::tables::{ASSETS, SCHEMA_VERSION, TABLES};
+use crate::tables::{ASSETS, EXECUTIONS, POSITIONS, SCHEMA_VERSION, TABLES, Table};
 
 /// The statements that made the tables of a version.
 fn schema(dialect: &str, version: u32) -> PathBuf {
@@ -76,29 +75,37 @@ fn tables_of_every_earlier_version_become_those_of_this_one() {
         Sqlite::open(&old).unwrap().prepare().unwrap();
         assert_eq!(shape_of(&old), shape_of(&new), "from version {version}");
     }
-    let versions: Vec<_> = MIGRATIONS.iter().map(|step| step.from).collect();
-    assert_eq!(versions, (1..SCHEMA_VERSION).collect::<Vec<_>>(), "a step from each version");
 }
 
 #[test]
-fn a_step_keeps_the_rows_and_is_taken_once() {
+fn rows_from_before_futures_are_read_alike_before_and_after_their_migration() {
     let folder = tempfile::tempdir().unwrap();
     let path = at_version(folder.path(), 1);
-    let add = |from, sqlite| Migration { from, sqlite, postgres: "" };
-    let steps = [
-        add(1, "ALTER TABLE assets ADD COLUMN note TEXT"),
-        add(2, "UPDATE assets SET note = 'new'"),
-    ];
     let connection = Connection::open(&path).unwrap();
-    connection.execute_batch("INSERT INTO assets VALUES ('BTC', 1)").unwrap();
+    let insert = "INSERT INTO stored_executions VALUES \
+                  ('a', 'BTCUSDT', 1, 0, 7, NULL, 3, 'BUY', 100, 2, 200, 1, 'BTC', 5, 9)";
+    connection.execute_batch(insert).unwrap();
+    let mut reader = Sqlite::open(&path).unwrap();
+    let mut rows = |table: &'static Table| {
+        let mut rows = Vec::new();
+        let on_row = &mut |row: &[crate::Value<'_>]| {
+            rows.push(format!("{row:?}"));
+            Some(())
+        };
+        reader.read(table, "", on_row).unwrap();
+        rows
+    };
+    let before = [rows(&EXECUTIONS), rows(&POSITIONS)];
+    assert!(before[0][0].ends_with("Integer(9), None, None]"), "{before:?}");
     for _ in 0..2 {
-        Sqlite::open(&path).unwrap().migrate(&steps, 3).unwrap();
+        Sqlite::open(&path).unwrap().prepare().unwrap();
+        assert_eq!([rows(&EXECUTIONS), rows(&POSITIONS)], before);
     }
-    let note = "SELECT asset || asset_id || note FROM assets";
-    let note: String = connection.query_row(note, [], |row| row.get(0)).unwrap();
-    assert_eq!(note, "BTC1new");
-    let error = Sqlite::open(&path).unwrap().migrate(&steps, 2).unwrap_err();
-    assert!(matches!(error, Error::NewerSchema { found: 3, known: 2, .. }), "{error}");
+    let view = "SELECT count(*) FROM executions WHERE realized_profit IS NULL";
+    assert_eq!(connection.query_row(view, [], |row| row.get(0)), Ok(1));
+    connection.pragma_update(None, "user_version", SCHEMA_VERSION + 1).unwrap();
+    let error = Sqlite::open(&path).unwrap().prepare().unwrap_err();
+    assert!(matches!(error, Error::NewerSchema { known: SCHEMA_VERSION, .. }), "{error}");
 }
 
 #[test]

@@ -85,6 +85,11 @@ impl<'a, T: Into<Value<'a>>> From<Option<T>> for Value<'a> {
     }
 }
 
+/// A text as an SQL literal.
+pub(crate) fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}
+
 /// Maps 0 to `None`, for values in which 0 means "none".
 pub(crate) fn unless_zero(value: impl Into<u64>) -> Option<u64> {
     Some(value.into()).filter(|value| *value != 0)

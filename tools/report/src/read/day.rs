@@ -12,11 +12,11 @@ use serde_json::{Value as Json, json};
 
 use super::cell::OneLine;
 use super::error::Error;
-use super::history::quoted;
 use crate::database::Database;
+use crate::rows::FuturesDay;
 use crate::save;
 use crate::tables::*;
-use crate::value::Fields;
+use crate::value::{Fields, quoted};
 
 /// The most pairs of account and instrument in the text output. The JSON output has all.
 const SHOWN_MAX: usize = 20;
@@ -58,6 +58,8 @@ struct Activity {
     fills: u64,
     bought: SideTotals,
     sold: SideTotals,
+    /// On a contract: the commission of both sides, and its other payments.
+    futures: Option<(Amount, FuturesDay)>,
 }
 
 /// The totals of its purchases or its sales.
@@ -177,7 +179,9 @@ fn activity(fields: &mut Fields<'_, '_>) -> Option<Activity> {
     let (commission_base, commission_quote) = (fields.amount()?, fields.amount()?);
     let mut price = || Some(Amount(fields.integer()?.into()));
     let [buy_low, buy_high, sell_low, sell_high] = [price()?, price()?, price()?, price()?];
+    let futures = FuturesDay::read(fields).map(|it| (commission_quote, it));
     Some(Activity {
+        futures,
         account,
         symbol,
         orders,
@@ -194,7 +198,7 @@ fn activity(fields: &mut Fields<'_, '_>) -> Option<Activity> {
         sold: SideTotals {
             quantity: sold,
             quote: sold_quote,
-            commission: commission_quote,
+            commission: if futures.is_some() { Amount::ZERO } else { commission_quote },
             commission_bnb: Amount::ZERO,
             best: sell_high,
             worst: sell_low,
@@ -216,9 +220,18 @@ impl DailyReport {
         !self.accounts.is_empty()
     }
 
-    /// The base and quote assets of its symbols.
+    /// The base and quote assets of its spot symbols, or of its contracts if it has no others.
     pub fn pairs(&self) -> Vec<(&str, &str)> {
-        self.instruments.values().map(|it| (it.base.as_str(), it.quote.as_str())).collect()
+        let has_spot = self.accounts.iter().any(|it| it.futures.is_none());
+        let chosen = self.accounts.iter().filter(|it| it.futures.is_none() == has_spot);
+        let symbols = BTreeSet::from_iter(chosen.map(|it| it.symbol.as_str()));
+        symbols.into_iter().map(|symbol| self.assets(symbol)).collect()
+    }
+
+    /// The wallets of its contracts.
+    pub fn wallets(&self) -> BTreeSet<&str> {
+        let contracts = self.accounts.iter().filter(|it| it.futures.is_some());
+        contracts.map(|it| self.assets(&it.symbol).1).collect()
     }
 
     /// All commissions, by asset.
@@ -227,7 +240,7 @@ impl DailyReport {
         for it in &self.accounts {
             let (base, quote) = self.assets(&it.symbol);
             *fees.entry(base).or_default() += it.bought.commission;
-            *fees.entry(quote).or_default() += it.sold.commission;
+            *fees.entry(quote).or_default() += it.futures.map_or(it.sold.commission, |it| it.0);
             *fees.entry(DISCOUNT_ASSET).or_default() +=
                 it.bought.commission_bnb + it.sold.commission_bnb;
         }
@@ -287,6 +300,19 @@ impl DailyReport {
                 }
             }
         }
+        let Some((commission, day)) = it.futures else { return Ok(()) };
+        let payments = [
+            ("realized", day.realized),
+            ("fees", commission),
+            ("funding", day.funding),
+            ("insurance", day.insurance),
+        ];
+        for (name, amount) in payments.into_iter().filter(|it| !it.1.is_zero()) {
+            writeln!(out, "  {name} {}", money(amount, quote))?;
+        }
+        if day.liquidations > 0 {
+            writeln!(out, "  liquidations {}", grouped(day.liquidations))?;
+        }
         Ok(())
     }
 
@@ -305,7 +331,7 @@ impl DailyReport {
         };
         let accounts = self.accounts.iter().map(|it| {
             let (base, quote) = self.assets(&it.symbol);
-            json!({
+            let mut json = json!({
                 "account": it.account,
                 "symbol": it.symbol,
                 "orders": it.orders,
@@ -313,7 +339,17 @@ impl DailyReport {
                 "fills": it.fills,
                 "bought": side(&it.bought, base),
                 "sold": side(&it.sold, quote),
-            })
+            });
+            if let Some((commission, day)) = it.futures {
+                json["futures"] = json!({
+                    "realized": day.realized.to_string(),
+                    "commission": commission.to_string(),
+                    "funding": day.funding.to_string(),
+                    "insurance": day.insurance.to_string(),
+                    "liquidations": day.liquidations,
+                });
+            }
+            json
         });
         let instruments = self.instruments.iter().map(|(symbol, it)| {
             json!({

@@ -19,7 +19,7 @@ use crate::database::Database;
 use crate::names::{Ids, Names};
 use crate::save;
 use crate::tables::*;
-use crate::value::{Fields, Value};
+use crate::value::{Fields, Value, quoted};
 
 /// The interval between two checks of the tables' progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -66,11 +66,6 @@ struct SortedRows<'a> {
     then: &'static [&'static str],
     /// Another column that increases with the id.
     along: &'static str,
-}
-
-/// A text as an SQL literal.
-pub(super) fn quoted(text: &str) -> String {
-    format!("'{}'", text.replace('\'', "''"))
 }
 
 fn column_index(table: &Table, name: &str) -> usize {
@@ -492,8 +487,10 @@ mod tests {
         ] {
             for is_from_start in [true, false] {
                 let only = rows.between((1, 9), is_from_start, 5);
-                let plan =
-                    format!("EXPLAIN QUERY PLAN {}", Dialect::Sqlite.select(rows.table, &only));
+                let plan = format!(
+                    "EXPLAIN QUERY PLAN {}",
+                    Dialect::Sqlite.select(rows.table, &only, SCHEMA_VERSION)
+                );
                 let mut statement = connection.prepare(&plan).unwrap();
                 let steps = statement.query_map([], |row| row.get::<_, String>(3)).unwrap();
                 let steps: Vec<String> = steps.map(Result::unwrap).collect();

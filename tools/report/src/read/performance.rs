@@ -1,16 +1,19 @@
 //! An account's profit and loss on one day. It replays the day's trades, fills and transfers through a
-//! [`Tracker`], from the balances and prices at midnight.
+//! [`Tracker`], from the balances and prices at midnight. For a futures wallet it replays the changes of the
+//! positions, and the last mark price of each minute.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use performance::{Fill, MIRROR_ACCOUNT, RejectedOrders, Summary, Tracker};
-use protocol::{Amount, AssetId, InstrumentId, MINUTE_NS, OrderId, Price, Quantity, Side, Stamp};
+use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
+use protocol::{
+    AccountId, Amount, AssetId, InstrumentId, MINUTE_NS, OrderId, Price, Quantity, Side, Stamp,
+};
 
 use super::error::Error;
-use super::history::quoted;
 use crate::database::Database;
 use crate::tables::*;
-use crate::value::Fields;
+use crate::value::{Fields, quoted};
 
 const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 /// The number of trades of a symbol that are read at once.
@@ -44,6 +47,18 @@ struct Transfer {
     amount: Amount,
 }
 
+/// What moves the equity of a futures wallet.
+enum WalletStep {
+    Mark(InstrumentId, Price),
+    Transfer(AssetId, Amount),
+    /// With the id of its trade, if it has one.
+    Position(PositionChanged, Option<u64>),
+    Liquidation(InstrumentId),
+}
+
+/// Steps with their time and the sequence of their command.
+type WalletSteps = Vec<(Stamp, u64, WalletStep)>;
+
 struct Day<'a> {
     database: &'a mut dyn Database,
     start: u64,
@@ -66,12 +81,23 @@ pub(crate) fn read(
     let (assets, tracker) = (BTreeMap::new(), Tracker::new(quote, None));
     let mut day = Day { database, start, of_account, of_day, assets, tracker };
     day.tracker.advance(Stamp(start));
-    let symbols = day.define_symbols()?;
+    let mut symbols = day.define_symbols()?;
+    let is_wallet = day.define_contracts(&symbols, quote)?;
     let (fills, transfers) = (day.fills(&symbols)?, day.transfers()?);
+    symbols.retain(|it| day.tracker.covers(it.id));
+    let mut steps = Vec::new();
+    for contract in symbols.iter().filter(|_| is_wallet) {
+        day.open_positions(contract)?;
+        day.wallet_steps(contract, &mut steps)?;
+    }
     let held = day.open_balances()?;
-    let trades = day.open_prices(needed(symbols, held, day.assets.get(quote)))?;
-    day.replay(trades, fills, transfers)?;
-    let rejections = day.rejections()?;
+    if is_wallet {
+        day.replay_wallet(steps, fills, transfers);
+    } else {
+        let trades = day.open_prices(needed(symbols, held, day.assets.get(quote)))?;
+        day.replay(trades, fills, transfers)?;
+    }
+    let rejections = day.rejections(is_wallet)?;
     day.tracker.summary(account, rejections).map_err(Error::Performance)
 }
 
@@ -123,6 +149,105 @@ impl Day<'_> {
             .for_each(|it| self.tracker.define_symbol(it.id, &it.name, it.base, it.quote));
         self.assets = assets;
         Ok(symbols)
+    }
+
+    /// Returns whether `quote` is the wallet of a contract.
+    fn define_contracts(&mut self, symbols: &[Symbol], quote: &str) -> Result<bool, Error> {
+        let contracts = self.rows(&CONTRACTS, "", |it| {
+            let name = it.text()?;
+            symbols.iter().find(|it| it.name == name)
+        })?;
+        contracts.iter().for_each(|it| self.tracker.define_contract(it.id, it.quote));
+        Ok(contracts.iter().any(|it| self.assets.get(quote) == Some(&it.quote)))
+    }
+
+    /// Sets a contract's mark price and the account's positions at midnight.
+    fn open_positions(&mut self, contract: &Symbol) -> Result<(), Error> {
+        let (symbol, start) = (quoted(&contract.name), self.start);
+        let only =
+            format!("symbol = {symbol} AND opened_ns < {start} ORDER BY opened_ns DESC LIMIT 1");
+        for (_, mark) in self.rows(&MARK_PRICES, &only, mark_price)? {
+            self.tracker.set_mark(contract.id, mark, Stamp(start));
+        }
+        for side in PositionSide::ALL {
+            let only = format!(
+                "{} AND symbol = {symbol} AND position_side = '{side}' AND time_ns < {start} \
+                 ORDER BY sequence DESC, line DESC LIMIT 1",
+                self.of_account
+            );
+            for [_, (.., step)] in
+                self.rows(&POSITION_CHANGES, &only, |it| change(it, contract.id))?
+            {
+                if let WalletStep::Position(last, _) = step
+                    && !last.position.is_flat()
+                {
+                    let (cause, realised, payment) =
+                        (PositionCause::Operator, Amount::ZERO, Amount::ZERO);
+                    self.tracker.change_position(&PositionChanged {
+                        cause,
+                        realised,
+                        payment,
+                        ..last
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a contract's steps of the day.
+    fn wallet_steps(&mut self, contract: &Symbol, steps: &mut WalletSteps) -> Result<(), Error> {
+        let (id, symbol, start) = (contract.id, quoted(&contract.name), self.start);
+        let end = start + DAY_NS;
+        let only = format!("symbol = {symbol} AND opened_ns >= {start} AND opened_ns < {end}");
+        let marks = self.rows(&MARK_PRICES, &only, mark_price)?;
+        steps.extend(marks.into_iter().map(|(time, mark)| (time, 0, WalletStep::Mark(id, mark))));
+        let only = format!("{} AND symbol = {symbol}", self.of_day);
+        let liquidations = self.rows(&LIQUIDATIONS, &only, |it| {
+            it.skip(2);
+            let sequence = it.integer()?;
+            it.skip(12);
+            Some((Stamp(it.integer()?), sequence, WalletStep::Liquidation(id)))
+        })?;
+        steps.extend(liquidations);
+        steps.extend(
+            self.rows(&POSITION_CHANGES, &only, |it| change(it, id))?.into_iter().flatten(),
+        );
+        Ok(())
+    }
+
+    fn replay_wallet(
+        &mut self,
+        mut steps: WalletSteps,
+        mut fills: BTreeMap<(InstrumentId, u64), Vec<Fill>>,
+        transfers: VecDeque<Transfer>,
+    ) {
+        let step = |it: Transfer| (it.time, it.sequence, WalletStep::Transfer(it.asset, it.amount));
+        steps.extend(transfers.into_iter().map(step));
+        steps.sort_by_key(|(time, sequence, _)| (*time, *sequence));
+        let (tracker, mut before, mut marks) = (&mut self.tracker, Stamp(0), BTreeMap::new());
+        for (time, _, step) in steps {
+            if std::mem::replace(&mut before, time) != time {
+                tracker.revalue();
+            }
+            tracker.advance(time);
+            match step {
+                WalletStep::Mark(id, mark) => {
+                    if marks.insert(id, mark) != Some(mark) {
+                        tracker.set_mark(id, mark, time);
+                    }
+                }
+                WalletStep::Transfer(asset, amount) => tracker.transfer(asset, amount),
+                WalletStep::Liquidation(id) => tracker.count_liquidation(id),
+                WalletStep::Position(change, trade) => {
+                    tracker.change_position(&change);
+                    let own = trade.and_then(|trade| fills.remove(&(change.instrument, trade)));
+                    let expected = tracker.last_price(change.instrument);
+                    own.iter().flatten().for_each(|fill| tracker.fill(&Fill { expected, ..*fill }));
+                }
+            }
+        }
+        tracker.revalue();
     }
 
     /// The account's fills by trade. Only those of stop orders have their expected price yet.
@@ -179,7 +304,8 @@ impl Day<'_> {
     }
 
     fn transfers(&mut self) -> Result<VecDeque<Transfer>, Error> {
-        let causes = "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match')";
+        let causes =
+            "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match', 'wallet transfer')";
         let (only, assets) =
             (format!("{} AND {causes} ORDER BY sequence, line", self.of_day), self.assets.clone());
         let rows = self.rows(&LEDGER, &only, |it| {
@@ -315,9 +441,13 @@ impl Day<'_> {
     }
 
     /// The orders that the engine has rejected. Those that a gateway rejects never reach the database.
-    fn rejections(&mut self) -> Result<Vec<RejectedOrders>, Error> {
-        let commands =
-            "command IN ('NewOrder', 'NewOrderWithTerms', 'NewOrderList', 'CancelReplace')";
+    fn rejections(&mut self, is_wallet: bool) -> Result<Vec<RejectedOrders>, Error> {
+        let commands = match is_wallet {
+            true => "command IN ('NewContractOrder', 'NewAlgoOrder')",
+            false => {
+                "command IN ('NewOrder', 'NewOrderWithTerms', 'NewOrderList', 'CancelReplace')"
+            }
+        };
         let (only, mut counts) =
             (format!("{} AND {commands} AND part <> 'cancel'", self.of_day), BTreeMap::new());
         self.database.read(&REJECTIONS, &only, &mut |row| {
@@ -331,6 +461,37 @@ impl Day<'_> {
             .map(|(reason, count)| RejectedOrders { code: None, reason, count })
             .collect())
     }
+}
+
+/// Reads a row of `mark_prices`.
+fn mark_price(fields: &mut Fields<'_, '_>) -> Option<(Stamp, Price)> {
+    fields.skip(2);
+    let mark = Price(fields.integer()?);
+    fields.skip(2);
+    Some((Stamp(fields.integer()?), mark))
+}
+
+/// Reads a row of `position_changes` as its mark price and its change.
+fn change(fields: &mut Fields<'_, '_>, id: InstrumentId) -> Option<[(Stamp, u64, WalletStep); 2]> {
+    fields.skip(2);
+    let sequence = fields.integer()?;
+    fields.skip(1);
+    let change = PositionChanged {
+        account: AccountId::NONE,
+        instrument: id,
+        position_side: PositionSide::parse(fields.text()?)?,
+        cause: PositionCause::parse(fields.text()?)?,
+        position: Position {
+            quantity: fields.amount()?,
+            cost: fields.amount()?,
+            ..Position::default()
+        },
+        realised: fields.amount()?,
+        payment: fields.amount()?,
+    };
+    let step = WalletStep::Position(change, fields.maybe_integer()?);
+    let (mark, time) = (WalletStep::Mark(id, Price(fields.integer()?)), Stamp(fields.integer()?));
+    Some([(time, sequence, mark), (time, sequence, step)])
 }
 
 fn trade(fields: &mut Fields<'_, '_>) -> Option<Trade> {

@@ -1,0 +1,402 @@
+//! The rows of the futures tables: how events make them, and how they are written and loaded.
+
+use protocol::futures::*;
+use protocol::instrument::Symbol;
+use protocol::{
+    AccountId, AlgoId, Amount, AssetId, Event, InstrumentId, MINUTE_NS, OrderId, Price, Quantity,
+    RejectReason, Side, Stamp, StpMode, TimeInForce, TradeId,
+};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::database::Database;
+use crate::error::Error;
+use crate::names::{Ids, Names};
+use crate::row_cache::RowCache;
+use crate::rows::{CommandPosition, reason_text};
+use crate::tables::*;
+use crate::value::{Fields, Value, quoted, unless_zero};
+
+/// A change of a position. `funding` is the settlement that has caused it, if any.
+#[derive(Debug)]
+struct Change {
+    event: PositionChanged,
+    trade: Option<TradeId>,
+    mark: Price,
+    funding: Option<FundingSettled>,
+    at: CommandPosition,
+    line: u32,
+}
+
+#[derive(Debug)]
+struct Liquidation {
+    event: LiquidationBegan,
+    order: OrderId,
+    taken_over: Amount,
+    fee: Amount,
+    cover: Amount,
+    at: CommandPosition,
+    line: u32,
+}
+
+#[derive(Debug)]
+struct AlgoOrder {
+    request: AlgoRequest,
+    status: AlgoStatus,
+    order: OrderId,
+    rejection: Option<RejectReason>,
+    created: Stamp,
+    updated: Stamp,
+}
+
+/// **Invariants:** between two writes it holds one batch, the contracts and the open algo orders.
+#[derive(Debug, Default)]
+pub(crate) struct FuturesRows {
+    contracts: RowCache<InstrumentId, (Symbol, AssetId)>,
+    wallets: FxHashSet<AssetId>,
+    current_marks: FxHashMap<InstrumentId, Price>,
+    positions: RowCache<(AccountId, InstrumentId, PositionSide), (Position, Stamp)>,
+    marks: RowCache<(InstrumentId, Stamp), ContractPricesSet>,
+    algos: RowCache<AlgoId, AlgoOrder>,
+    changes: Vec<Change>,
+    liquidations: Vec<Liquidation>,
+    /// The terms of the next order, unless they are plain.
+    terms: Option<ContractTerms>,
+    /// Within the current command: the latest trade and settlement, and the number of rows.
+    pub(crate) trade: TradeId,
+    settlement: Option<FundingSettled>,
+    pub(crate) lines: u32,
+}
+
+impl FuturesRows {
+    pub(crate) fn len(&self) -> usize {
+        self.contracts.changed_len()
+            + self.positions.changed_len()
+            + self.marks.changed_len()
+            + self.algos.changed_len()
+            + self.changes.len()
+            + self.liquidations.len()
+    }
+
+    pub(crate) fn is_contract(&self, instrument: InstrumentId) -> bool {
+        self.wallet_of(instrument).is_some()
+    }
+
+    pub(crate) fn wallet_of(&self, instrument: InstrumentId) -> Option<AssetId> {
+        self.contracts.get(&instrument).map(|it| it.1)
+    }
+
+    pub(crate) fn is_wallet(&self, asset: AssetId) -> bool {
+        self.wallets.contains(&asset)
+    }
+
+    /// The terms of the order that is accepted now, if it is on a contract.
+    pub(crate) fn take_terms(&mut self, on: InstrumentId) -> Option<ContractTerms> {
+        let terms = self.terms.take().unwrap_or(ContractTerms::PLAIN);
+        self.is_contract(on).then_some(terms)
+    }
+
+    pub(crate) fn fold(&mut self, event: &Event, at: CommandPosition) {
+        let stamp = at.stamp;
+        match event {
+            Event::ContractDefined(it) => {
+                self.contracts.put(it.instrument, (it.contract.name, it.wallet));
+                self.wallets.insert(it.wallet);
+            }
+            Event::ContractPricesSet(it) if !it.mark.is_zero() => {
+                self.current_marks.insert(it.instrument, it.mark);
+                let time = it.time.max(stamp);
+                let minute = Stamp(time.0 - time.0 % MINUTE_NS);
+                self.marks.put((it.instrument, minute), ContractPricesSet { time, ..*it });
+            }
+            Event::FundingSettled(it) => self.settlement = Some(*it),
+            Event::PositionChanged(it) => self.change_position(it, at),
+            Event::ContractTermsSet(it) => {
+                self.terms = Some(it.terms);
+                let key = (it.account, it.instrument, it.terms.position_side);
+                if it.terms.source == OrderSource::Liquidation {
+                    self.liquidation(key, at).into_iter().for_each(|row| row.order = it.order);
+                }
+            }
+            Event::LiquidationBegan(it) => {
+                self.lines += 1;
+                let (order, line, zero) = (OrderId::NONE, self.lines, Amount::ZERO);
+                let (event, taken_over, fee, cover) = (*it, zero, zero, zero);
+                self.liquidations.push(Liquidation {
+                    event,
+                    order,
+                    taken_over,
+                    fee,
+                    cover,
+                    at,
+                    line,
+                });
+            }
+            Event::PositionTakenOver(it) => {
+                self.trade = it.trade;
+                let row = self.liquidations.iter_mut().rfind(|row| row.order == it.order);
+                row.into_iter().for_each(|row| row.taken_over += it.quantity.into());
+            }
+            Event::AlgoAccepted(it) => {
+                let (request, status, order) = (it.request, AlgoStatus::New, OrderId::NONE);
+                let (rejection, created, updated) = (None, stamp, stamp);
+                self.algos.put(
+                    it.algo,
+                    AlgoOrder { request, status, order, rejection, created, updated },
+                );
+            }
+            Event::AlgoChanged(it) => {
+                if let Some(algo) = self.algos.change(it.algo) {
+                    (algo.status, algo.order, algo.updated) = (it.status, it.order, stamp);
+                    algo.rejection = Some(it.reason).filter(|_| it.status == AlgoStatus::Rejected);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn change_position(&mut self, event: &PositionChanged, at: CommandPosition) {
+        let key = (event.account, event.instrument, event.position_side);
+        self.positions.put(key, (event.position, at.stamp));
+        self.lines += 1;
+        let is_trade = matches!(event.cause, PositionCause::Fill | PositionCause::Takeover);
+        self.changes.push(Change {
+            event: *event,
+            trade: is_trade.then_some(self.trade),
+            mark: self.current_marks.get(&event.instrument).copied().unwrap_or(Price::ZERO),
+            funding: self.settlement.filter(|_| event.cause == PositionCause::Funding),
+            at,
+            line: self.lines,
+        });
+        if event.cause == PositionCause::Insurance
+            && let Some(row) = self.liquidation(key, at)
+        {
+            row.fee -= event.payment.min(Amount::ZERO);
+            row.cover += event.payment.max(Amount::ZERO);
+        }
+    }
+
+    /// The liquidation of this position in the current command.
+    fn liquidation(
+        &mut self,
+        position: (AccountId, InstrumentId, PositionSide),
+        at: CommandPosition,
+    ) -> Option<&mut Liquidation> {
+        let rows = self.liquidations.iter_mut().rev();
+        let mut rows = rows.take_while(|row| row.at.sequence == at.sequence);
+        rows.find(|row| {
+            (row.event.account, row.event.instrument, row.event.position_side) == position
+        })
+    }
+
+    /// The profit that an account has realized by the current trade.
+    pub(crate) fn realized(&self, account: AccountId, at: CommandPosition) -> Amount {
+        let of_trade = |it: &&Change| {
+            it.at.sequence == at.sequence && it.trade.is_none_or(|trade| trade == self.trade)
+        };
+        let mut changes = self.changes.iter().rev().take_while(of_trade);
+        let own = changes.find(|it| it.event.account == account && it.trade.is_some());
+        own.map_or(Amount::ZERO, |it| it.event.realised)
+    }
+
+    pub(crate) fn write(
+        &mut self,
+        names: &Names,
+        database: &mut dyn Database,
+    ) -> Result<(), Error> {
+        let FuturesRows { contracts, positions, marks, algos, changes, liquidations, .. } = self;
+        database.write(&CONTRACTS, &mut |put| {
+            contracts.changed().try_for_each(|(id, (name, wallet))| {
+                put(&[names.symbol(id).into(), name.into(), names.asset(*wallet).into()])
+            })
+        })?;
+        database.write(&POSITIONS, &mut |put| {
+            positions.changed().try_for_each(|((account, id, side), (it, updated))| {
+                put(&[
+                    names.account(account).into(),
+                    names.symbol(id).into(),
+                    side.as_str().into(),
+                    it.quantity.into(),
+                    it.cost.into(),
+                    it.entry_price().into(),
+                    it.wallet.into(),
+                    it.realised_total.into(),
+                    (*updated).into(),
+                ])
+            })
+        })?;
+        database.write(&MARK_PRICES, &mut |put| {
+            marks.changed().try_for_each(|((id, opened), it)| {
+                let (symbol, rate) =
+                    (names.symbol(id).into(), Value::Amount(it.funding_rate.into()));
+                put(&[symbol, opened.into(), it.mark.into(), it.index.into(), rate, it.time.into()])
+            })
+        })?;
+        database.write(&ALGO_ORDERS, &mut |put| {
+            algos.changed().try_for_each(|(id, algo)| {
+                put(&algo.row(id, names, algo.rejection.map(reason_text).as_deref()))
+            })
+        })?;
+        database.write(&POSITION_CHANGES, &mut |put| {
+            changes.iter().try_for_each(|it| put(&it.row(names)))
+        })?;
+        database.write(&FUNDING, &mut |put| {
+            changes.iter().filter_map(|it| it.funding_row(names)).try_for_each(|row| put(&row))
+        })?;
+        database.write(&LIQUIDATIONS, &mut |put| {
+            liquidations.iter().try_for_each(|it| put(&it.row(names)))
+        })
+    }
+
+    pub(crate) fn mark_written(&mut self) {
+        self.contracts.mark_written(|_, _| true);
+        self.positions.mark_written(|_, _| false);
+        self.marks.mark_written(|_, _| false);
+        self.algos
+            .mark_written(|_, it| matches!(it.status, AlgoStatus::New | AlgoStatus::Triggered));
+        self.changes.clear();
+        self.liquidations.clear();
+    }
+
+    /// Loads the contracts, their mark prices, and the open algo orders.
+    pub(crate) fn load(&mut self, database: &mut dyn Database, ids: &Ids) -> Result<(), Error> {
+        let mut symbols = Vec::new();
+        database.read(&CONTRACTS, "", &mut |row| {
+            let mut fields = Fields::of(row);
+            let symbol = fields.text()?;
+            let (id, name) = (ids.instrument(symbol)?, fields.inline()?);
+            symbols.push((id, quoted(symbol)));
+            let wallet = ids.asset(fields.text()?)?;
+            self.contracts.load(id, (name, wallet));
+            self.wallets.insert(wallet);
+            Some(())
+        })?;
+        for (id, symbol) in symbols {
+            let last = format!("symbol = {symbol} ORDER BY opened_ns DESC LIMIT 1");
+            database.read(&MARK_PRICES, &last, &mut |row| {
+                let mut fields = Fields::of(row);
+                fields.skip(2);
+                self.current_marks.insert(id, Price(fields.integer()?));
+                Some(())
+            })?;
+        }
+        database.read(&ALGO_ORDERS, IS_ALGO_OPEN, &mut |row| {
+            let mut fields = Fields::of(row);
+            self.algos.load(AlgoId(fields.integer()?), AlgoOrder::read(&mut fields, ids)?);
+            Some(())
+        })
+    }
+}
+
+impl Change {
+    fn row<'a>(&self, names: &'a Names) -> [Value<'a>; 13] {
+        let it = &self.event;
+        [
+            names.account(it.account).into(),
+            names.symbol(it.instrument).into(),
+            self.at.sequence.0.into(),
+            self.line.into(),
+            it.position_side.as_str().into(),
+            it.cause.as_str().into(),
+            it.position.quantity.into(),
+            it.position.cost.into(),
+            it.realised.into(),
+            it.payment.into(),
+            self.trade.map(|trade| trade.0).into(),
+            self.mark.into(),
+            self.at.stamp.into(),
+        ]
+    }
+
+    fn funding_row<'a>(&self, names: &'a Names) -> Option<[Value<'a>; 11]> {
+        let FundingSettled { mark, rate, time: due, .. } = self.funding?;
+        let [account, symbol, sequence, line, side, _, quantity, _, _, paid, _, _, time] =
+            self.row(names);
+        let (mark, rate) = (mark.into(), Value::Amount(rate.into()));
+        Some([account, symbol, sequence, line, side, quantity, mark, rate, paid, due.into(), time])
+    }
+}
+
+impl Liquidation {
+    fn row<'a>(&self, names: &'a Names) -> [Value<'a>; 16] {
+        let it = &self.event;
+        [
+            names.account(it.account).into(),
+            names.symbol(it.instrument).into(),
+            self.at.sequence.0.into(),
+            self.line.into(),
+            it.position_side.as_str().into(),
+            it.margin_type.as_str().into(),
+            it.quantity.into(),
+            it.mark.into(),
+            it.price.into(),
+            it.equity.into(),
+            it.maintenance_margin.into(),
+            unless_zero(self.order.0).into(),
+            self.taken_over.into(),
+            self.fee.into(),
+            self.cover.into(),
+            self.at.stamp.into(),
+        ]
+    }
+}
+
+impl AlgoOrder {
+    fn row<'a>(&'a self, id: AlgoId, names: &'a Names, reason: Option<&'a str>) -> [Value<'a>; 20] {
+        let it = &self.request;
+        [
+            id.0.into(),
+            names.account(it.account).into(),
+            names.symbol(it.instrument).into(),
+            (&it.client_algo_id).into(),
+            it.side.as_str().into(),
+            it.position_side.as_str().into(),
+            it.kind.as_str().into(),
+            it.working_type.as_str().into(),
+            if it.is_post_only { "GTX" } else { it.time_in_force.as_str() }.into(),
+            it.quantity.into(),
+            it.price.into(),
+            it.trigger_price.into(),
+            unless_zero(it.callback_rate).into(),
+            it.is_reduce_only.into(),
+            it.closes_position.into(),
+            self.status.as_str().into(),
+            unless_zero(self.order.0).into(),
+            reason.into(),
+            self.created.into(),
+            self.updated.into(),
+        ]
+    }
+
+    /// Reads the row of an open algo order, after its id. Fields without a column get defaults.
+    fn read(fields: &mut Fields<'_, '_>, ids: &Ids) -> Option<AlgoOrder> {
+        let is_post_only;
+        let request = AlgoRequest {
+            account: ids.account(fields.text()?)?,
+            instrument: ids.instrument(fields.text()?)?,
+            client_algo_id: fields.inline()?,
+            side: Side::parse(fields.text()?)?,
+            position_side: PositionSide::parse(fields.text()?)?,
+            kind: AlgoKind::parse(fields.text()?)?,
+            working_type: WorkingType::parse(fields.text()?)?,
+            time_in_force: {
+                let text = fields.text()?;
+                is_post_only = text == "GTX";
+                if is_post_only { TimeInForce::Gtc } else { TimeInForce::parse(text)? }
+            },
+            is_post_only,
+            quantity: Quantity(fields.integer()?),
+            price: Price(fields.integer()?),
+            trigger_price: Price(fields.integer()?),
+            callback_rate: u32::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?,
+            is_reduce_only: fields.flag()?,
+            closes_position: fields.flag()?,
+            stp_mode: StpMode::ExpireMaker,
+            protects_price: false,
+        };
+        let status = AlgoStatus::parse(fields.text()?)?;
+        let order = OrderId(fields.maybe_integer()?.unwrap_or(0));
+        fields.skip(1);
+        let (created, updated) = (Stamp(fields.integer()?), Stamp(fields.integer()?));
+        Some(AlgoOrder { request, status, order, rejection: None, created, updated })
+    }
+}
