@@ -2,6 +2,7 @@
 
 mod connections;
 mod continuity;
+mod futures;
 mod killed;
 mod moved;
 mod postgres;
