@@ -140,10 +140,17 @@ impl MirroredContract {
             );
         }
         ensure!(
-            marks.is_empty() || *mark_candle_ns + SECOND_NS > listing.candle_ns,
-            "{symbol}: its mark prices are finer than its candles, so they would not fit the prices that are \
-             generated inside those: take traded and mark candles of one length, or leave the marks out"
+            marks.is_empty() || *mark_candle_ns > 0 || listing.candle_ns == 0,
+            "{symbol}: single mark prices would not fit the prices that are generated inside its candles: \
+             take trades or a book, or candles of mark prices"
         );
+        let is_finer = !marks.is_empty() && *mark_candle_ns + SECOND_NS <= listing.candle_ns;
+        let length_warning = is_finer.then(|| {
+            format!(
+                "{symbol} has traded candles that are longer than its mark candles. Where those are played, \
+                 its mark is the traded price."
+            )
+        });
         let traded = match listing.detail {
             Detail::Trades => "the traded price",
             _ => "the middle of the recorded book",
@@ -180,7 +187,10 @@ impl MirroredContract {
             terms: *terms,
             mark: if marks.is_empty() { traded } else { "recorded" }.to_owned(),
             funding: if funding.is_empty() { configured } else { "recorded".to_owned() },
-            warnings: mark_warning.into_iter().chain(funding_warning).collect(),
+            warnings: [mark_warning, length_warning, funding_warning]
+                .into_iter()
+                .flatten()
+                .collect(),
         })
     }
 }

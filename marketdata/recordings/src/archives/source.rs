@@ -40,7 +40,7 @@ pub(crate) struct Source {
     pub(crate) names: Vec<Name>,
     /// One survey for each name.
     pub(super) surveys: Vec<Survey>,
-    pub(super) count: u64,
+    pub(crate) count: u64,
     /// The error that ends its rows early, if any.
     pub(crate) damage: Option<String>,
     sorted: Option<SortedRuns>,

@@ -56,6 +56,14 @@ impl ContractFiles {
             // --interval is the length of the traded candles.
             let options = Options { interval: None, ..options.clone() };
             match Source::open(input, format, &options, &mut scan, findings) {
+                Ok(source)
+                    if source.count == 0
+                        && source.names.iter().all(|it| options.wants(&it.symbol)) =>
+                {
+                    findings
+                        .rejections
+                        .push(anyhow!("{}: no row is in it: download it again", source.input))
+                }
                 Ok(source) => sources.push((data, source)),
                 Err(error) => findings.rejections.push(error),
             }

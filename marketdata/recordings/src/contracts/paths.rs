@@ -11,6 +11,7 @@ use protocol::{MILLISECOND_NS, Price, SECOND_NS, Stamp};
 
 use crate::book::ENTRIES_MAX;
 use crate::part::UpdateIterator;
+use crate::path::STEPS;
 use crate::time::shown;
 
 pub(crate) struct MarkPaths {
@@ -64,11 +65,18 @@ impl MarkPaths {
     /// Adds the marks of a candle to the updates in `ahead`.
     fn expand(&mut self, listing: usize, time: Stamp, candle: &Candle) {
         self.read_through(candle.until);
-        self.marked_until[listing] = candle.until;
         let until = Stamp(candle.until.0.saturating_add(SECOND_NS));
         let mark = |mark| Change::Mark { mark, index: Price::ZERO, until };
         let is_inside = |it: &MarketUpdate| it.listing == listing && it.time <= candle.until;
-        let changes = self.ahead.iter().filter(|it| is_inside(it)).flat_map(|it| &it.changes);
+        let inside = self.ahead.iter().filter(|it| is_inside(it));
+        // Real marks do not fit the generated path inside a longer traded candle.
+        let moves = inside.clone().filter(|it| it.changes.iter().any(|it| price(it).is_some()));
+        let length = candle.until.0.saturating_sub(time.0);
+        if self.listings[listing].candle_ns > length + SECOND_NS && moves.count() <= STEPS {
+            return;
+        }
+        self.marked_until[listing] = candle.until;
+        let changes = inside.flat_map(|it| &it.changes);
         let traded = changes.filter_map(price).fold(None, |all: Option<[Price; 4]>, it| {
             let [open, high, low, _] = all.unwrap_or([it; 4]);
             Some([open, high.max(it), low.min(it), it])

@@ -21,6 +21,7 @@ pub(crate) use expanded::Expanded;
 use library::Libraries;
 use statistics::Statistics;
 pub(crate) use trades::TRADES_MAX;
+pub(crate) use walk::STEPS;
 use walk::Walk;
 
 /// Converts the candles of any number of listings, each in time order.

@@ -60,6 +60,12 @@ fn futures_marks_have_each_candle_and_their_extremes_at_those_of_the_trades() {
 }
 
 #[test]
+fn futures_marks_that_are_shorter_than_the_traded_candles_are_left_out() {
+    let marks = format!("time,open,high,low,close\n{MS},1,2,1,1\n{},1,2,1,1\n", MS + 4 * HOUR);
+    assert_eq!(market().and("BTCUSDT-4h-mark.csv", marks).updates(), market().updates());
+}
+
+#[test]
 fn futures_rates_are_announced_only_when_they_are_paid_and_survive_conversion() {
     let fixture = with_marks_and_funding();
     let all = fixture.updates();
@@ -101,6 +107,7 @@ fn futures_files_show_a_missing_payment_and_reject_bad_rows() {
             "line 3",
         ),
         ("BTCUSDT-fundingRate.csv", format!("{FUNDING}{MS},8,0.1\n{MS},8,0.2\n"), "another rate"),
+        ("BTCUSDT-fundingRate.csv", FUNDING.to_owned(), "no row is in it"),
         ("BTCUSDT-8h-mark.csv", candles(&["1,2,1,1,0", "1,2,0,1,0"]), "line 3: low `0`"),
     ] {
         has(&market().and(name, text).failure().1, expected);
