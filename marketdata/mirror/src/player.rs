@@ -286,7 +286,11 @@ impl Player {
             self.mirrors.interrupt("the clock jumps")?;
         }
         self.mirrors.wake();
-        while let Some(update) = self.rounds.take(to) {
+        // Whole rounds of a loop are skipped unread, unless they have funding to pay.
+        let has_funding = self.mirrors.next_funding() != Stamp::NEVER;
+        while let Some(next) = self.rounds.next_time().filter(|next| *next <= to)
+            && let Some(update) = self.rounds.take(if has_funding { next } else { to })
+        {
             ensure!(!self.status.is_stopped(), "the exchange stops");
             self.pay_skipped_funding(update.time)?;
             self.mirrors.follow(&update, None, Instant::now())?;
