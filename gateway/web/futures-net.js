@@ -17,6 +17,13 @@ export const contractOf = (symbol = S.symbol) => S.instruments.get(symbol)?.cont
 /** @param {string} name */
 export const stored = (name) => symbols.get(name) ?? name;
 
+/** Waits for a socket that still connects, because closing it would log an error. @param {WebSocket} it */
+function close(it) {
+  it.onmessage = null;
+  if (it.readyState === WebSocket.CONNECTING) it.onopen = () => it.close();
+  else it.close();
+}
+
 // ---- Market data
 
 /** Returns nothing for a request that is spot's alone. @param {string} path */
@@ -46,10 +53,7 @@ export function follow() {
   ].filter(() => S.isLive && !S.isPolling);
   for (const [path, feed] of feeds) {
     if (paths.includes(path) && feed.readyState <= WebSocket.OPEN) continue;
-    // Closing a socket that still connects logs an error.
-    if (feed.readyState === WebSocket.CONNECTING) feed.onopen = () => feed.close();
-    else feed.close();
-    feed.onmessage = null;
+    close(feed);
     feeds.delete(path);
   }
   for (const path of paths.filter((it) => !feeds.has(it))) {
@@ -101,7 +105,7 @@ function openSession(owner) {
     isOpen = false;
     if (session?.end === end) session = undefined;
     clearInterval(keepAlive);
-    for (const it of sockets) it.close();
+    sockets.forEach(close);
     for (const response of waiting.values()) response({ error: { msg: closed.message, code: 0 } });
     waiting.clear();
   };
