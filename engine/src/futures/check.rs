@@ -74,7 +74,10 @@ impl Engine {
         if added > 0 {
             self.check_counts(new.account, owner, spot.counts(), market)?;
         }
-        self.check_risk(&spot, added, owner, market)?;
+        match draft.replaces {
+            None => self.check_risk(&spot, added, owner, market)?,
+            Some(index) => self.check_risk_in_place_of(index, &spot, market)?,
+        }
         self.check_position_side(new.account, draft.terms.position_side)?;
         check_mark_limits(new, market)?;
         let client_id_hash = self.orders.client_id_hash(Owner::of(new), &new.client_order_id);
@@ -101,6 +104,24 @@ impl Engine {
             require(plan.sells == quantity.into(), RejectReason::WouldNotFill)?;
         }
         Ok(CheckedContractOrder { owner, client_id_hash, quantity })
+    }
+
+    /// Checks the risk limits for a modified order. The day's quantity already includes its old total.
+    fn check_risk_in_place_of(
+        &self,
+        index: OrderIndex,
+        new: &Draft<'_>,
+        market: &Market,
+    ) -> CheckResult {
+        let order = self.orders.get(index);
+        let Some(mut applicable) = self.venue.risk.of(order.account, order.instrument) else {
+            return Ok(());
+        };
+        if !applicable.limits.day_quantity_max.is_zero() {
+            let total = Quantity(order.remaining.0 + self.orders.consumed(index).0);
+            applicable.limits.day_quantity_max += total.into();
+        }
+        self.check_limits(new, 0, Some(order.owner), market, &applicable)
     }
 
     /// Runs all checks of a new order.

@@ -214,7 +214,7 @@ impl Engine {
     }
 
     #[cold]
-    fn check_limits(
+    pub(crate) fn check_limits(
         &self,
         draft: &Draft<'_>,
         new: u32,
