@@ -47,7 +47,7 @@ impl ActionRequest<'_> {
         if orders > 0 && self.is_limited {
             let counted = core.count_futures_orders(account, orders, now);
             used.orders = core.views.order_counts_in(LimitScope::Futures, account, now);
-            counted.map_err(too_many_orders)?;
+            counted.map_err(too_many_futures_orders)?;
         }
         let results = vec![None; items.len()];
         let response = Response { reply: Some(reply()), used: *used, results, is_batch };
@@ -84,7 +84,7 @@ impl ActionRequest<'_> {
     }
 }
 
-fn too_many_orders(exceeded: TooManyOrders) -> ApiError {
+pub fn too_many_futures_orders(exceeded: TooManyOrders) -> ApiError {
     let TooManyOrders { limit, interval, interval_count, retry_after_seconds, .. } = exceeded;
     let window = match (interval, interval_count) {
         (RateLimitInterval::Second, 10) => "TEN_SECONDS",

@@ -52,6 +52,7 @@ mod users;
 mod waiting;
 pub mod window;
 
+pub use actions::too_many_futures_orders;
 pub use api::Binance;
 pub use binary::Sbe;
 pub use credentials::session_key;
@@ -59,5 +60,6 @@ pub use executions::ResponseKind;
 pub use expect::Expect;
 pub use listen_keys::{generate_listen_key, owner_of_listen_key};
 pub use market::parts as market_parts;
+pub use rate_limit_key::over_the_limit;
 pub use reply::{ApiResponse, socket_response};
 pub use trading::readers;

@@ -10,7 +10,7 @@ use protocol::command::{ApiKey, key_permission};
 use super::credentials::{Credentials, session_key};
 
 /// Returns the error for a client that is over its request weight. Futures have their own texts.
-pub(crate) fn over_the_limit(scope: LimitScope, exceeded: RateLimitExceeded) -> ApiError {
+pub fn over_the_limit(scope: LimitScope, exceeded: RateLimitExceeded) -> ApiError {
     let text = match (scope, exceeded.ban_until) {
         (LimitScope::Spot, _) => return exceeded.into(),
         (LimitScope::Futures, Some(until)) => format!(

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use gateway_binance::{over_the_limit, too_many_futures_orders};
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitExceeded, RateLimitStatus, TooManyOrders};
 use protocol::{RateLimitInterval, RateLimitKind, Stamp};
@@ -22,10 +23,15 @@ const FUTURES_ERRORS: [(i32, &str); 11] = [
     (-4088, "User can not place order currently."),
     (-4118, "ReduceOnly Order Failed. Please check your existing position and open orders."),
     (-4164, "Order's notional must be no smaller than 5 (unless you choose reduce only)."),
-    (-5021, "Due to the order could not be filled immediately, the FOK order has been rejected."),
+    (
+        -5021,
+        "Due to the order could not be filled immediately, the FOK order has been rejected. \
+         The order will not be recorded in the order history",
+    ),
     (
         -5022,
-        "Due to the order could not be executed as maker, the Post Only order will be rejected.",
+        "Due to the order could not be executed as maker, the Post Only order will be rejected. \
+         The order will not be recorded in the order history",
     ),
 ];
 
@@ -171,7 +177,7 @@ fn too_much_weight(is_ban: bool, api: Api, wait: Duration, now: Stamp) -> ApiErr
     };
     let (retry_at, retry_after_seconds) = (later(now, wait), whole_seconds(wait));
     let ban_until = is_ban.then_some(retry_at);
-    RateLimitExceeded { hit, now, retry_at, retry_after_seconds, ban_until }.into()
+    over_the_limit(api, RateLimitExceeded { hit, now, retry_at, retry_after_seconds, ban_until })
 }
 
 fn too_many_orders(api: Api, wait: Duration, now: Stamp) -> ApiError {
@@ -182,7 +188,10 @@ fn too_many_orders(api: Api, wait: Duration, now: Stamp) -> ApiError {
         retry_at: later(now, wait),
         retry_after_seconds: whole_seconds(wait),
     };
-    exceeded.into()
+    match api {
+        Api::Spot => exceeded.into(),
+        Api::Futures => too_many_futures_orders(exceeded),
+    }
 }
 
 /// Returns the error that Binance usually sends with this code, if a rule need not give its text.
