@@ -12,6 +12,7 @@ mod discount;
 mod filters;
 mod fix;
 mod futures;
+mod futures_state;
 mod limits;
 mod listing;
 mod lists;
@@ -80,7 +81,7 @@ pub struct Model {
     /// The time in seconds for which the client order ids of closed orders stay reserved.
     window_s: u32,
     closed: Vec<ClosedClientId>,
-    futures: futures::Futures,
+    futures: futures_state::Futures,
     events: Vec<Event>,
     /// Set during the dry run that sizes an order by quote quantity (§15): the quantity still wanted at its end.
     probe: Option<u64>,

@@ -1,6 +1,6 @@
 //! What a fill does to a position and its wallets. (§21)
 
-use super::margin::{loss_at_mark, margin_of, sign, times};
+use super::margin::{loss_at_mark, margin_of, times};
 use super::*;
 
 /// One side of a trade, or a part of it.

@@ -10,10 +10,6 @@ pub(super) fn times(amount: i128, factor: impl Into<i128>) -> i128 {
     mul_div(amount, factor.into(), ONE)
 }
 
-pub(super) fn sign(side: Side) -> i128 {
-    if side == Side::Buy { 1 } else { -1 }
-}
-
 /// 1 / leverage is rounded up.
 pub(super) fn margin_of(notional: i128, leverage: u16) -> i128 {
     let leverage = i128::from(leverage);

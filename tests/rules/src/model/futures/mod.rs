@@ -11,50 +11,11 @@ mod settings;
 
 use protocol::futures::*;
 
+use super::futures_state::{Algo, Contract, Futures, Key, Prices};
 use super::*;
 
-/// Identifies a position.
-type Key = (AccountId, InstrumentId, PositionSide);
-
-#[derive(Clone, Default)]
-pub(super) struct Futures {
-    contracts: BTreeMap<InstrumentId, Contract>,
-    /// Flat positions stay, because they keep their total of realised profit.
-    positions: BTreeMap<Key, Position>,
-    settings: BTreeMap<(AccountId, InstrumentId), (u16, MarginType)>,
-    hedged: BTreeSet<AccountId>,
-    houses: BTreeSet<AccountId>,
-    algos: BTreeMap<AlgoId, Algo>,
-    algos_accepted: u64,
-    /// Algo orders that are triggered and have not placed their order yet.
-    triggered: Vec<AlgoId>,
-    countdowns: BTreeMap<(AccountId, InstrumentId), Stamp>,
-}
-
-#[derive(Clone, Copy)]
-struct Contract {
-    definition: ContractDefinition,
-    insurance: AccountId,
-    prices: Prices,
-    last_funding: Stamp,
-    /// All profit realised since it was listed.
-    realised: i128,
-}
-
-#[derive(Clone, Copy, PartialEq, Default)]
-struct Prices {
-    index: Price,
-    mark: Price,
-    rate: i64,
-    next_funding: Stamp,
-    is_pinned: bool,
-}
-
-#[derive(Clone, Copy)]
-struct Algo {
-    request: AlgoRequest,
-    /// The highest or lowest price since a trailing stop was activated.
-    extreme: Option<Price>,
+fn sign(side: Side) -> i128 {
+    if side == Side::Buy { 1 } else { -1 }
 }
 
 fn require(holds: bool, reason: RejectReason) -> CheckResult {
@@ -139,7 +100,7 @@ impl Model {
 
     /// The size of the position if an order of this side reduces it, else 0.
     fn reducible(&self, key: Key, side: Side) -> i128 {
-        (-margin::sign(side) * self.position(key).quantity.0).max(0)
+        (-sign(side) * self.position(key).quantity.0).max(0)
     }
 
     fn settings(&self, account: AccountId, id: InstrumentId) -> (u16, MarginType) {

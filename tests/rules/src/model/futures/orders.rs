@@ -1,6 +1,6 @@
 //! Orders on contracts: their checks, matching, and the cuts of reduce-only orders. (§23, §24)
 
-use super::margin::{loss_at_mark, margin_of, sign, times};
+use super::margin::{loss_at_mark, margin_of, times};
 use super::*;
 use crate::model::cancel::OrderKey;
 use crate::model::matching::{MatchOutcome, Print, TakerState};
