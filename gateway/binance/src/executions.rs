@@ -60,6 +60,8 @@ pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
         CloseReason::Interrupted | CloseReason::Exchange => Some("EXCHANGE_CANCELED"),
         CloseReason::Amended => Some("EXHAUSTED"),
         CloseReason::Requested | CloseReason::SelfTrade | CloseReason::Disconnected => None,
+        // Only orders on contracts close for these reasons.
+        CloseReason::ReduceOnly | CloseReason::Liquidation | CloseReason::Countdown => None,
     }
 }
 
