@@ -15,6 +15,7 @@ mod explain;
 mod faults;
 mod feed_captures;
 mod format;
+mod futures_views;
 mod history;
 mod hung_disk;
 mod inline_execution;

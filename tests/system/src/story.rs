@@ -28,6 +28,7 @@ fn story_commands_are_read_back_as_they_were_written() {
     let shape = Shape { accounts: 6, ..Shape::default() };
     read_back(RandomLog::new(3, shape));
     read_back(RandomLog::extended(4, shape));
+    read_back(RandomLog::futures(5, shape));
 }
 
 fn read_back(mut log: RandomLog) {
@@ -125,9 +126,10 @@ impl Transcript {
 
 #[test]
 fn a_random_log_written_as_a_story_replays_to_the_same_state() {
-    for seed in 0..8 {
+    for seed in 0..10 {
         let shape = Shape { instruments: 1 + seed as u32 % 3, accounts: 6, ..Shape::default() };
         let mut log = match seed % 2 {
+            _ if seed >= 8 => RandomLog::futures(seed, shape),
             0 => RandomLog::new(seed, shape),
             _ => RandomLog::extended(seed, shape),
         };
