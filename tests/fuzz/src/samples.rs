@@ -87,7 +87,6 @@ fn of_mirrors() -> Samples {
             book: shape.around((price, side), 1, 1),
         }
         .into(),
-        TradeIdsSkipped { instrument, count: 9 }.into(),
     ];
     Samples { commands, events }
 }

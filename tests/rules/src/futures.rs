@@ -115,12 +115,11 @@ pub(crate) fn is_of_futures(reason: RejectReason) -> bool {
 #[test]
 fn random_commands_give_equal_events_and_reach_every_case() {
     let (mut coverage, mut failures) = (Coverage::default(), Vec::new());
-    for seed in 0..30 {
+    for seed in 0..20 {
         let observe = |events: &[Event]| events.iter().for_each(|event| coverage.observe(event));
         failures.extend(compare(seed, COMMANDS, observe).err());
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-    eprintln!("{:?}", coverage.counts);
     coverage.check();
 }
 

@@ -104,7 +104,8 @@ impl Model {
     /// Checks 4 to 8.
     fn check_modifiable(&self, before: &Order, after: &Order, keeps_priority: bool) -> CheckResult {
         let instrument = before.request.instrument;
-        if self.lists.contains_key(&before.list) || before.terms.peg != PegPrice::None {
+        let is_bound = self.lists.contains_key(&before.list) || before.terms.peg != PegPrice::None;
+        if is_bound || before.contract.is_some() {
             return Err(RejectReason::UnsupportedCombination);
         }
         if keeps_priority {
