@@ -224,6 +224,15 @@ impl Dialect {
 
     /// The expression for a stored column's readable form, if it has one.
     fn computed(self, column: &Column) -> Option<String> {
+        let (stored, readable) = (self.stored(column), self.readable(column)?);
+        // SQLite's `printf` shows NULL as 0.
+        match column.is_optional && matches!(column.kind, Kind::Number | Kind::Amount) {
+            true => Some(format!("iif({stored} IS NULL, NULL, {readable})")),
+            false => Some(readable),
+        }
+    }
+
+    fn readable(self, column: &Column) -> Option<String> {
         let stored = self.stored(column);
         Some(match (self, column.kind) {
             (Dialect::Sqlite, Kind::Number) => {
