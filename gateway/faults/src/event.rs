@@ -163,8 +163,9 @@ fn stream_of(payload: &str, fields: &Fields<'_>, subscribed: &[String]) -> Strin
         matches!(&*topic, "" | "depth")
             && ["5", "10", "20"].iter().any(|it| name.contains(&format!("{symbol}@depth{it}")))
     };
-    let found =
-        subscribed.iter().find(sends_it).or_else(|| subscribed.iter().find(is_partial_book));
+    // A stream of all symbols comes last, because most of them send arrays.
+    let found = subscribed.iter().filter(sends_it).min_by_key(|name| name.starts_with('!'));
+    let found = found.or_else(|| subscribed.iter().find(is_partial_book));
     found.cloned().unwrap_or(expected)
 }
 
