@@ -16,8 +16,10 @@ const LISTEN_KEYS: &str = "/api/v3/userDataStream";
 /// The parameters of signed requests. The key is a header, and the signature is a security scheme.
 const SIGNED: [&str; 2] = ["timestamp", "recvWindow"];
 
-fn parsed(text: &str) -> Value {
-    serde_saphyr::from_str(text).unwrap()
+pub(crate) fn parsed(text: &str) -> Value {
+    // Hundreds of routes share a few responses, which the parser's default takes for an attack.
+    let budget = serde_saphyr::budget! { enforce_alias_anchor_ratio: false };
+    serde_saphyr::from_str_with_options(text, serde_saphyr::options! { budget: budget }).unwrap()
 }
 
 fn object(value: &Value) -> &Map<String, Value> {

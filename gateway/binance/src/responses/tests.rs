@@ -396,6 +396,9 @@ fn an_order_reports_why_it_expired() {
         (CloseReason::Interrupted, json!("EXCHANGE_CANCELED")),
         (CloseReason::Exchange, json!("EXCHANGE_CANCELED")),
         (CloseReason::Disconnected, json!(null)),
+        (CloseReason::ReduceOnly, json!(null)),
+        (CloseReason::Liquidation, json!(null)),
+        (CloseReason::Countdown, json!(null)),
     ];
     assert_eq!(reasons.len(), CloseReason::ALL.len());
     for (reason, expected) in reasons {

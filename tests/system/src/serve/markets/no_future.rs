@@ -39,7 +39,7 @@ fn playing(folder: &Path, level: u64) -> Server {
 /// The responses of every GET route in the API's description that needs no credentials.
 fn public_responses(server: &Server) -> BTreeMap<String, Value> {
     let mut http = Http::new(&server.http);
-    let description: Value = serde_saphyr::from_str(&http.get("/openapi.yaml").text).unwrap();
+    let description = crate::description::parsed(&http.get("/openapi.yaml").text);
     let mut responses = BTreeMap::new();
     for (path, route) in description["paths"].as_object().unwrap() {
         let is_public = route["get"].is_object() && route["get"]["security"].is_null();
