@@ -22,7 +22,7 @@ const OPERATIONAL: [&str; 6] =
 const WEB_UI_ROUTES: [&str; 5] =
     ["clock", "instruments", "accounts", "accounts/demo-a", "accounts/demo-a/performance"];
 /// Fields that may be later than the clock: the end of a period, and the clock's own `to` and `next`.
-const ENDS: [&str; 4] = ["closeTime", "T", "to", "next"];
+const ENDS: [&str; 5] = ["closeTime", "T", "nextFundingTime", "to", "next"];
 
 /// From the fork on, BTCUSDT is at this level, and ETHUSDT begins.
 fn playing(folder: &Path, level: u64) -> Server {
