@@ -13,7 +13,7 @@ use super::http::Http;
 use super::socket::Socket;
 
 const ONE: i128 = SCALE as i128;
-const NAMES: [&str; 10] = [
+const NAMES: [&str; 11] = [
     "BASE_HTTP",
     "BASE_WS",
     "BASE_WS_SBE",
@@ -24,6 +24,7 @@ const NAMES: [&str; 10] = [
     "SYMBOL",
     "REF_PRICE",
     "ADMIN_TOKEN",
+    "FUTURES_SYMBOL",
 ];
 
 #[test]
