@@ -70,10 +70,16 @@ pub(super) fn source_of(stream: Option<&Stream>, dialect: &Dialect, market: &Mar
     match stream {
         None => Source::Silent,
         Some(Stream::Market(topic)) => Source::Market(*topic),
+        Some(Stream::Venues { symbol, .. }) if is_contract(symbol, market) => Source::Silent,
         Some(Stream::Venues { symbol, topic }) => Source::Venues(symbol.clone(), *topic),
         Some(Stream::Of { symbol, topic }) => match dialect.find(symbol, market) {
             Some(instrument) => Source::Of(instrument.id, *topic),
             None => Source::Awaited(symbol.clone()),
         },
     }
+}
+
+/// Whether this is the stored symbol of a contract, in lower case.
+fn is_contract(symbol: &str, market: &Market) -> bool {
+    market.contracts().any(|(instrument, _)| instrument.symbol().to_lowercase() == symbol)
 }
