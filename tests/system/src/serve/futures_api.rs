@@ -117,8 +117,10 @@ fn futures_have_their_own_rate_limits_and_socket_methods() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::quiet(folder.path(), "").start();
     prepare(&server);
-    let (mut trader, mut http) = (server.trader("demo-a"), Http::new(&server.http));
-    let placed = limit(&mut trader, "BUY", "99");
+    let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
+    let (mut trader, mut http) = (Trader::new(&server, &key), Http::new(&server.http));
+    let mut limited = Trader::new(&server, &server.key("demo-a", &["TRADE"]));
+    let placed = limit(&mut limited, "BUY", "99");
     assert_eq!(placed.header("x-mbx-order-count-1m"), Some("1"));
     let spot = trader.get("/api/v3/rateLimit/order", &[]);
     assert!(rows(&spot).iter().all(|limit| limit["count"] == 0), "{spot}");
@@ -129,10 +131,9 @@ fn futures_have_their_own_rate_limits_and_socket_methods() {
     assert_eq!(rejected.header("x-mbx-used-weight-1m"), Some("2440"));
     assert_eq!(http.get("/api/v3/ping").header("x-mbx-used-weight-1m"), Some("1"));
 
-    let key = server.key("demo-a", &["TRADE", "USER_DATA"]);
     let (mut socket, timestamp) = (Socket::open(&server.ws, "/ws-fapi/v1"), now_ms());
     let payload = format!("apiKey={}&timestamp={timestamp}", key.key);
-    let signature = Trader::new(&server, &key).sign(&payload);
+    let signature = trader.sign(&payload);
     let logon = json!({ "apiKey": key.key, "timestamp": timestamp, "signature": signature });
     socket.ok("session.logon", &logon);
     assert!(Socket::try_open(&server.ws, "/ws-fapi/v1?cancelOnDisconnect=true").is_err());
