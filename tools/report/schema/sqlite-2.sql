@@ -131,7 +131,7 @@ CREATE VIEW executions AS SELECT
   sequence,
   position_side,
   realized_profit_e8,
-  CASE typeof(realized_profit_e8) WHEN 'text' THEN substr(realized_profit_e8, 1, length(realized_profit_e8) - 8) || '.' || substr(realized_profit_e8, -8) ELSE iif(realized_profit_e8 < 0, '-', '') || printf('%d.%08d', abs(realized_profit_e8) / 100000000, abs(realized_profit_e8) % 100000000) END AS realized_profit
+  iif(realized_profit_e8 IS NULL, NULL, CASE typeof(realized_profit_e8) WHEN 'text' THEN substr(realized_profit_e8, 1, length(realized_profit_e8) - 8) || '.' || substr(realized_profit_e8, -8) ELSE iif(realized_profit_e8 < 0, '-', '') || printf('%d.%08d', abs(realized_profit_e8) / 100000000, abs(realized_profit_e8) % 100000000) END) AS realized_profit
 FROM stored_executions;
 CREATE TABLE stored_trades (
   symbol TEXT NOT NULL,
@@ -330,11 +330,11 @@ CREATE VIEW daily AS SELECT
   sold_highest_e8,
   printf('%d.%08d', sold_highest_e8 / 100000000, sold_highest_e8 % 100000000) AS sold_highest,
   realized_profit_e8,
-  CASE typeof(realized_profit_e8) WHEN 'text' THEN substr(realized_profit_e8, 1, length(realized_profit_e8) - 8) || '.' || substr(realized_profit_e8, -8) ELSE iif(realized_profit_e8 < 0, '-', '') || printf('%d.%08d', abs(realized_profit_e8) / 100000000, abs(realized_profit_e8) % 100000000) END AS realized_profit,
+  iif(realized_profit_e8 IS NULL, NULL, CASE typeof(realized_profit_e8) WHEN 'text' THEN substr(realized_profit_e8, 1, length(realized_profit_e8) - 8) || '.' || substr(realized_profit_e8, -8) ELSE iif(realized_profit_e8 < 0, '-', '') || printf('%d.%08d', abs(realized_profit_e8) / 100000000, abs(realized_profit_e8) % 100000000) END) AS realized_profit,
   funding_e8,
-  CASE typeof(funding_e8) WHEN 'text' THEN substr(funding_e8, 1, length(funding_e8) - 8) || '.' || substr(funding_e8, -8) ELSE iif(funding_e8 < 0, '-', '') || printf('%d.%08d', abs(funding_e8) / 100000000, abs(funding_e8) % 100000000) END AS funding,
+  iif(funding_e8 IS NULL, NULL, CASE typeof(funding_e8) WHEN 'text' THEN substr(funding_e8, 1, length(funding_e8) - 8) || '.' || substr(funding_e8, -8) ELSE iif(funding_e8 < 0, '-', '') || printf('%d.%08d', abs(funding_e8) / 100000000, abs(funding_e8) % 100000000) END) AS funding,
   insurance_e8,
-  CASE typeof(insurance_e8) WHEN 'text' THEN substr(insurance_e8, 1, length(insurance_e8) - 8) || '.' || substr(insurance_e8, -8) ELSE iif(insurance_e8 < 0, '-', '') || printf('%d.%08d', abs(insurance_e8) / 100000000, abs(insurance_e8) % 100000000) END AS insurance,
+  iif(insurance_e8 IS NULL, NULL, CASE typeof(insurance_e8) WHEN 'text' THEN substr(insurance_e8, 1, length(insurance_e8) - 8) || '.' || substr(insurance_e8, -8) ELSE iif(insurance_e8 < 0, '-', '') || printf('%d.%08d', abs(insurance_e8) / 100000000, abs(insurance_e8) % 100000000) END) AS insurance,
   liquidations
 FROM stored_daily;
 CREATE TABLE daily_rejections (
