@@ -81,6 +81,8 @@ pub(crate) struct FuturesMarket {
     /// Lines that run at some later time, such as the end of a halt.
     pending: Vec<String>,
     now: Stamp,
+    /// Counts the client ids that it has used.
+    client_ids: u64,
     marks: [u64; CONTRACTS.len()],
     hedged: BTreeSet<AccountId>,
     /// The quantities of the positions that are not flat.
@@ -112,6 +114,7 @@ impl FuturesMarket {
             script,
             pending: Vec::new(),
             now: Stamp(0),
+            client_ids: 0,
             marks: CONTRACTS.each_ref().map(|it| it.price),
             hedged: BTreeSet::new(),
             positions: BTreeMap::new(),
@@ -252,11 +255,12 @@ impl FuturesMarket {
         (side, words)
     }
 
-    /// A self-trade prevention mode and sometimes a client id that may be in use.
+    /// A self-trade prevention mode and a client id, which is sometimes in use.
     fn options(&mut self) -> String {
         let mode = self.random.pick(&["maker", "maker", "maker", "maker", "taker", "both"]);
-        let id = if self.random.one_in(20) { " id=again" } else { "" };
-        format!("stp=expire_{mode}{id}")
+        self.client_ids += 1;
+        let id = if self.random.one_in(20) { 0 } else { self.client_ids };
+        format!("stp=expire_{mode} id=f{id}")
     }
 
     fn order(&mut self, account: AccountId, contract: usize, reduces: bool) -> String {
@@ -469,12 +473,16 @@ impl FuturesMarket {
         let (id, owner) = order.map_or((1, account), |it| (it.id, it.account));
         let of_order = CONTRACTS[order.map_or(0, |it| it.contract)].symbol;
         match self.random.below(14) {
-            0 => format!("account:{account} buy {symbol} 1 @ {price} stp=expire_maker"),
-            1 => format!("account:{account} oto {symbol} buy 1 @ {price} / sell 1 @ {price}"),
+            0 => format!("account:{account} buy {symbol} 1 @ {price} stp=expire_maker id=spot"),
+            1 => format!(
+                "account:{account} oto {symbol} buy 1 @ {price} id=a / sell 1 @ {price} id=b list=c"
+            ),
             2 => format!("account:{owner} amend {of_order} #{id} to 0.1"),
             3 => format!("account:{owner} move {of_order} #{id} to 1 @ {price}"),
             4 => format!("account:{owner} modify {of_order} #{id} to 1 @ {price}"),
-            5 => format!("account:{account} futures buy BTCUSDT 1 @ 30000 stp=expire_maker"),
+            5 => {
+                format!("account:{account} futures buy BTCUSDT 1 @ 30000 stp=expire_maker id=spot")
+            }
             6 => format!("instrument {symbol} LTC/USDT"),
             7 => format!("instrument SPOT LTC/{wallet}"),
             8 => definition(&Template { symbol: "BTCUSDT", ..*template }, BRACKETS[0]),
