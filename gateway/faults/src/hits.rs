@@ -8,6 +8,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::GatewayCore;
+use gateway_futures::streams::is_like_listen_key;
 use protocol::Stamp;
 use tracing::warn;
 
@@ -103,11 +104,21 @@ impl HitDetails<'_> {
 /// Writes `status` and `body`, without keys. A body that is not JSON on one line becomes a string.
 pub(crate) fn response_fields(json: &mut Json, status: u16, body: &str) {
     let body = &hide_value(&hide_value(body, "\"apiKey\":\""), "\"listenKey\":\"");
+    let body = &hide_listed_keys(body);
     json.number_field("status", status);
     match is_json(body) && !body.contains('\n') {
         true => json.raw_field("body", body),
         false => json.text_field("body", body),
     }
+}
+
+/// The response to `LIST_SUBSCRIPTIONS` has listen keys among the names of streams.
+fn hide_listed_keys(body: &str) -> String {
+    if !body.contains("\"result\":[\"") {
+        return body.to_owned();
+    }
+    let parts = body.split('"').map(|part| if is_like_listen_key(part) { "***" } else { part });
+    parts.collect::<Vec<_>>().join("\"")
 }
 
 /// Appends lines to the file on a thread of its own, so that a slow disk delays no request.
