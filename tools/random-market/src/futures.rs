@@ -466,7 +466,7 @@ impl FuturesMarket {
         )
     }
 
-    /// A command of spot on a contract, or one that mixes the names of both.
+    /// A command of spot on a contract, one that mixes the names of both, or a setting of a house account.
     fn unsupported(&mut self, account: AccountId, template: &Template) -> String {
         let Template { symbol, wallet, price, .. } = *template;
         let (price, order) = (Price(price), self.orders.last().copied());
@@ -490,7 +490,8 @@ impl FuturesMarket {
             10 => definition(template, "1500:0.005:75,1000:0.01:25"),
             11 => format!("calendar {symbol} daily 09:00:00 HALT"),
             12 => format!("rules {symbol} band 0.01 auction 5s"),
-            _ => format!("account:{account} transfer 1 USDT.F BTC.F"),
+            _ if account.0 == 1 => format!("account:{account} transfer 1 USDT.F BTC.F"),
+            _ => format!("insurance leverage {symbol} 5"),
         }
     }
 }

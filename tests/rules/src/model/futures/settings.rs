@@ -156,7 +156,10 @@ impl Model {
         require(is_isolated || wallet.is_zero(), NotIsolated)?;
         require(!command.has_wallet || (0..=Amount::MAX.0).contains(&wallet.0), InvalidAmount)?;
         let free = self.balance(account, self.wallet(instrument)).free;
-        require(wallet.0 - before.wallet.0 <= free.max(0), InsufficientBalance)?;
+        require(
+            wallet.is_zero() || wallet.0 - before.wallet.0 <= free.max(0),
+            InsufficientBalance,
+        )?;
 
         if command.leverage != 0 || command.has_margin_type {
             self.store_settings(account, instrument, leverage, margin_type);
