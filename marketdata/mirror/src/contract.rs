@@ -13,7 +13,7 @@ use protocol::{
 /// The source's clock may be ahead of ours by this much when it moves on to the next funding time.
 const CLOCK_SKEW_NS: u64 = MINUTE_NS;
 
-/// The price that stands in for the mark while the source has none.
+/// The fallback mark price, used while the source provides none.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Fallback {
     /// The source has no book either.

@@ -1,4 +1,4 @@
-//! What a futures contract has in addition to its instrument: prices, funding and open interest.
+//! The read model of a futures contract: prices, funding and open interest.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,4 +1,4 @@
-//! What the bots trade, where, and how fast.
+//! Options of the demo's bots: symbols, addresses and order rates.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;

@@ -1,4 +1,4 @@
-//! What the sockets of one path offer: market streams, and user data by listen key.
+//! WebSocket routes for market streams, and for user data by listen key.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What one node's event log has about the futures trader's accounts.
+//! The events of the futures trader's accounts, read from one node's event log.
 
 use std::collections::BTreeMap;
 

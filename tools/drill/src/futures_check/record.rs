@@ -1,4 +1,4 @@
-//! What the futures trader has requested, and what the nodes have told it.
+//! The futures trader's record of its requests and the nodes' responses.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! What a fill does to a position and its wallets. (§21)
+//! Settlement of a fill: the changes of a position and its wallets. (§21)
 
 use super::margin::{loss_at_mark, margin_of, times};
 use super::*;
