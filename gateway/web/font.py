@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Subsets the Inter font to the characters of the web UI. Tabular digits become the default, because a canvas
-cannot select them.
+"""Subsets the Inter font to the characters and weights of the web UI. Tabular digits become the default, because
+a canvas cannot select them.
 
     pip install fonttools brotli
     npm install @fontsource-variable/inter
@@ -12,11 +12,14 @@ import sys
 
 from fontTools import subset
 from fontTools.ttLib import TTFont
+from fontTools.varLib import instancer
 
 ASCII = range(0x20, 0x7F)
 SIGNS = "\u00a0\u00a9\u00b5\u00b7\u00d7\u2013\u2014\u2018\u2019\u201c\u201d\u2026\u2212\u03bc"
 # Characters that appear in columns of numbers.
 OF_ONE_WIDTH = "0123456789+\u2212"
+# The range that the style sheets use.
+WEIGHTS = (400, 600)
 
 
 def tabular(font: TTFont) -> dict[str, str]:
@@ -40,6 +43,7 @@ def main(source: str, target: str) -> None:
     cutter = subset.Subsetter(options)
     cutter.populate(unicodes=[*ASCII, *map(ord, SIGNS)])
     cutter.subset(font)
+    instancer.instantiateVariableFont(font, {"wght": WEIGHTS}, inplace=True)
     font.flavor = "woff2"
     font.save(target)
 

@@ -68,7 +68,7 @@ pub fn html_page(title: &str, style: &str, body: &str) -> String {
         "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
          <title>{title}</title>\n<style>\n@font-face {{ font-family: Inter; \
-         font-weight: 100 900; src: url(data:font/woff2;base64,{}); }}\n{STYLE}{style}</style>\n\
+         font-weight: 400 600; src: url(data:font/woff2;base64,{}); }}\n{STYLE}{style}</style>\n\
          <header>{LOGO}<strong>Open Outcry</strong><span>{title}</span></header>\n\
          <main>\n{body}</main>\n</html>\n",
         BASE64_STANDARD.encode(FONT),

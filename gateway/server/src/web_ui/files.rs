@@ -146,9 +146,6 @@ mod tests {
 
     /// The size limit of the compressed web UI, with its font.
     const BYTES_MAX: usize = 80 * 1024;
-    /// The files that are loaded afterwards, and only if the exchange lists a contract, and their size limit.
-    const FUTURES: [&str; 4] = ["futures.css", "futures.js", "futures-net.js", "positions.js"];
-    const FUTURES_BYTES_MAX: usize = 10 * 1024;
 
     #[test]
     fn comments_are_stripped_and_line_numbers_kept() {
@@ -161,15 +158,12 @@ mod tests {
     #[test]
     fn the_web_ui_stays_small_and_names_no_missing_file() {
         let files = FILES.iter().filter(|file| file.0 != "OFL.txt");
-        for (is_futures, bytes_max) in [(false, BYTES_MAX), (true, FUTURES_BYTES_MAX)] {
-            let part = files.clone().filter(|file| FUTURES.contains(&file.0) == is_futures);
-            let sent = part.map(|(name, _, _)| {
-                let file = find(name).unwrap();
-                file.gzipped.unwrap_or(file.bytes).len()
-            });
-            let sent: usize = sent.sum();
-            assert!(sent <= bytes_max, "{sent} bytes");
-        }
+        let sent = files.clone().map(|(name, _, _)| {
+            let file = find(name).unwrap();
+            file.gzipped.unwrap_or(file.bytes).len()
+        });
+        let sent: usize = sent.sum();
+        assert!(sent <= BYTES_MAX, "{sent} bytes");
         for (name, _, _) in files.filter(|file| [HTML, CSS, SCRIPT].contains(&file.1)) {
             let bytes = find(name).unwrap().bytes;
             let text = std::str::from_utf8(&bytes).unwrap();
@@ -177,7 +171,6 @@ mod tests {
                 let named = text.split(mark).skip(1).filter_map(|it| it.split(['"', '\'']).next());
                 for it in named {
                     assert!(find(it).is_some(), "{name} names {it}");
-                    assert!(FUTURES.contains(name) || !FUTURES.contains(&it), "{name} loads {it}");
                 }
             }
         }
