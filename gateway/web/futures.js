@@ -2,7 +2,7 @@
 // order form. The page loads this module only if the exchange lists a contract.
 import { $, emit, fill, grouped, h, on, set, setAttr } from './base.js';
 import { callContract, contractOf, follow, futuresCall, getContract, stored, symbols } from './futures-net.js';
-import { filtersOf, instrument } from './market.js';
+import { filtersOf, instrument, polledSymbols } from './market.js';
 import { S, get, now } from './net.js';
 import { loadPositions, settingsOf } from './positions.js';
 import { showError, showMessage } from './ticket.js';
@@ -62,9 +62,9 @@ on('mark', (mark) => {
 /** Loads what the streams send only later, or not at all while a recording is paused or fast. */
 async function loadPrices() {
   const { symbol } = S;
-  const [it, tickers] = await Promise.all([
+  const [it, ...tickers] = await Promise.all([
     contractOf() && get('/fapi/v1/premiumIndex?symbol=' + encodeURIComponent(contractOf()?.name ?? '')),
-    get('/fapi/v1/ticker/24hr'),
+    ...polledSymbols(true).map((it) => get('/api/v3/ticker/24hr?symbol=' + it)),
   ]);
   const mini = (/** @type {any} */ { symbol, lastPrice, openPrice, highPrice, lowPrice, quoteVolume }) => {
     return { s: stored(symbol), c: lastPrice, o: openPrice, h: highPrice, l: lowPrice, q: quoteVolume };
@@ -157,10 +157,16 @@ on('symbol', () => {
   follow();
   loadPrices().catch(() => {}); // The connection status already shows the failure.
 });
+/** The recording's count of played updates at the last load. */
+let played = -1;
+
 on('state', ({ clock }) => {
   follow();
   if (!S.isFrozen) drawPrices();
-  if (clock && symbols.size) loadPrices().catch(() => {});
+  // Request weight is counted by the recording's clock, so it does not reset during a pause.
+  if (!clock || clock.played === played || (clock.running && !S.isPolling)) return;
+  played = clock.played;
+  loadPrices().catch(() => {});
 });
 on('interval', follow);
 on('live', follow);

@@ -186,7 +186,20 @@ function storeTickers(tickers) {
   draw(drawPrice);
 }
 
-export const loadTickers = async () => storeTickers(await get('/api/v3/ticker/24hr'));
+/**
+ * The contracts or spot symbols whose tickers are polled, the selected one first. A request for all tickers has a
+ * high weight, which would use up the rate limit of the bots on the same address.
+ * @param {boolean} isContract
+ */
+export const polledSymbols = (isContract) =>
+  [...new Set([S.symbol, ...S.instruments.keys()])]
+    .filter((it) => S.instruments.has(it) && Boolean(instrument(it).contract) === isContract)
+    .slice(0, isContract ? 4 : 20);
+
+export async function loadTickers() {
+  const symbols = polledSymbols(false);
+  if (symbols.length) storeTickers(await get('/api/v3/ticker/24hr?symbols=' + JSON.stringify(symbols)));
+}
 
 /** @param {Ticker} ticker */
 const moved = ({ last, open }) => (Number(open) ? (Number(last) / Number(open) - 1) * 100 : 0);
