@@ -17,8 +17,8 @@ const LISTEN_KEYS: &str = "/api/v3/userDataStream";
 const SIGNED: [&str; 2] = ["timestamp", "recvWindow"];
 
 pub(crate) fn parsed(text: &str) -> Value {
-    // Hundreds of routes share a few responses, which the parser's default takes for an attack.
-    let budget = serde_saphyr::budget! { enforce_alias_anchor_ratio: false };
+    // Many parsers limit aliases by default, so the descriptions use `$ref` alone.
+    let budget = serde_saphyr::budget! { max_aliases: 0 };
     serde_saphyr::from_str_with_options(text, serde_saphyr::options! { budget: budget }).unwrap()
 }
 
