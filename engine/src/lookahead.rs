@@ -8,7 +8,8 @@ use crate::matching::slab::Order;
 use crate::order_manager::orders::Owner;
 use crate::order_manager::table::NONE;
 use core::hint::select_unpredictable;
-use protocol::command::{CancelOrder, NewOrder, ReplaceOrder};
+use protocol::command::{CancelOrder, NewOrder, OrderRequest, ReplaceOrder};
+use protocol::futures::NewContractOrder;
 use protocol::{
     AccountId, Command, InstrumentId, OrderId, Price, Record, RecordError, RecordView, Side,
 };
@@ -55,7 +56,8 @@ impl UpcomingCommand for &Command {
         match self {
             Command::CancelOrder(cancel) => PrefetchTarget::Open(cancel.order),
             Command::ReplaceOrder(replace) => PrefetchTarget::Open(replace.order),
-            Command::NewOrder(new) => engine.target_of(new),
+            Command::NewOrder(new) => engine.target_of(&new.request),
+            Command::NewContractOrder(new) => engine.target_of(&new.request),
             _ => PrefetchTarget::Nothing,
         }
     }
@@ -74,7 +76,10 @@ impl UpcomingCommand for Result<RecordView<'_>, RecordError> {
             ReplaceOrder::KIND => {
                 view.decode().map(|it: ReplaceOrder| PrefetchTarget::Open(it.order))
             }
-            NewOrder::KIND => view.decode().map(|it: NewOrder| engine.target_of(&it)),
+            NewOrder::KIND => view.decode().map(|it: NewOrder| engine.target_of(&it.request)),
+            NewContractOrder::KIND => {
+                view.decode().map(|it: NewContractOrder| engine.target_of(&it.request))
+            }
             _ => return PrefetchTarget::Nothing,
         };
         target.unwrap_or(PrefetchTarget::Nothing)
@@ -278,7 +283,7 @@ impl Engine {
     }
 
     #[inline(always)]
-    fn target_of(&self, NewOrder { request, .. }: &NewOrder) -> PrefetchTarget {
+    fn target_of(&self, request: &OrderRequest) -> PrefetchTarget {
         let owner = Owner::of(request);
         let client_id_hash = self.orders.client_id_hash(owner, &request.client_order_id);
         PrefetchTarget::New(NewOrderKeys {
