@@ -178,7 +178,8 @@ impl Engine {
             (Amount::from(quantity), Amount::ZERO, OpenNotionals::default());
         if let Some(holding) = holding {
             let position = &holding.positions[at];
-            size += signed(side, position.quantity)
+            // An opposite position does not count: a reduce-only order can close it while these orders rest.
+            size += signed(side, position.quantity).max(Amount::ZERO)
                 + self.orders.owned(holding.owner).open[side as usize];
             (held, open) = (position.notional(mark), holding.open[at]);
         }

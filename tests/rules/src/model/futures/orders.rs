@@ -166,7 +166,7 @@ impl Model {
 
     /// Check 9, without the order `except`.
     fn check_size(&self, key: Key, side: Side, quantity: i128, except: OrderId) -> CheckResult {
-        let size = sign(side) * self.position(key).quantity.0
+        let size = (sign(side) * self.position(key).quantity.0).max(0)
             + self.open_quantity(key, side, except)
             + quantity;
         require(size <= Quantity::MAX.0.into(), PositionTooLarge)
