@@ -107,13 +107,7 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
 impl<S: EventSink> PointPlayer<'_, S> {
     fn play(&mut self, point: &SourcePoint) {
         let path = self.mirror.engine.take_mark_path(self.mirror.instrument, point.price);
-        self.move_book(point, path.as_ref());
-        if let Some(path) = path {
-            self.move_mark(path.to, point);
-        }
-    }
-
-    fn move_book(&mut self, point: &SourcePoint, path: Option<&MarkPath>) {
+        let path = path.as_ref();
         let mut rest = if point.is_trade { point.quantity.0 } else { 0 };
         let mut last = None;
         while point.is_continuous
@@ -121,14 +115,13 @@ impl<S: EventSink> PointPlayer<'_, S> {
         {
             last = Some(halt);
             self.halt_at(halt, point, &mut rest);
-            if let Some(path) = path {
-                self.move_mark(path.mark_at(halt.0), point);
-            }
+            self.run_orders_at(Some(halt.0), path.map(|it| it.mark_at(halt.0)), point);
         }
         let state = self.mirror.synthetic_mut();
         (state.price, state.taker) = (point.price, point.taker);
+        let mark = path.map(|it| it.to);
         if !self.mirror.may_trade() {
-            return;
+            return self.move_mark(mark, point);
         }
         if point.is_trade {
             self.restore_impact(point.quantity);
@@ -144,14 +137,23 @@ impl<S: EventSink> PointPlayer<'_, S> {
             }
         }
         let follows = point.is_trade || point.is_continuous;
-        self.run_due_orders(Some(point.price).filter(|_| follows));
+        self.run_orders_at(Some(point.price).filter(|_| follows), mark, point);
     }
 
-    /// Moves the mark of a contract, and runs the algo orders and liquidations that are due.
-    fn move_mark(&mut self, mark: Price, point: &SourcePoint) {
-        let (engine, before) = (&mut *self.mirror.engine, self.mirror.out.count());
-        engine.move_mark(self.mirror.instrument, mark, point.stamp, self.mirror.out);
-        if !self.is_in_sweep && (engine.has_due_orders() || engine.is_liquidation_due()) {
+    fn move_mark(&mut self, mark: Option<Price>, point: &SourcePoint) {
+        if let Some(mark) = mark {
+            let instrument = self.mirror.instrument;
+            self.mirror.engine.move_mark(instrument, mark, point.stamp, self.mirror.out);
+        }
+    }
+
+    /// Runs the triggered orders, and on a contract the liquidations. The mark moves first, because it limits the
+    /// prices of those orders.
+    fn run_orders_at(&mut self, price: Option<Price>, mark: Option<Price>, point: &SourcePoint) {
+        self.move_mark(mark, point);
+        self.run_due_orders(price);
+        if mark.is_some() && !self.is_in_sweep && self.mirror.engine.is_liquidation_due() {
+            let before = self.mirror.out.count();
             self.emit_trades();
             self.mirror.publish_synthetic_book();
             self.mirror.engine.run_consequences(before, self.mirror.out);
@@ -184,7 +186,7 @@ impl<S: EventSink> PointPlayer<'_, S> {
         nearest.filter(|_| target != from && self.mirror.may_trade()).map(|price| (price, taker))
     }
 
-    /// Moves the book to a price on the way to `point`, and lets the orders at that price act.
+    /// Moves the book to a price on the way to `point`, and fills the resting orders at that price.
     fn halt_at(&mut self, (price, taker): (Price, Side), point: &SourcePoint, rest: &mut u64) {
         let state = self.mirror.synthetic_mut();
         (state.price, state.taker) = (price, taker);
@@ -201,7 +203,6 @@ impl<S: EventSink> PointPlayer<'_, S> {
             *rest -= quantity;
             self.publish_trade(&SourcePoint { price, taker, ..*point }, Quantity(quantity));
         }
-        self.run_due_orders(Some(price));
     }
 
     /// Fills the resting orders of one side that the price has passed, with the quantity of a trade. One lot

@@ -222,3 +222,58 @@ fn a_mark_that_falls_20_percent_leaves_no_wallet_below_0() {
         }
     }
 }
+
+/// Runs the lines on a mirrored contract whose mark follows the source, with Alice long 5 at 1000. Returns the
+/// prices of her fills. The model has no mirrors, so only the engine runs, from its snapshot after each line.
+fn fills_on_a_mirror(lines: [&str; 2]) -> Vec<u64> {
+    let plays =
+        |point: &str| format!("mirror LTC.P plays spread 0.002 slippage 0.001 depth 10 {point}");
+    let (first, last) = (plays("jumps traded buy 1 @ 1000"), plays(lines[1]));
+    let story = [
+        "genesis",
+        "join",
+        "account insurance",
+        "account source",
+        "account alice",
+        "contract LTC.P LTC/USDT.F reference 1000 price 1../1 lot 1../1 percent_price 0.95..1.05 \
+            insurance=insurance name=LTC margin_asset=USDT brackets=10000000:0.005:50 take_bound=0.05",
+        "deposit alice 10000 USDT.F",
+        "mirror LTC.P by source",
+        "futures prices trades mark=1000",
+        first.as_str(),
+        "futures position alice 5 cost 5000",
+        lines[0],
+        last.as_str(),
+    ];
+    let (mut engine, mut slots, mut fills) = (Engine::new(), slots(), Vec::new());
+    let mut parser = StoryParser::new(engine::RULES_VERSION);
+    for line in story {
+        let (stamp, command) = slots.resolve(&parser.parse(line).unwrap().unwrap());
+        let (sequence, mut events) = (engine.last_sequence().next(), Vec::new());
+        engine.apply_to_vec(&Sequenced { sequence, stamp, command: &command }, &mut events);
+        for event in events {
+            parser.observe(&event);
+            match event {
+                Event::CommandRefused(it) => panic!("{line}: {}", it.reason),
+                Event::OrderFilled(it) if !it.is_maker => fills.push(it.price.0 / SCALE),
+                _ => {}
+            }
+        }
+        let mut bytes = Vec::new();
+        engine.save(&mut bytes);
+        engine = Engine::load(&bytes).unwrap();
+    }
+    fills
+}
+
+#[test]
+fn a_stop_far_from_the_previous_mark_is_filled_on_a_mirror() {
+    for stop in [
+        "alice algo stop_market sell 5 trigger=930 stp=expire_maker",
+        "alice algo stop_market sell 5 trigger=930 on_mark stp=expire_maker",
+        "alice algo stop sell 5 @ 890 trigger=930 stp=expire_maker",
+    ] {
+        assert_eq!(fills_on_a_mirror([stop, "moves traded sell 9 @ 900"]), [929], "{stop}");
+        assert_eq!(fills_on_a_mirror([stop, "jumps traded sell 9 @ 900"]), [899], "{stop}");
+    }
+}
