@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::command::{CALENDAR_ENTRIES_MAX, Calendar, CalendarEntry, RiskLimits};
 use protocol::mirror::MirrorSet;
-use protocol::{AccountId, Event, InstrumentId};
+use protocol::{AccountId, Event, InstrumentId, Stamp};
 
 /// The current settings, built from events.
 #[derive(Debug, Default)]
@@ -22,6 +22,8 @@ pub struct Controls {
     /// Accounts whose kill switch is engaged.
     pub stopped: BTreeSet<AccountId>,
     pub mirrors: BTreeMap<InstrumentId, MirrorSet>,
+    /// The running countdowns on contracts. Those from before the start may be missing.
+    pub countdowns: BTreeSet<(AccountId, InstrumentId)>,
 }
 
 impl Controls {
@@ -43,6 +45,12 @@ impl Controls {
                 match set.account {
                     AccountId::NONE => self.mirrors.remove(&set.instrument),
                     _ => self.mirrors.insert(set.instrument, *set),
+                };
+            }
+            Event::CountdownSet(set) => {
+                match set.until == Stamp::NEVER {
+                    true => self.countdowns.remove(&(set.account, set.instrument)),
+                    false => self.countdowns.insert((set.account, set.instrument)),
                 };
             }
             Event::KillSwitchSet(set) => match (set.account, set.engaged) {

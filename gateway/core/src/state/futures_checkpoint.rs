@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use accounts::Account;
 use protocol::futures::{
-    MarginType, NewAlgoOrder, Position, PositionSide, PriceMode, SetContractPrices, SetLeverage,
-    SetMarginType, SetPosition, SetPositionMode,
+    MarginType, NewAlgoOrder, Position, PositionSide, PriceMode, SetContractPrices, SetCountdown,
+    SetLeverage, SetMarginType, SetPosition, SetPositionMode,
 };
 use protocol::{AccountId, Command, Envelope, InstrumentId, Stamp};
 
@@ -41,9 +41,13 @@ impl FuturesCheckpoint {
         }
     }
 
-    /// Returns the commands that restore modes, settings and prices. There must be no orders and no positions.
+    /// Returns the commands that stop countdowns and restore modes, settings and prices. There must be no orders and
+    /// no positions.
     pub(super) fn restore_settings(&self, views: &Views) -> Vec<Command> {
         let (mut commands, envelope) = (Vec::<Command>::new(), ENVELOPE);
+        for &(account, instrument) in &views.controls.countdowns {
+            commands.push(SetCountdown { envelope, account, instrument, duration_ms: 0 }.into());
+        }
         for account in local_accounts(views) {
             let is_hedged = self.hedged.contains(&account.id);
             if is_hedged != account.futures.is_hedged {

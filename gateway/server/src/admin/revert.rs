@@ -148,6 +148,7 @@ fn describe(command: &Command) -> String {
         Command::SetLeverage(_) | Command::SetMarginType(_) | Command::SetPositionMode(_) => {
             "a futures setting of an account".to_owned()
         }
+        Command::SetCountdown(_) => "the countdown of an account".to_owned(),
         Command::SetContractPrices(_) => "the prices of a contract".to_owned(),
         _ => "command".to_owned(),
     }

@@ -83,6 +83,28 @@ fn a_checkpoint_restores_hedged_positions_orders_and_prices_which_survive_a_rest
 }
 
 #[test]
+fn a_countdown_from_before_a_revert_cancels_no_later_order() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    let (mut a, mut b) = (server.trader("demo-a"), server.trader("demo-b"));
+    let symbol = [("symbol", "LTCUSDT")];
+    let countdown = [symbol[0], ("countdownTime", "1000")];
+    let order = [("side", "BUY"), ("type", "LIMIT"), ("timeInForce", "GTC"), ("price", "99")];
+    let order = [&symbol[..], &order, &[("quantity", "1")]].concat();
+    server.admin("POST", "checkpoints", &json!({ "name": "x" })).ok();
+    a.call("POST", "/fapi/v1/countdownCancelAll", &countdown).ok();
+    server.admin("POST", "checkpoints/x/revert", &json!({})).ok();
+    a.call("POST", "/fapi/v1/order", &order).ok();
+    b.call("POST", "/fapi/v1/order", &order).ok();
+    b.call("POST", "/fapi/v1/countdownCancelAll", &countdown).ok();
+    until("the later countdown has ended", || {
+        rows(&b.get("/fapi/v1/openOrders", &symbol)).is_empty()
+    });
+    assert_eq!(rows(&a.get("/fapi/v1/openOrders", &symbol)).len(), 1);
+    server.stop();
+}
+
+#[test]
 fn the_demos_bots_quote_one_contract_around_its_mark_and_trade_it() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).start();
