@@ -12,7 +12,8 @@ use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SECOND_
 use recordings::uncovered;
 use serde_json::Value;
 
-use crate::config::{Instrument, contract};
+use super::synthetic;
+use crate::config::{Config, Instrument, contract};
 
 /// The market of Binance's USD-M futures in a listing.
 pub(crate) const USDM: &str = "usdm";
@@ -75,6 +76,43 @@ pub(super) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<I
         }
     }
     Ok(defined)
+}
+
+/// Parses a signed percentage or fraction to units of 10^-8.
+pub(super) fn funding_rate(text: &str) -> Result<i64, &'static str> {
+    let (sign, size) = text.strip_prefix('-').map_or((1, text), |size| (-1, size));
+    let rate = synthetic::rate(size).ok().map(|size| sign * i64::from(size));
+    rate.ok_or("expected a rate from -10% to 10%, as in 0.01%, or a fraction, as in 0.0001")
+}
+
+/// Gives the rate of `--funding-rate` to the contracts whose recording has no funding rates. Without the flag,
+/// each of them needs a configured rate.
+pub(crate) fn set_fixed_rates(
+    listings: &[Listing],
+    defined: &mut [Instrument],
+    given: Option<i64>,
+    config: &mut Config,
+) -> Result<()> {
+    for (listing, instrument) in listings.iter().zip(defined) {
+        let symbol = instrument.definition.symbol;
+        let terms = instrument.contract.as_mut().filter(|_| listing.contract.funding.is_empty());
+        let Some(terms) = terms else { continue };
+        let Some(rate) = given else {
+            ensure!(
+                config.is_given(&format!("contract.{symbol}.funding_rate")),
+                "{symbol} has no funding rates in these files: add their file (`outcry market fetch \
+                 --kind fundingRate` downloads it), or choose a fixed rate, as in --funding-rate 0.01%"
+            );
+            continue;
+        };
+        terms.funding_rate = rate;
+        let configured =
+            config.venue.instruments.iter_mut().find(|it| it.definition.symbol == symbol);
+        if let Some(terms) = configured.and_then(|it| it.contract.as_mut()) {
+            terms.funding_rate = rate;
+        }
+    }
+    Ok(())
 }
 
 /// A decimal string above 0, in units of 10^-8.
@@ -177,10 +215,7 @@ impl MirroredContract {
             }),
         };
         let funding_warning = funding.is_empty().then(|| {
-            format!(
-                "{symbol} has no recorded funding rates, so long positions pay the configured {configured}. \
-                 Add the fundingRate files to the recordings."
-            )
+            format!("{symbol} has no recorded funding rates, so long positions pay {configured}.")
         });
         Ok(MirroredContract {
             symbol,

@@ -117,9 +117,9 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
     warn_of_gaps(&missing, &dataset);
     writeln!(report, "all files in {shown} match their checksums")?;
     let flags = match args.kind {
-        Kind::MarkPriceKlines => "--futures --market TRADES --mark",
+        Kind::MarkPriceKlines => "--futures --market TRADES FUNDING_RATES --mark",
         Kind::FundingRate => "--futures --market TRADES",
-        _ if args.usdm => "--futures --market",
+        _ if args.usdm => "--futures --market FUNDING_RATES",
         _ => "--market",
     };
     Ok(writeln!(report, "play them with: outcry serve --demo {flags} {shown}")?)

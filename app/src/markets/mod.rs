@@ -37,6 +37,10 @@ pub struct Markets {
     /// Trade the recorded symbols and the binance-usdm mirrors as USD-M perpetual futures, on /fapi
     #[arg(long, requires = "source")]
     pub futures: bool,
+    /// Fixed funding rate for contracts whose recording has no funding rates, as in 0.01% or 0
+    #[arg(long, value_name = "RATE", requires = "market", requires = "futures")]
+    #[arg(allow_hyphen_values = true, value_parser = contracts::funding_rate)]
+    pub funding_rate: Option<i64>,
     #[command(flatten)]
     pub read: ReadOptions,
     #[command(flatten)]

@@ -97,6 +97,9 @@ impl Sources {
             replay.listings
         };
         let mut defined = instruments::define(&listings, is_live, markets.futures)?;
+        if !is_live {
+            contracts::set_fixed_rates(&listings, &mut defined, markets.funding_rate, config)?;
+        }
         add_instruments(&mut defined, !is_live, config, demo)?;
         let contracts = listings.iter().zip(&defined).filter_map(|(listing, it)| {
             let (symbol, terms) = (it.definition.symbol, it.contract.as_ref()?);

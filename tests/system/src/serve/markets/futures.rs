@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::get;
 use crate::serve::api::{Trader, rows, units};
-use crate::serve::child::{Server, Setting};
+use crate::serve::child::{Server, Setting, TIMEOUT};
 
 /// 2024-03-01, in milliseconds.
 const START: u64 = 1_709_251_200_000;
@@ -36,6 +36,19 @@ fn start(folder: &Path, has_marks: bool) -> (Server, Trader) {
     let server = setting.start();
     let trader = Trader::new(&server, &server.demo_key("A"));
     (server, trader)
+}
+
+/// Two symbols that fall together by 5 every 20 seconds. They have neither marks nor funding rates.
+fn falling(folder: &Path) -> Setting {
+    let row = |at: u64| format!("{},{},100000,buy\n", START + at * 20_000, 1_000 - 5 * at);
+    let text = format!("time,price,quantity,side\n{}", String::from_iter((0..30).map(row)));
+    let mut setting =
+        Setting::demo(folder).with(&["--lockstep", "--own-clock", "--futures", "--market"]);
+    for name in ["BTCUSDT-trades.csv", "ETHUSDT-trades.csv"] {
+        std::fs::write(folder.join(name), &text).unwrap();
+        setting = setting.with(&[folder.join(name).to_str().unwrap()]);
+    }
+    setting
 }
 
 fn post(trader: &mut Trader, path: &str, query: &str) -> Value {
@@ -98,4 +111,16 @@ fn futures_positions_are_liquidated_and_stopped_inside_a_candle() {
         assert!((expected - 12..=expected).contains(&price), "{has_marks} {stop:?}: {exit}");
         assert_eq!(history(&mut trader, "forceOrders").len(), usize::from(stop.is_none()));
     }
+}
+
+#[test]
+fn futures_without_funding_rates_need_a_chosen_rate() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = falling(folder.path());
+    let mut rejected = setting.spawn();
+    assert!(!rejected.wait(TIMEOUT).success());
+    assert!(rejected.output().contains("BTCUSDT.P has no funding rates in these files"));
+    let server = setting.with(&["--funding-rate", "-0.02%"]).start();
+    let prices = get(&server, "/fapi/v1/premiumIndex?symbol=BTCUSDT");
+    assert_eq!(prices["lastFundingRate"], "-0.00020000");
 }
