@@ -18,6 +18,7 @@ export type RecordingOptions = {
     seed?: number;
     futures?: boolean;
     mark?: string;
+    fundingRate?: Amount;
 };
 /** @typedef {import('./amounts.js').Amount} Amount */
 /**
@@ -35,6 +36,7 @@ export type RecordingOptions = {
  * @property {number} [seed]
  * @property {boolean} [futures]
  * @property {string} [mark]
+ * @property {Amount} [fundingRate]
  */
 /** @type {(keyof RecordingOptions)[]} */
 export declare const FLAGS: (keyof RecordingOptions)[];

@@ -23,10 +23,23 @@ import { durationMs, timeMs } from './clock.js';
  * @property {number} [seed]
  * @property {boolean} [futures]
  * @property {string} [mark]
+ * @property {Amount} [fundingRate]
  */
 
 /** @type {(keyof RecordingOptions)[]} */
-export const FLAGS = ['from', 'to', 'symbol', 'speed', 'latency', 'spread', 'slippage', 'depth', 'seed', 'mark'];
+export const FLAGS = [
+  'from',
+  'to',
+  'symbol',
+  'speed',
+  'latency',
+  'spread',
+  'slippage',
+  'depth',
+  'seed',
+  'mark',
+  'fundingRate',
+];
 
 /** @param {RecordingOptions} options */
 export function recordingArguments(options) {
@@ -38,7 +51,10 @@ export function recordingArguments(options) {
   }
   const paths = [options.market].flat().map((it) => (it instanceof URL ? fileURLToPath(it) : resolve(it)));
   if (paths.length === 0) throw new TypeError('`market` is empty: pass the path of a recording');
-  const flags = given.flatMap((name) => [options[name]].flat().map((it) => `--${name}=${valueOf(name, it)}`));
+  const flags = given.flatMap((name) => {
+    const flag = name === 'fundingRate' ? 'funding-rate' : name;
+    return [options[name]].flat().map((it) => `--${flag}=${valueOf(name, it)}`);
+  });
   if (options.futures) flags.push('--futures');
   return ['--market', ...paths, '--own-clock', ...(given.includes('speed') ? [] : ['--lockstep']), ...flags];
 }

@@ -203,6 +203,7 @@ class Server(Running):
         seed: int | None = None,
         futures: bool = False,
         mark: str | os.PathLike[str] | None = None,
+        funding_rate: Number | None = None,
     ) -> None:
         limits = rate_limits if isinstance(rate_limits, Mapping) else {}
         configuration = venue.configuration(symbols or {}, fees or {}, limits)
@@ -213,7 +214,8 @@ class Server(Running):
         options += [] if bots else ["--no-bots"]
         options += [] if config is None else ["--config", os.path.abspath(config)]
         playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
-        options += recording.arguments(market, {**playback, "spread": spread, "slippage": slippage, "depth": depth})
+        book = {"spread": spread, "slippage": slippage, "depth": depth}
+        options += recording.arguments(market, {**playback, **book, "funding-rate": funding_rate})
         if (futures or mark) and market is None:
             raise ValueError("`futures` and `mark` can only be used with a recording: pass its path as `market`")
         options += ["--futures"] if futures else []
