@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use protocol::command::OrderRequest;
 use protocol::event::CommandBegan;
-use protocol::futures::SettleFunding;
+use protocol::futures::{PositionChanged, PositionSide, SettleFunding};
 use protocol::instrument::Symbol;
 use protocol::mirror::UpdateMirror;
 use protocol::synthetic::PlayTrades;
@@ -58,6 +58,8 @@ pub(crate) struct ExchangeState {
     pub(crate) listings: BTreeMap<InstrumentId, usize>,
     /// All contracts of the venue, mirrored or not.
     pub(crate) contracts: BTreeMap<InstrumentId, SourceContract>,
+    /// The open positions on mirrored contracts, except those of the mirrors.
+    pub(crate) positions: BTreeSet<(InstrumentId, AccountId, PositionSide)>,
     pub(crate) in_flight: VecDeque<InFlightUpdate>,
     pub(crate) completed: u64,
     /// The sequence of our last completed command.
@@ -97,6 +99,7 @@ impl ExchangeState {
                 let Some(listing) = listing(it.instrument) else { return };
                 lock(&self.status.gauges[listing]).withdrawn(it.reason, self.now());
             }
+            Event::PositionChanged(it) => self.follow_position(it),
             _ if is_own => {}
             Event::InstrumentDefined(it) => {
                 let is_it = |mirror: &Mirror| mirror.symbol == it.definition.symbol;
@@ -125,6 +128,16 @@ impl ExchangeState {
                 self.incomplete.extend(listing(it.instrument));
             }
             _ => {}
+        }
+    }
+
+    fn follow_position(&mut self, change: &PositionChanged) {
+        let Some(&listing) = self.listings.get(&change.instrument) else { return };
+        let key = (change.instrument, change.account, change.position_side);
+        if change.position.quantity.is_zero() {
+            self.positions.remove(&key);
+        } else if change.account != self.mirrors[listing].account {
+            self.positions.insert(key);
         }
     }
 

@@ -89,6 +89,7 @@ impl Mirrors {
             status,
             listings: BTreeMap::new(),
             contracts: BTreeMap::new(),
+            positions: BTreeSet::new(),
             in_flight: VecDeque::new(),
             completed: 0,
             sequence: Sequence::NONE,
@@ -232,6 +233,11 @@ impl Mirrors {
         }
         let times = mirrors.iter().filter_map(|it| Some(time(contracts.get(&it.instrument)?, it)));
         times.min().unwrap_or(Stamp::NEVER)
+    }
+
+    /// Whether a local account has a position on a mirrored contract.
+    pub(crate) fn has_positions(&self) -> bool {
+        !self.exchange.positions.is_empty()
     }
 
     pub(crate) fn is_interrupted(&self) -> bool {

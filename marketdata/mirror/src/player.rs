@@ -20,6 +20,9 @@ use crate::status::{MirrorStatus, lock};
 const TICK_NS: u64 = 100 * MILLISECOND_NS;
 /// After this many commands the player waits for the exchange to catch up, so that clients can act.
 const BATCH: u64 = 256;
+/// While a position is open, trades are sent at most this long before their time. They move the mark, which
+/// decides when it is liquidated, together with the marks of the account's other contracts.
+const POSITION_AHEAD_NS: u64 = SECOND_NS;
 
 pub struct Player {
     mirrors: Mirrors,
@@ -134,6 +137,10 @@ impl Player {
     /// Sends the next trades up to `limit` that no local order depends on, as one command for each symbol.
     /// Returns the time of the last one, and the timing of the update after it.
     fn play_ahead(&mut self, limit: Stamp) -> Result<(Option<Stamp>, Timing)> {
+        let limit = match self.mirrors.has_positions() {
+            true => limit.min(Stamp(self.time.0.saturating_add(POSITION_AHEAD_NS))),
+            false => limit,
+        };
         let (mut last, round) = (None, self.rounds.round);
         let timing = loop {
             let next = self.rounds.peek().filter(|update| update.time <= limit);

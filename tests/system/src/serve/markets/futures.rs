@@ -124,3 +124,24 @@ fn futures_without_funding_rates_need_a_chosen_rate() {
     let prices = get(&server, "/fapi/v1/premiumIndex?symbol=BTCUSDT");
     assert_eq!(prices["lastFundingRate"], "-0.00020000");
 }
+
+#[test]
+fn futures_at_full_speed_are_liquidated_on_time_and_not_while_they_are_hedged() {
+    for is_hedged in [false, true] {
+        let folder = tempfile::tempdir().unwrap();
+        let server = falling(folder.path()).with(&["--funding-rate", "0"]).start();
+        let mut trader = Trader::new(&server, &server.demo_key("A"));
+        post(&mut trader, "order", "side=BUY&type=MARKET&quantity=90");
+        if is_hedged {
+            let order =
+                [("symbol", "ETHUSDT"), ("side", "SELL"), ("type", "MARKET"), ("quantity", "90")];
+            trader.call("POST", "/fapi/v1/order", &order).ok();
+        }
+        server.admin("POST", "clock", &json!({"action": "run", "until": "end"})).ok();
+        let trades = history(&mut trader, "userTrades");
+        let exits = Vec::from_iter(trades.iter().skip(1).map(|it| it["time"].as_u64().unwrap()));
+        // Alone, the long position has too little margin at 890.
+        let expected = Vec::from_iter((!is_hedged).then_some(START + 22 * 20_000));
+        assert_eq!(exits, expected, "{is_hedged}");
+    }
+}
