@@ -17,8 +17,8 @@ use crate::config::{Config, Instrument, contract};
 
 /// The market of Binance's USD-M futures in a listing.
 pub(crate) const USDM: &str = "usdm";
-/// A shorter time without mark prices is not reported.
-const MARK_GAP_MIN_NS: u64 = MINUTE_NS;
+/// A shorter time without mark prices is not reported. One missing candle of a minute is.
+const MARK_GAP_MIN_NS: u64 = MINUTE_NS - SECOND_NS;
 
 /// A mirrored contract, and where its mark price and funding come from.
 #[derive(Debug, Clone)]

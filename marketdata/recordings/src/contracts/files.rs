@@ -8,7 +8,7 @@ use std::sync::Arc;
 use anyhow::{Result, anyhow, ensure};
 use feed::escaped::Escaped;
 use feed::update::{ContractCoverage, Listing, MARK_VALID_NS, MarketUpdate};
-use protocol::{MINUTE_NS, Stamp};
+use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 
 use super::coverage::join;
 use super::funding::Payments;
@@ -98,13 +98,14 @@ impl ContractFiles {
         if kind == ContractData::FundingRates {
             return self.add_payments(&track);
         }
+        let mut candles = self.candle_ranges(&track.source)?;
         for (name, listing) in track.listings.iter().enumerate() {
             let Some((listing, (first, last))) = listing.zip(track.source.span(name)) else {
                 continue;
             };
             let covered = match track.source.format.interval() {
                 Some(interval) => ContractCoverage {
-                    marks: vec![(Stamp(first), Stamp(last))],
+                    marks: candles.remove(&name).unwrap_or_default(),
                     mark_candle_ns: interval.0,
                     funding: Vec::new(),
                 },
@@ -123,6 +124,24 @@ impl ContractFiles {
             self.tracks.push(track);
         }
         Ok(())
+    }
+
+    /// Returns for each of a file's symbols the times that have candles. Binance's files lack some.
+    fn candle_ranges(&self, source: &Source) -> Result<BTreeMap<usize, Vec<(Stamp, Stamp)>>> {
+        let mut all = BTreeMap::<usize, Vec<(Stamp, Stamp)>>::new();
+        if source.format.interval().is_none() || source.count == 0 || source.damage.is_some() {
+            return Ok(all);
+        }
+        let mut rows = source.rows(&self.options)?;
+        while rows.advance().map_err(|it| source.at(rows.row.number, &it))? {
+            let (first, last) = (Stamp(rows.row.time), Stamp(rows.row.until()));
+            let ranges = all.entry(rows.row.name).or_default();
+            match ranges.last_mut().filter(|it| first.0 <= it.1.0.saturating_add(SECOND_NS)) {
+                Some(range) => range.1 = range.1.max(last),
+                None => ranges.push((first, last)),
+            }
+        }
+        Ok(all)
     }
 
     fn add_payments(&mut self, Track { source, listings, .. }: &Track) -> Result<()> {

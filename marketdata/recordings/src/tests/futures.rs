@@ -136,3 +136,13 @@ fn futures_tickers_keep_the_values_of_empty_cells_and_have_the_multiplier() {
         [1, 2].map(|it| format!("{it}000: mark 0.00000014, rate Some(-10000) at {HOUR}"));
     assert_eq!(of_contract(&fixture.updates(), "mark"), expected);
 }
+
+#[test]
+fn futures_marks_show_a_candle_that_is_missing_inside_a_file() {
+    let rows = [0, 8, 24].map(|hour| format!("{},101,108,90,104\n", MS + hour * HOUR));
+    let text = format!("time,open,high,low,close\n{}", rows.concat());
+    let recording = market().and("BTCUSDT-8h-mark.csv", text).open();
+    let span = (recording.start(), recording.end().unwrap());
+    let gaps = uncovered(&recording.listings()[0].contract.marks, span);
+    assert_eq!(Vec::from_iter(gaps.map(|it| it.0.0 / MILLISECOND_NS - MS)), [16 * HOUR]);
+}
