@@ -266,7 +266,7 @@ fn published_row(cells: &[&[u8]]) -> Option<(&'static Signature, Vec<usize>)> {
 /// Trades also have three columns, but not a price that is a funding interval with such a small quantity.
 fn is_funding(cells: &[&[u8]]) -> bool {
     let is_small = |rate: i64| rate.abs() < 1_000_000;
-    is_one_of(cells, 1, &["1", "2", "4", "8"]) && rate(cells[2], None).is_ok_and(is_small)
+    is_one_of(cells, 1, &["1", "2", "4", "8"]) && rate(cells[2], false).is_ok_and(is_small)
 }
 
 /// An optional column with its name and position.

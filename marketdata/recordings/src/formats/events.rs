@@ -8,7 +8,7 @@ use protocol::Side;
 
 use super::layout::{Column, Layout, Publisher};
 use super::names::Names;
-use super::number::{self, DecimalMark, ONE, flag, is_missing, is_zero};
+use super::number::{self, ONE, flag, is_missing, is_zero};
 use super::row::{Event, Name, Notes, Origin, Reader, Row};
 use super::table::Table;
 use crate::interval::Interval;
@@ -196,10 +196,10 @@ impl TableReader {
     }
 
     fn funding_rate(&self) -> Result<i64> {
-        // No rate groups thousands.
-        self.table.read(Column::FundingRate, |cell| {
-            number::rate(cell, DecimalMark::of(cell).or(Some(DecimalMark::Point)))
-        })
+        let columns = &self.table.shape.columns;
+        let name = columns.position(Column::FundingRate).and_then(|at| columns.names.get(at));
+        let is_percent = name.is_some_and(|it| it.contains('%'));
+        self.table.read(Column::FundingRate, |cell| number::rate(cell, is_percent))
     }
 
     fn top(&self) -> Result<Event<u128>> {

@@ -71,12 +71,18 @@ pub(super) fn price(text: &[u8], mark: Option<DecimalMark>) -> Result<u128> {
     single.filter(|it| is_small || it.is_multiple_of(ONE / 10u128.pow(8))).map_or_else(rounded, Ok)
 }
 
-/// Reads a signed funding rate, rounded to units of 10^-8.
-pub(super) fn rate(text: &[u8], mark: Option<DecimalMark>) -> Result<i64> {
+/// Reads a signed funding rate, rounded to units of 10^-8. It is in percent if `is_percent`, or if it ends in `%`.
+pub(super) fn rate(text: &[u8], is_percent: bool) -> Result<i64> {
     let (sign, size) = text.strip_prefix(b"-").map_or((1, text), |size| (-1, size));
-    let size = quantity(size, mark).ok().filter(|size| *size <= ONE);
-    let size = size.context("not a rate from -1 to 1, such as 0.0001")?;
-    Ok(sign * (size / (ONE / u128::from(protocol::SCALE))) as i64)
+    let (size, is_percent) =
+        size.strip_suffix(b"%").map_or((size, is_percent), |size| (size.trim_ascii_end(), true));
+    // No rate groups thousands.
+    let mark = DecimalMark::of(size).unwrap_or(DecimalMark::Point);
+    let size = quantity(size, Some(mark)).ok().map(|it| if is_percent { it / 100 } else { it });
+    let size = size.filter(|size| *size <= ONE);
+    let size = size.context("not a rate from -1 to 1, such as 0.0001 or 0.01%")?;
+    let unit = ONE / u128::from(protocol::SCALE);
+    Ok(sign * ((size + unit / 2) / unit) as i64)
 }
 
 pub(super) fn is_number(text: &[u8]) -> bool {

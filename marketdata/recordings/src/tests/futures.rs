@@ -146,3 +146,16 @@ fn futures_marks_show_a_candle_that_is_missing_inside_a_file() {
     let gaps = uncovered(&recording.listings()[0].contract.marks, span);
     assert_eq!(Vec::from_iter(gaps.map(|it| it.0.0 / MILLISECOND_NS - MS)), [16 * HOUR]);
 }
+
+#[test]
+fn futures_rates_may_be_in_percent() {
+    for (column, cell) in [
+        ("funding_rate", "-0.00002184"),
+        ("Funding Rate", "-0.002184%"),
+        ("Funding Rate (%)", "-0.002184"),
+    ] {
+        let text = format!("Time,{column}\n{},{cell}\n", MS + 8 * HOUR);
+        let all = market().and("BTCUSDT-rates.csv", text).updates();
+        assert_eq!(of_contract(&all, "Some(-2184)").len(), 1, "{column}");
+    }
+}
