@@ -90,6 +90,13 @@ impl ContractFiles {
         }
         for (listing, payments) in &all.payments {
             listings[*listing].contract.funding = payments.coverage();
+            if payments.skips_midnight() {
+                findings.notes.push(format!(
+                    "{}: its funding is not paid at 00:00 UTC, unlike Binance's: if the file has local \
+                     times, name their zone with --timezone",
+                    Escaped(&listings[*listing].symbol)
+                ));
+            }
         }
         all
     }

@@ -15,6 +15,7 @@ const PAYMENTS_MAX: usize = 1_000_000;
 const INTERVAL_DEFAULT_NS: u64 = 8 * 60 * MINUTE_NS;
 /// Rows that are closer together than this are not payments, but samples of the expected rate.
 const INTERVAL_MIN_NS: u64 = 60 * MINUTE_NS;
+const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
 
 /// The rate and the interval of each payment of one symbol, by time.
 #[derive(Default)]
@@ -37,6 +38,14 @@ impl Payments {
         self.0
             .insert(time, (rate, if interval_ns == 0 { INTERVAL_DEFAULT_NS } else { interval_ns }));
         Ok(())
+    }
+
+    /// Whether two consecutive payments lie on both sides of midnight UTC, at which Binance always pays.
+    pub(super) fn skips_midnight(&self) -> bool {
+        let mut pairs = self.0.keys().zip(self.0.keys().skip(1));
+        pairs.any(|(&time, &next)| {
+            next - time <= INTERVAL_DEFAULT_NS && time / DAY_NS != (next - 1) / DAY_NS
+        })
     }
 
     /// A payment shows that there is no other within its interval before and after it.

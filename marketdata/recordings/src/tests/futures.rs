@@ -159,3 +159,13 @@ fn futures_rates_may_be_in_percent() {
         assert_eq!(of_contract(&all, "Some(-2184)").len(), 1, "{column}");
     }
 }
+
+#[test]
+fn futures_rates_in_local_time_get_a_note() {
+    for (hours, has_note) in [([8, 16, 24], false), ([11, 19, 27], true)] {
+        let rows = hours.map(|hour| format!("{},8,0.0001\n", MS + hour * HOUR));
+        let text = format!("{FUNDING}{}", rows.concat());
+        let info = market().and("BTCUSDT-fundingRate.csv", text).info();
+        assert_eq!(info.contains("not paid at 00:00 UTC"), has_note, "{info}");
+    }
+}
