@@ -206,11 +206,17 @@ impl Track {
 
 /// Of several listings of a symbol, this prefers that of the same market, and then any but a spot market.
 fn find(name: &Name, listings: &[Listing]) -> Option<usize> {
-    let symbol = bare(&name.symbol);
-    let same = listings.iter().enumerate().filter(|(_, it)| bare(&it.symbol) == symbol);
+    let symbol = pair(&name.symbol);
+    let same = listings.iter().enumerate().filter(|(_, it)| pair(&it.symbol) == symbol);
     let rank =
         |it: &Listing| (it.market == "spot", it.venue != name.venue, it.market != name.market);
     same.min_by_key(|(_, it)| rank(it)).map(|(at, _)| at)
+}
+
+/// A bare symbol, without the margin asset that ccxt appends in `BTC/USDT:USDT`.
+fn pair(symbol: &str) -> String {
+    let parts = symbol.split_once(':').filter(|it| it.0.rsplit('/').next() == Some(it.1));
+    bare(parts.map_or(symbol, |it| it.0))
 }
 
 /// Merges the tracks by time.

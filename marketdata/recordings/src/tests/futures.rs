@@ -169,3 +169,10 @@ fn futures_rates_in_local_time_get_a_note() {
         assert_eq!(info.contains("not paid at 00:00 UTC"), has_note, "{info}");
     }
 }
+
+#[test]
+fn futures_rates_may_have_the_symbol_of_ccxt() {
+    let text = format!("symbol,fundingRate,timestamp\nBTC/USDT:USDT,0.0003,{}\n", MS + 8 * HOUR);
+    let all = market().and("rates.csv", text).updates();
+    assert_eq!(of_contract(&all, "Some(30000)").len(), 1);
+}
