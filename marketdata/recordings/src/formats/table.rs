@@ -15,6 +15,7 @@ use crate::input::Input;
 use crate::interval::Interval;
 use crate::time::{TIME_MAX, from_count};
 
+const HOUR_NS: u64 = 3_600_000 * MILLISECOND_NS;
 const SHOWN_CHARACTERS_MAX: usize = 40;
 /// Databento's price for "none".
 const UNDEFINED_PRICE: &[u8] = b"9223372036854775807";
@@ -136,7 +137,12 @@ impl Table {
         let column = if self.has(Column::Time) { Column::Time } else { Column::CloseTime };
         let [earlier, later] = self.times(column)?;
         let step = u64::from(!is_repeatable);
+        let is_funding = self.shape.columns.layout == Layout::FundingRates;
         let time = match self.last {
+            // Funding that is not hourly is paid at even hours of UTC.
+            Some((last, _)) if is_funding && last.abs_diff(earlier) > 2 * HOUR_NS => {
+                if (earlier / HOUR_NS).is_multiple_of(2) { earlier } else { later }
+            }
             Some((last, false)) if earlier < last + step => later,
             Some((last, true)) if later + step <= last => later,
             _ => earlier,

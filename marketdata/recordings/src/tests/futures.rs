@@ -176,3 +176,13 @@ fn futures_rates_may_have_the_symbol_of_ccxt() {
     let all = market().and("rates.csv", text).updates();
     assert_eq!(of_contract(&all, "Some(30000)").len(), 1);
 }
+
+#[test]
+fn futures_rates_in_the_hour_that_a_zone_repeats_leave_no_gap() {
+    let times = ["27 17:00", "27 09:00", "27 02:00", "26 18:00"];
+    let rows = times.map(|time| format!("2024-10-{time}:00,0.01%\n"));
+    let mut fixture =
+        market().and("BTCUSDT-rates.csv", format!("Time,Funding Rate\n{}", rows.concat()));
+    fixture.options.timezone = Some("Europe/Berlin".parse().unwrap());
+    assert_eq!(fixture.open().listings()[0].contract.funding.len(), 1);
+}
