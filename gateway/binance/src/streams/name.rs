@@ -22,6 +22,8 @@ pub enum Speed {
     Every250Ms,
     Every500Ms,
     Every3Seconds,
+    /// After each command that changes the book.
+    AtOnce,
 }
 
 impl Speed {
@@ -32,6 +34,7 @@ impl Speed {
             Speed::Every250Ms => 250 * MILLISECOND_NS,
             Speed::Every500Ms => 500 * MILLISECOND_NS,
             Speed::Every3Seconds => 3_000 * MILLISECOND_NS,
+            Speed::AtOnce => 1,
         }
     }
 
@@ -47,6 +50,7 @@ impl Speed {
         match self {
             Speed::Fast => "@100ms",
             Speed::Every500Ms => "@500ms",
+            Speed::AtOnce => "@0ms",
             Speed::Slow | Speed::Every250Ms | Speed::Every3Seconds => "",
         }
     }

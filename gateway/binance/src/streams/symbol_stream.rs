@@ -235,6 +235,12 @@ impl SymbolStream {
 
     /// Called when the command's events are complete.
     pub(super) fn settle(&mut self, instrument: &Instrument, publisher: &mut Publisher) {
+        if let Topic::Depth(Speed::AtOnce) | Topic::PartialDepth(_, Speed::AtOnce) = self.topic
+            && let State::Depth(_, history) | State::PartialDepth { history, .. } = &self.state
+            && let Some(now) = history.changed
+        {
+            return self.send_due(Elapsed { before: just_before(now), now }, instrument, publisher);
+        }
         match &mut self.state {
             State::AggregateTrade(run) => {
                 let run = run.take();

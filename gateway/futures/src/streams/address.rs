@@ -84,6 +84,7 @@ fn public_stream(name: &Name) -> Option<Stream> {
 fn depth_topic(text: &str) -> Option<Topic> {
     let (levels, speed) = text.split_once('@').unwrap_or((text, "250ms"));
     let speed = match speed {
+        "0ms" => Speed::AtOnce,
         "100ms" => Speed::Fast,
         "250ms" => Speed::Every250Ms,
         "500ms" => Speed::Every500Ms,

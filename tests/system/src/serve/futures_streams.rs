@@ -86,6 +86,30 @@ fn a_futures_book_synchronises_from_a_quiet_snapshot_and_no_other_path_shows_it(
 }
 
 #[test]
+fn a_futures_book_at_0ms_sends_each_change_on_its_own() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    prepare(&server);
+    let mut maker = server.trader("demo-a");
+    let mut changes = subscribed(&server.ws, "/public/ws/ltcusdt@depth@0ms");
+    let mut best = subscribed(&server.ws, "/public/ws/ltcusdt@depth5@0ms");
+    assert_eq!(best.next()["a"], json!([]));
+    let prices = ["101.00000000", "102.00000000", "103.00000000"];
+    for price in prices {
+        limit(&mut maker, "SELL", price).ok();
+    }
+    let (mut asks, mut last) = (Vec::new(), None);
+    for price in prices {
+        let (event, level) = (changes.next(), json!([price, "1.00000000"]));
+        assert_eq!(event["a"], json!([level]));
+        assert!(last.is_none_or(|last| event["pu"].as_u64() == Some(last)), "{event}");
+        last = event["u"].as_u64();
+        asks.push(level);
+        assert_eq!(best.next()["a"], json!(asks));
+    }
+}
+
+#[test]
 fn a_futures_listen_key_that_has_ended_never_works_again() {
     let folder = tempfile::tempdir().unwrap();
     let setting = Setting::quiet(folder.path(), "");
