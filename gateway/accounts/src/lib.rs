@@ -523,9 +523,11 @@ impl Accounts {
     }
 
     /// Marks what was closed up to `stamp` as unknown, including order lists up to `last`.
+    /// Income so far is dropped: a snapshot repeats old transfers, but not their times.
     pub fn begin_after(&mut self, stamp: Stamp, last: OrderListId) {
         for account in self.accounts.values_mut() {
             account.known_from = stamp;
+            account.futures.income.clear();
             account.lists.begin_after(stamp, last);
             account.activity.values_mut().for_each(|it| it.evicted = Gone::before(stamp));
         }

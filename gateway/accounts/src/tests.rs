@@ -1,4 +1,4 @@
-//! Tests of the retention of orders and order lists.
+//! Tests of the retention of orders, order lists and income.
 
 use protocol::command::{OrderRequest, OrderTerms, account_permission};
 use protocol::event::{AccountDefined, OrderAcceptedWithTerms, OrderListAccepted};
@@ -197,4 +197,15 @@ fn renamed(id: u64, before: &str, name: &str) -> Event {
         client_order_id_before: text(before),
     }
     .into()
+}
+
+#[test]
+fn the_transfers_of_a_snapshot_are_not_new_income() {
+    let mut accounts = accounts(10);
+    let (row, kept) =
+        (Income::transfer(AssetId(1), Amount(5), Sequence(0), Stamp(2)), accounts.retention);
+    accounts.futures_mut(ALICE).unwrap().add_income(row, kept);
+    assert_eq!(accounts.account(ALICE).unwrap().futures.income.len(), 1);
+    accounts.begin_after(Stamp(2), OrderListId::NONE);
+    assert!(accounts.account(ALICE).unwrap().futures.income.is_empty());
 }
