@@ -50,7 +50,8 @@ pub struct Rejection {
 impl Rejection {
     /// Whether the request was to place an order.
     fn is_of_order(&self) -> bool {
-        ["order.place", "order.cancelReplace", "algoOrder.place"].contains(&self.method)
+        ["order.place", "order.cancelReplace", "algoOrder.place", "batchOrders.place"]
+            .contains(&self.method)
             || self.method.starts_with("orderList.place")
     }
 }

@@ -90,6 +90,8 @@ fn a_futures_batch_has_a_result_for_each_item_and_history_survives_a_restart() {
     let placed = send(&mut trader, &format!("POST batchOrders batchOrders={batch}")).ok();
     assert_eq!(column(&placed, "code"), json!([null, -4001, -4016, -1130, null]));
     assert_eq!(column(&placed, "status"), json!(["NEW", null, null, null, "NEW"]));
+    let performance = server.admin("GET", "accounts/demo-a/performance", &Value::Null).ok();
+    assert_eq!(performance["rejectedOrders"], 3);
     let cancel = r#"DELETE batchOrders symbol=LTCUSDT origclientorderidlist=["at/100","at/98"]"#;
     let canceled = send(&mut trader, cancel).ok();
     assert_eq!((&canceled[0]["code"], &canceled[1]["status"]), (&json!(-2011), &json!("CANCELED")));
