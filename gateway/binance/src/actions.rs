@@ -7,15 +7,16 @@ use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::RequestTiming;
 use gateway_core::state::limits::{LimitScope, RateLimitUsage, TooManyOrders};
-use gateway_core::state::rejections::{Rejection, RequestSummary};
+use gateway_core::state::rejections::RequestSummary;
 use gateway_core::state::{
     CommandSender, ExecutedCommand, Failure, GatewayCore, PendingRequest, Views,
 };
-use protocol::{AccountId, Event, RateLimitInterval};
+use protocol::{AccountId, RateLimitInterval};
 
 use crate::console;
 use crate::endpoint::{Action, Actions, BuildResult, Call};
 use crate::reply::{ApiResponse, Reply};
+use crate::sent_command::record_failed_command;
 
 /// A request whose handler has built its commands.
 pub(crate) struct ActionRequest<'a> {
@@ -145,21 +146,7 @@ impl PendingRequest for PendingAction {
         let PendingAction { slot, build_result, summary, account, unit } = *self;
         let result = build_result(&executed, views, unit);
         if let Err(error) = &result {
-            let symbol = views.market.any_instrument(summary.instrument()).map(|it| it.symbol());
-            let check = executed.events.iter().find_map(|event| match event {
-                Event::CommandRefused(it) => Some(it.reason),
-                _ => None,
-            });
-            views.rejections.record(Rejection {
-                number: 0,
-                stamp: executed.command.stamp,
-                account,
-                method: summary.method,
-                params: summary.parameters(symbol),
-                code: error.code,
-                text: error.message.to_string(),
-                check,
-            });
+            record_failed_command(&summary, account, &executed, error, views);
         }
         slot.fill(result, executed.measured);
     }

@@ -63,25 +63,11 @@ impl SentCommand {
         views: &mut Views,
     ) {
         let (events, now) = (executed.events, executed.command.stamp);
-        let Views { market, limits, rejections, .. } = views;
         let SentCommand { ref expect, ref summary, account, ref client, since } = *self;
         if let Some(error) = error {
-            let symbol = market.instrument(summary.instrument()).map(|it| it.symbol());
-            let check = events.iter().find_map(|event| match event {
-                Event::CommandRefused(it) => Some(it.reason),
-                _ => None,
-            });
-            rejections.record(Rejection {
-                number: 0,
-                stamp: now,
-                account,
-                method: summary.method,
-                params: summary.parameters(symbol),
-                code: error.code,
-                text: error.message.to_string(),
-                check,
-            });
+            record_failed_command(summary, account, &executed, error, views);
         }
+        let limits = &mut views.limits;
         if expect.is_not_attempted(events) {
             limits.orders.accepted(&limits.rules, account, now);
         }
@@ -90,4 +76,29 @@ impl SentCommand {
             limits.usage.refund(&limits.rules, client, refund, since);
         }
     }
+}
+
+/// Adds a request whose command was executed to the list of rejected requests.
+pub(crate) fn record_failed_command(
+    summary: &RequestSummary,
+    account: AccountId,
+    executed: &ExecutedCommand<'_>,
+    error: &ApiError,
+    views: &mut Views,
+) {
+    let symbol = views.market.any_instrument(summary.instrument()).map(|it| it.symbol());
+    let check = executed.events.iter().find_map(|event| match event {
+        Event::CommandRefused(it) => Some(it.reason),
+        _ => None,
+    });
+    views.rejections.record(Rejection {
+        number: 0,
+        stamp: executed.command.stamp,
+        account,
+        method: summary.method,
+        params: summary.parameters(symbol),
+        code: error.code,
+        text: error.message.to_string(),
+        check,
+    });
 }
