@@ -152,3 +152,32 @@ fn a_futures_listen_key_that_has_ended_never_works_again() {
     limit(&mut server.trader("demo-a"), "BUY", "98").ok();
     assert_eq!(kinds(&mut revoked), ["listenKeyExpired"]);
 }
+
+/// The figures are those of a real user stream of Binance.
+#[test]
+fn transfers_and_funding_of_a_cross_position_change_the_wallet_and_list_no_position() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    prepare(&server);
+    server.admin("PUT", "instruments/LTCUSDT.P/prices", &json!({ "mark": "85.067" })).ok();
+    server.admin("PUT", "accounts/demo-a/positions/LTCUSDT.P", &json!({ "quantity": "1" })).ok();
+    let mut trader = server.trader("demo-a");
+    let mut wallet = units(&trader.get("/fapi/v3/balance", &[])[0]["balance"]);
+    let mut socket =
+        subscribed(&server.ws, &format!("/private/ws/{}", new_listen_key(&mut trader)));
+    for direction in ["MAIN_UMFUTURE", "UMFUTURE_MAIN"] {
+        let transfer = [("type", direction), ("asset", "USDT"), ("amount", "10")];
+        trader.call("POST", "/sapi/v1/asset/transfer", &transfer).ok();
+    }
+    server.admin("POST", "instruments/LTCUSDT.P/funding", &json!({ "rate": "0.00001" })).ok();
+
+    let expected = [("DEPOSIT", "10"), ("WITHDRAW", "-10"), ("FUNDING_FEE", "-0.00085067")];
+    for (reason, change) in expected {
+        let (event, change) = (socket.next(), units(&json!(change)));
+        let update = &event["a"];
+        wallet += change;
+        assert_eq!((&update["m"], &update["P"]), (&json!(reason), &json!([])), "{event}");
+        let figures = ["bc", "wb", "cw"].map(|name| units(&update["B"][0][name]));
+        assert_eq!(figures, [change, wallet, wallet], "{event}");
+    }
+}
