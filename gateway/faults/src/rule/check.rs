@@ -123,7 +123,7 @@ fn fits_spot_stream(pattern: &str, symbols: &[&String]) -> bool {
 }
 
 fn fits_futures_stream(pattern: &str, symbols: &[&String]) -> bool {
-    let mut endings = endings(CONTRACT_STREAMS, &["", "@100ms", "@250ms", "@500ms"]);
+    let mut endings = endings(CONTRACT_STREAMS, &["", "@0ms", "@100ms", "@250ms", "@500ms"]);
     endings.extend(Interval::ALL.map(|interval| format!("_perpetual@continuousKline_{interval}")));
     !symbols.is_empty() && fits_stream(pattern, symbols, &endings, FUTURES_MARKET_STREAMS)
 }

@@ -17,7 +17,7 @@
         payload: { $ref: "#/components/schemas/FuturesBestPricesEvent" }
       depth:
         summary: Changes of the book
-        x-streams: ["<s>@depth", "<s>@depth@100ms", "<s>@depth@500ms"]
+        x-streams: ["<s>@depth", "<s>@depth@0ms", "<s>@depth@100ms", "<s>@depth@500ms"]
         payload: { $ref: "#/components/schemas/FuturesDepthEvent" }
       book:
         summary: The best levels
