@@ -159,7 +159,8 @@ impl Engine {
         require(fits, RejectReason::PositionSideMismatch)
     }
 
-    /// Checks the size of the position and, if the order raises the exposure, its bracket and its margin.
+    /// Checks the size of the position and, if the order raises the exposure, its bracket and its margin. A modified
+    /// order must afford its open loss like a new one, even if its own margin does not rise.
     #[inline(always)]
     fn check_margin(
         &self,
@@ -184,19 +185,22 @@ impl Engine {
             (held, open) = (position.notional(mark), holding.open[at]);
         }
         let before = exposure(held, open);
+        let mut without = before;
         if let Some(replaced) = draft.replaces.map(|index| self.orders.get(index)) {
             size -= replaced.remaining.into();
             open[side as usize] -= notional(replaced.price, replaced.remaining);
+            without = exposure(held, open);
         }
         require(size <= Amount::from(Quantity::MAX), RejectReason::PositionTooLarge)?;
         let price = margin_price(new, market);
         open[side as usize] += notional(price, quantity);
         let after = exposure(held, open);
-        if after <= before {
+        if after <= without {
             return Ok(());
         }
         let leverage = contract.leverage(holding);
-        require(contract.definition().allows(leverage, after), RejectReason::PositionTooLarge)?;
+        let is_allowed = after <= before || contract.definition().allows(leverage, after);
+        require(is_allowed, RejectReason::PositionTooLarge)?;
         let margin = initial_margin(after, leverage) - initial_margin(before, leverage);
         let open_loss = open_loss(side, price, quantity, mark);
         let wallet =
@@ -204,7 +208,8 @@ impl Engine {
         let margin_type = holding.map_or(MarginType::Cross, |it| it.margin_type);
         let available =
             wallet.map_or(Amount::ZERO, |it| self.wallet_margin(it).available_for(margin_type));
-        if available >= margin + open_loss {
+        let needed = margin + open_loss;
+        if available >= needed || (after <= before && needed <= Amount::ZERO) {
             return Ok(());
         }
         let lacked = Some(MarginLacked { account, instrument, available, margin, open_loss });

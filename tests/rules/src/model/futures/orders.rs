@@ -193,15 +193,16 @@ impl Model {
             self.orders.get(&order.id).map_or(0, |it| times(it.remaining().into(), it.price().0));
         let before = self.exposure(order.key(), None);
         let after = self.exposure(order.key(), Some((side, times(quantity, price.0) - replaced)));
-        if after <= before {
+        if after <= self.exposure(order.key(), Some((side, -replaced))) {
             return Ok(());
         }
         let (leverage, margin_type) = self.settings(account, instrument);
-        require(after <= self.contract(instrument).cap(leverage), PositionTooLarge)?;
+        require(after <= before.max(self.contract(instrument).cap(leverage)), PositionTooLarge)?;
         let available = Amount(self.available(account, self.wallet(instrument), margin_type));
         let margin = Amount(margin_of(after, leverage) - margin_of(before, leverage));
         let open_loss = Amount(loss_at_mark(side, price, quantity, mark));
-        if available < margin + open_loss {
+        let is_free = after <= before && (margin + open_loss).0 <= 0;
+        if available < margin + open_loss && !is_free {
             self.emit(MarginLacked { account, instrument, available, margin, open_loss });
             return Err(InsufficientMargin);
         }
