@@ -134,7 +134,7 @@ export declare class Account {
      */
     orders(symbol: string): Promise<Record<string, any>[]>;
     /**
-     * The account's open orders, as returned by `openOrders`. Without a symbol, those of spot.
+     * The account's open orders, as returned by `openOrders`. Without a symbol, those of spot and of futures.
      * @param {string} [symbol]
      * @returns {Promise<Order[]>}
      */

@@ -242,12 +242,16 @@ export class Account {
   }
 
   /**
-   * The account's open orders, as returned by `openOrders`. Without a symbol, those of spot.
+   * The account's open orders, as returned by `openOrders`. Without a symbol, those of spot and of futures.
    * @param {string} [symbol]
    * @returns {Promise<Order[]>}
    */
-  openOrders(symbol) {
-    return this._direct('GET', 'openOrders', symbol ? { symbol } : {});
+  async openOrders(symbol) {
+    if (symbol) return this._direct('GET', 'openOrders', { symbol });
+    /** @type {Order[]} */
+    const orders = await this._direct('GET', 'openOrders');
+    for (const contract of (await this.server._contracts()).keys()) orders.push(...(await this.openOrders(contract)));
+    return orders.sort((a, b) => a.orderId - b.orderId);
   }
 
   /**

@@ -30,6 +30,7 @@ test('ccxt trades and throws the errors of futures', async ({ exchange }) => {
   await expect(client.createOrder(PAIR, 'market', 'buy', 100)).rejects.toBeInstanceOf(ccxt.InsufficientFunds);
   const filled = await exchange.fill(await client.createOrder(PAIR, 'limit', 'buy', 2, 99), 1);
   expect(Number(filled.executedQty)).toBe(1);
+  expect(await exchange.openOrders()).toHaveLength(1);
   await client.cancelAllOrders(PAIR);
   await client.createOrder(PAIR, 'market', 'sell', 1, undefined, { stopLossPrice: 90 });
   await exchange.setPrice(CONTRACT, 80);

@@ -55,7 +55,7 @@ def test_a_revert_restores_positions_and_the_next_test_gets_the_old_mark() -> No
             assert (exchange.position("LTCUSDT"), exchange.balance("USDT.F")) == (None, 0)
             exchange.revert()
             assert (exchange.position("LTCUSDT"), exchange.balance("USDT.F")) == (before, 100)
-            assert len(exchange.open_orders(CONTRACT)) == 1
+            assert len(exchange.open_orders(CONTRACT)) == len(exchange.open_orders()) == 1
             exchange.mark("LTCUSDT", 101)
             with pytest.raises(Refused, match="leverage: from 1 to 75"):
                 exchange.set_position("LTCUSDT", 1, leverage=76)

@@ -160,9 +160,12 @@ class Account:
         return self._pages("allOrders", symbol, "orderId", "orderId")
 
     def open_orders(self, symbol: str | None = None) -> list[dict[str, Any]]:
-        """The account's open orders, as returned by `openOrders`. Without a symbol, those of spot."""
+        """The account's open orders, as returned by `openOrders`. Without a symbol, those of spot and of futures."""
         orders: list[dict[str, Any]] = self._direct("GET", "openOrders", **({"symbol": symbol} if symbol else {}))
-        return orders
+        if symbol:
+            return orders
+        orders += [it for contract in self.server._contracts() for it in self.open_orders(contract)]
+        return sorted(orders, key=lambda it: it["orderId"])
 
     def fills(self, symbol: str) -> list[dict[str, Any]]:
         """The account's trades, as returned by `myTrades`."""
