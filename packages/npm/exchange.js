@@ -250,11 +250,11 @@ export class Exchange extends Trader {
    * @param {Amount} [quantity]
    */
   async fill(order, quantity) {
-    const { symbol, orderId, positionSide } = order.info ?? order;
+    const { symbol, orderId, positionSide, api } = order.info ?? order;
     if (symbol === undefined || orderId === undefined) {
       throw new TypeError('fill() needs an order, or the hit of a request that was executed: use executed: true');
     }
-    const name = positionSide === undefined ? symbol : await this._contract(symbol);
+    const name = positionSide !== undefined || api === 'futures' ? await this._contract(symbol) : symbol;
     this.#checkNotRecorded(name);
     return (await this.#market(name)).fill(this, Number(orderId), quantity);
   }

@@ -37,3 +37,10 @@ test('ccxt trades and throws the errors of futures', async ({ exchange }) => {
   expect(prices(await exchange.fills(CONTRACT))).toEqual([99, 79.99]);
   expect(await exchange.price(CONTRACT)).toBe('79.99000000');
 });
+
+test('the order of a hit is filled', async ({ exchange }) => {
+  await exchange.deposit('USDT.F', 100);
+  const fault = await exchange.fault('order.place', { fail: 'timeout', executed: true });
+  await expect(exchange.order(CONTRACT, 'BUY', 99, 1)).rejects.toThrow('-1007');
+  expect(await exchange.fill((await fault.hits())[0])).toMatchObject({ status: 'FILLED' });
+});

@@ -61,3 +61,10 @@ def test_a_revert_restores_positions_and_the_next_test_gets_the_old_mark() -> No
                 exchange.set_position("LTCUSDT", 1, leverage=76)
         with server.exchange() as exchange:
             assert exchange.mark("LTCUSDT") == 100
+
+
+def test_the_order_of_a_hit_is_filled(exchange: Exchange) -> None:
+    exchange.deposit("USDT.F", 100)
+    with exchange.fault("order.place", fail="timeout", executed=True) as fault, pytest.raises(Refused):
+        exchange.order(CONTRACT, "BUY", 99, 1)
+    assert exchange.fill(fault.hits()[0])["status"] == "FILLED"

@@ -201,7 +201,8 @@ class Exchange(Trader):
         fields = order.get("info", order)
         if "orderId" not in fields or "symbol" not in fields:
             raise ValueError("fill() needs an order, or the hit of a request that was executed: use executed=True")
-        symbol = self._contract(fields["symbol"]) if "positionSide" in fields else fields["symbol"]
+        is_futures = "positionSide" in fields or fields.get("api") == "futures"
+        symbol = self._contract(fields["symbol"]) if is_futures else fields["symbol"]
         self._check_not_recorded(symbol)
         return self._market(symbol).fill(self, int(fields["orderId"]), quantity)
 
