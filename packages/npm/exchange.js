@@ -409,7 +409,8 @@ export class Exchange extends Trader {
    * @param {Order | number} order
    */
   explain(order) {
-    return this.server.explain(typeof order === 'number' ? order : (order.info ?? order).orderId);
+    const fields = typeof order === 'number' ? { orderId: order } : (order.info ?? order);
+    return this.server.explain(fields.algoId ?? fields.orderId);
   }
 
   /** The bot's requests and output, the rejections, the hits of fault rules, and `explain` of the orders. */

@@ -83,8 +83,22 @@ async function orders(exchange) {
   for (const { symbol } of await exchange._admin('GET', 'instruments')) {
     ids.push(...(await exchange.orders(symbol)).map((it) => it.orderId));
   }
-  if (ids.length === 0) return ['the account has no orders'];
-  const heading = ids.length > ORDERS_EXPLAINED ? `the last ${ORDERS_EXPLAINED} of ${ids.length} orders:` : 'orders:';
+  const algoIds = [];
+  for (const symbol of (await exchange.server._contracts()).keys()) {
+    for (const { algoId } of await exchange._direct('GET', 'allAlgoOrders', { symbol })) algoIds.push(algoId);
+  }
+  const lines = [...(await histories(exchange, 'orders', ids)), ...(await histories(exchange, 'algo orders', algoIds))];
+  return lines.length > 0 ? lines : ['the account has no orders'];
+}
+
+/**
+ * @param {Exchange} exchange
+ * @param {string} kind
+ * @param {number[]} ids
+ */
+async function histories(exchange, kind, ids) {
+  if (ids.length === 0) return [];
+  const heading = ids.length > ORDERS_EXPLAINED ? `the last ${ORDERS_EXPLAINED} of ${ids.length} ${kind}:` : `${kind}:`;
   const shown = ids.sort((a, b) => a - b).slice(-ORDERS_EXPLAINED);
   const explained = await Promise.all(shown.map((it) => exchange.server.explain(it)));
   return [heading, ...explained.map((it) => `\n${it}`), ''];

@@ -32,7 +32,8 @@ test('ccxt trades and throws the errors of futures', async ({ exchange }) => {
   expect(Number(filled.executedQty)).toBe(1);
   expect(await exchange.openOrders()).toHaveLength(1);
   await client.cancelAllOrders(PAIR);
-  await client.createOrder(PAIR, 'market', 'sell', 1, undefined, { stopLossPrice: 90 });
+  const stop = await client.createOrder(PAIR, 'market', 'sell', 1, undefined, { stopLossPrice: 90 });
+  for (const text of [await exchange.explain(stop), await exchange.report()]) expect(text).toContain('not fall to 90');
   await exchange.setPrice(CONTRACT, 80);
   expect(prices(await exchange.fills(CONTRACT))).toEqual([99, 79.99]);
   expect(await exchange.price(CONTRACT)).toBe('79.99000000');

@@ -39,7 +39,8 @@ def test_ccxt_trades_and_raises_the_errors_of_futures(exchange: Exchange) -> Non
         client.create_order(PAIR, "market", "buy", 100)
     assert exchange.fill(client.create_order(PAIR, "limit", "buy", 2, 99), 1)["executedQty"].startswith("1")
     client.cancel_all_orders(PAIR)
-    client.create_order(PAIR, "market", "sell", 1, None, {"stopLossPrice": 90})
+    stop = client.create_order(PAIR, "market", "sell", 1, None, {"stopLossPrice": 90})
+    assert all("did not fall to 90" in it for it in [exchange.explain(stop), exchange.report()])
     exchange.set_price(CONTRACT, 80)
     assert [Decimal(it["price"]) for it in exchange.fills(CONTRACT)] == [99, Decimal("79.99")]
     assert exchange.price(CONTRACT) == Decimal("79.99")

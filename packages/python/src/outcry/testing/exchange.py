@@ -309,7 +309,8 @@ class Exchange(Trader):
 
     def explain(self, order: Mapping[str, Any] | int) -> str:
         """An order's history, and why it was not filled."""
-        return self.server.explain(order if isinstance(order, int) else order.get("info", order)["orderId"])
+        fields = {"orderId": order} if isinstance(order, int) else order.get("info", order)
+        return self.server.explain(fields.get("algoId") or fields["orderId"])
 
     def report(self) -> str:
         """The bot's requests and output, the rejections, the hits of fault rules, and `explain` of the orders."""

@@ -88,9 +88,17 @@ def _faults(exchange: Exchange) -> list[str]:
 def _orders(exchange: Exchange) -> list[str]:
     symbols = [it["symbol"] for it in exchange._admin("GET", "instruments")]
     ids = sorted(order["orderId"] for symbol in symbols for order in exchange.orders(symbol))
+    contracts = exchange.server._contracts()
+    algos = [it for symbol in contracts for it in exchange._direct("GET", "allAlgoOrders", symbol=symbol)]
+    lines = _explained(exchange, "orders", ids)
+    lines += _explained(exchange, "algo orders", sorted(it["algoId"] for it in algos))
+    return lines or ["the account has no orders"]
+
+
+def _explained(exchange: Exchange, kind: str, ids: Sequence[int]) -> list[str]:
     if not ids:
-        return ["the account has no orders"]
-    heading = f"the last {ORDERS_EXPLAINED} of {len(ids)} orders:" if len(ids) > ORDERS_EXPLAINED else "orders:"
+        return []
+    heading = f"the last {ORDERS_EXPLAINED} of {len(ids)} {kind}:" if len(ids) > ORDERS_EXPLAINED else f"{kind}:"
     return [heading, *(f"\n{exchange.server.explain(it)}" for it in ids[-ORDERS_EXPLAINED:]), ""]
 
 
