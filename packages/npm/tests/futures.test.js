@@ -1,8 +1,12 @@
 // Tests of the helpers for futures.
 
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
 import ccxt from 'ccxt';
-import { test } from 'outcry/vitest';
-import { expect } from 'vitest';
+import { test, testWith } from 'outcry/vitest';
+import { afterAll, expect } from 'vitest';
 
 const [PAIR, CONTRACT] = ['LTC/USDT:USDT', 'LTCUSDT.P'];
 const prices = (fills) => fills.map((it) => Number(it.price));
@@ -44,4 +48,21 @@ test('the order of a hit is filled', async ({ exchange }) => {
   const fault = await exchange.fault('order.place', { fail: 'timeout', executed: true });
   await expect(exchange.order(CONTRACT, 'BUY', 99, 1)).rejects.toThrow('-1007');
   expect(await exchange.fill((await fault.hits())[0])).toMatchObject({ status: 'FILLED' });
+});
+
+const folder = mkdtempSync(join(tmpdir(), 'outcry-futures-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function writeCandles(name, price) {
+  const rows = [0, 1, 2, 3, 4].map((it) => `2024-08-05T00:0${it}:00Z,${price},${price},${price},${price},100`);
+  writeFileSync(join(folder, name), ['time,open,high,low,close,volume', ...rows].join('\n'));
+  return join(folder, name);
+}
+
+const [market, mark] = [writeCandles('BTCUSDT-1m.csv', 60_000), writeCandles('BTCUSDT-marks.csv', 59_000)];
+
+testWith({ market, futures: true, mark })('a recording plays with its mark prices', async ({ exchange }) => {
+  await exchange.clock.run('2m');
+  expect(await exchange.mark('BTCUSDT')).toBe('59000.00000000');
+  expect(await exchange.balance('USDT.F')).toBe('10000.00000000');
 });

@@ -1,6 +1,7 @@
 """Tests of the helpers for futures."""
 
 from decimal import Decimal
+from pathlib import Path
 
 import ccxt
 import pytest
@@ -69,3 +70,13 @@ def test_the_order_of_a_hit_is_filled(exchange: Exchange) -> None:
     with exchange.fault("order.place", fail="timeout", executed=True) as fault, pytest.raises(Refused):
         exchange.order(CONTRACT, "BUY", 99, 1)
     assert exchange.fill(fault.hits()[0])["status"] == "FILLED"
+
+
+def test_a_recording_plays_as_a_contract_with_its_mark_prices(tmp_path: Path) -> None:
+    market, marks = tmp_path / "BTCUSDT-1m.csv", tmp_path / "BTCUSDT-marks.csv"
+    for path, price in [(market, 60_000), (marks, 59_000)]:
+        rows = [f"2024-08-05T00:0{it}:00Z,{price},{price},{price},{price},100" for it in range(5)]
+        path.write_text("\n".join(["time,open,high,low,close,volume", *rows]))
+    with Server(market=market, futures=True, mark=marks) as server, server.exchange() as exchange:
+        exchange.clock.run("2m")
+        assert (exchange.mark("BTCUSDT"), exchange.balance("USDT.F")) == (59_000, 10_000)
