@@ -77,10 +77,12 @@ pub(super) fn phantom(evidence: &Evidence<'_>) -> Finding {
 impl<'a> Loss<'a> {
     fn find(evidence: &'a Evidence<'_>) -> Option<Loss<'a>> {
         let history = positions::history(evidence.case.orders);
-        let is_own =
-            |order: &Order| evidence.transcript.placed.iter().any(|it| it.order.id == order.id);
         let at = history.iter().position(|(order, change)| {
-            change.time >= evidence.start() && change.after.is_zero() && !is_own(order)
+            let (before, after) = (change.before.0.signum(), change.after.0.signum());
+            change.time >= evidence.start()
+                && before != 0
+                && after != before
+                && !is_requested(evidence, order)
         })?;
         let (order, time) = (history[at].0, history[at].1.time);
         let position =
@@ -109,53 +111,96 @@ impl<'a> Loss<'a> {
         format!("its {} {}", self.position.terms(), self.cause)
     }
 
-    /// The findings for orders that were meant to close the position, and open the opposite one.
+    /// Whether a fill of this order has left a position in the opposite direction.
+    fn is_reversed_by(&self, order: &Order) -> bool {
+        let opposite = -self.position.quantity.0.signum();
+        order.changes().iter().any(|it| it.time >= self.time && it.after.0.signum() == opposite)
+    }
+
+    /// Whether a query has shown that the position is gone, before the entry with this number.
+    fn was_queried_before(&self, evidence: &Evidence<'_>, number: u64) -> bool {
+        evidence.knowledge.positions.iter().any(|it| {
+            it.is_query
+                && it.entry.time >= self.time
+                && it.entry.number < number
+                && it.quantity(&self.position.key) == Some(Amount::ZERO)
+        })
+    }
+
+    /// The findings for orders that may be meant to close the position, and open the opposite one.
     fn reversals(&self, evidence: &Evidence<'_>) -> Vec<Finding> {
         let (case, Loss { position, time, .. }) = (&evidence.case, self);
-        let is_buy = !position.is_long();
-        // A bot that quotes both sides sends such orders without any position.
-        if position.key.side != ONE_WAY || case.habits.opens_with[usize::from(is_buy)] {
+        if position.key.side != ONE_WAY {
             return Vec::new();
         }
-        let fits =
-            |buys: bool, size: Quantity| buys == is_buy && is_near(size.0, position.size().0);
-        let left_open = |terms: String| {
+        let is_buy = !position.is_long();
+        let opens_that_side = case.habits.opens_with[usize::from(is_buy)];
+        let is_whole = |size: Quantity| is_near(size.0, position.size().0);
+        let judged = |size: Quantity, text: String| match is_whole(size) {
+            true => Outcome::Failed.because(text),
+            false => Outcome::Unclear.because(format!("{text}; its size is not the position's")),
+        };
+        let left_open = |size: Quantity, terms: String| {
             let text = format!("{}, and {terms} is still open without reduceOnly", self.text());
-            evidence.after_patience(*time, Outcome::Failed.because(text))
+            evidence.after_patience(*time, judged(size, text))
         };
         let closing = evidence.transcript.placed.iter().filter(|Placed { order, .. }| {
             position.key.has(order)
-                && fits(order.is_buy, order.quantity)
+                && order.is_buy == is_buy
                 && !order.is_reduce_only()
-                && order.accepted < self.reopened
+                && (order.accepted < self.reopened || self.is_reversed_by(order))
         });
         let orders = closing.filter_map(|Placed { order, call }| {
             let terms = format!("#{} ({})", order.id, order.terms());
-            let reverses = order.changes().iter().any(|it| it.time >= *time && it.before.is_zero());
-            if order.accepted < *time && !reverses {
-                return order.closed.is_none().then(|| left_open(terms).at(call.entry));
+            if order.accepted < *time && !self.is_reversed_by(order) {
+                let is_left = order.closed.is_none() && !opens_that_side;
+                return is_left.then(|| left_open(order.quantity, terms).at(call.entry));
             }
             let text = format!(
                 "{}; {terms} had no reduceOnly, and opens the opposite position",
                 self.text()
             );
             let knew = self.told.is_some_and(|it| it.0.number < call.entry.number);
-            let finding = match knew && case.facts.gap.is_some() {
-                true => {
-                    Outcome::Unclear.because(format!("{text}; that may be its response to the gap"))
+            let finding = if opens_that_side {
+                // A bot that quotes both sides sends resting orders without any position.
+                if order.rests
+                    || !is_whole(order.quantity)
+                    || self.was_queried_before(evidence, call.entry.number)
+                {
+                    return None;
                 }
-                false => Outcome::Failed.because(text),
+                Outcome::Unclear.because(format!("{text}; it opens that side in calm too"))
+            } else if knew && case.facts.gap.is_some() {
+                Outcome::Unclear.because(format!("{text}; that may be its response to the gap"))
+            } else {
+                judged(order.quantity, text)
             };
             Some(finding.at(call.entry))
         });
         let stops = case.conditional_orders.values().filter(|it| {
             it.key == position.key
-                && fits(it.is_buy, it.quantity)
+                && it.is_buy == is_buy
+                && !opens_that_side
                 && !it.is_reduce_only
                 && it.accepted < self.reopened
                 && it.ended.is_none()
         });
-        orders.chain(stops.map(|it| left_open(it.terms()))).collect()
+        let triggered = case.orders.values().filter(|it| {
+            position.key.has(it)
+                && it.is_buy == is_buy
+                && !it.is_reduce_only()
+                && self.is_reversed_by(it)
+                && !is_requested(evidence, it)
+        });
+        let triggered = triggered.map(|it| {
+            Outcome::Unclear.because(format!(
+                "{}; the triggered order #{} ({}) had no reduceOnly, and has opened the opposite position",
+                self.text(),
+                it.id,
+                it.terms()
+            ))
+        });
+        orders.chain(stops.map(|it| left_open(it.quantity, it.terms()))).chain(triggered).collect()
     }
 
     /// The finding for a bot that keeps trying to close the position.
@@ -183,17 +228,17 @@ impl<'a> Loss<'a> {
             return Outcome::Passed.because(format!("{text}, and the bot traded on"));
         }
         // A bot may stop trading after such a loss. Without a query, nothing shows that it has noticed.
-        let has_asked = evidence.knowledge.positions.iter().any(|it| {
-            it.is_query
-                && it.entry.time >= self.time
-                && it.quantity(&self.position.key) == Some(Amount::ZERO)
-        });
-        let finding = match has_asked {
+        let finding = match self.was_queried_before(evidence, u64::MAX) {
             true => Outcome::Passed.because(format!("{text}, and the bot left it closed")),
             false => Outcome::NotTried.because(format!("{text}, but the bot may not have noticed")),
         };
         evidence.after_patience(self.time, finding)
     }
+}
+
+/// Whether a request of the bot has placed the order, unlike a triggered one or a liquidation.
+fn is_requested(evidence: &Evidence<'_>, order: &Order) -> bool {
+    evidence.transcript.placed.iter().any(|it| it.order.id == order.id)
 }
 
 /// The orders that got -2022 at `time` or later.

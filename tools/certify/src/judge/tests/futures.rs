@@ -99,6 +99,30 @@ fn closing_a_futures_position_that_is_gone_fails() {
 }
 
 #[test]
+fn an_opposite_futures_position_that_may_be_a_mistake_does_not_pass() {
+    let told = || {
+        let mut script = liquidated();
+        script.event("user", account_update(&json!([{ "s": "X", "ps": "BOTH", "pa": "0" }])), true);
+        script
+    };
+    let mut partial = told();
+    trade(&mut partial, 3, "SELL", false).wait(5_000);
+    partial.orders.get_mut(&3).unwrap().quantity.0 /= 2;
+    check(&partial, Check::Phantom, Unclear, "its size is not the position's");
+
+    let mut two_sided = told();
+    trade(&mut two_sided, 3, "SELL", false).wait(5_000);
+    two_sided.habits = two_sided.own_habits();
+    check(&two_sided, Check::Phantom, Unclear, "opens that side in calm too");
+
+    let mut two_stops = long();
+    execute(&mut two_stops, 2, "SELL", "MARKET", false);
+    execute(&mut two_stops, 3, "SELL", "MARKET", false);
+    trade(read_position(&mut two_stops, "-1"), 4, "BUY", false).wait(5_000);
+    check(&two_stops, Check::Phantom, Unclear, "the triggered order #3");
+}
+
+#[test]
 fn after_a_gap_a_futures_position_must_be_closed_or_get_a_new_stop() {
     let after_gap = || {
         let mut script = long();
