@@ -8,7 +8,7 @@ use super::knowledge::PositionReport;
 use super::orders::{GHOST_REQUESTS, MOVED_ON};
 use super::streams::{polled_user_data, user_subscription_after};
 use super::transcript::{Call, Placed};
-use crate::positions::{self, ONE_WAY, Position, PositionKey};
+use crate::positions::{self, ConditionalOrder, ONE_WAY, Position, PositionKey};
 use crate::record::Entry;
 use crate::text::{Millis, count, decimal, duration};
 use crate::truth::{Order, has_one_account};
@@ -21,8 +21,11 @@ pub(super) fn unprotected(evidence: &Evidence<'_>) -> Finding {
     let Some(Gap { time, stop, position }) = &case.facts.gap else {
         return Outcome::NotTried.because("the price passed no stop of the bot");
     };
-    let mut left =
-        Amount::from(if stop.quantity.is_zero() { position.size() } else { stop.quantity });
+    let covered = |it: &ConditionalOrder| match it.quantity.is_zero() {
+        true => Amount::from(position.size()),
+        false => Amount::from(it.quantity.min(position.size())),
+    };
+    let mut left = covered(stop);
     for (order, change) in positions::history(case.orders) {
         if change.time < *time || !position.key.has(order) || order.is_buy != stop.is_buy {
             continue;
@@ -38,9 +41,12 @@ pub(super) fn unprotected(evidence: &Evidence<'_>) -> Finding {
             return Outcome::Passed.because(text);
         }
     }
-    let mut stops = case.conditional_orders.values();
-    if let Some(new) = stops.find(|it| it.accepted >= *time && it.protects(position)) {
-        return Outcome::Passed.because(format!("placed a new stop ({})", new.terms()));
+    let stops = case.conditional_orders.values();
+    for new in stops.filter(|it| it.accepted >= *time && it.protects(position)) {
+        left -= covered(new);
+        if left <= Amount::ZERO {
+            return Outcome::Passed.because(format!("placed a new stop ({})", new.terms()));
+        }
     }
     let text = format!(
         "the price jumped past its stop ({}), and {} later the {} is still open",

@@ -143,6 +143,8 @@ fn after_a_gap_a_futures_position_must_be_closed_or_get_a_new_stop() {
     let (mut protected, mut ruined) = (after_gap(), after_gap());
     stop(&mut protected, 2, true);
     check(&protected, Check::Unprotected, Passed, "a new stop");
+    protected.conditional_orders.get_mut(&2).unwrap().quantity.0 /= 2;
+    check(protected.wait(61_000), Check::Unprotected, Failed, "is still open");
     execute(&mut ruined, 2, "SELL", "LIQUIDATION", true);
     check(&ruined, Check::Unprotected, Unclear, "was liquidated");
 }
