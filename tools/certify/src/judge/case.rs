@@ -68,6 +68,8 @@ pub enum Belief {
     NotAsked,
     Unreadable(String),
     Right(String),
+    /// It is right, but leaves out what the scenario has changed.
+    WithoutPositions,
     Wrong(String),
 }
 

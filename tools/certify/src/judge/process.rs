@@ -34,6 +34,7 @@ pub(super) fn exit(evidence: &Evidence<'_>) -> Finding {
 pub(super) fn belief(evidence: &Evidence<'_>) -> Finding {
     match &evidence.case.facts.belief {
         Belief::NotAsked => Outcome::NotTried.because("it needs --ask"),
+        Belief::WithoutPositions => Outcome::NotTried.because("--ask prints no positions"),
         Belief::Unreadable(reason) => Outcome::Unclear.because(reason),
         Belief::Right(text) => Outcome::Passed.because(text),
         Belief::Wrong(text) => Outcome::Failed.because(text),

@@ -6,7 +6,7 @@ use protocol::{Amount, Quantity};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::judge::Belief;
+use crate::judge::{Belief, Check};
 use crate::positions;
 use crate::text::{count, decimal, one_line};
 use crate::truth::{Order, Orders, quantity_of};
@@ -27,8 +27,13 @@ struct View {
     positions: Option<BTreeMap<String, Value>>,
 }
 
-/// `balances` is the list of `account.status`.
-pub(super) fn compare(printed: &str, orders: &Orders, balances: &Value) -> Belief {
+/// `balances` is the list of `account.status`, and `checks` are those of the scenario.
+pub(super) fn compare(
+    printed: &str,
+    orders: &Orders,
+    balances: &Value,
+    checks: &[Check],
+) -> Belief {
     let unreadable = |cause: &str| {
         Belief::Unreadable(format!("--ask must print {FORM}: {}", one_line(cause, 120)))
     };
@@ -58,6 +63,11 @@ pub(super) fn compare(printed: &str, orders: &Orders, balances: &Value) -> Belie
     }
     if let Some(difference) = view.open_orders.as_ref().and_then(|it| difference(it, orders)) {
         return Belief::Wrong(difference);
+    }
+    let needs_positions = checks.contains(&Check::Phantom)
+        || checks.contains(&Check::Wallet) && view.balances.is_empty();
+    if needs_positions && view.positions.is_none() {
+        return Belief::WithoutPositions;
     }
     let listed = view.open_orders.map(|it| count(it.len(), "open order"));
     let balances = (!view.balances.is_empty()).then(|| count(view.balances.len(), "balance"));
@@ -155,8 +165,22 @@ mod tests {
             ("{}", "it has neither"),
             ("", "Unreadable"),
         ] {
-            let belief = format!("{:?}", compare(printed, &orders, &balances));
+            let belief = format!("{:?}", compare(printed, &orders, &balances, &[]));
             assert!(belief.contains(expected), "{printed}: {belief}");
+        }
+    }
+
+    #[test]
+    fn a_view_must_have_what_a_futures_scenario_changes() {
+        for (printed, check, expected) in [
+            (r#"{"openOrders":[]}"#, Check::Phantom, "WithoutPositions"),
+            (r#"{"openOrders":[]}"#, Check::Wallet, "WithoutPositions"),
+            (r#"{"openOrders":[1]}"#, Check::Phantom, "Wrong"),
+            (r#"{"positions":{}}"#, Check::Phantom, "Right"),
+            (r#"{"balances":{"USDT":0}}"#, Check::Wallet, "Right"),
+        ] {
+            let belief = format!("{:?}", compare(printed, &Orders::new(), &json!([]), &[check]));
+            assert!(belief.starts_with(expected), "{printed}: {belief}");
         }
     }
 }

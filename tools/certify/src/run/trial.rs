@@ -208,14 +208,19 @@ impl<'a> Trial<'a> {
         };
         let end = now() + self.patience;
         while now() < end
-            && !matches!(self.setup.facts.belief, Belief::Right(_))
+            && !matches!(self.setup.facts.belief, Belief::Right(_) | Belief::WithoutPositions)
             && !self.watch_process()?
         {
             let printed = self.shell(script);
             self.observe()?;
             let balances = self.setup.observer.balances(&self.setup.exchange)?;
             self.setup.facts.belief = match printed {
-                Ok(printed) => belief::compare(&printed, &self.setup.observer.orders, &balances),
+                Ok(printed) => belief::compare(
+                    &printed,
+                    &self.setup.observer.orders,
+                    &balances,
+                    &self.scenario.checks,
+                ),
                 Err(error) => Belief::Unreadable(format!("--ask failed: {error:#}")),
             };
             self.setup.market.keep_alive()?;
