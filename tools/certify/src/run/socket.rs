@@ -12,8 +12,8 @@ use tokio_tungstenite::tungstenite::{Message, WebSocket, client};
 use crate::text::now;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// A futures stream is closed if it gets more than 10 messages in a second.
-const FLUSH_INTERVAL: Duration = Duration::from_millis(110);
+/// A futures stream is closed if it gets more than 10 messages in a second, and a pong is one of them.
+const FLUSH_INTERVAL: Duration = Duration::from_millis(125);
 
 /// A request as it is sent, without its id.
 pub(super) type SocketRequest = Value;
