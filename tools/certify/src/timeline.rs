@@ -269,6 +269,7 @@ fn result_text(body: &Value) -> String {
     };
     let text =
         text.or_else(|| Some(format!("{} {}", body["code"].as_i64()?, body["msg"].as_str()?)));
+    let text = text.or_else(|| Some(positions_text(body["positions"].as_array()?, "positionAmt")));
     let text =
         text.or_else(|| Some(format!("a snapshot at update {}", body["lastUpdateId"].as_u64()?)));
     one_line(text.as_deref().unwrap_or("OK"), TEXT_LENGTH)
@@ -325,6 +326,13 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_futures_account_shows_its_position() {
+        let account = json!({ "positions": [{ "positionAmt": "-0.020" }] });
+        assert_eq!(result_text(&account), "position -0.02");
+        assert_eq!(result_text(&json!({ "positions": [] })), "no position");
+    }
 
     #[test]
     fn an_order_appears_between_its_request_and_its_response_and_polling_is_counted() {
