@@ -84,8 +84,10 @@ class OldPosition(Bot):
     """Reports the last position that it has opened, whatever has become of it."""
 
     async def hold(self) -> None:
-        self.save([])
-        await asyncio.Event().wait()
+        while True:
+            self.wallet = (await self.api.fapiPrivateV3GetAccount())["totalWalletBalance"]
+            self.save([])
+            await asyncio.sleep(1)
 
 
 def shared_defect(name: str) -> type[Bot]:
