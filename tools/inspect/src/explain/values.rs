@@ -175,11 +175,25 @@ impl RejectionContext<'_> {
         let open = positions.find(|it| (it.account, it.instrument, Some(it.position_side)) == own);
         let held = open.map_or(Amount::ZERO, |it| it.position.quantity);
         let mut values = vec![("quantity", short(it.quantity)), ("position", short(held))];
-        if let Some((open, (contract, _))) = open.zip(self.facts.contracts.get(&it.instrument)) {
-            values.push(("leverage", open.leverage.to_string()));
-            values.push(("largest notional", short(contract.notional_max(open.leverage))));
+        if let Some((contract, _)) = self.facts.contracts.get(&it.instrument) {
+            let leverage = self.chosen_leverage(it).unwrap_or_else(|| contract.default_leverage());
+            values.push(("leverage", leverage.to_string()));
+            values.push(("largest notional", short(contract.notional_max(leverage))));
         }
         values
+    }
+
+    fn chosen_leverage(&self, order: &OrderRequest) -> Option<u16> {
+        let mut events = Vec::new();
+        self.engine.describe_positions(&mut events);
+        events.iter().find_map(|event| match event {
+            Event::PositionSettingsSet(it)
+                if (it.account, it.instrument) == (order.account, order.instrument) =>
+            {
+                Some(it.leverage)
+            }
+            _ => None,
+        })
     }
 
     fn margin(&self) -> Values {

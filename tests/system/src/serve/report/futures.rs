@@ -41,6 +41,7 @@ fn open_position(server: &Server) {
     server.admin("POST", "deposits", &deposit).ok();
     let (mut a, mut b) = (server.trader("a"), server.trader("demo-b"));
     limit(&mut a, "side=BUY quantity=30 price=101 newClientOrderId=large").rejection();
+    limit(&mut b, "side=BUY quantity=50000 price=100 newClientOrderId=huge").rejection();
     limit(&mut b, "side=SELL quantity=10 price=100").ok();
     limit(&mut a, "side=BUY quantity=10 price=100").ok();
     server.admin("POST", "instruments/LTCUSDT.P/funding", &json!({ "rate": "0.001" })).ok();
@@ -130,6 +131,7 @@ fn check_explanation(data: &Path, order: &str, parts: &[&str]) {
 fn check_explanations(data: &Path, liquidation: &str) {
     let rejected = ["failed    margin", "available 100 USDT.F", "margin 151.5", "open loss 30"];
     check_explanation(data, "large", &rejected);
+    check_explanation(data, "huge", &["position 0", "leverage 20", "largest notional 1600000"]);
     let cuts = ["cut from 12 to 10: the position is only 10", "cut from 10 to 8", "was liquidated"];
     check_explanation(data, "profit", &cuts);
     let stop = ["algo order #", "watches the mark price", "by algo order", "has realized -6"];
