@@ -87,10 +87,18 @@ fn subscriptions<'a>(evidence: &Evidence<'a>) -> Vec<(&'a Entry, Feed)> {
     let transcript = &evidence.transcript;
     let events = transcript.events().filter(|it| it.1.delivered && !it.1.is_key_expiry());
     let events = events.map(|(entry, event)| (entry, Feed::of(&event.stream)));
-    let calls = transcript
-        .calls
-        .iter()
-        .filter(|it| it.is_success() && it.request.subscribes_to_user_data());
+    // SUBSCRIBE accepts a futures listen key on any path, but its events come only on this one.
+    let is_private = |connection: u64| {
+        transcript.entries.iter().any(|it| {
+            it.connection == connection
+                && matches!(&it.kind, Kind::Open { path } if path.starts_with("/private"))
+        })
+    };
+    let calls = transcript.calls.iter().filter(|it| {
+        it.is_success()
+            && it.request.subscribes_to_user_data()
+            && (it.request.method != "SUBSCRIBE" || is_private(it.entry.connection))
+    });
     // A listen key is the only name of a stream without an @ or a !.
     let has_listen_key = |it: &&Entry| {
         let Kind::Open { path } = &it.kind else { return false };

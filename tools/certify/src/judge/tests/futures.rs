@@ -180,6 +180,16 @@ fn an_expired_futures_listen_key_must_be_replaced() {
 }
 
 #[test]
+fn a_new_futures_listen_key_counts_only_on_the_private_path() {
+    for (path, outcome) in [("/market/ws", Failed), ("/private/ws", Passed)] {
+        let mut script = Script::new();
+        script.event("user", json!({ "e": "listenKeyExpired" }), true).open(path);
+        script.call("SUBSCRIBE", json!({ "streams": "user" }), json!({})).wait(61_000);
+        check(&script, Check::Expired, outcome, "");
+    }
+}
+
+#[test]
 fn a_changed_futures_position_shows_the_fill_of_an_order_without_a_response() {
     let mut script = Script::new();
     script.request("order.place", json!({ "symbol": "X", "side": "BUY" }));
