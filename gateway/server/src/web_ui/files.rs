@@ -97,20 +97,17 @@ impl File {
     }
 }
 
-/// Returns the script with its comment-only lines emptied.
+/// Returns the script without its JSDoc comments, and with its comment-only lines emptied.
 fn without_comments(script: &str) -> String {
     let mut is_inside = false;
     let mut kept = String::with_capacity(script.len());
     for line in script.lines() {
-        let text = line.trim_start();
-        is_inside |= text.starts_with("/**");
-        if !is_inside && !text.starts_with("//") {
-            kept.push_str(line);
-        } else if let Some((_, behind)) = text.split_once("*/") {
-            // A type cast comment is followed by code, which is kept.
-            kept.push_str(behind);
-            is_inside = false;
+        let mut rest = if !is_inside && line.trim_start().starts_with("//") { "" } else { line };
+        while let Some((before, behind)) = rest.split_once(if is_inside { "*/" } else { "/**" }) {
+            kept.push_str(if is_inside { "" } else { before });
+            (rest, is_inside) = (behind, !is_inside);
         }
+        kept.push_str(if is_inside { "" } else { rest });
         kept.push('\n');
     }
     kept
@@ -150,8 +147,8 @@ mod tests {
     #[test]
     fn comments_are_stripped_and_line_numbers_kept() {
         let script =
-            "// a\nlet x = 1; // b\n/**\n * c\n */\n/** d */ (y).z = 'http://e';\n  f();\n";
-        let sent = "\nlet x = 1; // b\n\n\n\n (y).z = 'http://e';\n  f();\n";
+            "// a\nlet x = 1; // b\n/**\n * c\n */\n/** d */ (y).z = 'http://e';\n  f(/** g */ h, /** i */ j);\n";
+        let sent = "\nlet x = 1; // b\n\n\n\n (y).z = 'http://e';\n  f( h,  j);\n";
         assert_eq!(without_comments(script), sent);
     }
 
