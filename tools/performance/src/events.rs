@@ -46,7 +46,7 @@ pub struct EventTracker {
     /// The trigger prices of the account's open algo orders, without trailing stops.
     triggers: BTreeMap<AlgoId, Price>,
     /// The order that an algo order or a liquidation is about to place, and its trigger or mark price.
-    triggered: Option<(OrderId, Price)>,
+    triggered: Option<(OrderId, Option<Price>)>,
     /// The wallets that the tracker does not cover, in which the account has had positions.
     other_wallets: BTreeSet<AssetId>,
 }
@@ -154,11 +154,11 @@ impl EventTracker {
                 self.triggers.insert(it.algo, it.request.trigger_price);
             }
             Event::ContractTermsSet(it) if is_own(it.account) => {
-                let expected = match it.terms.source {
-                    OrderSource::Liquidation => self.tracker.prices.last(it.instrument),
-                    _ => self.triggers.remove(&it.terms.algo),
+                self.triggered = match it.terms.source {
+                    // A takeover at the bankruptcy price after a gap would count as a gain.
+                    OrderSource::Liquidation => Some((it.order, None)),
+                    _ => self.triggers.remove(&it.terms.algo).map(|price| (it.order, Some(price))),
                 };
-                self.triggered = expected.map(|price| (it.order, price));
             }
             Event::AlgoChanged(it) if is_own(it.account) => self.change_algo(it),
             _ => {}
@@ -195,7 +195,7 @@ impl EventTracker {
         self.tracker.start();
         let stop_price = if trails { Price::ZERO } else { request.stop_price };
         let trigger = self.triggered.take().filter(|it| it.0 == order).map(|it| it.1);
-        let expected = trigger.or(self.tracker.last_price(request.instrument));
+        let expected = trigger.unwrap_or_else(|| self.tracker.last_price(request.instrument));
         self.orders.insert(order, OpenOrder { stop_price, expected });
     }
 

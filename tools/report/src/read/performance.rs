@@ -53,7 +53,7 @@ enum WalletStep {
     Transfer(AssetId, Amount),
     /// With the id of its trade, if it has one.
     Position(PositionChanged, Option<u64>),
-    Liquidation(InstrumentId),
+    Liquidation(InstrumentId, Option<OrderId>),
 }
 
 /// Steps with their time and the sequence of their command.
@@ -206,8 +206,10 @@ impl Day<'_> {
         let liquidations = self.rows(&LIQUIDATIONS, &only, |it| {
             it.skip(2);
             let sequence = it.integer()?;
-            it.skip(12);
-            Some((Stamp(it.integer()?), sequence, WalletStep::Liquidation(id)))
+            it.skip(8);
+            let order = it.maybe_integer()?.map(OrderId);
+            it.skip(3);
+            Some((Stamp(it.integer()?), sequence, WalletStep::Liquidation(id, order)))
         })?;
         steps.extend(liquidations);
         steps.extend(
@@ -226,6 +228,7 @@ impl Day<'_> {
         steps.extend(transfers.into_iter().map(step));
         steps.sort_by_key(|(time, sequence, _)| (*time, *sequence));
         let (tracker, mut before, mut marks) = (&mut self.tracker, Stamp(0), BTreeMap::new());
+        let mut liquidation_orders = BTreeSet::new();
         for (time, _, step) in steps {
             if std::mem::replace(&mut before, time) != time {
                 tracker.revalue();
@@ -238,12 +241,18 @@ impl Day<'_> {
                     }
                 }
                 WalletStep::Transfer(asset, amount) => tracker.transfer(asset, amount),
-                WalletStep::Liquidation(id) => tracker.count_liquidation(id),
+                WalletStep::Liquidation(id, order) => {
+                    tracker.count_liquidation(id);
+                    liquidation_orders.extend(order);
+                }
                 WalletStep::Position(change, trade) => {
                     tracker.change_position(&change);
                     let own = trade.and_then(|trade| fills.remove(&(change.instrument, trade)));
-                    let expected = tracker.last_price(change.instrument);
-                    own.iter().flatten().for_each(|fill| tracker.fill(&Fill { expected, ..*fill }));
+                    let mark = tracker.last_price(change.instrument);
+                    for fill in own.into_iter().flatten() {
+                        let expected = mark.filter(|_| !liquidation_orders.contains(&fill.order));
+                        tracker.fill(&Fill { expected, ..fill });
+                    }
                 }
             }
         }

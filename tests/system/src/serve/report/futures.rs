@@ -114,6 +114,7 @@ fn check_profit(found: &Value) {
         "realized": "-96.75187500", "fees": "0.59700000", "funding": "-1.00000000",
         "liquidationFees": "1.65112500", "liquidations": 1, "trades": 2, "wins": 0, "fills": 4,
         "return": "-1.00000000", "maxDrawdown": "1.00000000", "buyAndHoldReturn": "-0.11500000",
+        "slippage": "2.00000000",
     });
     for (name, expected) in expected.as_object().unwrap() {
         assert_eq!(&found[name], expected, "{name} in {found}");
