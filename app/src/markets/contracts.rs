@@ -174,7 +174,7 @@ impl MirroredContract {
             let when = if from == to { format!("at {}", utc(from)) } else { between(from, to) };
             bail!(
                 "{symbol}: the funding rates {when} are missing: add their file (`outcry market fetch \
-                 --kind fundingRate` downloads it), or play another time with --from and --to"
+                 --kind fundingRate` downloads it), or play only a time that has them"
             );
         }
         ensure!(

@@ -80,7 +80,10 @@ impl Exchange {
         }
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
-            command.args(options.futures.then_some("--futures"));
+            if options.futures {
+                // No verdict depends on the rate, and a recording without rates is rejected without one.
+                command.args(["--futures", "--funding-rate", "0.01%"]);
+            }
         }
         let output = File::create(&log)?;
         command.stdout(output.try_clone()?).stderr(output);
