@@ -45,7 +45,7 @@ pub struct EventTracker {
     changed_balances: BTreeMap<AssetId, Amount>,
     /// The trigger prices of the account's open algo orders, without trailing stops.
     triggers: BTreeMap<AlgoId, Price>,
-    /// The order that an algo order or a liquidation is about to place, and its trigger or mark price.
+    /// The order that an algo order or a liquidation is about to place, and the trigger price.
     triggered: Option<(OrderId, Option<Price>)>,
     /// The wallets that the tracker does not cover, in which the account has had positions.
     other_wallets: BTreeSet<AssetId>,
