@@ -146,8 +146,7 @@ mod tests {
 
     #[test]
     fn comments_are_stripped_and_line_numbers_kept() {
-        let script =
-            "// a\nlet x = 1; // b\n/**\n * c\n */\n/** d */ (y).z = 'http://e';\n  f(/** g */ h, /** i */ j);\n";
+        let script = "// a\nlet x = 1; // b\n/**\n * c\n */\n/** d */ (y).z = 'http://e';\n  f(/** g */ h, /** i */ j);\n";
         let sent = "\nlet x = 1; // b\n\n\n\n (y).z = 'http://e';\n  f( h,  j);\n";
         assert_eq!(without_comments(script), sent);
     }
