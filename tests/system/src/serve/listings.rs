@@ -166,6 +166,12 @@ fn a_halt_stops_candles_and_tickers_across_a_restart_and_leaves_a_gap() {
 
     let server = setting.start();
     until("two more seconds have begun", || now_ms() > last_open + 2_100);
+    // A command's stamp is read before the command is taken, so on a loaded machine it may be behind the clock.
+    let mut trader = server.trader("demo-a");
+    until("the log has reached that time", || {
+        let order = trader.limit("BTCUSDT", "BUY", "0.001", "50000").ok();
+        order["transactTime"].as_u64().unwrap() >= last_open + 2_000
+    });
     assert_eq!((&candles(&server), market_data(&server, "ticker/24hr")), (&halted, ticker));
     set_status(&server, "TRADING");
     trade(&server);
