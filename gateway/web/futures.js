@@ -62,9 +62,10 @@ on('mark', (mark) => {
 /** Loads what the streams send only later, or not at all while a recording is paused or fast. */
 async function loadPrices() {
   const { symbol } = S;
+  const query = (/** @type {string} */ it) => '?symbol=' + encodeURIComponent(contractOf(it)?.name ?? '');
   const [it, ...tickers] = await Promise.all([
-    contractOf() && get('/fapi/v1/premiumIndex?symbol=' + encodeURIComponent(contractOf()?.name ?? '')),
-    ...polledSymbols(true).map((it) => get('/api/v3/ticker/24hr?symbol=' + it)),
+    contractOf() && get('/fapi/v1/premiumIndex' + query(symbol)),
+    ...polledSymbols(true).map((it) => get('/fapi/v1/ticker/24hr' + query(it))),
   ]);
   const mini = (/** @type {any} */ { symbol, lastPrice, openPrice, highPrice, lowPrice, quoteVolume }) => {
     return { s: stored(symbol), c: lastPrice, o: openPrice, h: highPrice, l: lowPrice, q: quoteVolume };
