@@ -61,7 +61,9 @@ function writeCandles(name, price) {
 
 const [market, mark] = [writeCandles('BTCUSDT-1m.csv', 60_000), writeCandles('BTCUSDT-marks.csv', 59_000)];
 
-testWith({ market, futures: true, mark })('a recording plays with its mark prices', async ({ exchange }) => {
+const testWithMarks = testWith({ market, futures: true, mark, fundingRate: '0' });
+
+testWithMarks('a recording plays with its mark prices', async ({ exchange }) => {
   await exchange.clock.run('2m');
   expect(await exchange.mark('BTCUSDT')).toBe('59000.00000000');
   expect(await exchange.balance('USDT.F')).toBe('10000.00000000');

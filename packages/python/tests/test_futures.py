@@ -77,6 +77,6 @@ def test_a_recording_plays_as_a_contract_with_its_mark_prices(tmp_path: Path) ->
     for path, price in [(market, 60_000), (marks, 59_000)]:
         rows = [f"2024-08-05T00:0{it}:00Z,{price},{price},{price},{price},100" for it in range(5)]
         path.write_text("\n".join(["time,open,high,low,close,volume", *rows]))
-    with Server(market=market, futures=True, mark=marks) as server, server.exchange() as exchange:
+    with Server(market=market, futures=True, mark=marks, funding_rate="0") as server, server.exchange() as exchange:
         exchange.clock.run("2m")
         assert (exchange.mark("BTCUSDT"), exchange.balance("USDT.F")) == (59_000, 10_000)
