@@ -60,6 +60,7 @@ impl Rejection {
 
 impl Engine {
     /// Runs all checks except the one for a post-only order that would trade.
+    #[inline(always)]
     pub(super) fn check_contract_order(
         &self,
         draft: &ContractDraft<'_>,
@@ -125,7 +126,7 @@ impl Engine {
     }
 
     /// Runs all checks of a new order.
-    #[inline]
+    #[inline(always)]
     pub(super) fn check_new_contract_order(
         &self,
         draft: &ContractDraft<'_>,

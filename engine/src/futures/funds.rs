@@ -12,7 +12,7 @@ const WALLET_TOTAL_MAX: Amount = Amount(Amount::MAX.0 / 100);
 
 impl Engine {
     /// The sums over all positions and orders that use this wallet.
-    #[inline]
+    #[inline(always)]
     pub(super) fn wallet_margin(&self, wallet: Row) -> WalletMargin {
         let entry = self.ledger.entry(wallet);
         let sides = PositionSide::of_mode(self.futures.account(entry.account).is_hedged);

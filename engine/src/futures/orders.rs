@@ -34,6 +34,7 @@ impl Engine {
     }
 
     /// Places an order that has passed its checks.
+    #[inline(always)]
     pub(super) fn place_contract_order(
         &mut self,
         draft: &ContractDraft<'_>,

@@ -479,7 +479,7 @@ impl Orders {
     }
 
     /// Attaches an `Extra` to the order.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn add_extra(&mut self, index: OrderIndex, extra: Extra) {
         let at = match self.free_extras.pop() {
             Some(at) => {
