@@ -6,6 +6,9 @@ use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
+use config::import::{import, write_tables};
+use config::local::ClusterSettings;
+use config::{Changes, Config, Fused, Local, plan};
 use engine::Engine;
 use gateway_core::exchange_info;
 use node::offline::Folder;
@@ -18,9 +21,6 @@ use simulation::{Lockstep, Planner, ResponseWriter, Simulation, Summary, run};
 use story::plain::escaped;
 
 use crate::cli;
-use crate::config::local::ClusterSettings;
-use crate::config::{self, Changes, Config, Fused, Local, plan};
-use crate::import::{import, write_tables};
 
 /// With fewer allowed cores than this all stages share one thread.
 const CORES_TO_SPLIT: usize = 4;

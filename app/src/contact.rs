@@ -8,11 +8,11 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::open::Variables;
 use clients::http;
+use config::local::Local;
 use serde_json::Value;
 
 use crate::cli::{CLUSTER_DEMO_ENV, Settings};
 use crate::commands::load;
-use crate::config::local::Local;
 use crate::data_folder;
 
 /// Longer than any admin route waits before it responds.

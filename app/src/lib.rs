@@ -1,4 +1,4 @@
-//! The binary `outcry`: configuration, wiring of threads, and subcommands. It depends on every crate, and
+//! The binary `outcry`: command line, wiring of threads, and subcommands. It depends on every crate, and
 //! contains no domain logic.
 
 pub mod admin;
@@ -8,14 +8,12 @@ pub mod bundle;
 pub mod cli;
 pub mod cluster;
 pub mod commands;
-pub mod config;
 mod contact;
 pub mod copies;
 pub mod data_folder;
 pub mod doctor;
 pub mod feed;
 mod help;
-pub mod import;
 pub mod itch;
 pub mod load;
 pub mod logging;

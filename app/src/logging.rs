@@ -14,6 +14,7 @@ use std::io::{Write as _, stderr, stdout};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use config::LogFormat;
 use inspect::point_in_time::utc;
 use protocol::Stamp;
 use serde_json::Value;
@@ -26,6 +27,7 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 /// The crates whose events are written. A test compares this list with the manifests.
 const OWN_CRATES: &[&str] = &[
     "cli_support",
+    "config",
     "gateway",
     "gateway_core",
     "gateway_faults",
@@ -40,13 +42,6 @@ const OWN_CRATES: &[&str] = &[
 
 static IS_JSON: AtomicBool = AtomicBool::new(false);
 static HIDES_INFO: AtomicBool = AtomicBool::new(false);
-
-/// The values of the setting `log.format`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LogFormat {
-    Text,
-    Json,
-}
 
 /// Starts logging. Call it once, at the start of the process; later calls have no effect.
 pub fn init() {

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
+use config::{Config, Deposit, Source};
 use feed::update::Detail;
 use performance::default_quote;
 use performance::text::exact;
@@ -17,7 +18,6 @@ use protocol::{Amount, InstrumentDefinition, SCALE};
 use super::options::Backtest;
 use super::plan::{Pace, Plan};
 use crate::cli;
-use crate::config::{Config, Deposit, Source};
 use crate::markets::Markets;
 use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};

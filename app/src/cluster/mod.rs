@@ -19,13 +19,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
 use rustix::process::Signal;
 use toml::Table;
 use tracing::{info, warn};
 
 use crate::cli;
-use crate::config::local::listen_address;
 use crate::logging::banner;
 use crate::serve::bots::Bots;
 use crate::serve::{demo, web_ui};

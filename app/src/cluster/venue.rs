@@ -6,10 +6,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use clients::Credentials;
+use config::contract::DEMO_WALLET;
+use config::{Config, history};
 use toml::{Table, Value};
 
-use crate::config::contract::DEMO_WALLET;
-use crate::config::{self, Config, history};
 use crate::serve::demo;
 use crate::serve::demo_tls::{self, Ed25519Key};
 

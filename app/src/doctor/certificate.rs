@@ -2,10 +2,10 @@
 
 use std::time::SystemTime;
 
+use config::local::Local;
 use tls::{Certificates, Mode, Source};
 
 use super::machine::{Finding, Fix};
-use crate::config::local::Local;
 use crate::serve::certificate::source;
 
 pub(super) fn check(local: &Local, now: SystemTime) -> Finding {

@@ -5,10 +5,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use config::{Durability, Local};
 use rustix::process::{Resource, getrlimit, getuid};
 
 use super::measure::Measurements;
-use crate::config::{Durability, Local};
 use crate::serve::descriptors::files_needed;
 
 /// Shared memory must have room for this many rings and segments.

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
+use config::Durability;
+
 use super::machine::{Finding, Fix, Machine};
-use crate::config::Durability;
 
 /// A sync time that is too long if every order waits for it.
 const SYNC_SLOW: Duration = Duration::from_millis(1);

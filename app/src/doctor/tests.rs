@@ -2,10 +2,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use config::Durability;
+
 use super::machine::{Finding, Fix, Machine, State, listed, numbers};
 use super::measure::{Measurements, Timings};
 use super::{CHECKS, apply, costly, document, memory, network, processor, storage, table};
-use crate::config::Durability;
 
 const CPUS: &str = "sys/devices/system/cpu";
 
@@ -216,7 +217,7 @@ fn lists_of_the_kernel_are_read() {
 #[test]
 fn a_certificate_is_found_before_it_expires_and_is_left_unchanged() {
     let (data, now) = (tempfile::tempdir().unwrap(), std::time::SystemTime::now());
-    let mut local = crate::config::load(None, [], &[]).unwrap().local;
+    let mut local = config::load(None, [], &[]).unwrap().local;
     (local.tls.mode, local.data_directory) = (tls::Mode::Both, data.path().to_owned());
     let after =
         |days: u64| super::certificate::check(&local, now + Duration::from_secs(days * 86_400));

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
+use config::local::FeedSettings;
 use feed::adapter::{Mark, Trade};
 use feed::normalizer::Normalizer;
 use feed::shell::FeedOptions;
@@ -14,7 +15,6 @@ use protocol::FeedEvent;
 use tracing::info;
 
 use super::venues::{Venues, is_symbol};
-use crate::config::local::FeedSettings;
 
 /// Adds the sources to the feed, and returns the options for requests about them alone.
 pub(crate) fn add_sources(sources: &[String], settings: &mut FeedSettings) -> Result<FeedOptions> {

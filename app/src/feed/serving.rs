@@ -5,6 +5,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow};
 use cli_support::Signals;
+use config::local::FeedSettings;
 use feed::adapter::{Mark, Trade};
 use feed::escaped::Escaped;
 use feed::log::{FeedLog, FeedLogOptions};
@@ -15,7 +16,6 @@ use tracing::{error, warn};
 
 use super::mirroring::MirrorFeed;
 use super::venues::{Venues, run};
-use crate::config::local::FeedSettings;
 
 /// At most `NOTES_MAX` notes are printed per `NOTES_IN_NS`. Further ones are only counted.
 const NOTES_MAX: u32 = 20;

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
+use config::local::FeedSettings;
 use feed::adapter::Symbol;
 use feed::escaped::Escaped;
 use feed::session::SessionOptions;
@@ -20,8 +21,6 @@ use feed::shell::{FeedOptions, Listener, Market};
 use marketdata::FEED_SOURCES_MAX;
 
 use cli_support::Signals;
-
-use crate::config::local::FeedSettings;
 
 /// How often the loop checks whether it has to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);

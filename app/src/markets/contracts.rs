@@ -2,6 +2,7 @@
 //! (docs/reference/futures-markets.md).
 
 use anyhow::{Context, Result, bail, ensure};
+use config::{Config, Instrument, contract, synthetic};
 use feed::escaped::Escaped;
 use feed::update::{ContractCoverage, Detail, Listing};
 use inspect::point_in_time::utc;
@@ -11,9 +12,6 @@ use protocol::instrument::{Filters, LotSize, Symbol, filter};
 use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SECOND_NS, Stamp};
 use recordings::uncovered;
 use serde_json::Value;
-
-use super::synthetic;
-use crate::config::{Config, Instrument, contract};
 
 /// The market of Binance's USD-M futures in a listing.
 pub(crate) const USDM: &str = "usdm";

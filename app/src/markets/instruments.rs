@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, bail, ensure};
+use config::import::import_response;
+use config::{Changes, Instrument, Source, Venue};
 use feed::update::Listing;
 use node::venue::VenueState;
 use performance::MIRROR_ACCOUNT;
@@ -15,8 +17,6 @@ use protocol::{
 };
 
 use super::contracts;
-use crate::config::{Changes, Instrument, Source, Venue};
-use crate::import::import_response;
 
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));

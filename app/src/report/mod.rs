@@ -10,6 +10,7 @@ use anyhow::{Context, Result};
 use bus::Readers;
 use cli_support::Signals;
 use cli_support::progress::Progress;
+use config::local::ReportSettings;
 use node::offline::Folder;
 use node::{DataDir, NodeFile, lower_priority, runtime_folder};
 use report::{Directive, InitialState, ReportHost, ReportStats, Source, Target, follow};
@@ -19,7 +20,6 @@ use tracing::{info, warn};
 
 use crate::cli;
 use crate::commands::load;
-use crate::config::local::ReportSettings;
 
 /// The report's name as a reader of the log.
 const NAME: &str = "report";

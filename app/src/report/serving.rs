@@ -9,13 +9,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow};
 use bus::Readers;
 use cli_support::progress::Progress;
+use config::LogFormat;
+use config::local::ReportSettings;
 use node::{DataDir, lower_priority};
 use report::{Directive, InitialState, ReportHost, Source, Target, follow};
 use tracing::{error, warn};
 
 use super::{beginning, show, target};
-use crate::config::local::ReportSettings;
-use crate::logging::{self, LogFormat};
+use crate::logging;
 
 /// How long the shutdown of `serve` waits for all rows to be written. The next start writes the rest.
 const FINISH_MAX: Duration = Duration::from_secs(5);

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use clients::bots::{BotOptions, BotSymbol, Rates};
+use config::{Config, Instrument};
 use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
 use tracing::warn;
@@ -14,7 +15,6 @@ use tracing::warn;
 use super::demo;
 use super::sources::is_mirrored;
 use super::threads::{joined, runtime, spawn};
-use crate::config::{Config, Instrument};
 
 /// Requests per second of each bot, which give about 200 book changes per second in total.
 const RATES: Rates = Rates { maker: 120, noise: 40, taker: 40 };

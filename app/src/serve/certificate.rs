@@ -7,13 +7,13 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, bail};
+use config::local::Local;
+use config::{Config, credential};
 use signal_hook::consts::SIGHUP;
 use tls::{Acceptor, Certificates, Mode, Source};
 use tracing::{error, info, warn};
 
 use super::threads::spawn;
-use crate::config::local::Local;
-use crate::config::{Config, credential};
 
 /// The hosts of Binance and its testnet, for which the demo's certificate is valid too.
 pub(crate) const BINANCE_NAMES: [&str; 3] =

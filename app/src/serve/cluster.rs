@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use bus::{EventReader, Slot};
+use config::{Material, plan};
 use gateway_core::Views;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
@@ -18,7 +19,6 @@ use tracing::{info, warn};
 
 use super::start::Startup;
 use super::views;
-use crate::config::{Material, plan};
 
 /// A clean shutdown waits this long for another node to lead, or for an election timeout if that is longer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);

@@ -9,12 +9,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clients::Credentials;
+use config::Config;
 use node::seal::{Sealer, random_bytes, write_key};
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
-
-use crate::config::{self, Config};
 
 /// The venue of the demo, as a configuration file.
 pub(crate) const VENUE: &str = include_str!("demo.toml");

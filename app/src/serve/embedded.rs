@@ -11,6 +11,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use bus::Readers;
 use cli_support::Signals;
 use clients::Credentials;
+use config::Deposit;
 use feed::update::Listing;
 use gateway_core::Gateway;
 use mirror::MirrorStatus;
@@ -18,7 +19,6 @@ use protocol::InstrumentDefinition;
 use protocol::synthetic::BookShape;
 
 use super::threads::{joined, spawn};
-use crate::config::Deposit;
 use crate::markets::contracts::MirroredContract;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);

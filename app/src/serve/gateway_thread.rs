@@ -7,6 +7,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Result, anyhow, ensure};
 use clients::Credentials;
+use config::Durability;
 use feed::log::FeedReader;
 use gateway_binance::Binance;
 use gateway_core::state::GatewayCore;
@@ -31,7 +32,6 @@ use super::sources::is_mirrored;
 use super::start::Startup;
 use super::threads::{joined, runtime, spawn};
 use super::{certificate, demo, history_pool, web_ui};
-use crate::config::Durability;
 use crate::contact::reachable;
 use crate::logging::banner;
 
@@ -288,7 +288,7 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
 fn fault_injection(start: &Startup<'_>, gateway: &Arc<Gateway>) -> Result<Arc<Faults>> {
     let venue = &start.config.venue;
     let spot = venue.instruments.iter().filter(|it| it.contract.is_none());
-    let names_of_contract = |it: &crate::config::Instrument| {
+    let names_of_contract = |it: &config::Instrument| {
         Some((it.definition.symbol.to_string(), it.contract.as_ref()?.name.to_string()))
     };
     let configured = VenueNames {

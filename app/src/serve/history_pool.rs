@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use accounts::{Fill, Order, OrderList};
 use anyhow::{Context, Result};
+use config::local::ReportSettings;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
 use gateway_core::state::{HistoryError, HistoryLink, HistoryStore};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
@@ -18,7 +19,6 @@ use protocol::{AccountId, Price, Stamp};
 use report::read::history::{self, History};
 use report::{Target, read};
 
-use crate::config::local::ReportSettings;
 use crate::report::target;
 
 /// The number of queries that run concurrently.

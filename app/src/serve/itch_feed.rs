@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use anyhow::{Result, ensure};
 use bus::Readers;
+use config::Durability;
 use gateway_core::state::host::{ItchState, ItchStatus};
 use itch::publisher::{Exchange, Handle, Log, Options, Publisher, Sockets, StartPoint};
 use itch::receiver::Addresses;
@@ -16,7 +17,6 @@ use tracing::warn;
 
 use super::start::Startup;
 use super::views::begins_at;
-use crate::config::Durability;
 use crate::itch::addresses;
 use crate::logging::banner;
 use crate::snapshot_state::{snapshot, translator_of};

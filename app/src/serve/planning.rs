@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
+use config::{Changes, plan, plan_with_demo};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::{Command, KeyKind};
@@ -12,7 +13,6 @@ use tracing::info;
 use super::demo;
 use super::demo_tls::Ed25519Key;
 use super::start::Startup;
-use crate::config::{Changes, plan, plan_with_demo};
 use crate::markets::instruments;
 
 /// Commands that the start proposes.

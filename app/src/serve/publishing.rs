@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
 use bus::{EventReader, Readers};
+use config::Durability;
+use config::local::{FanoutSettings, Local};
 use fanout::{Exchange, Fanout, FanoutMetrics, StartPoint};
 use feed::escaped::Escaped;
 use feed::shell::net::{NetOptions, tls_config};
@@ -22,8 +24,6 @@ use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
 use super::views;
-use crate::config::Durability;
-use crate::config::local::{FanoutSettings, Local};
 
 /// The minimum warm-up before publishing. A snapshot has the books, but neither their recent changes nor
 /// trades. Streams send changes at least this often, and some of them remember trades for longer.

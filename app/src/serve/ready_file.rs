@@ -5,10 +5,10 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
+use config::Local;
 
 use super::certificate::ca_file;
 use crate::cli;
-use crate::config::Local;
 
 /// Removes the file, so that nobody who waits for it finds that of a process that has exited.
 pub(super) fn remove_ready_file(args: &cli::Serve) {

@@ -7,6 +7,7 @@ use std::sync::mpsc::{self, Receiver};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use config::{Config, Instrument, Source};
 use feed::escaped::Escaped;
 use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
@@ -19,7 +20,6 @@ use recordings::Recording;
 use tracing::{info, warn};
 
 use crate::cli;
-use crate::config::{Config, Instrument, Source};
 use crate::feed::{history, mirroring};
 use crate::logging::banner;
 use crate::markets::contracts::{self, MirroredContract};

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, ensure};
 use bus::Readers;
+use config::Config;
 use node::LogGap;
 use replication::{Clock, RecordedClock, SystemClock};
 use rustix::fs::Access;
@@ -18,7 +19,6 @@ use super::views::Rebuild;
 use super::{certificate, demo, descriptors, publishing, web_ui};
 use crate::cli;
 use crate::commands::load;
-use crate::config::Config;
 
 /// An admin token with fewer characters gives a warning.
 const TOKEN_LENGTH_MIN: usize = 16;
@@ -63,7 +63,7 @@ impl<'a> Startup<'a> {
             certificate::apply_demo_defaults(&mut config);
         }
         if let Some(name) = &args.scenario {
-            let rules = crate::config::parse(&certify::scenario_rules(name)?, name)?.fault_rules;
+            let rules = config::parse(&certify::scenario_rules(name)?, name)?.fault_rules;
             config.fault_rules.retain(|own| rules.iter().all(|it| it.0 != own.0));
             config.fault_rules.extend(rules);
         }

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use bus::{Bus, CancelOnDisconnect, ExternalProducer};
+use config::Durability;
 use node::NodeHandle;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use tracing::{info, warn};
 
 use super::start::Startup;
-use crate::config::Durability;
 
 /// In the order in which the control block numbers them.
 pub(super) const DURABILITIES: [Durability; 3] =

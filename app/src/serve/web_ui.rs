@@ -3,9 +3,9 @@
 use std::net::SocketAddr;
 
 use anyhow::Result;
+use config::Config;
 
 use super::demo::generate_token;
-use crate::config::Config;
 
 /// The token of the web UI: the configured one or, in a demo, a new one at each start.
 pub(super) fn token(config: &Config, is_demo: bool) -> Result<Option<String>> {

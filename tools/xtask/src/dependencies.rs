@@ -76,6 +76,7 @@ const ROWS: &[Row] = &[
     row("tools/certify", "certify", "protocol cli-support fix sbe clients"),
     row("tools/backtest", "backtest", "protocol performance certify"),
     row("tools/drill", "drill", ANY_ABOVE),
+    row("app/config", "config", ANY_ABOVE),
     row("app", "outcry", ANY_ABOVE),
     row("tests/support", TEST_SUPPORT, ""),
     row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
@@ -119,11 +120,11 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry gateway-core gateway-binance gateway-futures gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest sbe",
+        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest sbe",
     ),
     (
         "anyhow",
-        "outcry xtask bus colo cli-support node inspect captures certify drill workload recordings mirror itch simulation soak",
+        "outcry config xtask bus colo cli-support node inspect captures certify drill workload recordings mirror itch simulation soak",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.

@@ -1,10 +1,10 @@
 //! Fuzzes configuration files. Each is parsed, planned and accepted by the engine, or rejected with a
 //! location.
 
+use config::{Plan, plan};
 use engine::Engine;
 use node::seal::Sealer;
 use node::venue::VenueState;
-use outcry::config::{self, Plan, plan};
 use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Origin, Sequence, Sequenced, Stamp};
 

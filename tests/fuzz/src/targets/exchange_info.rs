@@ -1,8 +1,7 @@
 //! Fuzzes `exchangeInfo` responses. What is imported must survive a round trip through both output formats.
 
+use config::import::import_response;
 use gateway_core::exchange_info::{import_bytes, to_json, to_toml};
-use outcry::config;
-use outcry::import::import_response;
 use protocol::InstrumentDefinition;
 
 use crate::feedback::{note, rule};

@@ -7,7 +7,7 @@ use clients::Credentials;
 use node::seal::Sealer;
 use node::venue::{VenueState, set_up};
 use node::{Node, RunningNode};
-use outcry::{cli, commands, config};
+use outcry::{cli, commands};
 use protocol::command::{RemoveKey, SetInstrumentStatus};
 use protocol::{Command, Envelope, InstrumentStatus, Text};
 use replication::{Durability, SystemClock};

@@ -32,8 +32,7 @@ fn a_configured_rule_hits_the_same_requests_after_every_start_with_its_seed() {
     assert_eq!(first, statuses("7"));
     assert_ne!(first, statuses("8"));
     for (wrong, cause) in [("lane = \"a\"", "no lane exists"), ("nth = 2", "exclude each other")] {
-        let error =
-            outcry::config::parse(&format!("\n{RULE}\n{wrong}"), "f.toml").unwrap_err().to_string();
+        let error = config::parse(&format!("\n{RULE}\n{wrong}"), "f.toml").unwrap_err().to_string();
         assert!(error.contains("f.toml:2") && error.contains(cause), "{error}");
     }
 }

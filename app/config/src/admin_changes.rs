@@ -1,0 +1,108 @@
+//! The items that both the configuration file and the admin API can set, and which of them the admin API has set
+//! last in a log that has no record of the file.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use node::offline::{Commands, Folder};
+use protocol::command::{AccountName, ApiKey};
+use protocol::hash::hash_bytes;
+use protocol::instrument::Symbol;
+use protocol::{Command, FeeScope, Text};
+use store::segment::{self, LogKind};
+use tracing::warn;
+
+/// The slot from which start-up proposes the configuration.
+pub const START_SLOT: u8 = 0;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Item {
+    Account(AccountName),
+    Key(ApiKey),
+    Status(Symbol),
+    Trading(Symbol),
+    Calendar(Symbol),
+    Mirror(Symbol),
+    Risk(AccountName, Symbol),
+    Filters(Symbol),
+    /// With the symbol or the account's name; empty for the venue.
+    Fees(FeeScope, Text<32>),
+    BnbBurn(AccountName),
+}
+
+impl Item {
+    /// The item's id in the log.
+    pub(super) fn id(self) -> u64 {
+        let name = match self {
+            Item::Account(name) => format!("account\0{name}"),
+            Item::Key(key) => format!("key\0{key}"),
+            Item::Status(symbol) => format!("status\0{symbol}"),
+            Item::Trading(symbol) => format!("trading\0{symbol}"),
+            Item::Calendar(symbol) => format!("calendar\0{symbol}"),
+            Item::Mirror(symbol) => format!("mirror\0{symbol}"),
+            Item::Risk(account, symbol) => format!("risk\0{account}\0{symbol}"),
+            Item::Filters(symbol) => format!("filters\0{symbol}"),
+            Item::Fees(scope, name) => format!("fees\0{}\0{name}", scope as u8),
+            Item::BnbBurn(name) => format!("bnb_burn\0{name}"),
+        };
+        hash_bytes(name.as_bytes(), 0)
+    }
+
+    /// Whether builds before version 5 of the rules did not record it, because only the file could set it.
+    pub(super) fn is_of_version_5(self) -> bool {
+        matches!(self, Item::Filters(_) | Item::Fees(..) | Item::BnbBurn(_))
+    }
+
+    fn set_by(command: &Command) -> Option<Item> {
+        Some(match command {
+            Command::DefineAccount(it) => Item::Account(it.name),
+            Command::AddKey(it) => Item::Key(it.key),
+            Command::RemoveKey(it) => Item::Key(it.key),
+            Command::SetInstrumentStatus(it) => Item::Status(it.symbol),
+            Command::DelistInstrument(it) => Item::Status(it.symbol),
+            Command::SetTradingRules(it) => Item::Trading(it.symbol),
+            Command::SetCalendar(it) => Item::Calendar(it.symbol),
+            Command::SetMirror(it) => Item::Mirror(it.symbol),
+            Command::SetRiskLimits(it) => Item::Risk(it.account, it.symbol),
+            Command::DefineInstrument(it) => Item::Filters(it.definition.symbol),
+            Command::DefineContract(it) => Item::Filters(it.definition.symbol),
+            Command::SetFees(it) => Item::Fees(it.scope, it.name),
+            Command::SetBnbBurn(it) => Item::BnbBurn(it.account),
+            _ => return None,
+        })
+    }
+}
+
+/// `None` if retention has removed the beginning of the log: any item may have been changed then.
+pub(super) struct AdminChanges(Option<BTreeSet<u64>>);
+
+impl AdminChanges {
+    pub(super) fn read(data: &Path) -> Result<AdminChanges> {
+        let folder = Folder::open(data)?;
+        let start =
+            segment::first_tail(folder.storage.as_ref(), &folder.data_dir.log, LogKind::Commands)?;
+        let items = (start.position == 0).then(|| set_last_by_admin(&folder));
+        // A damaged old segment must not prevent a start.
+        let items = items.transpose().context("cannot find out what the admin API has changed");
+        Ok(AdminChanges(items.inspect_err(|error| warn!("{error:#}")).ok().flatten()))
+    }
+
+    pub(super) fn may_contain(&self, item: Item) -> bool {
+        self.0.as_ref().is_none_or(|items| items.contains(&item.id()))
+    }
+}
+
+fn set_last_by_admin(folder: &Folder) -> Result<BTreeSet<u64>> {
+    let (mut commands, mut items) = (Commands::of(folder, 0)?, BTreeSet::new());
+    while commands.next_frame(|input| {
+        if let Some(item) = Item::set_by(input.command) {
+            match input.command.envelope().origin.slot {
+                START_SLOT => items.remove(&item.id()),
+                _ => items.insert(item.id()),
+            };
+        }
+        Ok(())
+    })? {}
+    Ok(items)
+}

@@ -1,0 +1,40 @@
+//! The `[admin]` settings: access to the admin API and the web UI.
+
+use crate::local::setting::Setting;
+use crate::local::setting::Value::{Flag, Text};
+
+pub(super) const SETTINGS: &[Setting] = &[
+    Setting {
+        key: "admin.token",
+        default: "",
+        about: "Token for the [admin API](admin.md#access).",
+        value: Text(
+            "printable ASCII text without spaces; empty: the admin API is off",
+            |local, text| {
+                let is_plain = text.bytes().all(|byte| byte.is_ascii_graphic());
+                is_plain.then(|| local.admin_token = (!text.is_empty()).then(|| text.to_owned()))
+            },
+        ),
+    },
+    Setting {
+        key: "admin.page_token",
+        default: "",
+        about: "Token for the [web UI](../operate/web-ui.md). It can trade for any account, halt \
+                symbols and run drills. It cannot manage API keys or move funds.",
+        value: Text(
+            "printable ASCII text without spaces; empty: none, but a demo generates one at each \
+             start",
+            |local, text| {
+                let is_plain = text.bytes().all(|byte| byte.is_ascii_graphic());
+                let token = (!text.is_empty()).then(|| text.to_owned());
+                is_plain.then(|| local.gateway.web_ui_token = token)
+            },
+        ),
+    },
+    Setting {
+        key: "admin.remote",
+        default: "false",
+        about: "Accepts admin API requests from other machines.",
+        value: Flag(|it| &mut it.gateway.admin_remote),
+    },
+];

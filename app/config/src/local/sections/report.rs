@@ -1,0 +1,34 @@
+//! The `[report]` settings: the history database.
+
+use crate::local::setting::Setting;
+use crate::local::setting::Value::{Flag, PemFile, Text};
+
+pub(super) const SETTINGS: &[Setting] = &[
+    Setting {
+        key: "report.enabled",
+        default: "false",
+        about: "Makes `serve` write the [history database](../operate/history-database.md).",
+        value: Flag(|it| &mut it.report.is_enabled),
+    },
+    Setting {
+        key: "report.url",
+        default: "",
+        about: "Location of the history database.",
+        value: Text(
+            "sqlite:PATH, postgres://USER:PASSWORD@HOST:PORT/DATABASE or KEY=VALUE pairs as for \
+             psql; empty: `report.db` in the data folder",
+            |local, text| {
+                let is_sqlite = text.is_empty() || text.starts_with("sqlite:");
+                (is_sqlite || report::is_connection_string(text))
+                    .then(|| local.report.url = text.to_owned())
+            },
+        ),
+    },
+    Setting {
+        key: "report.certificates",
+        default: "",
+        about: "Certificates to trust for database servers, in addition to the public root \
+                certificates.",
+        value: PemFile(|it| &mut it.report.certificates),
+    },
+];

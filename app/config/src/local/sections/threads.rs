@@ -1,0 +1,60 @@
+//! The `[threads]` settings: thread layout and CPU pinning.
+
+use crate::local::setting::Value::{AutoOr, Flag, Text};
+use crate::local::setting::{Setting, choice};
+use crate::local::types::{Fused, Waiting};
+use crate::local::values::{cores, default_writers};
+
+pub(super) const SETTINGS: &[Setting] = &[
+    Setting {
+        key: "threads.cores",
+        default: "",
+        about: "Cores to which the threads are pinned.",
+        value: Text(
+            "a list of distinct core numbers of the operating system, 0 to 1023: the first for \
+             sequencer and replication, the second for the engine; empty: no pinning",
+            |local, text| cores(text).map(|cores| local.cores = cores),
+        ),
+    },
+    Setting {
+        key: "threads.waiting",
+        default: "park",
+        about: "How an idle thread waits. `spin` has the lowest latency and uses a full core; \
+                `park` spins briefly, then sleeps.",
+        value: choice!(waiting {
+            "spin" => Waiting::Spin,
+            "yield" => Waiting::Yield,
+            "park" => Waiting::Park,
+        }),
+    },
+    Setting {
+        key: "threads.fused",
+        default: "auto",
+        about: "Runs sequencer, replication and engine on one thread. `auto` does so with fewer \
+                than four cores.",
+        value: choice!(fused {
+            "auto" => Fused::Auto,
+            "true" => Fused::Always,
+            "false" => Fused::Never,
+        }),
+    },
+    Setting {
+        key: "threads.writers",
+        default: "auto",
+        about: "Threads that encode messages and write them to sockets: always for market \
+                streams, and for the WebSocket API under load. `auto` is one per four cores, from \
+                one to four, but none on a single core.",
+        value: AutoOr(0..=64, "auto, {}", |it, count| {
+            it.gateway.writers =
+                count.map_or_else(|| Some(default_writers()), |it| it.try_into().ok())?;
+            Some(())
+        }),
+    },
+    Setting {
+        key: "threads.strict_pinning",
+        default: "false",
+        about: "Startup fails if a configured core is unavailable. If false, only a warning is \
+                logged.",
+        value: Flag(|it| &mut it.strict_pinning),
+    },
+];

@@ -1,0 +1,746 @@
+//! The venue as the file states it: instruments, accounts, keys, balances, fees, limits.
+
+use super::filters::filters;
+use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, public_key};
+use super::mirror::{self, Mirror};
+use super::reader::{Item, Result, Section};
+use super::source::{ConfigError, Source, did_you_mean};
+use super::spot_options::{instrument_options, self_trade_prevention};
+use super::{contract_table, history, rules};
+use crate::import::import_response;
+use gateway_core::exchange_info::quoted;
+use gateway_core::exchange_info::shape::{Kind, Word};
+use node::seal::Secret;
+use node::venue::{RateLimitId, Rates};
+use protocol::command::{
+    AccountName, ApiKey, COMMISSION_RATE_MAX, Calendar, RiskLimits, TradingRules, TransferId,
+    VenueLimits, account_permission, key_permission,
+};
+use protocol::futures::ContractDefinition;
+use protocol::instrument::{AssetName, Symbol};
+use protocol::{
+    Amount, FeeScope, InstrumentDefinition, KeyKind, RateLimitInterval, RateLimitKind, Text,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// Reads a file that the configuration names, or returns an error message.
+pub(crate) type ReadFile<'f> = &'f dyn Fn(&Path) -> std::result::Result<Vec<u8>, String>;
+
+const ACCOUNT_PERMISSIONS: &[(&str, u32)] = &[
+    ("TRADE", account_permission::TRADE as u32),
+    ("DEPOSIT", account_permission::DEPOSIT as u32),
+    ("WITHDRAW", account_permission::WITHDRAW as u32),
+];
+
+const KEY_PERMISSIONS: &[(&str, u32)] = &[
+    ("TRADE", key_permission::TRADE as u32),
+    ("USER_DATA", key_permission::USER_DATA as u32),
+    ("UNLIMITED", key_permission::UNLIMITED as u32),
+];
+
+/// Binance's own limits (rest-api.md, exchangeInfo). A new log gets them unless the file sets others.
+const RATE_LIMITS: &[(RateLimitKind, RateLimitInterval, u32, u32)] = &[
+    (RateLimitKind::RequestWeight, RateLimitInterval::Minute, 1, 6_000),
+    (RateLimitKind::Orders, RateLimitInterval::Second, 10, 100),
+    (RateLimitKind::Orders, RateLimitInterval::Day, 1, 200_000),
+    (RateLimitKind::RawRequests, RateLimitInterval::Minute, 5, 300_000),
+];
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Instrument {
+    pub definition: InstrumentDefinition,
+    /// If false, the current status is kept. It is false if the file gives no status, or also gives a calendar.
+    pub status_given: bool,
+    /// `None` keeps the current rules.
+    pub trading: Option<TradingRules>,
+    /// `None` keeps the current calendar.
+    pub calendar: Option<Calendar>,
+    /// The seed of the synthetic history that the instrument gets when it is first defined.
+    pub history_seed: Option<u32>,
+    /// `None` for a spot symbol. The quote asset of a contract's definition is its wallet.
+    pub contract: Option<ContractDefinition>,
+    pub source: Source,
+}
+
+impl Instrument {
+    /// A spot symbol that has only its definition.
+    pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
+        let (status_given, trading, calendar, history_seed, contract) = Default::default();
+        Instrument { definition, status_given, trading, calendar, history_seed, contract, source }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Account {
+    pub name: AccountName,
+    pub trade_group: u32,
+    pub permissions: u8,
+    /// Whether it pays commission in BNB. `None` keeps the current choice.
+    pub bnb_burn: Option<bool>,
+    pub source: Source,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Key {
+    pub key: ApiKey,
+    pub account: AccountName,
+    /// `None` removes the key.
+    pub settings: Option<KeySettings>,
+    pub source: Source,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KeySettings {
+    pub kind: KeyKind,
+    pub permissions: u8,
+    pub material: Material,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Deposit {
+    pub id: TransferId,
+    pub account: AccountName,
+    pub asset: AssetName,
+    pub amount: Amount,
+    pub source: Source,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Fees {
+    pub scope: FeeScope,
+    /// Symbol or account name; empty for the venue.
+    pub name: Text<32>,
+    pub rates: Rates,
+    pub source: Source,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RateLimit {
+    pub id: RateLimitId,
+    /// 0 switches it off.
+    pub limit: u32,
+    /// `Default` is proposed to a new log only.
+    pub source: Source,
+}
+
+/// Risk limits for accounts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Risk {
+    /// Empty: every account.
+    pub account: AccountName,
+    /// Empty: every instrument.
+    pub symbol: Symbol,
+    /// All zero removes the entry.
+    pub limits: RiskLimits,
+    pub source: Source,
+}
+
+/// Limits of the venue. One that is not given is left alone.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Limits {
+    pub open_orders_max: Option<u32>,
+    pub algo_orders_max: Option<u32>,
+    pub iceberg_orders_max: Option<u32>,
+    pub order_lists_max: Option<u32>,
+}
+
+impl Limits {
+    /// Returns the current limits, overridden by those that are given.
+    pub fn over(&self, current: VenueLimits) -> VenueLimits {
+        VenueLimits {
+            open_orders_max: self.open_orders_max.unwrap_or(current.open_orders_max),
+            algo_orders_max: self.algo_orders_max.unwrap_or(current.algo_orders_max),
+            iceberg_orders_max: self.iceberg_orders_max.unwrap_or(current.iceberg_orders_max),
+            order_lists_max: self.order_lists_max.unwrap_or(current.order_lists_max),
+        }
+    }
+
+    /// Drops the limits that `other` also gives.
+    fn remove_overridden_by(&mut self, other: &Limits) {
+        let leave = |mine: &mut Option<u32>, other: Option<u32>| {
+            if other.is_some() {
+                *mine = None;
+            }
+        };
+        leave(&mut self.open_orders_max, other.open_orders_max);
+        leave(&mut self.algo_orders_max, other.algo_orders_max);
+        leave(&mut self.iceberg_orders_max, other.iceberg_orders_max);
+        leave(&mut self.order_lists_max, other.order_lists_max);
+    }
+}
+
+/// The venue as the file describes it. Anything that it does not mention is left alone.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Venue {
+    pub instruments: Vec<Instrument>,
+    pub accounts: Vec<Account>,
+    pub keys: Vec<Key>,
+    pub deposits: Vec<Deposit>,
+    pub fees: Vec<Fees>,
+    pub rate_limits: Vec<RateLimit>,
+    pub risk: Vec<Risk>,
+    pub mirrors: Vec<Mirror>,
+    pub limits: Limits,
+}
+
+impl Venue {
+    /// Drops everything that `other` also defines, so that `other` takes precedence.
+    pub fn remove_overridden_by(&mut self, other: &Venue) {
+        let symbol = |it: &Instrument| it.definition.symbol;
+        // A contract never replaces a spot symbol: the plan rejects its name.
+        let may_replace = |o: &Instrument, it: &Instrument| {
+            symbol(o) == symbol(it) && (o.contract.is_none() || it.contract.is_some())
+        };
+        self.instruments.retain(|it| !other.instruments.iter().any(|o| may_replace(o, it)));
+        self.accounts.retain(|it| !other.accounts.iter().any(|o| o.name == it.name));
+        self.keys.retain(|it| !other.keys.iter().any(|o| o.key == it.key));
+        self.fees
+            .retain(|it| !other.fees.iter().any(|o| (o.scope, &o.name) == (it.scope, &it.name)));
+        // The rate limits of `other` apply, including its defaults.
+        self.rate_limits.clear();
+        let entry = |it: &Risk| (it.account, it.symbol);
+        self.risk.retain(|it| !other.risk.iter().any(|o| entry(o) == entry(it)));
+        self.limits.remove_overridden_by(&other.limits);
+    }
+}
+
+/// Reads the venue from the file, and tracks the names that must be unique.
+pub(crate) struct VenueReader<'f> {
+    venue: Venue,
+    read_file: ReadFile<'f>,
+    /// Indexes into the venue's list of instruments.
+    symbols: BTreeMap<Symbol, usize>,
+    /// Symbols with a table of their own. A table replaces an imported definition, but never another table.
+    tables: BTreeMap<Symbol, Source>,
+    assets: BTreeSet<AssetName>,
+    /// The first occurrence of each name that must be unique.
+    accounts: BTreeMap<AccountName, Source>,
+    keys: BTreeMap<ApiKey, Source>,
+    deposits: BTreeMap<TransferId, Source>,
+    risk: BTreeMap<(AccountName, Symbol), Source>,
+}
+
+/// The venue of an empty file.
+pub(crate) fn default_venue() -> Venue {
+    Venue { rate_limits: default_rate_limits(), ..Venue::default() }
+}
+
+fn default_rate_limits() -> Vec<RateLimit> {
+    let limits = RATE_LIMITS.iter().map(|(kind, interval, count, limit)| RateLimit {
+        id: (*kind, *interval, *count),
+        limit: *limit,
+        source: Source::Default,
+    });
+    limits.collect()
+}
+
+pub(crate) fn read(top: &mut Section<'_, '_>, read_file: ReadFile<'_>) -> Result<Venue> {
+    let mut reader = VenueReader {
+        venue: default_venue(),
+        read_file,
+        symbols: BTreeMap::new(),
+        tables: BTreeMap::new(),
+        assets: BTreeSet::new(),
+        accounts: BTreeMap::new(),
+        keys: BTreeMap::new(),
+        deposits: BTreeMap::new(),
+        risk: BTreeMap::new(),
+    };
+    reader.venue(top.section("venue")?)?;
+    for section in top.sections("instrument")? {
+        reader.instrument(section)?;
+    }
+    for section in top.sections("contract")? {
+        reader.contract(section)?;
+    }
+    reader.venue.mirrors = mirror::read(top.sections("mirror")?)?;
+    let definitions = reader.venue.instruments.iter().map(|it| &it.definition);
+    reader.assets = definitions.flat_map(|it| [it.base, it.quote]).collect();
+    for section in top.sections("account")? {
+        reader.account(section)?;
+    }
+    for section in top.sections("deposit")? {
+        reader.deposit(section)?;
+    }
+    reader.fees(top.section("fees")?)?;
+    for section in top.sections("rate_limit")? {
+        reader.rate_limit(section)?;
+    }
+    for section in top.sections("risk")? {
+        reader.risk(section)?;
+    }
+    Ok(reader.venue)
+}
+
+fn listed(names: impl Iterator<Item = impl ToString>) -> String {
+    const LISTED_MAX: usize = 20;
+    let mut listed: Vec<String> = names.map(|name| name.to_string()).collect();
+    let more = listed.len().saturating_sub(LISTED_MAX);
+    listed.truncate(LISTED_MAX);
+    match (listed.len(), more) {
+        (0, _) => "none, for the file defines none".to_string(),
+        (_, 0) => listed.join(", "),
+        (_, more) => format!("{} and {more} more", listed.join(", ")),
+    }
+}
+
+impl VenueReader<'_> {
+    fn venue(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        let limits = &mut self.venue.limits;
+        for (key, limit) in [
+            ("open_orders_max", &mut limits.open_orders_max),
+            ("algo_orders_max", &mut limits.algo_orders_max),
+            ("iceberg_orders_max", &mut limits.iceberg_orders_max),
+            ("order_lists_max", &mut limits.order_lists_max),
+        ] {
+            if let Some(item) = section.take(key) {
+                *limit = Some(item.noted(|item| item.integer(0, u32::MAX))?);
+            }
+        }
+        let wanted = section.take("symbols");
+        match (section.take("instruments_from"), wanted) {
+            (Some(file), wanted) => self.instruments_from(&file, wanted)?,
+            (None, Some(wanted)) => {
+                let what = format!("`{}` without `instruments_from`", wanted.path);
+                return Err(wanted.error(what, "instruments_from = \"exchangeInfo.json.gz\""));
+            }
+            (None, None) => {}
+        }
+        section.finish()
+    }
+
+    fn instruments_from(
+        &mut self,
+        file: &Item<'_, '_>,
+        wanted: Option<Item<'_, '_>>,
+    ) -> Result<()> {
+        const ALLOWED: &str = "the path of an exchangeInfo response, plain or compressed";
+        let path = file.noted(|item| item.text(ALLOWED))?;
+        let bytes = (self.read_file)(Path::new(path))
+            .map_err(|what| file.error(format!("`{}`: {what}", file.path), ALLOWED))?;
+        let imported = import_response(path, &bytes)
+            .map_err(|error| file.error(format!("`{}`: {error}", file.path), ALLOWED))?;
+        let Some(wanted) = wanted else {
+            if let Some(rejected) = imported.rejected.first() {
+                let count = imported.rejected.len();
+                let what = format!("`{}`: {count} symbols rejected: {rejected}", file.path);
+                return Err(file.error(what, "a fully valid file, or `symbols` without them"));
+            }
+            for definition in &imported.instruments {
+                self.imported(*definition, file);
+            }
+            return Ok(());
+        };
+        let rejected: BTreeMap<&str, _> =
+            imported.rejected.iter().map(|it| (it.symbol.as_str(), it)).collect();
+        let known: BTreeMap<&str, _> =
+            imported.instruments.iter().map(|it| (it.symbol.as_str(), it)).collect();
+        for item in wanted.noted(|item| item.list("a list of symbols"))? {
+            let symbol: Symbol = item.name()?;
+            if let Some(rejected) = rejected.get(symbol.as_str()) {
+                return Err(item.error(rejected.to_string(), "a symbol that can be imported"));
+            }
+            let Some(definition) = known.get(symbol.as_str()) else {
+                let near = did_you_mean(symbol.as_str(), known.keys().copied());
+                let what = format!("{} has no symbol {symbol}{near}", imported.file);
+                return Err(
+                    item.error(what, listed(imported.instruments.iter().map(|it| it.symbol)))
+                );
+            };
+            self.imported(**definition, file);
+        }
+        Ok(())
+    }
+
+    fn imported(&mut self, definition: InstrumentDefinition, file: &Item<'_, '_>) {
+        self.put(Instrument { status_given: true, ..Instrument::new(definition, file.source()) });
+    }
+
+    /// The later definition of a symbol replaces an imported one.
+    fn put(&mut self, instrument: Instrument) {
+        let symbol = instrument.definition.symbol;
+        match self.symbols.get(&symbol).and_then(|at| self.venue.instruments.get_mut(*at)) {
+            Some(existing) => *existing = instrument,
+            None => {
+                self.symbols.insert(symbol, self.venue.instruments.len());
+                self.venue.instruments.push(instrument);
+            }
+        }
+    }
+
+    fn instrument(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        let at = section.need("symbol", "\"BTCUSDT\"")?;
+        let symbol = at.name()?;
+        section.path = format!("instrument.{symbol}");
+        let source = section.source();
+        if let Some(first) = self.tables.insert(symbol, source.clone()) {
+            let what = format!("instrument {symbol} appears twice, first at {}", first.short());
+            return Err(at.error(what, "each symbol once"));
+        }
+        let base = section.need("base", "\"BTC\"")?.noted(|item| item.name())?;
+        let quote_at = section.need("quote", "\"USDT\"")?;
+        let quote = quote_at.noted(|item| item.name())?;
+        if base == quote {
+            let what = format!("{quote} is the base and the quote of {symbol}");
+            return Err(quote_at.error(what, "two different assets"));
+        }
+        let mut definition = InstrumentDefinition::open(symbol, base, quote);
+        let status = section.take("status");
+        if let Some(item) = &status {
+            definition.status = item.noted(rules::status)?;
+        }
+        instrument_options(&mut section, &mut definition)?;
+        self_trade_prevention(&mut section, &mut definition)?;
+        filters(&mut section, &mut definition)?;
+        let trading = section.take("trading").map(|item| rules::trading(item.section()?));
+        let trading = trading.transpose()?;
+        let calendar = section.take("calendar").map(|item| rules::calendar(&item)).transpose()?;
+        let history_seed = history::seed(&mut section, &definition)?;
+        section.finish()?;
+        // With a calendar, the calendar controls the status from then on.
+        let status_given = status.is_some() && calendar.is_none();
+        let plain = Instrument::new(definition, source);
+        self.put(Instrument { status_given, trading, calendar, history_seed, ..plain });
+        Ok(())
+    }
+
+    fn contract(&mut self, section: Section<'_, '_>) -> Result<()> {
+        let source = section.source();
+        let table = contract_table::read(section)?;
+        let symbol = table.definition.symbol;
+        if let Some(first) = self.venue.instruments.iter().find(|it| it.definition.symbol == symbol)
+        {
+            let kind = if first.contract.is_some() { "contract" } else { "spot symbol" };
+            let what = format!("{symbol} is already a {kind}, at {}", first.source.short());
+            return Err(ConfigError::new(
+                source,
+                what,
+                "another symbol, such as one that ends in .P",
+            ));
+        }
+        let (contract, status_given) = (Some(table.terms), table.status_given);
+        self.put(Instrument {
+            contract,
+            status_given,
+            ..Instrument::new(table.definition, source)
+        });
+        Ok(())
+    }
+
+    fn account(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        let at = section.need("name", "\"alice\"")?;
+        let name: AccountName = at.name()?;
+        section.path = format!("account.{name}");
+        let source = section.source();
+        if name.as_str().contains('/') {
+            return Err(at.error(format!("the name {name} has a slash"), "a name without slashes"));
+        }
+        if let Some(first) = self.accounts.insert(name, source.clone()) {
+            let what = format!("account {name} appears twice, first at {}", first.short());
+            return Err(at.error(what, "each account once"));
+        }
+        let trade_group = section.value("trade_group", 0, "0", |item| item.integer(0, u32::MAX))?;
+        let all = u32::from(account_permission::ALL);
+        let shown = "[\"TRADE\", \"DEPOSIT\", \"WITHDRAW\"]";
+        let permissions =
+            section.value("permissions", all, shown, |item| item.bits(ACCOUNT_PERMISSIONS))?;
+        let permissions = permissions as u8;
+        let bnb_burn =
+            section.take("bnb_burn").map(|it| it.noted(|item| item.flag())).transpose()?;
+        self.venue.accounts.push(Account { name, trade_group, permissions, bnb_burn, source });
+        for (asset, item) in section.section("balances")?.entries() {
+            let id = TransferId::new(&format!("open/{name}/{asset}"));
+            let id = id.map_err(|error| item.error(error.to_string(), "a shorter name"))?;
+            let asset = self.asset(asset, &item)?;
+            self.put_deposit(id, name, asset, &item)?;
+        }
+        for key in section.sections("key")? {
+            self.key(name, key)?;
+        }
+        section.finish()
+    }
+
+    fn asset(&self, name: &str, at: &Item<'_, '_>) -> Result<AssetName> {
+        // The assets of mirrors are known only at start-up, which rejects unknown ones.
+        let is_known = |it: &AssetName| self.assets.contains(it) || !self.venue.mirrors.is_empty();
+        let asset = AssetName::new(name).ok().filter(is_known);
+        let unknown = || {
+            let near = did_you_mean(name, self.assets.iter().map(|it| it.as_str()));
+            let what = format!("`{}`: no instrument has the asset {name:?}{near}", at.path);
+            at.error(what, listed(self.assets.iter()))
+        };
+        asset.ok_or_else(unknown)
+    }
+
+    fn put_deposit(
+        &mut self,
+        id: TransferId,
+        account: AccountName,
+        asset: AssetName,
+        amount_at: &Item<'_, '_>,
+    ) -> Result<()> {
+        let source = amount_at.source();
+        if let Some(first) = self.deposits.insert(id, source.clone()) {
+            let what = format!("deposit {id} appears twice, first at {}", first.short());
+            return Err(ConfigError::new(source, what, "each id once"));
+        }
+        let units = amount_at.noted(|item| item.number(Kind::Amount))?;
+        let amount = i128::try_from(units).map(Amount).unwrap_or(Amount::MAX);
+        if amount.is_zero() {
+            let what = format!("`{}`: a deposit of 0", amount_at.path);
+            return Err(ConfigError::new(source, what, "more than 0, or no such line"));
+        }
+        self.venue.deposits.push(Deposit { id, account, asset, amount, source });
+        Ok(())
+    }
+
+    fn deposit(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        let id: TransferId = section.need("id", "\"bonus/alice/1\"")?.name()?;
+        section.path = format!("deposit.{id}");
+        let at = section.need("account", "\"alice\"")?;
+        let account = at.noted(|item| item.name())?;
+        self.account_exists(account, &at)?;
+        let at = section.need("asset", "\"USDT\"")?;
+        let asset = at.noted(|item| item.text("a text"))?;
+        let asset = self.asset(asset, &at)?;
+        let amount = section.need("amount", "\"1000\"")?;
+        self.put_deposit(id, account, asset, &amount)?;
+        section.finish()
+    }
+
+    fn account_exists(&self, name: AccountName, at: &Item<'_, '_>) -> Result<()> {
+        match self.accounts.contains_key(&name) {
+            true => Ok(()),
+            false => {
+                let near = did_you_mean(name.as_str(), self.accounts.keys().map(|it| it.as_str()));
+                let allowed = listed(self.venue.accounts.iter().map(|account| account.name));
+                Err(at.error(format!("`{}`: no account {name}{near}", at.path), allowed))
+            }
+        }
+    }
+
+    fn no_instrument(&self, symbol: &str, at: &Item<'_, '_>) -> ConfigError {
+        let near = did_you_mean(symbol, self.symbols.keys().map(|it| it.as_str()));
+        let what = format!("`{}`: no instrument {symbol}{near}", at.path);
+        at.error(what, listed(self.symbols.keys()))
+    }
+
+    fn key(&mut self, account: AccountName, mut section: Section<'_, '_>) -> Result<()> {
+        let at = section.need("key", "\"the text of the API key\"")?;
+        let key: ApiKey = at.name()?;
+        section.path = format!("key.{key}");
+        if !key.as_str().bytes().all(|byte| byte.is_ascii_graphic()) {
+            let what = format!("{key} cannot be sent as the header of a request");
+            return Err(at.error(what, "a key of ASCII letters, digits and punctuation"));
+        }
+        let source = section.source();
+        section.note("account", quoted(account.as_str()));
+        if let Some(first) = self.keys.insert(key, source.clone()) {
+            let what = format!("key {key} appears twice, first at {}", first.short());
+            return Err(at.error(what, "each key once"));
+        }
+        let remove = section.take("remove");
+        let removed = remove.map_or(Ok(false), |item| item.noted(|item| item.flag()))?;
+        let settings = match removed {
+            true => None,
+            false => Some(self.key_settings(&mut section)?),
+        };
+        section.finish()?;
+        self.venue.keys.push(Key { key, account, settings, source });
+        Ok(())
+    }
+
+    fn key_settings(&self, section: &mut Section<'_, '_>) -> Result<KeySettings> {
+        let kind = section.need("kind", "\"hmac\"")?.noted(key_kind)?;
+        let default = u32::from(key_permission::TRADE | key_permission::USER_DATA);
+        let shown = "[\"TRADE\", \"USER_DATA\"]";
+        let permissions =
+            section.value("permissions", default, shown, |item| item.bits(KEY_PERMISSIONS))?;
+        let material = match kind {
+            KeyKind::Hmac => Material::Secret(self.secret(section)?),
+            KeyKind::Ed25519 | KeyKind::Rsa => {
+                let item = section.need("public_key", "\"\"\"-----BEGIN PUBLIC KEY-----…\"\"\"")?;
+                let text = item.noted(|item| item.text(PUBLIC_KEY_ALLOWED))?;
+                let der = public_key(kind, text).map_err(|what| {
+                    item.error(format!("`{}`: {what}", item.path), PUBLIC_KEY_ALLOWED)
+                })?;
+                Material::PublicKey(der)
+            }
+        };
+        Ok(KeySettings { kind, permissions: permissions as u8, material })
+    }
+
+    fn secret(&self, section: &mut Section<'_, '_>) -> Result<Secret> {
+        let allowed = format!("1 to {SECRET_LENGTH_MAX} bytes");
+        let (item, bytes) = match (section.take("secret"), section.take("secret_file")) {
+            (Some(item), None) => (item.clone(), item.text(&allowed)?.as_bytes().to_vec()),
+            (None, Some(item)) => {
+                let path = item.noted(|item| item.text("the path of a file with the secret"))?;
+                let mut bytes = (self.read_file)(Path::new(path))
+                    .map_err(|what| item.error(format!("`{}`: {what}", item.path), ""))?;
+                bytes.truncate(bytes.trim_ascii_end().len());
+                (item, bytes)
+            }
+            (Some(_), Some(item)) => {
+                return Err(item.error("both `secret` and `secret_file`", "one of them"));
+            }
+            (None, None) => {
+                let what = "an HMAC key without its secret";
+                return Err(section.error(what, "secret = \"…\" or secret_file = \"…\""));
+            }
+        };
+        item.note_secret();
+        match bytes.len() {
+            1..=SECRET_LENGTH_MAX => Ok(Secret::new(bytes)),
+            length => {
+                Err(item.error(format!("`{}`: a secret of {length} bytes", item.path), allowed))
+            }
+        }
+    }
+
+    fn fees(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        if section.is_absent() {
+            return Ok(());
+        }
+        let (maker, taker) = (section.take("maker"), section.take("taker"));
+        if maker.is_some() || taker.is_some() {
+            let source = section.source();
+            let rates = rates(&section, maker, taker)?;
+            self.venue.fees.push(Fees { scope: FeeScope::Venue, name: Text::EMPTY, rates, source });
+        }
+        for (symbol, item) in section.section("instrument")?.entries() {
+            let name = Symbol::new(symbol).ok().filter(|name| self.symbols.contains_key(name));
+            let Some(name) = name else {
+                return Err(self.no_instrument(symbol, &item));
+            };
+            self.fee_table(FeeScope::Instrument, name, item.section()?)?;
+        }
+        for (account, item) in section.section("account")?.entries() {
+            let name = AccountName::new(account);
+            let name = name.map_err(|error| item.error(error.to_string(), "1 to 32 bytes"))?;
+            self.account_exists(name, &item)?;
+            self.fee_table(FeeScope::Account, name, item.section()?)?;
+        }
+        section.finish()
+    }
+
+    fn risk(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        let account: AccountName = match section.take("account") {
+            Some(at) => {
+                let name = at.name()?;
+                self.account_exists(name, &at)?;
+                name
+            }
+            None => AccountName::EMPTY,
+        };
+        let symbol: Symbol = match section.take("symbol") {
+            Some(at) => {
+                let symbol = at.name()?;
+                if !self.symbols.contains_key(&symbol) {
+                    return Err(self.no_instrument(symbol.as_str(), &at));
+                }
+                symbol
+            }
+            None => Symbol::EMPTY,
+        };
+        section.path = match (account.as_str(), symbol.as_str()) {
+            ("", "") => "risk".to_string(),
+            ("", symbol) => format!("risk.all.{symbol}"),
+            (account, "") => format!("risk.{account}"),
+            (account, symbol) => format!("risk.{account}.{symbol}"),
+        };
+        let source = section.source();
+        if let Some(first) = self.risk.insert((account, symbol), source.clone()) {
+            let what = format!("[{}] appears twice, first at {}", section.path, first.short());
+            return Err(section.error(what, "each account and symbol once"));
+        }
+        let limits = rules::risk_limits(&mut section)?;
+        section.finish()?;
+        self.venue.risk.push(Risk { account, symbol, limits, source });
+        Ok(())
+    }
+
+    fn fee_table(
+        &mut self,
+        scope: FeeScope,
+        name: Text<32>,
+        mut section: Section<'_, '_>,
+    ) -> Result<()> {
+        let (maker, taker) = (section.take("maker"), section.take("taker"));
+        let source = section.source();
+        let rates = rates(&section, maker, taker)?;
+        self.venue.fees.push(Fees { scope, name, rates, source });
+        section.finish()
+    }
+
+    fn rate_limit(&mut self, mut section: Section<'_, '_>) -> Result<()> {
+        let kind: RateLimitKind =
+            section.need("kind", &RateLimitKind::listed())?.word::<RateLimitKind>()?;
+        let interval: RateLimitInterval =
+            section.need("interval", &RateLimitInterval::listed())?.word::<RateLimitInterval>()?;
+        let count = match section.take("count") {
+            Some(item) => item.integer(1, u32::MAX)?,
+            None => 1,
+        };
+        section.path = format!("rate_limit.{kind}.{count}_{interval}");
+        let source = section.source();
+        let enabled = match section.take("enabled") {
+            Some(item) => item.noted(|item| item.flag())?,
+            None => true,
+        };
+        let limit = match (section.take("limit"), enabled) {
+            (Some(item), enabled) => {
+                let limit = item.noted(|item| item.integer(0, u32::MAX))?;
+                if enabled { limit } else { 0 }
+            }
+            (None, false) => 0,
+            (None, true) => {
+                let what = format!("`limit` is missing in [{}]", section.path);
+                return Err(section.error(what, "limit = 100, or enabled = false"));
+            }
+        };
+        let id = (kind, interval, count);
+        match self.venue.rate_limits.iter_mut().find(|it| it.id == id) {
+            Some(first) if first.source != Source::Default => {
+                let what = format!("{kind} per {count} {interval} appears twice");
+                let what = format!("{what}, first at {}", first.source.short());
+                return Err(section.error(what, "each once"));
+            }
+            Some(default) => *default = RateLimit { id, limit, source },
+            None => self.venue.rate_limits.push(RateLimit { id, limit, source }),
+        }
+        section.finish()
+    }
+}
+
+fn key_kind(item: &Item<'_, '_>) -> Result<KeyKind> {
+    const ALLOWED: &str = "hmac, ed25519, rsa";
+    let text = item.text(ALLOWED)?;
+    let lower = text.bytes().all(|byte| !byte.is_ascii_uppercase());
+    let kind = KeyKind::parse(&text.to_uppercase()).filter(|_| lower);
+    kind.ok_or_else(|| item.error(format!("`{}`: {text:?} is unknown", item.path), ALLOWED))
+}
+
+fn rates(
+    section: &Section<'_, '_>,
+    maker: Option<Item<'_, '_>>,
+    taker: Option<Item<'_, '_>>,
+) -> Result<Rates> {
+    let (Some(maker), Some(taker)) = (maker, taker) else {
+        let what = format!("[{}] needs both rates", section.path);
+        return Err(section.error(what, "maker = \"0.001\" and taker = \"0.001\""));
+    };
+    Ok(Rates { maker: rate(&maker)?, taker: rate(&taker)? })
+}
+
+fn rate(item: &Item<'_, '_>) -> Result<u32> {
+    let units = item.noted(|item| item.number(Kind::Decimal))?;
+    match u32::try_from(units) {
+        Ok(rate) if rate <= COMMISSION_RATE_MAX => Ok(rate),
+        _ => {
+            let what = format!("`{}`: more than a hundred percent", item.path);
+            Err(item.error(what, "a decimal from 0 to 1; 0.001 is a tenth of a percent"))
+        }
+    }
+}
