@@ -1,0 +1,1 @@
+//! A blocking client of outcry, and the launcher of its processes.
