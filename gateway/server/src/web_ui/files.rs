@@ -1,5 +1,5 @@
-//! The web UI's files (`gateway/web/`), embedded in the binary without their comments and with the same line
-//! numbers. A debug build reads them from disk instead, so that a change shows at once.
+//! The web UI's files (`gateway/web/`), embedded in the binary. A debug build reads them from disk instead, so
+//! that a change shows at once.
 
 use std::io::Write;
 use std::sync::OnceLock;
@@ -86,31 +86,11 @@ pub(crate) struct File {
 
 impl File {
     pub(crate) fn new(kind: &'static str, bytes: Bytes) -> File {
-        let bytes = match std::str::from_utf8(&bytes) {
-            Ok(text) if kind == SCRIPT => Bytes::from(without_comments(text)),
-            _ => bytes,
-        };
         let hash = digest(&SHA256, &bytes);
         let hash = hex::encode(&hash.as_ref()[..TAG_BYTES]);
         let gzipped = gzip(&bytes).filter(|it| it.len() < bytes.len()).map(Bytes::from);
         File { kind, tag: format!("\"{hash}\""), bytes, gzipped }
     }
-}
-
-/// Returns the script without its JSDoc comments, and with its comment-only lines emptied.
-fn without_comments(script: &str) -> String {
-    let mut is_inside = false;
-    let mut kept = String::with_capacity(script.len());
-    for line in script.lines() {
-        let mut rest = if !is_inside && line.trim_start().starts_with("//") { "" } else { line };
-        while let Some((before, behind)) = rest.split_once(if is_inside { "*/" } else { "/**" }) {
-            kept.push_str(if is_inside { "" } else { before });
-            (rest, is_inside) = (behind, !is_inside);
-        }
-        kept.push_str(if is_inside { "" } else { rest });
-        kept.push('\n');
-    }
-    kept
 }
 
 fn gzip(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -142,14 +122,7 @@ mod tests {
     use super::*;
 
     /// The size limit of the compressed web UI, with its font.
-    const BYTES_MAX: usize = 80 * 1024;
-
-    #[test]
-    fn comments_are_stripped_and_line_numbers_kept() {
-        let script = "// a\nlet x = 1; // b\n/**\n * c\n */\n/** d */ (y).z = 'http://e';\n  f(/** g */ h, /** i */ j);\n";
-        let sent = "\nlet x = 1; // b\n\n\n\n (y).z = 'http://e';\n  f( h,  j);\n";
-        assert_eq!(without_comments(script), sent);
-    }
+    const BYTES_MAX: usize = 250 * 1024;
 
     #[test]
     fn the_web_ui_stays_small_and_names_no_missing_file() {

@@ -15,7 +15,7 @@ pub(super) fn build(root: &Path, target: Option<&str>) -> Result<PathBuf> {
     let target = target.unwrap_or(&host);
     let folder = target_folder(root);
     let mut command = cargo(root);
-    command.args(["rustc", "--release", "--locked", "-p", "outcry", "--bin", "outcry"]);
+    command.args(["build", "--release", "--locked", "-p", "outcry", "--bin", "outcry"]);
     // With a target named, build scripts are built without the flags.
     command.args(["--target", target, "--target-dir"]).arg(&folder);
     // The package has its own section in the profile, and cargo does not inherit `strip` there.
@@ -23,18 +23,9 @@ pub(super) fn build(root: &Path, target: Option<&str>) -> Result<PathBuf> {
     if target != host {
         let (variable, linker) = linker(target)?;
         command.env(variable, linker);
-    } else if links_with_lld(target)? {
-        // Each crate has its own copies of generic functions. Merging equal ones saves 4 % of the size.
-        command.args(["--", "-Clink-arg=-Wl,--icf=all"]);
     }
     call(command.env("CARGO_ENCODED_RUSTFLAGS", flags(&folder)?.join("\x1f")))?;
     Ok(folder.join(target).join("release/outcry"))
-}
-
-/// Whether rustc uses its own linker. It does for this target, unless the toolchain comes without one.
-fn links_with_lld(target: &str) -> Result<bool> {
-    let is_default = target == "x86_64-unknown-linux-gnu";
-    Ok(is_default && library_folder(target)?.with_file_name("bin/gcc-ld/ld.lld").exists())
 }
 
 /// The folder of a target's standard library. It may not exist.
@@ -81,8 +72,6 @@ fn flags(target_folder: &Path) -> Result<Vec<String>> {
     let home = home.context("no folder of cargo: set CARGO_HOME")?;
     Ok(vec![
         "-Ctarget-feature=+crt-static".to_owned(),
-        // A panic aborts, and a backtrace of the stripped program names nothing, so these tables are never used.
-        "-Cforce-unwind-tables=no".to_owned(),
         format!("--remap-path-prefix={}=cargo", home.display()),
         format!("--remap-path-prefix={}=target", target_folder.display()),
     ])
