@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
 use bus::{DataDir, NodeFile, runtime_folder};
-use engine::{Engine, EventSink, RULES_VERSION};
-use protocol::{EventRecord, Sequenced};
+use engine::{Engine, RULES_VERSION};
+use protocol::Sequenced;
 use store::reader::ReadFrom;
 use store::segment::{self, LogKind, SegmentHeader};
 use store::{CacheReader, Disk, Durable, Frame, Reader, SnapshotFacts, Snapshots, Storage};
 
 use crate::pipeline::frames::{apply_each, each_command};
+use crate::pipeline::hashing::EventsHash;
 use crate::pipeline::skips::Skips;
 
 /// A data folder, opened read-only.
@@ -209,27 +210,15 @@ impl Folder {
             None => (Engine::new(), 0),
         };
         let mut commands = Commands::of(self, from)?;
-        let apply = |engine: &mut Engine, input: &Sequenced<'_>| {
+        let mut events = EventsHash::after(0);
+        let mut apply = |engine: &mut Engine, input: &Sequenced<'_>| {
             if input.sequence.0 <= last {
-                engine.apply(input, &mut CountingSink(0));
+                events.apply(engine, input);
             }
             Ok(())
         };
-        while engine.last_sequence().0 < last && commands.apply_frame(&mut engine, apply)? {}
+        while engine.last_sequence().0 < last && commands.apply_frame(&mut engine, &mut apply)? {}
         Ok(engine)
-    }
-}
-
-/// An event sink that only counts.
-struct CountingSink(u32);
-
-impl EventSink for CountingSink {
-    fn append<E: EventRecord>(&mut self, _: E) {
-        self.0 = self.0.wrapping_add(1);
-    }
-
-    fn count(&self) -> u32 {
-        self.0
     }
 }
 

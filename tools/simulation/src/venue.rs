@@ -42,7 +42,7 @@ fn state_after(engine: &Engine, commands: &[Command]) -> Result<VenueState> {
     let mut events = Vec::new();
     let mut apply = |command: &Command| {
         let (sequence, stamp) = (copy.last_sequence().next(), copy.now());
-        copy.apply(&Sequenced { sequence, stamp, command }, &mut events);
+        copy.apply_to_vec(&Sequenced { sequence, stamp, command }, &mut events);
         events.drain(..).find_map(|event| match event {
             Event::GatewayAdmitted(admitted) => Some(admitted.incarnation),
             _ => None,

@@ -2,9 +2,9 @@
 
 use std::hint::cold_path;
 
-use engine::EventSink;
+use engine::{Engine, EventSink};
 use protocol::record::{RECORD_LENGTH_MAX, encode_into, encoded_length};
-use protocol::{Event, EventRecord, RollingHash};
+use protocol::{Event, EventRecord, RollingHash, Sequenced};
 
 /// Events are hashed in chunks of this size, or when the hash is requested. They are still in the L1 cache
 /// then, and the events of one command are too few to hash efficiently.
@@ -29,6 +29,13 @@ impl EventsHash {
             end: 0,
             count: 0,
         }
+    }
+
+    /// Applies a command and hashes its events. [`Engine::apply`] is generic, so calling it from another crate
+    /// would compile the engine again.
+    #[inline(never)]
+    pub fn apply(&mut self, engine: &mut Engine, input: &Sequenced<'_>) {
+        engine.apply(input, self);
     }
 
     #[inline(always)]

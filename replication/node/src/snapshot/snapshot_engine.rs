@@ -53,7 +53,7 @@ impl SnapshotEngine {
             let frame = commands.next(committed).context("command log")?;
             let frame = frame.context("the command log ends before the event log")?;
             apply_each(&mut engine, &frame, &skips, |engine, input| {
-                engine.apply(input, &mut events);
+                events.apply(engine, input);
                 Ok(())
             })?;
         }

@@ -158,7 +158,7 @@ impl Exchange {
         self.engine.apply_to_vec(&input, &mut events);
         if let Some(twin) = &mut self.twin {
             let mut others = Vec::new();
-            twin.apply(&input, &mut others);
+            twin.apply_to_vec(&input, &mut others);
             assert_eq!(events, others, "the state that was read back went another way");
         }
         self.wallets.extend(events.iter().filter_map(|event| match event {

@@ -161,7 +161,7 @@ fn replay_commands(
             }
             let input = Sequenced { sequence, stamp, command };
             match &mut printer {
-                None => engine.apply(&input, &mut hash),
+                None => hash.apply(&mut engine, &input),
                 Some(printer) => printer.apply(&mut engine, &input, &mut hash, out)?,
             }
             marks.pass(sequence.0, &mut hash)?;
