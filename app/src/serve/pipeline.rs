@@ -1,0 +1,133 @@
+//! Starts the stages of a recovered node: sequencer, replication, order manager and matching engine.
+
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
+use std::thread;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use bus::{Readers, WakePipes};
+use cli_support::Signals;
+use fanout::FanoutMetrics;
+use gateway_core::{Host, WakeSignal};
+use node::seal::Sealer;
+use node::{Node, RunningNode, StageTimes};
+use store::runtime::Watch;
+
+use super::gateway_thread::gateway_options;
+use super::host;
+use super::link::NodeLink;
+use super::start::Startup;
+use super::views::{self, ViewSnapshots};
+use crate::commands::threads;
+
+/// The running stages, and what the other components need to connect to them.
+pub(super) struct Pipeline {
+    pub(super) running: RunningNode,
+    /// The last command before this start; 0 for a new log.
+    pub(super) recovered_sequence: u64,
+    pub(super) readers: Readers,
+    pub(super) host: Arc<Host>,
+    pub(super) sealer: Arc<Sealer>,
+    pub(super) runtime_folder: PathBuf,
+    /// The files that are shared with attached processes. `None` in a cluster, which accepts none.
+    pub(super) shared_files: Option<Watch>,
+    /// Wakes the gateway when events are published.
+    pub(super) gateway_signal: Arc<WakeSignal>,
+    pub(super) fanout_metrics: Option<Arc<FanoutMetrics>>,
+    view_snapshots: Arc<OnceLock<ViewSnapshots>>,
+}
+
+impl Pipeline {
+    pub(super) fn start(
+        start: &Startup<'_>,
+        mut node: Node,
+        recovered_sequence: u64,
+        sealer: Arc<Sealer>,
+    ) -> Result<Pipeline> {
+        let local = &start.config.local;
+        let readers = node.readers().named("gateway");
+        let runtime_folder =
+            node.runtime_folder().context("the node has no runtime folder")?.to_owned();
+        let shared_files =
+            start.is_single_node().then(|| node.accept_external_producers()).transpose()?;
+        let wake_pipes =
+            shared_files.clone().map(|it| WakePipes::of(&runtime_folder, it)).transpose()?;
+        let gateway_signal = Arc::<WakeSignal>::default();
+        let view_snapshots = Arc::<OnceLock<ViewSnapshots>>::default();
+
+        let mut threads = threads(local);
+        threads.times =
+            local.measures_latency.then(|| StageTimes::open(&runtime_folder)).transpose()?;
+        threads.on_published = Some(wake_readers(start, Arc::clone(&gateway_signal), wake_pipes));
+        views::hold_log(start.data())?;
+        let (itch, saved_views) = (start.itch.clone(), Arc::clone(&view_snapshots));
+        threads.on_snapshot = Some(Arc::new(move |facts, engine, stop| {
+            itch.iter().for_each(|(itch, _)| itch.request_save());
+            saved_views.get().map_or(Ok(()), |it| it.update(facts, engine, stop))
+        }));
+        let running = RunningNode::start(node, &threads)?;
+
+        let fanout_metrics = start.fanout.is_some().then(Arc::default);
+        let link = (NodeLink::InProcess(running.handle()), &readers);
+        let host = host::with_node(start, &sealer, link, threads.times, fanout_metrics.clone());
+        Ok(Pipeline {
+            running,
+            recovered_sequence,
+            readers,
+            host,
+            sealer,
+            runtime_folder,
+            shared_files,
+            gateway_signal,
+            fanout_metrics,
+            view_snapshots,
+        })
+    }
+
+    /// From now on, each snapshot of the engine also saves the views.
+    pub(super) fn start_view_snapshots(&self, start: &Startup<'_>) -> ViewSnapshots {
+        let create = || ViewSnapshots {
+            data: start.data().to_path_buf(),
+            readers: self.readers.named("history"),
+            options: gateway_options(start),
+            host: Arc::clone(&self.host),
+        };
+        self.view_snapshots.get_or_init(create).clone()
+    }
+
+    /// One step of waiting for the node's response during start-up.
+    pub(super) fn pause(&self, signals: &Signals) -> Result<()> {
+        thread::sleep(Duration::from_millis(1));
+        may_go_on(&self.running, signals)
+    }
+
+    /// Stops the stages after a failed start. A failed stage is the root cause, so its error replaces `error`.
+    pub(super) fn abort(self, error: anyhow::Error) -> anyhow::Error {
+        self.running.stop().and_then(Node::close).err().unwrap_or(error)
+    }
+}
+
+/// Returns the callback that wakes the readers of the event log.
+fn wake_readers(
+    start: &Startup<'_>,
+    gateway: Arc<WakeSignal>,
+    attached_processes: Option<WakePipes>,
+) -> Arc<dyn Fn() + Send + Sync> {
+    let mirrors = start.sources.as_ref().map(|sources| Arc::clone(&sources.mirror_status));
+    let itch = start.itch.clone();
+    Arc::new(move || {
+        mirrors.iter().for_each(|mirrors| mirrors.notify());
+        gateway.wake();
+        attached_processes.iter().for_each(WakePipes::wake_all);
+        itch.iter().for_each(|(itch, _)| itch.wake());
+    })
+}
+
+/// The check to run while waiting for the node's response.
+pub(super) fn may_go_on(running: &RunningNode, signals: &Signals) -> Result<()> {
+    ensure!(running.is_running(), "the node failed");
+    ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it waited for the node");
+    Ok(())
+}

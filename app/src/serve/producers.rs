@@ -1,0 +1,145 @@
+//! Connects the producers of this process to the sequencer: the venue's set-up, the mirrors and the gateway.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use bus::{Slot, Waker};
+use cli_support::Signals;
+use config::START_SLOT;
+use gateway_core::Views;
+use node::Node;
+use node::venue::{self, VenueState};
+use protocol::Command;
+
+use super::cluster::ViewLoader;
+use super::early::EarlyViews;
+use super::gateway_thread::{JoinedGateway, gateway_options};
+use super::link::{NodeLink, SlotLink};
+use super::mirroring::{JoinedMirrors, MirrorSlot};
+use super::pipeline::Pipeline;
+use super::port::{Port, during};
+use super::sources::Sources;
+use super::start::Startup;
+use super::supervisor::Supervisor;
+
+const GATEWAY_SLOT: u8 = 1;
+
+/// The slots of a node that does not run yet.
+pub(super) struct Producers {
+    set_up: Slot,
+    /// The commands that bring a single node's venue up to date with the configuration.
+    set_up_commands: Vec<Command>,
+    gateway: Option<GatewaySlot>,
+    mirrors: Option<MirrorSlot>,
+}
+
+struct GatewaySlot {
+    slot: Slot,
+    early_views: Option<EarlyViews>,
+}
+
+/// Producers that may send commands.
+pub(super) struct JoinedProducers {
+    pub(super) supervisor: Option<Supervisor>,
+    pub(super) mirrors: Option<JoinedMirrors>,
+    pub(super) gateway: Option<JoinedGateway>,
+}
+
+impl Producers {
+    pub(super) fn attach(
+        start: &Startup<'_>,
+        node: &mut Node,
+        set_up_commands: Vec<Command>,
+        early_views: Option<EarlyViews>,
+    ) -> Result<Producers> {
+        let readers = node.readers().named("gateway");
+        let ring_bytes = usize::try_from(start.config.local.ring_bytes)?;
+        let mut attach = |slot| {
+            let (mut slot, consumer) = Slot::new(slot, ring_bytes, &readers, Waker::default())?;
+            match start.is_single_node() {
+                true => slot.join_once(),
+                false => slot.disable_timeout(),
+            }
+            node.ingest.attach(consumer);
+            anyhow::Ok(slot)
+        };
+        let set_up = attach(START_SLOT)?;
+        let gateway = start.has_gateway.then(|| attach(GATEWAY_SLOT)).transpose()?;
+        let gateway = gateway.map(|slot| GatewaySlot { slot, early_views });
+        let mirrors = start.sources.as_ref().map(|it| MirrorSlot::to(node, it, ring_bytes));
+        Ok(Producers { set_up, set_up_commands, gateway, mirrors: mirrors.transpose()? })
+    }
+
+    /// Sets the venue up, accepts attached processes, and joins the mirrors and the gateway.
+    pub(super) fn join(
+        mut self,
+        start: &Startup<'_>,
+        pipeline: &Pipeline,
+        port: Option<&Port>,
+        signals: &Signals,
+    ) -> Result<JoinedProducers> {
+        let pause = || pipeline.pause(signals);
+        port.iter().for_each(|port| port.set_host(gateway_options(start), &pipeline.host));
+        self.set_up.set_waker(pipeline.running.waker());
+        let (supervisor, cluster_set_up) = match pipeline.shared_files.clone() {
+            Some(files) => {
+                venue::set_up(
+                    self.set_up,
+                    pipeline.recovered_sequence,
+                    &self.set_up_commands,
+                    pause,
+                )?;
+                (Some(Supervisor::open(start, &pipeline.runtime_folder, files)?), None)
+            }
+            // A node of a cluster knows what the venue lacks only when its views have caught up.
+            None => (None, Some(self.set_up)),
+        };
+        let mirrors = self.mirrors.zip(start.sources.as_ref());
+        let mirrors = mirrors.map(|(it, sources)| it.join(sources, &pipeline.running, pause));
+        let mirrors = mirrors.transpose()?;
+        let gateway =
+            self.gateway.map(|it| it.join(start, pipeline, cluster_set_up, port, signals));
+        Ok(JoinedProducers { supervisor, mirrors, gateway: gateway.transpose()? })
+    }
+}
+
+impl GatewaySlot {
+    /// Rebuilds the views up to the end of the log, and joins the node.
+    fn join(
+        self,
+        start: &Startup<'_>,
+        pipeline: &Pipeline,
+        cluster_set_up: Option<Slot>,
+        port: Option<&Port>,
+        signals: &Signals,
+    ) -> Result<JoinedGateway> {
+        let GatewaySlot { mut slot, early_views } = self;
+        let Pipeline { running, readers, host, sealer, .. } = pipeline;
+        let mut pause = || pipeline.pause(signals);
+        let mut views = Views::new(&gateway_options(start), Arc::clone(host));
+        let mut state = VenueState::default();
+        slot.set_waker(running.waker());
+        let early = early_views.map(|it| it.finish(readers, &mut views, &mut state, pause));
+        let reader = match early.transpose()?.flatten() {
+            Some(reader) => reader,
+            None => start.rebuild(readers).begin(&mut views, &mut state)?,
+        };
+        let mut loader =
+            ViewLoader { reader, views: &mut views, state: &mut state, stop: &signals.stop };
+        if let Some(set_up) = cluster_set_up {
+            during(port, "starting: it catches up with the other nodes", || {
+                loader.set_up_venue(start, sealer, &running.handle(), set_up, &mut pause)
+            })?;
+        }
+        slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
+        loader.catch_up()?;
+        slot.read_with(loader.reader);
+        for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
+            views.market.set_past(symbol, past);
+        }
+        host.served(views.sequence);
+        let link = SlotLink::new(slot, NodeLink::InProcess(running.handle()), views.stamp);
+        let alarm = Arc::clone(&pipeline.gateway_signal);
+        Ok(JoinedGateway { link, views, state, alarm, wake_pipe: None })
+    }
+}

@@ -1,0 +1,110 @@
+//! The first part of start-up: opens the event store and recovers the engine's state from it.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use anyhow::{Result, ensure};
+use cli_support::Signals;
+use node::Node;
+use node::seal::Sealer;
+use node::venue::VenueState;
+use store::leftovers;
+use tracing::{info, warn};
+
+use super::early::EarlyViews;
+use super::planning::StartupPlan;
+use super::port::{Port, during};
+use super::producers::Producers;
+use super::start::Startup;
+use super::{cluster, halted};
+use crate::commands::node_options;
+use crate::feed::serving::PreparedFeed;
+
+/// A node that has recovered and does not run yet.
+pub(super) struct RecoveredNode {
+    pub(super) node: Node,
+    /// The last command that was recovered.
+    pub(super) sequence: u64,
+    pub(super) sealer: Arc<Sealer>,
+    pub(super) producers: Producers,
+    pub(super) feed: Option<PreparedFeed>,
+    pub(super) is_new_demo: bool,
+}
+
+impl Startup<'_> {
+    /// Recovers the node, and finds out what its venue is missing.
+    pub(super) fn recover(
+        &mut self,
+        port: Option<&Port>,
+        signals: &Signals,
+    ) -> Result<RecoveredNode> {
+        self.check_data()?;
+        let mut options = node_options(&self.config.local)?;
+        options.regenerates_events = std::mem::take(&mut self.regenerates_events);
+        let may_wait = || {
+            ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it was starting");
+            Ok(())
+        };
+        let discovering = "starting: no other node of the cluster responds yet; start one, or begin a new cluster \
+                       with `outcry cluster begin`";
+        let mut links = during(port, discovering, || cluster::link(&mut options, may_wait))?;
+        if let (Some(links), Some(gap)) = (&mut links, self.log_gap.take()) {
+            info!("the log ends before those of the others begin: a snapshot is fetched");
+            let fetching = "starting: a snapshot is fetched from another node";
+            during(port, fetching, || links.receive_snapshot(gap, &options, may_wait))?;
+        }
+        let left = leftovers::find(&options.shared_memory);
+        if leftovers::remove(&left).is_ok() && !left.is_empty() {
+            let megabytes = left.iter().map(|it| it.bytes).sum::<u64>() >> 20;
+            let folder = options.shared_memory.display();
+            info!("removed from {folder} what deleted data folders had left: {megabytes} MB");
+        }
+        // A stop during a recovery ends the process, which an embedded exchange must not do.
+        let (clock, never) = (self.clock(), Signals::default());
+        let signals_of_recovery = if self.embedding.is_some() { &never } else { signals };
+        let mut early = None;
+        let on_events = &mut |readers| early = EarlyViews::begin(self, readers);
+        let (mut node, recovered) = signals_of_recovery
+            .recover(|| Node::open_with_early_readers(&options, links, clock, on_events))?;
+        for warning in &recovered.warnings {
+            warn!("{warning}");
+        }
+        if recovered.sequence > 0 {
+            info!("{recovered}");
+        }
+        let planned = match self.plan(&VenueState::of(node.apply.engine())) {
+            Ok(planned) => planned,
+            Err(error) => {
+                // No command was sent, so the node closes unchanged.
+                node.close()?;
+                return Err(error);
+            }
+        };
+        if let Some(sequence) = node.apply.halted_at() {
+            halted::announce(self, port, sequence)?;
+            // In a cluster, start-up waits anyway until the node has caught up with the others.
+            if self.is_single_node() {
+                halted::wait_for_skip(self, (node, &planned.sealer), port, signals)?;
+                return self.recover(port, signals);
+            }
+        }
+        let feed = match PreparedFeed::open(self.data(), &self.config.local.feed) {
+            Ok(feed) => feed,
+            Err(error) => {
+                node.close()?;
+                return Err(error);
+            }
+        };
+        let StartupPlan { venue, keys, sealer } = planned;
+        let is_new_demo = !keys.is_empty();
+        let producers = Producers::attach(self, &mut node, [venue, keys].concat(), early)?;
+        Ok(RecoveredNode {
+            node,
+            sequence: recovered.sequence,
+            sealer,
+            producers,
+            feed,
+            is_new_demo,
+        })
+    }
+}

@@ -1,0 +1,252 @@
+//! The components of a serving process: started, supervised and stopped in order.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use cli_support::Signals;
+use fanout::Fanout;
+use node::RunningNode;
+use node::offline::Folder;
+use store::CursorKind;
+use tracing::{info, warn};
+
+use super::embedded::Handles;
+use super::gateway_thread::{GatewayThread, JoinedGateway};
+use super::itch_feed::{self, PreparedItch};
+use super::mirroring::MirrorRunner;
+use super::pipeline::{Pipeline, may_go_on};
+use super::port::Port;
+use super::producers::JoinedProducers;
+use super::ready_file::{remove_ready_file, write_ready_file};
+use super::recovery::RecoveredNode;
+use super::snapshots::SnapshotSchedule;
+use super::sources::Sources;
+use super::start::Startup;
+use super::supervisor::Supervisor;
+use super::views::{self, ViewSnapshots};
+use super::{cluster, publishing};
+use crate::feed::serving::RunningFeed;
+use crate::logging::banner;
+use crate::report::serving::RunningReport;
+
+/// How often the main thread checks signals and the other threads.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// All running parts of the process.
+pub(super) struct Server {
+    running: RunningNode,
+    /// `None` if all gateways are separate processes.
+    client_gateway: Option<GatewayThread>,
+    /// `None` in a cluster, whose nodes accept no external producers.
+    supervisor: Option<Supervisor>,
+    view_snapshots: ViewSnapshots,
+    feed_adapter: Option<RunningFeed>,
+    mirrors: Option<MirrorRunner>,
+    fanout: Option<Fanout>,
+    itch_publisher: Option<itch::publisher::Publisher>,
+    reporter: Option<RunningReport>,
+    is_new_demo: bool,
+}
+
+impl Server {
+    /// Starts each component that the configuration asks for. The ports are bound already.
+    pub(super) fn start(
+        start: &mut Startup<'_>,
+        port: Option<Port>,
+        itch: Option<PreparedItch>,
+        signals: &Signals,
+    ) -> Result<Server> {
+        // The event store.
+        let RecoveredNode { node, sequence, sealer, producers, feed, is_new_demo } =
+            start.recover(port.as_ref(), signals)?;
+        // The sequencer, replication, the order manager and the matching engine.
+        let pipeline = Pipeline::start(start, node, sequence, sealer)?;
+        let JoinedProducers { supervisor, mirrors, gateway } =
+            match producers.join(start, &pipeline, port.as_ref(), signals) {
+                Ok(joined) => joined,
+                Err(error) => return Err(pipeline.abort(error)),
+            };
+        let mirrors = mirrors.zip(start.sources.as_ref());
+        let mirror_feed = mirrors.as_ref().and_then(|(it, sources)| it.mirror_feed(sources));
+        // These start in the order in which they are listed.
+        Ok(Server {
+            view_snapshots: pipeline.start_view_snapshots(start),
+            client_gateway: start_client_gateway(start, &pipeline, port.zip(gateway))?,
+            itch_publisher: start_itch_publisher(start, &pipeline, itch)?,
+            feed_adapter: feed.map(|it| it.start(mirror_feed)).transpose()?,
+            mirrors: mirrors.map(|(it, sources)| it.start(sources)).transpose()?,
+            fanout: start_fanout(start, &pipeline)?,
+            reporter: start_reporter(start, &pipeline)?,
+            running: pipeline.running,
+            supervisor,
+            is_new_demo,
+        })
+    }
+
+    pub(super) fn announce(&self, start: &Startup<'_>) -> Result<()> {
+        if let Some(embedding) = &start.embedding {
+            // Without a receiver, the exchange is about to be stopped.
+            return self.handles(start).map(|it| drop(embedding.ready.send(it)));
+        }
+        match &self.client_gateway {
+            Some(gateway_thread) => gateway_thread.announce(start, self.is_new_demo)?,
+            None => {
+                let (data, demo) =
+                    (start.data().display(), if start.args.demo { " --demo" } else { "" });
+                banner!("outcry {} runs the node of {data}", env!("CARGO_PKG_VERSION"));
+                banner!("  for clients    outcry run gateway --data {data}{demo}");
+            }
+        }
+        if let Some((_, addresses)) = &start.itch {
+            itch_feed::announce(addresses, start.data(), start.args.demo && start.has_gateway);
+        }
+        start.sources.iter().for_each(|it| it.announce(start.admin_token.is_some()));
+        write_ready_file(
+            start.args,
+            &start.config.local,
+            self.client_gateway.as_ref().map(|gateway_thread| gateway_thread.address),
+        )
+    }
+
+    fn handles(&self, start: &Startup<'_>) -> Result<Handles> {
+        let parts = self.client_gateway.as_ref().zip(start.sources.as_ref());
+        let (gateway_thread, sources) = parts.context("no recording is served")?;
+        Ok(Handles {
+            gateway: gateway_thread.gateway.upgrade().context("the gateway failed")?,
+            address: gateway_thread.address,
+            keys: gateway_thread.user_keys().context("the demo has no keys")?,
+            readers: self.view_snapshots.readers.named("backtest"),
+            player: Arc::clone(&sources.mirror_status),
+            clock_requests: Arc::clone(&start.clock_requests),
+            listings: sources.listings.clone(),
+            instruments: sources.instruments.clone(),
+            contracts: sources.contracts.clone(),
+            deposits: start
+                .demo
+                .iter()
+                .chain([&start.config])
+                .flat_map(|it| it.venue.deposits.clone())
+                .collect(),
+            shape: sources.shape,
+        })
+    }
+
+    /// Runs until a stop signal, or until a part fails.
+    pub(super) fn wait(&mut self, start: &Startup<'_>, signals: &Signals) -> Result<()> {
+        let newest = Folder::open(start.data())?.snapshots.list()?.last().copied().unwrap_or(0);
+        let interval = start.config.local.snapshot_interval;
+        let mut snapshots = SnapshotSchedule::new(interval, newest, Instant::now());
+        loop {
+            let applied = self.running.cursors().load(CursorKind::Applied).sequence;
+            if snapshots.is_due(applied, Instant::now()) {
+                self.running.request_snapshot();
+            }
+            if signals.stop.load(Ordering::Acquire) {
+                return Ok(());
+            }
+            ensure!(self.running.is_running(), "the node failed");
+            self.client_gateway.as_mut().map_or(Ok(()), GatewayThread::supervise)?;
+            for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
+                self.client_gateway.iter().for_each(|it| it.set_past(symbol, past.clone()));
+            }
+            self.mirrors.as_ref().map_or(Ok(()), |it| it.supervise(&self.running))?;
+            if let Some(supervisor) = &mut self.supervisor {
+                supervisor
+                    .supervise(&self.running.handle(), || may_go_on(&self.running, signals))?;
+            }
+            if signals.snapshot.swap(false, Ordering::AcqRel) {
+                self.running.request_snapshot();
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    /// Shuts down in order: stops accepting requests, completes those in flight, and takes a snapshot.
+    pub(super) fn stop(mut self, start: &Startup<'_>, outcome: Result<()>) -> Result<()> {
+        remove_ready_file(start.args);
+        if outcome.is_err() {
+            // Without the shared files nothing more can be completed, so the process ends as in a crash.
+            self.supervisor.as_ref().map_or(Ok(()), Supervisor::check)?;
+        }
+        let bots = self.client_gateway.as_mut().map_or(Ok(()), GatewayThread::stop_bots);
+        let outcome = self.mirrors.map_or(Ok(()), MirrorRunner::stop).and(outcome);
+        let feed = self.feed_adapter.map_or(Ok(()), RunningFeed::stop);
+        cluster::hand_over_leadership(&self.running.handle());
+        let gateway = self.client_gateway.map(GatewayThread::stop).transpose();
+        drop(self.supervisor);
+        // A failure of the node is the root cause of the other errors, so it is reported first.
+        let mut node = self.running.stop()?;
+        let gateway = gateway.and_then(|gateway| outcome.map(|()| gateway))?;
+        let drained = node.drain();
+        // Only a log that is complete on disk lets the next start continue the session.
+        if let Some(itch) = self.itch_publisher.filter(|_| drained.is_ok()) {
+            itch.finish();
+        }
+        gateway.iter().try_for_each(|gateway| gateway.core().catch_up())?;
+        // Without disk space for a snapshot, the next start replays more and has less history.
+        let engine = node.apply.engine();
+        let saved = match drained {
+            Ok(facts) => match &gateway {
+                Some(gateway) => views::save(start.data(), &facts, engine, &gateway.core().views),
+                None => self.view_snapshots.update(&facts, engine, &false.into()),
+            },
+            Err(error) if is_no_space(&error) => Err(error),
+            Err(error) => return Err(error),
+        };
+        if let Err(error) = saved {
+            warn!("{error:#}");
+        }
+        let fanout = self.fanout.is_none_or(Fanout::stop);
+        // The fan-out and the report read the log, so they must stop before the node closes.
+        let report = self.reporter.map_or(Ok(()), RunningReport::finish);
+        drop(gateway);
+        node.close()?;
+        bots?;
+        feed?;
+        ensure!(fanout, "the fan-out's thread panicked: this is a bug; the data is intact");
+        report?;
+        info!("stopped");
+        Ok(())
+    }
+}
+
+/// The gateway also publishes market data to its clients.
+fn start_client_gateway(
+    start: &Startup<'_>,
+    pipeline: &Pipeline,
+    parts: Option<(Port, JoinedGateway)>,
+) -> Result<Option<GatewayThread>> {
+    parts
+        .map(|(port, joined)| GatewayThread::open(start, port, joined, &pipeline.sealer))
+        .transpose()
+}
+
+fn start_itch_publisher(
+    start: &Startup<'_>,
+    pipeline: &Pipeline,
+    itch: Option<PreparedItch>,
+) -> Result<Option<itch::publisher::Publisher>> {
+    let is_new = pipeline.recovered_sequence == 0;
+    itch.map(|it| it.start(start, &pipeline.readers, pipeline.running.handle(), is_new)).transpose()
+}
+
+fn start_fanout(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<Fanout>> {
+    let Pipeline { readers, running, host, fanout_metrics, .. } = pipeline;
+    let Some((options, metrics)) = start.fanout.clone().zip(fanout_metrics.clone()) else {
+        return Ok(None);
+    };
+    let handles = (readers.named("fan-out"), running.handle(), Arc::clone(host));
+    publishing::start(&start.config.local, options, handles, metrics).map(Some)
+}
+
+fn start_reporter(start: &Startup<'_>, pipeline: &Pipeline) -> Result<Option<RunningReport>> {
+    let failure = Arc::clone(&start.report_failure);
+    RunningReport::start(start.data(), &pipeline.readers, &start.config.local.report, failure)
+}
+
+fn is_no_space(error: &anyhow::Error) -> bool {
+    error.downcast_ref().is_some_and(store::Error::is_retryable)
+}
