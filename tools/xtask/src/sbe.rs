@@ -202,15 +202,15 @@ mod tests {
 
     #[test]
     fn the_tables_match_the_schema_files() {
-        let (root, chosen) = (test_support::root(), env::var_os("OUTCRY_ACCEPT"));
-        let is_plain_clone = chosen.is_none() && !root.join("../shared").exists();
-        let folder = chosen.map_or_else(|| root.join("../shared/accept"), PathBuf::from);
-        let schemas = folder.join("wires/schemas");
-        if !schemas.exists() {
-            let what = if is_plain_clone { "../shared" } else { "SBE schema files" };
-            return test_support::skip(what, &format!("{} does not exist", schemas.display()));
-        }
+        let root = test_support::root();
+        let schemas = env::var_os("OUTCRY_SCHEMAS")
+            .map_or_else(|| root.join("../shared/accept/wires/schemas"), PathBuf::from);
         for (schema, path) in TABLES {
+            if !schemas.join(schema).exists() {
+                let reason = format!("it is not in {}", schemas.display());
+                test_support::skip(&format!("schema file {schema}"), &reason);
+                continue;
+            }
             let stored = fs::read_to_string(root.join(path)).unwrap();
             let is_current = stored == table(&schemas.join(schema)).unwrap();
             assert!(is_current, "{path} is outdated: run `cargo xtask sbe FOLDER`");
