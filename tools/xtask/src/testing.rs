@@ -41,11 +41,15 @@ fn skipped(log: &str) -> String {
 /// `cargo test`, with the programs that `.ci/tools` installs on its PATH.
 fn cargo_test(root: &Path) -> Result<Command> {
     let cache = env::var_os("XDG_CACHE_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
-    let cache = cache.or_else(|| Some(env::home_dir()?.join(".cache")));
+    let cache = cache.or_else(|| Some(env::home_dir()?.join(".cache"))).map(|it| it.join("outcry"));
     let path = env::var_os("PATH").unwrap_or_default();
-    let path = env::split_paths(&path).chain(cache.map(|it| it.join("outcry/bin")));
+    let path = env::split_paths(&path).chain(cache.iter().map(|it| it.join("bin")));
     let mut command = cargo(root);
     command.arg("test").env("PATH", env::join_paths(path)?);
+    let faketime = cache.map(|it| it.join("libfaketimeMT.so.1")).filter(|it| it.exists());
+    if let Some(library) = faketime.filter(|_| env::var_os("FAKETIME_LIBRARY").is_none()) {
+        command.env("FAKETIME_LIBRARY", library);
+    }
     if env::var_os("RUST_TEST_THREADS").is_none() {
         let threads = thread::available_parallelism()?.get() * TESTS_PER_CORE;
         command.env("RUST_TEST_THREADS", threads.to_string());
