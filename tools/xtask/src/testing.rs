@@ -15,6 +15,11 @@ const TESTS_PER_CORE: usize = 2;
 /// Installs the programs that the tests need, and runs all tests.
 pub(crate) fn all(root: &Path, arguments: &[&str]) -> Result<()> {
     call(&mut Command::new(root.join(".ci/tools")))?;
+    // Cargo calls a run of no tests a success.
+    let separator = (!arguments.contains(&"--")).then_some("--");
+    let mut list = cargo_test(root)?;
+    list.arg("--workspace").args(arguments).args(separator);
+    ensure!(lists_a_test(&mut list)?, "`cargo test {}` selects no test", arguments.join(" "));
     run(root, &[&["--workspace", "--no-fail-fast"], arguments].concat())
 }
 
@@ -31,6 +36,10 @@ pub(crate) fn run(root: &Path, arguments: &[&str]) -> Result<()> {
     let outcome = call(cargo_test(root)?.args(arguments).env(SKIP_LOG, &log));
     println!("skipped: {}", skipped(&fs::read_to_string(&log).unwrap_or_default()));
     outcome
+}
+
+fn lists_a_test(cargo_test: &mut Command) -> Result<bool> {
+    Ok(output(cargo_test.arg("--list"))?.lines().any(|line| line.ends_with(": test")))
 }
 
 fn skipped(log: &str) -> String {
@@ -70,8 +79,7 @@ impl Selection {
     pub(crate) fn run(self, root: &Path, profile: &str, variables: &[(&str, &str)]) -> Result<()> {
         let Selection { package, filter } = self;
         let arguments = ["-p", package, "--lib", "--profile", profile, filter, "--"];
-        let listed = output(cargo_test(root)?.args(arguments).arg("--list"))?;
-        let is_found = listed.lines().any(|line| line.ends_with(": test"));
+        let is_found = lists_a_test(cargo_test(root)?.args(arguments))?;
         ensure!(is_found, "no test of `{package}` has `{filter}` in its name");
         call(cargo_test(root)?.args(arguments).arg("--nocapture").envs(variables.iter().copied()))
     }
@@ -85,7 +93,35 @@ mod tests {
     fn ci_runs_the_test_command_of_the_readme() {
         let read = |name| fs::read_to_string(crate::cargo::root().join(name)).unwrap();
         assert!(read("README.md").contains("\ncargo xtask test "));
-        assert!(read(".ci/run").contains("\nstep \"tests\" cargo xtask test\n"));
+        assert!(read(".ci/run").contains(" step \"tests\" cargo xtask test;"));
+    }
+
+    #[test]
+    fn ci_rebuilds_a_changed_or_reverted_file_and_nothing_else() {
+        let folder = tempfile::tempdir().unwrap();
+        let [copy, target] = ["copy", "target"].map(|it| folder.path().join(it));
+        // Returns whether cargo compiled the program, and what the program prints.
+        let build_clone = |word: &str| {
+            let clone = tempfile::tempdir().unwrap();
+            let manifest =
+                "[package]\nname = 'a'\nedition = '2024'\n[[bin]]\nname = 'a'\npath = 'a.rs'";
+            let source = format!("fn main() {{ print!({word:?}) }}");
+            for (name, text) in [("Cargo.toml", manifest), ("a.rs", &source), (word, "")] {
+                let path = clone.path().join(name);
+                fs::write(&path, text).unwrap();
+                fs::File::open(path).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+            }
+            call(Command::new("git").args(["init", "--quiet"]).current_dir(&clone)).unwrap();
+            let script = test_support::root().join(".ci/copy");
+            call(Command::new(script).arg(&copy).current_dir(&clone)).unwrap();
+            let ran = cargo(&copy).args(["run", "--target-dir"]).arg(&target).output().unwrap();
+            let has_compiled = String::from_utf8_lossy(&ran.stderr).contains("Compiling");
+            (has_compiled, String::from_utf8(ran.stdout).unwrap())
+        };
+        for (word, has_compiled) in [("old", true), ("old", false), ("new", true), ("old", true)] {
+            assert_eq!(build_clone(word), (has_compiled, word.to_owned()));
+        }
+        assert!(copy.join("old").exists() && !copy.join("new").exists());
     }
 
     #[test]
