@@ -1,0 +1,38 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+env:
+  # Pinned here and not in rust-toolchain.toml, which would break machines that cannot download a toolchain.
+  RUSTUP_TOOLCHAIN: 1.95.0
+
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        mode: [lint, rust, acceptance]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      # A release is checked without anything that was compiled before.
+      - if: github.ref_type != 'tag'
+        uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/outcry
+            ~/.cargo/registry
+          key: ${{ matrix.mode }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ github.sha }}
+          restore-keys: ${{ matrix.mode }}-${{ env.RUSTUP_TOOLCHAIN }}-
+      - run: .ci/run ${{ matrix.mode }}

@@ -1,0 +1,44 @@
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
+jobs:
+  check:
+    uses: ./.github/workflows/ci.yml
+
+  packages:
+    needs: check
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo xtask package
+      - name: Check that the tag names the program's version
+        run: |
+          version=$(dist/outcry --version)
+          if [ "$version" != "outcry ${GITHUB_REF_NAME#v}" ]; then
+            echo "The tag is $GITHUB_REF_NAME, but the program is $version. Set the version in Cargo.toml." >&2
+            exit 1
+          fi
+      - name: Attach the packages to a draft release
+        working-directory: dist
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          sha256sum -- * >"$RUNNER_TEMP/SHA256SUMS"
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." \
+            ./* "$RUNNER_TEMP/SHA256SUMS"
