@@ -1,7 +1,6 @@
 //! Reads the event log: every event, with the command that it belongs to.
 
 use std::cell::Cell;
-use std::fmt;
 
 use anyhow::{Context, Result};
 use protocol::event::CommandBegan;
@@ -49,23 +48,12 @@ impl LoggedEvent<'_> {
 }
 
 /// Error: the log no longer has the events that a reader has already read. It was restored or truncated.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("the events up to command {sequence} differ from those that were read before")]
 pub struct HistoryMismatch {
     /// The last command that the reader had seen.
     pub sequence: u64,
 }
-
-impl fmt::Display for HistoryMismatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "the events up to command {} differ from those that were read before",
-            self.sequence
-        )
-    }
-}
-
-impl std::error::Error for HistoryMismatch {}
 
 /// A cursor over the event log, in this or another process. It never blocks the writer.
 pub struct EventReader {

@@ -1,50 +1,102 @@
 //! The store's errors: failures of the environment. Bugs are asserts and rejected orders are events, so
 //! neither appears here.
 
-use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// A failure and its location. Its message includes the next step.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// An operating system call failed. After a failed write, the writer rejects all further calls.
+    #[error("cannot {action} {file}: {source}")]
     Io { action: &'static str, file: PathBuf, source: io::Error },
     /// The disk is full. Nothing is lost: make room and call `write` again.
+    #[error("no space for {file}: {source}; make room and go on, nothing is lost")]
     NoSpace { file: PathBuf, source: io::Error },
     /// A sync failed. What the disk holds is unknown, so the node must stop; never retried.
+    #[error(
+        "sync of {file} failed: {source}; the node stops because it cannot know what the disk \
+         holds: check the disk, then start again"
+    )]
     SyncFailed { file: PathBuf, source: io::Error },
     /// The writer or syncer was used after a failure that it cannot survive.
+    #[error("the log stopped after a failed write or sync")]
     Stopped,
     /// Bytes that were known to be durable are not what was written.
+    #[error(
+        "{file} is corrupt at offset {offset}: {what}; restore the data folder from a backup or \
+         from another node"
+    )]
     Corrupt { file: PathBuf, offset: u64, what: &'static str },
     /// The file belongs to another cluster or node.
+    #[error(
+        "{file} at offset {offset} belongs to cluster {:032x} node {}, not to cluster {:032x} node \
+         {}; use the folder of this node",
+        .found.0, .found.1, .expected.0, .expected.1
+    )]
     Foreign { file: PathBuf, offset: u64, found: (u128, u32), expected: (u128, u32) },
     /// The file was written by a newer version.
+    #[error(
+        "{file} at offset {offset} has format {found}, this build reads up to {supported}; use the \
+         build that wrote it or a newer one"
+    )]
     NewerFormat { file: PathBuf, offset: u64, found: u32, supported: u32 },
     /// The records in the file follow a schema that this build does not read.
+    #[error(
+        "{file} at offset {offset} holds records of schema {found:016x}, which this build does not \
+         read; use the build that wrote it or start from a snapshot"
+    )]
     UnknownSchema { file: PathBuf, offset: u64, found: u64 },
     /// The file is shorter than its header says (or than a header).
+    #[error(
+        "{file} ends at offset {length} but should have {expected} bytes; copy it again or restore \
+         it from a backup"
+    )]
     Truncated { file: PathBuf, length: u64, expected: u64 },
     /// A required segment is missing, for example because the folder was only partly copied.
+    #[error(
+        "{file} is missing (position {position} at offset 0): {what}; copy the whole folder again \
+         or restore it from a backup"
+    )]
     MissingSegment { file: PathBuf, position: u64, what: &'static str },
     /// A file shared between processes is missing or damaged. A restart does not need its contents.
+    #[error(
+        "the shared file {file} {what}: restart the node, then its attached processes, all of the \
+         same version; nothing acknowledged is lost"
+    )]
     SharedFile { file: PathBuf, what: &'static str },
     /// Another process holds the data folder. The pid is 0 if that process has not written it yet.
+    #[error("{file} is held by {}; stop it first", lock_holder(*.pid))]
     Locked { file: PathBuf, pid: u32 },
     /// The requested frames were removed by retention. The reader can skip them and continue from here.
+    #[error(
+        "the log now begins at position {first_available}, sequence {first_sequence}; go on from \
+         there or from a snapshot"
+    )]
     Vanished { first_available: u64, first_sequence: u64 },
     /// The log was truncated below the reader's cursor. What it read up to this sequence is still valid.
+    #[error(
+        "the log was truncated; discard everything after sequence {last_common} and read on from \
+         there"
+    )]
     LogTruncated { last_common: u64 },
     /// The position is not a frame boundary of this log.
+    #[error("position {position} is not the end of a frame of this log")]
     NotABoundary { position: u64 },
     /// All 64 reader slots are taken by running processes.
+    #[error("all reader slots are taken; stop a reader and try again")]
     NoReaderSlot,
     /// This node cannot continue as a member of its cluster; the message has the next step.
+    #[error("{what}")]
     Cluster { what: &'static str },
     /// Options that contradict each other.
+    #[error("{what}")]
     Options { what: &'static str },
+}
+
+fn lock_holder(pid: u32) -> String {
+    if pid == 0 { "another process".to_owned() } else { format!("process {pid}") }
 }
 
 impl Error {
@@ -73,107 +125,5 @@ impl Error {
     /// True if the node must stop, because the contents of its disk are unknown.
     pub fn is_fatal(&self) -> bool {
         matches!(self, Error::SyncFailed { .. } | Error::Stopped | Error::Io { .. })
-    }
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Io { action, file, source } => {
-                write!(f, "cannot {action} {}: {source}", file.display())
-            }
-            Error::NoSpace { file, source } => write!(
-                f,
-                "no space for {}: {source}; make room and go on, nothing is lost",
-                file.display()
-            ),
-            Error::SyncFailed { file, source } => write!(
-                f,
-                "sync of {} failed: {source}; the node stops because it cannot know what the disk \
-                 holds: check the disk, then start again",
-                file.display()
-            ),
-            Error::Stopped => write!(f, "the log stopped after a failed write or sync"),
-            Error::Corrupt { file, offset, what } => write!(
-                f,
-                "{} is corrupt at offset {offset}: {what}; restore the data folder from a backup \
-                 or from another node",
-                file.display()
-            ),
-            Error::Foreign { file, offset, found, expected } => write!(
-                f,
-                "{} at offset {offset} belongs to cluster {:032x} node {}, not to cluster {:032x} \
-                 node {}; use the folder of this node",
-                file.display(),
-                found.0,
-                found.1,
-                expected.0,
-                expected.1
-            ),
-            Error::NewerFormat { file, offset, found, supported } => write!(
-                f,
-                "{} at offset {offset} has format {found}, this build reads up to {supported}; use \
-                 the build that wrote it or a newer one",
-                file.display()
-            ),
-            Error::UnknownSchema { file, offset, found } => write!(
-                f,
-                "{} at offset {offset} holds records of schema {found:016x}, which this build does \
-                 not read; use the build that wrote it or start from a snapshot",
-                file.display()
-            ),
-            Error::Truncated { file, length, expected } => write!(
-                f,
-                "{} ends at offset {length} but should have {expected} bytes; copy it again or \
-                 restore it from a backup",
-                file.display()
-            ),
-            Error::MissingSegment { file, position, what } => write!(
-                f,
-                "{} is missing (position {position} at offset 0): {what}; copy the whole folder \
-                 again or restore it from a backup",
-                file.display()
-            ),
-            Error::SharedFile { file, what } => write!(
-                f,
-                "the shared file {} {what}: restart the node, then its attached processes, all of the same \
-                 version; nothing acknowledged is lost",
-                file.display()
-            ),
-            Error::Locked { file, pid: 0 } => {
-                write!(f, "{} is held by another process; stop it first", file.display())
-            }
-            Error::Locked { file, pid } => {
-                write!(f, "{} is held by process {pid}; stop it first", file.display())
-            }
-            Error::Vanished { first_available, first_sequence } => write!(
-                f,
-                "the log now begins at position {first_available}, sequence {first_sequence}; go \
-                 on from there or from a snapshot"
-            ),
-            Error::LogTruncated { last_common } => write!(
-                f,
-                "the log was truncated; discard everything after sequence {last_common} and read on from \
-                 there"
-            ),
-            Error::NotABoundary { position } => {
-                write!(f, "position {position} is not the end of a frame of this log")
-            }
-            Error::NoReaderSlot => {
-                write!(f, "all reader slots are taken; stop a reader and try again")
-            }
-            Error::Cluster { what } | Error::Options { what } => write!(f, "{what}"),
-        }
-    }
-}
-
-impl std::error::Error for Error {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Error::Io { source, .. }
-            | Error::NoSpace { source, .. }
-            | Error::SyncFailed { source, .. } => Some(source),
-            _ => None,
-        }
     }
 }

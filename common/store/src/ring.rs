@@ -5,7 +5,6 @@
 //! after a leader change the consumer can take uncommitted records again. New orders may fill at most three
 //! quarters of a ring; the rest is reserved for cancels and admin commands.
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{Ordering, fence};
 
@@ -44,16 +43,9 @@ pub enum Class {
 }
 
 /// There is no room for a record of this class now.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the ring is full")]
 pub struct Full;
-
-impl fmt::Display for Full {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the ring is full")
-    }
-}
-
-impl std::error::Error for Full {}
 
 /// The header of every record. It holds the record's own position, which guards against stale bytes.
 ///

@@ -114,16 +114,9 @@ fn server_name(host: &str) -> io::Result<ServerName<'static>> {
 }
 
 /// The cause of a failed handshake, and the next step.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 struct HandshakeError(String);
-
-impl std::fmt::Display for HandshakeError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for HandshakeError {}
 
 fn explain(error: io::Error) -> io::Error {
     let text = match error.get_ref().and_then(|it| it.downcast_ref()) {

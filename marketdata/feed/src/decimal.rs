@@ -30,29 +30,18 @@ pub struct Decimal {
 }
 
 /// The reason why a number cannot be represented at a scale.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ScaleError {
     /// It needs this many decimal places: more than the current scale, but within the maximum.
+    #[error("{0} decimal places are needed")]
     Wider(u8),
     /// It needs more decimal places than the maximum scale.
+    #[error("{0} decimal places, and a book has at most {FEED_SCALE_MAX}")]
     TooLong(u8),
     /// The scaled integer overflows.
+    #[error("the number is too large for its scale")]
     TooLarge,
 }
-
-impl fmt::Display for ScaleError {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ScaleError::Wider(places) => write!(out, "{places} decimal places are needed"),
-            ScaleError::TooLong(places) => {
-                write!(out, "{places} decimal places, and a book has at most {FEED_SCALE_MAX}")
-            }
-            ScaleError::TooLarge => write!(out, "the number is too large for its scale"),
-        }
-    }
-}
-
-impl std::error::Error for ScaleError {}
 
 /// A number scanned from text, in fields that fit registers. `digits` is valid only if `length` is at most
 /// 19.

@@ -2,7 +2,6 @@
 
 use crate::decimal::Decimal;
 use protocol::Side;
-use std::fmt;
 use std::ops::Range;
 
 /// The contents of one message. It is reused between messages, so that parsing does not allocate.
@@ -113,17 +112,10 @@ pub struct ParsedMark {
 pub type Symbol = protocol::feed::FeedSymbol;
 
 /// The reason why a message cannot be used, in human-readable form.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{what} at byte {at}")]
 pub struct ParseError {
     pub what: &'static str,
     /// Offset in the message.
     pub at: usize,
 }
-
-impl fmt::Display for ParseError {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{} at byte {}", self.what, self.at)
-    }
-}
-
-impl std::error::Error for ParseError {}

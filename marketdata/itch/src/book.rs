@@ -1,7 +1,6 @@
 //! The order books that ITCH messages build. A receiver keeps one, and the publisher's copy is its snapshot.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use protocol::{Amount, Price, Side};
 use rustc_hash::FxHashMap;
@@ -40,19 +39,12 @@ pub struct Symbol {
 }
 
 /// A message that contradicts those before it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{problem}: {message:?}")]
 pub struct BookError {
     pub problem: &'static str,
     pub message: Message,
 }
-
-impl fmt::Display for BookError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {:?}", self.problem, self.message)
-    }
-}
-
-impl std::error::Error for BookError {}
 
 /// The books of all symbols. **Invariants:** each order is in its symbol's queue, and has shares.
 #[derive(Debug, Clone, Default)]

@@ -83,16 +83,9 @@ pub enum Body {
 }
 
 /// Bytes that are not what the protocol allows.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct Malformed(pub &'static str);
-
-impl fmt::Display for Malformed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0)
-    }
-}
-
-impl std::error::Error for Malformed {}
 
 fn side_code(side: Side) -> [u8; 1] {
     if side == Side::Buy { *b"B" } else { *b"S" }

@@ -4,8 +4,6 @@
 mod encoder;
 mod saved;
 
-use std::fmt;
-
 use marketdata::orders::{OrderBooks, OrderChange};
 use protocol::event::{AuctionUncrossed, CommandBegan, IndicativeChanged, InstrumentDefined};
 use protocol::{Event, InstrumentId, InstrumentStatus, Price, SECOND_NS, Sequence, Side, Stamp};
@@ -75,20 +73,9 @@ impl Listing {
 }
 
 /// The order-by-order book of an instrument differs from the engine's levels, which is a bug.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("the orders of instrument {0} do not add up to the engine's book: this is a bug")]
 pub struct WrongBook(pub InstrumentId);
-
-impl fmt::Display for WrongBook {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "the orders of instrument {} do not add up to the engine's book: this is a bug",
-            self.0
-        )
-    }
-}
-
-impl std::error::Error for WrongBook {}
 
 /// Turns events into messages.
 #[derive(Debug, Clone, Default)]

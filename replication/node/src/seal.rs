@@ -49,16 +49,9 @@ impl fmt::Display for Secret {
 }
 
 /// The bytes were not sealed by this key for this purpose, or were changed since.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("the secret was not sealed with this {FILE_NAME}")]
 pub struct UnsealError;
-
-impl fmt::Display for UnsealError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the secret was not sealed with this {FILE_NAME}")
-    }
-}
-
-impl std::error::Error for UnsealError {}
 
 /// Seals and unseals with one key.
 pub struct Sealer {

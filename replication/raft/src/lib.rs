@@ -49,8 +49,6 @@ pub use handshake::{LinkKey, LinkRejection};
 pub use single_node::SingleNode;
 pub use transport::{LinkEvent, Transport, TransportOptions};
 
-use std::fmt;
-
 use store::Error;
 
 /// A node of the cluster, by the number that its configuration gives it.
@@ -123,24 +121,15 @@ pub enum ProposeError {
 }
 
 /// The reason why a leadership transfer is not possible.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum LeadError {
     /// This node does not lead.
+    #[error("this node does not lead")]
     NotLeader,
     /// The node has no vote.
+    #[error("that node has no vote")]
     NoVoter,
 }
-
-impl fmt::Display for LeadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            LeadError::NotLeader => "this node does not lead",
-            LeadError::NoVoter => "that node has no vote",
-        })
-    }
-}
-
-impl std::error::Error for LeadError {}
 
 /// The command log as the rest of the node sees it.
 ///

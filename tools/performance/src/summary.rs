@@ -1,7 +1,6 @@
 //! The figures of a [`Tracker`], and their JSON.
 
 use std::cmp::Reverse;
-use std::fmt;
 
 use protocol::futures::PositionSide;
 use protocol::{Amount, InstrumentId, MILLISECOND_NS, Price, Stamp};
@@ -15,16 +14,9 @@ use crate::totals::Totals;
 use crate::tracker::Tracker;
 
 /// Error: the account is worth more than the arithmetic can hold.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("profit and loss is not computed for an account that is worth 10^22 or more")]
 pub struct TooLarge;
-
-impl fmt::Display for TooLarge {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("profit and loss is not computed for an account that is worth 10^22 or more")
-    }
-}
-
-impl std::error::Error for TooLarge {}
 
 /// The orders that were rejected for one reason.
 #[derive(Debug, Clone, PartialEq, Eq)]

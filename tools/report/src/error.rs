@@ -1,31 +1,57 @@
 //! The reporter's errors, each with its next step.
 
-use std::fmt;
-
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The database does not respond, is full or is busy. Retrying may help.
+    #[error("{database}: {cause}")]
     Unavailable { database: String, cause: String },
     /// The database rejects the operation for a permanent reason.
+    #[error("{database}: {cause}")]
     Rejected { database: String, cause: String },
     /// The login or a permission is denied. At first that is a mistake, but after a success it is often
     /// transient.
+    #[error("{database}: {cause}")]
     Denied { database: String, cause: String },
     /// A newer build has written the tables.
+    #[error(
+        "{database} has tables of version {found}, and this build knows versions up to {known}: \
+         run the build that wrote them, or report into another database"
+    )]
     NewerSchema { database: String, found: u64, known: u32 },
     /// The tables are those of another exchange.
+    #[error(
+        "{database} has the tables of another exchange (log {found}, not {expected}): report into \
+         another database, or give this exchange its own"
+    )]
     OtherExchange { database: String, found: String, expected: String },
     /// The tables contain commands that this log does not have.
+    #[error(
+        "{database} goes on from command {sequence}, and this log has another one there, or none: \
+         it was restored from a backup or lost its end. Report into an empty database; the log \
+         fills it again"
+    )]
     OtherHistory { database: String, sequence: u64 },
     /// The next commands are no longer in the log.
+    #[error(
+        "{database} ends with command {sequence}, and the log begins with command {first}: what \
+         lies between was removed. Report into an empty database; it begins with what the log \
+         still has"
+    )]
     Gap { database: String, sequence: u64, first: u64 },
     /// Another process writes the tables, too.
+    #[error("{database}: another process writes the same tables; end one of them")]
     Overtaken { database: String },
     /// A row that no build writes.
+    #[error(
+        "{database}: a row of the table {table} is not as it was written: restore the database \
+         from a backup, or report into an empty one"
+    )]
     Row { database: String, table: &'static str },
     /// The exchange's log cannot be read.
+    #[error("the exchange's log: {}", with_causes(.0.as_ref()))]
     Log(Box<dyn std::error::Error + Send + Sync>),
     /// A URL that names no database.
+    #[error("invalid database URL: {0}")]
     Url(String),
 }
 
@@ -36,54 +62,10 @@ impl Error {
     }
 }
 
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Unavailable { database, cause } | Error::Denied { database, cause } => {
-                write!(f, "{database}: {cause}")
-            }
-            Error::Rejected { database, cause } => write!(f, "{database}: {cause}"),
-            Error::NewerSchema { database, found, known } => write!(
-                f,
-                "{database} has tables of version {found}, and this build knows versions up to \
-                 {known}: run the build that wrote them, or report into another database"
-            ),
-            Error::OtherExchange { database, found, expected } => write!(
-                f,
-                "{database} has the tables of another exchange (log {found}, not {expected}): \
-                 report into another database, or give this exchange its own"
-            ),
-            Error::OtherHistory { database, sequence } => write!(
-                f,
-                "{database} goes on from command {sequence}, and this log has another one there, \
-                 or none: it was restored from a backup or lost its end. Report into an empty \
-                 database; the log fills it again"
-            ),
-            Error::Gap { database, sequence, first } => write!(
-                f,
-                "{database} ends with command {sequence}, and the log begins with command {first}: \
-                 what lies between was removed. Report into an empty database; it begins with \
-                 what the log still has"
-            ),
-            Error::Overtaken { database } => {
-                write!(f, "{database}: another process writes the same tables; end one of them")
-            }
-            Error::Row { database, table } => write!(
-                f,
-                "{database}: a row of the table {table} is not as it was written: restore the \
-                 database from a backup, or report into an empty one"
-            ),
-            Error::Log(error) => {
-                write!(f, "the exchange's log: {error}")?;
-                let mut causes = std::iter::successors(error.source(), |cause| cause.source());
-                causes.try_for_each(|cause| write!(f, ": {cause}"))
-            }
-            Error::Url(why) => write!(f, "invalid database URL: {why}"),
-        }
-    }
+fn with_causes(error: &dyn std::error::Error) -> String {
+    let causes = std::iter::successors(error.source(), |cause| cause.source());
+    causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
 }
-
-impl std::error::Error for Error {}
 
 impl From<store::Error> for Error {
     fn from(error: store::Error) -> Error {

@@ -6,14 +6,13 @@ use std::io;
 use super::operation::RECORD_LENGTH;
 
 /// The reason why a file cannot be replayed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Error {
+    #[error("{0}")]
     Unreadable(io::Error),
     /// The content violates the format.
-    Invalid {
-        offset: u64,
-        what: String,
-    },
+    #[error("byte {offset}: {what}")]
+    Invalid { offset: u64, what: String },
 }
 
 impl Error {
@@ -26,17 +25,6 @@ impl Error {
         Error::invalid(offset_of(number), format!("operation {number}: {what}"))
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Unreadable(error) => error.fmt(f),
-            Error::Invalid { offset, what } => write!(f, "byte {offset}: {what}"),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
 
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Error {

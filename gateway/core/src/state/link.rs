@@ -1,6 +1,5 @@
 //! The traits through which the gateway reaches the node's logs. `app` implements them.
 
-use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering, fence};
 
 use accounts::{Fill, Order, OrderList};
@@ -196,16 +195,9 @@ pub enum HistoryError {
 pub struct RingFull;
 
 /// Reading the event log has failed; the gateway stops.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub struct EventLogError(pub String);
-
-impl fmt::Display for EventLogError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for EventLogError {}
 
 /// Wakes the gateway when events were published. The node's thread triggers it.
 #[derive(Default)]

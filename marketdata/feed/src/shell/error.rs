@@ -1,79 +1,42 @@
 //! Network errors between the feed and a venue.
 
-use std::fmt;
 use std::io;
 
 /// A network error, with a human-readable message.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Not `http`, `https`, `ws` or `wss`, or without a host.
-    Url {
-        url: String,
-    },
+    #[error("not an address of the kind scheme://host: {url}")]
+    Url { url: String },
     /// The TCP connection to this address failed.
-    Connect {
-        address: String,
-        error: io::Error,
-    },
+    #[error("no connection to {address}: {error}")]
+    Connect { address: String, error: io::Error },
     /// The certificate is invalid, or the handshake failed.
-    Tls {
-        host: String,
-        error: io::Error,
-    },
+    #[error("no TLS with {host}: {error}")]
+    Tls { host: String, error: io::Error },
     /// The proxy does not let us through.
-    Proxy {
-        origin: &'static str,
-        response: String,
-    },
+    #[error("proxy: {response} (the proxy of {origin})")]
+    Proxy { origin: &'static str, response: String },
     /// This setting or variable is not the URL of an HTTP proxy.
-    ProxyUrl {
-        origin: &'static str,
-    },
+    #[error("{origin} is no HTTP proxy: write http://[USER:PASSWORD@]HOST:PORT")]
+    ProxyUrl { origin: &'static str },
     /// Certificates that cannot be read.
-    Certificates {
-        path: String,
-        error: String,
-    },
+    #[error("{path}: {error}")]
+    Certificates { path: String, error: String },
     /// The WebSocket upgrade was rejected.
-    Rejected {
-        status: u16,
-        retry_after_s: Option<u64>,
-    },
+    #[error("upgrade rejected with {status}")]
+    Rejected { status: u16, retry_after_s: Option<u64> },
+    #[error("{0}")]
     WebSocket(Box<tokio_tungstenite::tungstenite::Error>),
+    #[error("{0}")]
     Http(Box<hyper::Error>),
     /// A response exceeds the size limit.
-    TooLong {
-        bytes_max: usize,
-    },
+    #[error("response of more than {bytes_max} bytes")]
+    TooLong { bytes_max: usize },
     /// An operation timed out.
-    Timeout {
-        what: &'static str,
-    },
+    #[error("{what} took too long")]
+    Timeout { what: &'static str },
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Url { url } => write!(f, "not an address of the kind scheme://host: {url}"),
-            Error::Connect { address, error } => write!(f, "no connection to {address}: {error}"),
-            Error::Tls { host, error } => write!(f, "no TLS with {host}: {error}"),
-            Error::Proxy { origin, response } => {
-                write!(f, "proxy: {response} (the proxy of {origin})")
-            }
-            Error::ProxyUrl { origin } => {
-                write!(f, "{origin} is no HTTP proxy: write http://[USER:PASSWORD@]HOST:PORT")
-            }
-            Error::Certificates { path, error } => write!(f, "{path}: {error}"),
-            Error::Rejected { status, .. } => write!(f, "upgrade rejected with {status}"),
-            Error::WebSocket(error) => write!(f, "{error}"),
-            Error::Http(error) => write!(f, "{error}"),
-            Error::TooLong { bytes_max } => write!(f, "response of more than {bytes_max} bytes"),
-            Error::Timeout { what } => write!(f, "{what} took too long"),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
 
 impl From<hyper::Error> for Error {
     fn from(error: hyper::Error) -> Error {

@@ -1,6 +1,5 @@
 //! Lookup of venues by the names that users and configuration files use.
 
-use std::fmt;
 use std::sync::Arc;
 
 use crate::binance::Binance;
@@ -34,20 +33,13 @@ pub struct VenueSettings {
 }
 
 /// An unknown venue name or setting value.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{what} `{found}` is none of {known}")]
 pub struct UnknownVenue {
     what: &'static str,
     found: String,
     known: String,
 }
-
-impl fmt::Display for UnknownVenue {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} `{}` is none of {}", self.what, self.found, self.known)
-    }
-}
-
-impl std::error::Error for UnknownVenue {}
 
 /// Finds a venue.
 pub fn venue(name: &str, settings: &VenueSettings) -> Result<Arc<dyn Venue>, UnknownVenue> {

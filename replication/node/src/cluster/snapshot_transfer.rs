@@ -10,8 +10,6 @@
 //! send it, and gets no history.
 
 use std::collections::BTreeSet;
-use std::error::Error;
-use std::fmt;
 use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
@@ -44,25 +42,16 @@ const NEW_SNAPSHOT_POLL: Duration = Duration::from_millis(100);
 const CACHE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Error: this node's log ends before the logs of the other nodes begin.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "this node's log ends before that of node {} begins: start it again, and it fetches a snapshot",
+    .leader.0
+)]
 pub struct LogGap {
     /// The leader, and the first index of its log.
     pub leader: NodeId,
     pub first_index: u64,
 }
-
-impl fmt::Display for LogGap {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "this node's log ends before that of node {} begins: start it again, and it fetches a \
-             snapshot",
-            self.leader.0
-        )
-    }
-}
-
-impl Error for LogGap {}
 
 fn number(bytes: &[u8], at: usize) -> Option<u64> {
     Some(u64::from_le_bytes(*bytes.get(at..)?.first_chunk()?))

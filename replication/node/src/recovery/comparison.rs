@@ -1,32 +1,21 @@
 //! Comparison of replayed events with the event log, during recovery.
 
-use std::fmt;
-
 use protocol::{RecordView, Records, RollingHash};
 use store::Reader;
 use store::segment::Tail;
 
 /// Replay and the event log differ: the log is damaged, or this build's engine behaves differently.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "replay of command {sequence} differs from the event log at position {position}: {what}; run \
+     the build that wrote the log, or restore the folder from a backup"
+)]
 pub struct Divergence {
     pub sequence: u64,
     /// The position of the frame in the event log.
     pub position: u64,
     pub what: &'static str,
 }
-
-impl fmt::Display for Divergence {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Divergence { sequence, position, what } = self;
-        write!(
-            f,
-            "replay of command {sequence} differs from the event log at position {position}: \
-             {what}; run the build that wrote the log, or restore the folder from a backup"
-        )
-    }
-}
-
-impl std::error::Error for Divergence {}
 
 /// Compares the logged events with the replayed ones.
 pub(crate) struct Comparison {

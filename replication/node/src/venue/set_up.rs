@@ -14,18 +14,9 @@ pub fn is_already_applied(reason: RejectReason) -> bool {
 }
 
 /// The last commands of a set-up have passed their deadline.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("the changes of the configuration have expired on their way: start this node again")]
 pub struct SetUpExpired;
-
-impl std::fmt::Display for SetUpExpired {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(
-            "the changes of the configuration have expired on their way: start this node again",
-        )
-    }
-}
-
-impl std::error::Error for SetUpExpired {}
 
 /// Defines the venue. A repeated definition is rejected and changes nothing, so this can be run again after a
 /// crash. Any other rejection is an error. Each command keeps the deadline of its envelope.

@@ -1,7 +1,5 @@
 //! The query for an order, and its result.
 
-use std::fmt;
-
 use anyhow::{Result, bail};
 use protocol::command::ClientOrderId;
 use protocol::futures::ALGO_ID_BASE;
@@ -72,13 +70,6 @@ impl Explanation {
 }
 
 /// The log has no such order, or no longer has the command that placed it.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub struct NoSuchOrder(pub(super) String);
-
-impl fmt::Display for NoSuchOrder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for NoSuchOrder {}

@@ -1,6 +1,5 @@
 //! Rate limits on connection attempts per address, and on messages per stream connection.
 
-use core::fmt;
 use core::net::IpAddr;
 
 use protocol::{MINUTE_NS, SECOND_NS, Stamp};
@@ -43,20 +42,15 @@ pub struct ConnectLimiter {
 }
 
 /// An attempt above the limit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "more than {connects_max} attempts to connect in {} minutes",
+    CONNECTS_WINDOW_NS / MINUTE_NS
+)]
 pub struct TooManyConnects {
     pub connects_max: u32,
     pub retry_after_seconds: u64,
 }
-
-impl fmt::Display for TooManyConnects {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let minutes = CONNECTS_WINDOW_NS / MINUTE_NS;
-        write!(f, "more than {} attempts to connect in {minutes} minutes", self.connects_max)
-    }
-}
-
-impl core::error::Error for TooManyConnects {}
 
 impl Default for ConnectLimiter {
     fn default() -> ConnectLimiter {
