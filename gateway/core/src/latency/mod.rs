@@ -16,7 +16,6 @@ mod windows;
 
 pub use bursts::{Burst, Bursts};
 pub use trace::{LatencyTrace, NodeStageTimes, RequestTiming, STAGES, Span, TraceStart};
-pub use traces::TRACED_BYTES;
 pub use windows::{LatencyStats, Quantiles, Totals, Window};
 
 use std::fmt;

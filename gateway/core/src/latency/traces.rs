@@ -5,8 +5,6 @@ use protocol::OrderId;
 
 use super::LatencyTrace;
 
-/// The memory per traced order.
-pub const TRACED_BYTES: usize = size_of::<LatencyTrace>();
 /// Memory is allocated for this many orders at a time, so a quiet exchange uses little.
 const PAGE_ORDERS: usize = 4_096;
 

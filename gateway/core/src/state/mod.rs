@@ -377,11 +377,6 @@ impl GatewayCore {
     }
 
     /// Returns the request weights that a client has used, and charges nothing.
-    pub fn weights_used(&mut self, client: &ClientId, now: Stamp) -> Statuses {
-        self.weights_used_in(LimitScope::Spot, client, now)
-    }
-
-    /// Like [`GatewayCore::weights_used`], for either API.
     pub fn weights_used_in(&self, scope: LimitScope, client: &ClientId, now: Stamp) -> Statuses {
         self.views.weights_used_in(scope, client, now)
     }
