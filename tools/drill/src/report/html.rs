@@ -16,12 +16,13 @@ const ROLES: [Role; 4] = [Role::Leader, Role::Follower, Role::Learner, Role::Unr
 /// A heading, and the text of its cells.
 type Column = (&'static str, fn(&Row) -> String);
 
+const TARGET_HEADING: &str = "Target, median / p99";
 const COLUMNS: [Column; 13] = [
     ("Runs", |row| row.runs.to_string()),
     ("Median failover", |row| format!("{} ms", milliseconds(row.first_us[0]))),
     ("p99 failover", |row| format!("{} ms", milliseconds(row.first_us[1]))),
     ("Longest failover", |row| format!("{} ms", milliseconds(row.first_us[2]))),
-    ("Target, median / p99", |row| {
+    (TARGET_HEADING, |row| {
         let target =
             |it: FailoverTarget| format!("{} / {} ms", it.p50_us / 1_000, it.p99_us / 1_000);
         row.target.map_or_else(|| "none".to_owned(), target)
@@ -36,22 +37,22 @@ const COLUMNS: [Column; 13] = [
     ("Downtime budget", |row| format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)),
 ];
 
-const NOTES: &str = "<dl class=\"notes\">\
-    <dt>Marks<dd>A dot: all is well. A triangle: a target was missed. A square: a guarantee was violated.\
+const NOTES: &str = "\
     <dt>Failover<dd>The time from the fault to the first response to a new order at another node.\
     <dt>No response<dd>The trader queried the order by its client order id, and never sent it again.\
     <dt>Downtime budget<dd>The longest failover, as a share of the 8.64&nbsp;s a day that an \
-    availability of 99.99&nbsp;% allows.</dl>\n";
+    availability of 99.99&nbsp;% allows.";
 
-pub(super) fn page(report: &Report) -> String {
+pub(super) fn page(report: &Report, enforce_targets: bool) -> String {
+    let (verdict, table) = (verdict(report, enforce_targets), table(report, enforce_targets));
     html_page(
         "Failover drill",
         STYLE,
-        &[verdict(report), table(report), checks(report), timelines(report)].concat(),
+        &[verdict, table, checks(report), timelines(report)].concat(),
     )
 }
 
-fn verdict(report: &Report) -> String {
+fn verdict(report: &Report, enforce_targets: bool) -> String {
     let (class, word, sentence) = match report.has_passed() {
         true => {
             ("good", "Passed", "No acknowledged order is missing, and none was executed twice.")
@@ -64,7 +65,7 @@ fn verdict(report: &Report) -> String {
          <div><dt>Commands in every log<dd>{}</div></dl>\n",
         report.nodes, report.seconds, report.orders, report.commands
     );
-    let missed = report.missed();
+    let missed = if enforce_targets { report.missed() } else { Vec::new() };
     for (class, heading, lines) in [
         ("bad", "Broken promises", &report.all_violations()),
         ("late", "Missed aims", &missed),
@@ -82,24 +83,29 @@ fn verdict(report: &Report) -> String {
     text
 }
 
-fn table(report: &Report) -> String {
-    let headings = COLUMNS.map(|(name, _)| format!("<th scope=\"col\">{name}")).concat();
+fn table(report: &Report, enforce_targets: bool) -> String {
+    let columns = || COLUMNS.into_iter().filter(|it| enforce_targets || it.0 != TARGET_HEADING);
+    let headings: String = columns().map(|(name, _)| format!("<th scope=\"col\">{name}")).collect();
     let mut text = format!(
         "<h2>Results by fault</h2>\n<table><thead><tr><th scope=\"col\">Fault{headings}</thead>\n"
     );
     for row in &report.rows {
-        let class = match (row.has_passed() && row.time_error().is_none(), row.missed().is_empty())
-        {
+        let is_in_time = !enforce_targets || row.missed().is_empty();
+        let class = match (row.has_passed() && row.time_error().is_none(), is_in_time) {
             (false, _) => "state bad",
             (true, false) => "state late",
             (true, true) => "state good",
         };
         // A narrow screen shows each label beside its cell.
         let cell = |(name, value): Column| format!("<td data-label=\"{name}\">{}", value(row));
-        let (title, cells) = (escaped(row.fault.title()), COLUMNS.map(cell).concat());
+        let (title, cells) = (escaped(row.fault.title()), columns().map(cell).collect::<String>());
         text += &format!("<tr><th scope=\"row\"><span class=\"{class}\">{title}</span>{cells}\n");
     }
-    text + "</table>\n" + NOTES
+    let triangle = if enforce_targets { "A triangle: a target was missed. " } else { "" };
+    format!(
+        "{text}</table>\n<dl class=\"notes\"><dt>Marks<dd>A dot: all is well. {triangle}\
+         A square: a guarantee was violated.{NOTES}</dl>\n"
+    )
 }
 
 fn checks(report: &Report) -> String {

@@ -17,7 +17,7 @@ pub(crate) use table::table;
 /// Writes the report to a file, in the file's format.
 pub(crate) fn write(report: &Report, file: &ReportFile, enforce_targets: bool) -> Result<()> {
     let text = match file.format {
-        ReportFormat::Html => html::page(report),
+        ReportFormat::Html => html::page(report, enforce_targets),
         ReportFormat::Json => json::document(report, enforce_targets),
         ReportFormat::Junit => junit::suite(report, enforce_targets),
     };

@@ -7,12 +7,13 @@ use crate::verdict::{Check, Verdict};
 /// A column: heading, width, and the text of its cells.
 type Column = (&'static str, usize, fn(&Row) -> String);
 
+const TARGET_HEADING: &str = "target ms";
 const COLUMNS: [Column; 11] = [
     ("runs", 6, |row| row.runs.to_string()),
     ("p50 ms", 9, |row| milliseconds(row.first_us[0])),
     ("p99 ms", 9, |row| milliseconds(row.first_us[1])),
     ("max ms", 9, |row| milliseconds(row.first_us[2])),
-    ("target ms", 11, |row| {
+    (TARGET_HEADING, 11, |row| {
         let target = |it: FailoverTarget| format!("{}/{}", it.p50_us / 1_000, it.p99_us / 1_000);
         row.target.map_or_else(|| "-".to_owned(), target)
     }),
@@ -26,11 +27,12 @@ const COLUMNS: [Column; 11] = [
 
 pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     let Report { nodes, seconds, orders, commands, rows, left_out, checks, .. } = report;
+    let columns = || COLUMNS.iter().filter(|it| enforce_targets || it.0 != TARGET_HEADING);
     let mut text = format!("{:<20}", "what happened");
-    COLUMNS.iter().for_each(|(name, width, _)| text += &format!("{name:>width$}"));
+    columns().for_each(|(name, width, _)| text += &format!("{name:>width$}"));
     for row in rows {
         text += &format!("\n{:<20}", row.fault.title());
-        COLUMNS.iter().for_each(|(_, width, value)| text += &format!("{:>width$}", value(row)));
+        columns().for_each(|(_, width, value)| text += &format!("{:>width$}", value(row)));
     }
     let unknown = |count: fn(&Row) -> u64| rows.iter().map(count).sum::<u64>();
     text += &format!(
@@ -51,11 +53,11 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
             }
         };
     }
-    let missed = report.missed();
+    let missed = if enforce_targets { report.missed() } else { Vec::new() };
     for line in report.all_violations().iter().chain(&missed) {
         text += &format!("! {line}\n");
     }
-    text += match (report.has_passed(), missed.is_empty() || !enforce_targets) {
+    text += match (report.has_passed(), missed.is_empty()) {
         (true, true) => "passed: no acknowledged order is missing, none was executed twice\n",
         (true, false) => "failed: nothing was lost, but it took too long\n",
         (false, _) => "failed: a guarantee was violated\n",

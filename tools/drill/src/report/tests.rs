@@ -73,6 +73,21 @@ fn a_row_shows_what_became_of_the_orders_of_its_runs() {
 }
 
 #[test]
+fn text_and_html_show_targets_only_if_they_are_enforced() {
+    let report = Report::of(&outcome(), false);
+    for is_enforced in [false, true] {
+        let (text, page) = (table(&report, is_enforced), html::page(&report, is_enforced));
+        for part in ["target ms", "the target is"] {
+            assert_eq!(text.contains(part), is_enforced, "{part}");
+        }
+        for part in ["Target, median", "Missed aims", "state late", "a target was missed"] {
+            assert_eq!(page.contains(part), is_enforced, "{part}");
+        }
+        assert!(json::document(&report, is_enforced).contains("aimUs"));
+    }
+}
+
+#[test]
 fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
     let mut outcome = outcome();
     let name = OrderKey { trader: 0, number: 2 };
@@ -87,7 +102,7 @@ fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
         serde_json::from_str(&json::document(&report, false)).unwrap();
     assert_eq!((&document["isPassed"], &document["faults"][0]["lost"]), (&false.into(), &1.into()));
     let safe = "&lt;b&gt;&quot;a&quot; &amp; &#39;b&#39;&lt;/b&gt;\u{fffd}";
-    let (suite, page) = (junit::suite(&report, false), html::page(&report));
+    let (suite, page) = (junit::suite(&report, false), html::page(&report, false));
     assert!(suite.contains("tests=\"2\" failures=\"2\"") && suite.contains(safe), "{suite}");
     assert!(
         page.contains("A guarantee was violated") && page.contains(safe) && !page.contains("<b>")
@@ -105,7 +120,7 @@ fn every_form_tells_a_passed_check_from_a_failed_one_and_from_one_that_did_not_r
         let checks = vec![Check { name: "ITCH feed", verdict }];
         let report = Report::of(&Outcome { checks, ..outcome() }, false);
         assert_eq!(report.has_passed(), result != "failed");
-        let (text, page) = (table(&report, false), html::page(&report));
+        let (text, page) = (table(&report, false), html::page(&report, false));
         assert!(
             text.contains(&format!("ITCH feed: {result}")) && text.contains("<seen>"),
             "{text}"
@@ -123,14 +138,14 @@ fn every_form_tells_a_passed_check_from_a_failed_one_and_from_one_that_did_not_r
 #[test]
 fn the_timeline_of_a_long_fault_shows_its_end_on_an_axis_in_seconds() {
     let mut outcome = outcome();
-    assert!(html::page(&Report::of(&outcome, false)).contains(">500 ms</span>"));
+    assert!(html::page(&Report::of(&outcome, false), false).contains(">500 ms</span>"));
     let (healed_us, ended_us) = (20_000_000, 20_100_000);
     outcome.runs =
         vec![Run { fault: Fault::LongPartition, healed_us, ended_us, ..run(1, 130_000) }];
     let report = Report::of(&outcome, false);
     let picture = &report.rows[0].slowest;
     assert_eq!((picture.bar_us, picture.signal_bar, picture.healed_bar), (60_000, 4, 170));
-    assert!(html::page(&report).contains(">8 s</span>"));
+    assert!(html::page(&report, false).contains(">8 s</span>"));
 }
 
 #[test]
