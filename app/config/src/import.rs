@@ -2,10 +2,11 @@
 
 mod legacy;
 
-use std::io;
+use std::io::{self, Write};
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use cli_support::open;
 use gateway_core::exchange_info::shape::FILTERS;
 use gateway_core::exchange_info::{
@@ -79,10 +80,8 @@ pub fn write_tables(imported: &ImportReport, out: &Path, report: &mut dyn io::Wr
         writeln!(report, "{} is left as it was: there is no instrument", out.display())?;
         return Ok(());
     }
-    let mut new = out.as_os_str().to_owned();
-    new.push(".new");
-    std::fs::write(&new, to_toml(&imported.instruments))
-        .and_then(|()| std::fs::rename(&new, out))
+    let text = to_toml(&imported.instruments);
+    write_atomically(out, DEFAULT_MODE, |file| file.write_all(text.as_bytes()))
         .with_context(|| format!("cannot write {}", out.display()))?;
     writeln!(report, "written to {}", out.display())?;
     Ok(())

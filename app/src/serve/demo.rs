@@ -2,12 +2,12 @@
 //!
 //! Its secrets are in the log, sealed like any others. `demo.env` is rewritten at each start.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::Write;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use cli_support::atomic_file::write_atomically;
 use clients::Credentials;
 use config::Config;
 use node::seal::{Sealer, random_bytes, write_key};
@@ -185,18 +185,9 @@ pub(crate) fn write_env(
 
 /// Atomically writes a file that only its owner may read.
 pub(crate) fn write_private(path: &Path, text: &str) -> Result<()> {
-    let scratch = path.with_extension("new");
-    let what = || format!("cannot write {}", path.display());
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&scratch)
-        .with_context(what)?;
-    // A file that was there keeps its mode when it is opened.
-    file.set_permissions(fs::Permissions::from_mode(0o600)).with_context(what)?;
-    file.write_all(text.as_bytes()).with_context(what)?;
-    file.sync_all().with_context(what)?;
-    fs::rename(&scratch, path).with_context(what)
+    let written = write_atomically(path, 0o600, |file| {
+        file.write_all(text.as_bytes())?;
+        file.sync_all()
+    });
+    written.with_context(|| format!("cannot write {}", path.display()))
 }

@@ -1,10 +1,11 @@
 //! The file that `--ready-file` names: it exists while the process serves.
 
 use std::fs;
+use std::io::Write;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
 use anyhow::{Context, Result};
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use config::Local;
 
 use super::certificate::ca_file;
@@ -31,8 +32,6 @@ pub(super) fn write_ready_file(
         }
     }
     let text = format!("{{\"pid\":{pid}{fields}}}\n");
-    let scratch: PathBuf = path.with_extension(format!("{pid}.new"));
-    fs::write(&scratch, text)
-        .and_then(|()| fs::rename(&scratch, path))
+    write_atomically(path, DEFAULT_MODE, |file| file.write_all(text.as_bytes()))
         .with_context(|| format!("cannot write the ready file {}", path.display()))
 }

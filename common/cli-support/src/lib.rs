@@ -1,5 +1,6 @@
-//! Helpers for command-line tools: opening input files, progress output and signals.
+//! Helpers for command-line tools: opening input files, replacing files, progress output and signals.
 
+pub mod atomic_file;
 pub mod open;
 pub mod progress;
 mod signals;

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use bus::{EventReader, HistoryMismatch, Readers};
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use store::reader::Cursor;
 use store::segment::Identity;
 use store::{CursorKind, Disk, SnapshotFacts, Snapshots};
@@ -150,10 +151,10 @@ impl Log {
     pub(super) fn mark(&self, has_stopped: bool) -> io::Result<()> {
         let folder = self.data.join(FOLDER);
         let text = if has_stopped { STOPPED.to_owned() } else { this_boot().unwrap_or_default() };
-        let mut file = File::create(folder.join("boot.new"))?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(folder.join("boot.new"), folder.join(BOOT_FILE))?;
+        write_atomically(&folder.join(BOOT_FILE), DEFAULT_MODE, |file| {
+            file.write_all(text.as_bytes())?;
+            file.sync_all()
+        })?;
         File::open(folder)?.sync_all()
     }
 }

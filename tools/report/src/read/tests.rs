@@ -161,5 +161,5 @@ fn a_table_becomes_a_file_when_it_is_complete() {
     go_on.store(true, Ordering::Relaxed);
     let names: Vec<_> =
         fs::read_dir(folder.path()).unwrap().map(|it| it.unwrap().file_name()).collect();
-    assert!(names.iter().all(|it| !it.to_string_lossy().contains(".part")), "{names:?}");
+    assert!(names.iter().all(|it| !it.to_string_lossy().contains(".new")), "{names:?}");
 }

@@ -6,15 +6,14 @@ mod csv_file;
 mod parquet_file;
 mod sink;
 
-use std::fs::{self, File};
 use std::io::BufWriter;
-use std::path::{Path, PathBuf};
-use std::process;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::error::Error;
 use crate::database::Database;
 use crate::tables::{Kind, Table};
+use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use protocol::date::day_text;
 use sink::Sink;
 
@@ -67,66 +66,37 @@ pub(crate) fn export(
     stop: &AtomicBool,
     on_progress: &mut dyn FnMut(u64),
 ) -> Result<u64, Error> {
-    let named = |error| match error {
+    let written = write_atomically(path, DEFAULT_MODE, |file| {
+        let out = BufWriter::with_capacity(BUFFER_BYTES, file.try_clone()?);
+        let mut sink: Box<dyn Sink> = match format {
+            Format::Csv => Box::new(csv_file::CsvSink::begin(table, false, out)?),
+            Format::SpreadsheetCsv => Box::new(csv_file::CsvSink::begin(table, true, out)?),
+            Format::Parquet => Box::new(parquet_file::ParquetSink::begin(table, out)?),
+        };
+        let (mut count, mut failed) = (0, None);
+        let read = database.read(table, only, &mut |row| {
+            count += 1;
+            if count % ROWS_PER_CHECK == 0 {
+                on_progress(count);
+                if stop.load(Ordering::Relaxed) {
+                    failed = Some(Error::Stopped);
+                    return None;
+                }
+            }
+            sink.row(row).map_err(|error| failed = Some(error)).ok()
+        });
+        if let Some(error) = failed {
+            return Err(error);
+        }
+        read?;
+        sink.end()?;
+        file.sync_all()?;
+        Ok(count)
+    });
+    written.map_err(|error| match error {
         Error::Output { path: None, error } => {
             Error::Output { path: Some(path.display().to_string()), error }
         }
         error => error,
-    };
-    let (scratch, file) = Scratch::create(path).map_err(named)?;
-    let out = BufWriter::with_capacity(BUFFER_BYTES, file);
-    let mut sink: Box<dyn Sink> = match format {
-        Format::Csv => Box::new(csv_file::CsvSink::begin(table, false, out).map_err(named)?),
-        Format::SpreadsheetCsv => {
-            Box::new(csv_file::CsvSink::begin(table, true, out).map_err(named)?)
-        }
-        Format::Parquet => Box::new(parquet_file::ParquetSink::begin(table, out).map_err(named)?),
-    };
-    let (mut count, mut failed) = (0, None);
-    let read = database.read(table, only, &mut |row| {
-        count += 1;
-        if count % ROWS_PER_CHECK == 0 {
-            on_progress(count);
-            if stop.load(Ordering::Relaxed) {
-                failed = Some(Error::Stopped);
-                return None;
-            }
-        }
-        sink.row(row).map_err(|error| failed = Some(error)).ok()
-    });
-    if let Some(error) = failed {
-        return Err(named(error));
-    }
-    read?;
-    sink.end().map_err(named)?;
-    scratch.keep().map_err(named)?;
-    Ok(count)
-}
-
-/// A temporary file next to its destination. It is removed on drop unless it is kept.
-struct Scratch {
-    path: PathBuf,
-    destination: PathBuf,
-}
-
-impl Scratch {
-    fn create(destination: &Path) -> Result<(Scratch, File), Error> {
-        let mut name = destination.file_name().unwrap_or_default().to_owned();
-        name.push(format!(".{}.part", process::id()));
-        let path = destination.with_file_name(name);
-        let file = File::create(&path)?;
-        Ok((Scratch { path, destination: destination.to_owned() }, file))
-    }
-
-    fn keep(self) -> Result<(), Error> {
-        File::open(&self.path)?.sync_all()?;
-        Ok(fs::rename(&self.path, &self.destination)?)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // After the rename no file has this name.
-        let _ = fs::remove_file(&self.path);
-    }
+    })
 }
