@@ -10,10 +10,11 @@
 //! passwords and URLs with credentials. Their errors are returned to our code, which logs them.
 
 use std::fmt::{self, Write as _};
-use std::io::{Write as _, stderr, stdout};
+use std::io::{Write as _, stdout};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use cli_support::progress_line::write_above;
 use config::LogFormat;
 use inspect::point_in_time::utc;
 use protocol::Stamp;
@@ -58,7 +59,7 @@ pub fn init() {
         }
         // One write, so that the lines of threads and processes do not mix. A closed pipe is no
         // reason to stop trading.
-        let _ = stderr().write_all(format_line(event, format(), now()).as_bytes());
+        write_above(format_line(event, format(), now()).as_bytes());
     });
     if tracing::subscriber::set_global_default(subscriber).is_ok()
         && let Some(error) = error
@@ -95,10 +96,10 @@ pub(crate) use banner;
 
 pub(crate) fn print_banner(line: fmt::Arguments<'_>) {
     let line = format!("{line}\n");
-    let _ = match format() {
-        LogFormat::Text => stderr().write_all(line.as_bytes()),
-        LogFormat::Json => stdout().write_all(line.as_bytes()),
-    };
+    match format() {
+        LogFormat::Text => write_above(line.as_bytes()),
+        LogFormat::Json => drop(stdout().write_all(line.as_bytes())),
+    }
 }
 
 /// Parses the value of `RUST_LOG`.

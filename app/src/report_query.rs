@@ -232,6 +232,7 @@ fn export(args: &Export, signals: &Signals, out: &mut dyn Write) -> Result<()> {
         let on_progress = &mut |rows| progress.count(rows, "rows");
         let rows =
             read::export(&report, (table, &only), format, &path, &signals.stop, on_progress)?;
+        progress.end();
         writeln!(out, "{}  {rows} rows", path.display())?;
     }
     Ok(())

@@ -55,6 +55,7 @@ pub(super) fn export(args: Export, signals: &Signals, out: &mut dyn Write) -> Re
         let (done, all) = commands.progress();
         progress.show(done, all, engine.last_sequence().0);
     }
+    progress.end();
     let (first, last) = files.days.context("the log has no commands")?;
     files.close()?;
     if let Some(day) = files.only.filter(|_| !files.has_written) {

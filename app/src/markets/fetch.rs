@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 use cli_support::open::path_parser;
+use cli_support::progress_line::ProgressLine;
 use feed::shell::clock::now_ns;
 use feed::shell::net::{Net, NetOptions};
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -19,7 +20,7 @@ use protocol::SECOND_NS;
 use protocol::date::day_text;
 use tracing::warn;
 
-use super::progress_bar::ProgressBar;
+use super::progress_bar::{self, LOG_INTERVAL};
 use super::time;
 use catalog::{Dataset, FUNDING_RATE, MARK_KLINES, Period};
 use transfer::{Outcome, RemoteFile, Server};
@@ -97,12 +98,13 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
     let shown = folder.display();
     fs::create_dir_all(&folder)
         .with_context(|| format!("cannot create {shown}; name another folder with --out"))?;
-    let (mut progress, count) = (ProgressBar::new(), files.len() as u64);
+    let (mut progress, count) = (ProgressLine::new(LOG_INTERVAL), files.len() as u64);
     for (file, done) in files.iter().zip(0..) {
         let on_progress = |bytes: u64, all: u64| {
             let steps = u128::from(bytes) * u128::from(STEPS_PER_FILE) / u128::from(all.max(1));
             let text = || format!("{}, {}", file.name, megabytes(bytes));
-            progress.show(done * STEPS_PER_FILE + steps as u64, count * STEPS_PER_FILE, text);
+            let steps_done = done * STEPS_PER_FILE + steps as u64;
+            progress_bar::show(&mut progress, steps_done, count * STEPS_PER_FILE, text);
         };
         let outcome = runtime.block_on(server.download(file, &folder, on_progress))?;
         progress.clear();
@@ -132,7 +134,7 @@ async fn find_files(
     wanted: Period,
 ) -> Result<(Vec<RemoteFile>, Vec<Period>)> {
     let (mut files, mut missing) = (Vec::new(), Vec::new());
-    let (mut periods, mut progress) = (dataset.periods(wanted), ProgressBar::new());
+    let (mut periods, mut progress) = (dataset.periods(wanted), ProgressLine::new(LOG_INTERVAL));
     while !periods.is_empty() {
         let (count, mut done) = (periods.len() as u64, 0);
         let lookups = stream::iter(std::mem::take(&mut periods))
@@ -147,7 +149,7 @@ async fn find_files(
                 None => missing.push(period),
             }
             done += 1;
-            progress.show(done, count, || "looking for the files".to_owned());
+            progress_bar::show(&mut progress, done, count, || "looking for the files".to_owned());
         }
     }
     files.sort_by(|one, other| one.name.cmp(&other.name));

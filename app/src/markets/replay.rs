@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use cli_support::progress_line::ProgressLine;
 use feed::shell::clock::now_ns;
 use feed::update::{Change, Listing, MarketUpdate};
 use inspect::point_in_time::utc;
@@ -15,7 +16,7 @@ use protocol::{Price, SECOND_NS, Side, Stamp};
 use recordings::{MergedUpdates, Recording};
 
 use super::Markets;
-use super::progress_bar::ProgressBar;
+use super::progress_bar::{self, LOG_INTERVAL};
 use super::schedule::{Extent, schedule};
 
 /// Progress and stop signals are checked after this many updates.
@@ -91,7 +92,7 @@ fn read_past(
 ) -> Result<(Vec<Past>, MergedUpdates)> {
     let (start, from) = (recording.start(), schedule.from);
     let mut past = RecordedPast::new(recording.listings().len(), limits, schedule.shift_ns);
-    let (mut progress, mut count) = (ProgressBar::new(), 0_usize);
+    let (mut progress, mut count) = (ProgressLine::new(LOG_INTERVAL), 0_usize);
     let updates = recording.updates_with_past(from, |update| {
         past.follow(update);
         count += 1;
@@ -99,7 +100,7 @@ fn read_past(
             ensure!(!signals.stop.load(Ordering::Acquire), "it was stopped");
             let time = update.time.0;
             let text = || format!("reading the history, {}", second_text(time / SECOND_NS));
-            progress.show(time.saturating_sub(start.0), from.0 - start.0, text);
+            progress_bar::show(&mut progress, time.saturating_sub(start.0), from.0 - start.0, text);
         }
         Ok(())
     });

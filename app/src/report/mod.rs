@@ -156,5 +156,7 @@ impl ReportHost for ProcessWatch<'_> {
 fn show(progress: &mut Progress, done: u64, all: u64, sequence: u64) {
     if all.saturating_sub(done) >= PROGRESS_BYTES_MIN {
         progress.show(done, all, sequence);
+    } else {
+        progress.end();
     }
 }

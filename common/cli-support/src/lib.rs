@@ -3,6 +3,7 @@
 pub mod atomic_file;
 pub mod open;
 pub mod progress;
+pub mod progress_line;
 mod signals;
 
 pub use signals::Signals;

@@ -1,10 +1,7 @@
-//! The output of a replay: a line per check, and a progress counter.
+//! The output of a replay: a line per check.
 
 use std::fmt::Display;
-use std::io::{self, IsTerminal, Write};
-
-/// The number of lines between two progress updates.
-const PROGRESS_EVERY: u64 = 8_192;
+use std::io::{self, Write};
 
 /// Prints a line per check. The replay passes if none fails.
 pub(super) struct Report<'a> {
@@ -42,33 +39,5 @@ impl<'a> Report<'a> {
     pub(super) fn verdict(self) -> io::Result<bool> {
         writeln!(self.out, "{}", if self.passed { "passed" } else { "FAILED" })?;
         Ok(self.passed)
-    }
-}
-
-/// A progress counter on standard error, shown only on a terminal.
-pub(super) struct Progress {
-    what: &'static str,
-    shown: bool,
-}
-
-impl Progress {
-    pub(super) fn new(what: &'static str) -> Progress {
-        Progress { what, shown: io::stderr().is_terminal() }
-    }
-
-    #[allow(clippy::print_stderr, reason = "progress, not a log line")]
-    pub(super) fn at(&self, line: u64) {
-        if self.shown && line.is_multiple_of(PROGRESS_EVERY) {
-            eprint!("\r{} {line} …", self.what);
-        }
-    }
-}
-
-impl Drop for Progress {
-    #[allow(clippy::print_stderr, reason = "progress, not a log line")]
-    fn drop(&mut self) {
-        if self.shown {
-            eprint!("\r\x1b[K");
-        }
     }
 }

@@ -53,6 +53,7 @@ fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
         progress.count(count, "steps");
         update.map(|update| tallies[update.listing].add(&update))
     });
+    progress.end();
     for (listing, tally) in recording.listings().iter().zip(&tallies) {
         describe(listing, out)?;
         tally.print(out)?;

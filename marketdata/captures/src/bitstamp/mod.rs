@@ -14,11 +14,12 @@ mod replay;
 mod tests;
 
 use super::decimal;
-use super::report::{Progress, Report};
+use super::report::Report;
 use super::source::Lines;
 use anyhow::Result;
 use causes::{Cause, Print};
 use cli_support::open::Kind;
+use cli_support::progress::Progress;
 use protocol::{Price, Quantity};
 use replay::{Fill, Replay};
 use std::collections::BTreeMap;
@@ -42,10 +43,10 @@ pub fn bitstamp(log: &Path, out: &mut dyn Write) -> Result<bool> {
 }
 
 fn replay(mut lines: Lines, out: &mut dyn Write) -> Result<bool> {
-    let progress = Progress::new("line");
+    let mut progress = Progress::new("replay", true);
     let mut replay = Replay::open()?;
     while let Some(record) = format::next(&mut lines)? {
-        progress.at(record.line);
+        progress.count(record.line, "lines");
         replay.advance(record);
     }
     drop(progress);

@@ -20,9 +20,10 @@ mod shown;
 mod tests;
 mod trade;
 
-use super::report::{Progress, Report};
+use super::report::Report;
 use anyhow::{Result, bail};
 use causes::Cause;
+use cli_support::progress::Progress;
 pub(crate) use columns::time;
 use format::{Events, RowLocation};
 use replay::{Auctions, Replay, Tally};
@@ -40,11 +41,11 @@ pub fn cme_mbo(files: &[PathBuf], out: &mut dyn Write) -> Result<bool> {
 }
 
 fn replay(mut events: Events, out: &mut dyn Write) -> Result<bool> {
-    let progress = Progress::new("row");
+    let mut progress = Progress::new("replay", true);
     let mut replay = Replay::open()?;
     let mut last = None;
     while let Some(event) = events.next()? {
-        progress.at(events.rows);
+        progress.count(events.rows, "rows");
         last = event.rows.last().map(|row| row.location).or(last);
         replay.advance(&event)?;
     }

@@ -14,9 +14,10 @@ mod replay;
 #[cfg(test)]
 mod tests;
 
-use super::report::{Progress, Report};
+use super::report::Report;
 use super::source;
 use anyhow::Result;
+use cli_support::progress::Progress;
 use format::{PairReader, Step};
 use protocol::Side;
 use replay::{Replay, Tally};
@@ -39,14 +40,14 @@ pub fn lobster(messages: &Path, book: Option<&Path>, out: &mut dyn Write) -> Res
 }
 
 fn replay(mut steps: PairReader, out: &mut dyn Write) -> Result<bool> {
-    let progress = Progress::new("row");
+    let mut progress = Progress::new("replay", true);
     let symbol = steps.symbol().to_owned();
     let mut replay = Replay::open(&symbol, steps.depth)?;
     let Some(first) = steps.next()? else { return Ok(false) };
     replay.start(&first);
     let mut last = first.message.time;
     while let Some(step) = steps.next()? {
-        progress.at(step.line);
+        progress.count(step.line, "rows");
         last = step.message.time;
         let mut run = vec![step];
         while let (Some(step), Some(next)) = (run.last(), steps.peek())
