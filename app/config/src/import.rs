@@ -2,7 +2,7 @@
 
 mod legacy;
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -75,7 +75,7 @@ fn unusable(it: &InstrumentDefinition) -> Option<(String, &'static str)> {
 
 /// Atomically replaces `out` with the instruments as `[[instrument]]` tables, and reports that. If there
 /// is no instrument, nothing is written.
-pub fn write_tables(imported: &ImportReport, out: &Path, report: &mut dyn io::Write) -> Result<()> {
+pub fn write_tables(imported: &ImportReport, out: &Path, report: &mut dyn Write) -> Result<()> {
     if imported.instruments.is_empty() {
         writeln!(report, "{} is left as it was: there is no instrument", out.display())?;
         return Ok(());
