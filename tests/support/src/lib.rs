@@ -1,8 +1,15 @@
-//! Helpers for the tests and benchmarks of all crates: paths in the repository, recordings, skips and seeds.
+//! Helpers for the tests and benchmarks of all crates: paths in the repository, recordings, skips, seeds
+//! and waiting.
+
+#[cfg(feature = "nats")]
+pub mod nats;
+pub mod wait;
 
 use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+pub use wait::{TIMEOUT, pause, until};
 
 /// The seed of random tests unless `OUTCRY_SEED` sets another.
 const DEFAULT_SEED: u64 = 1;
@@ -39,10 +46,7 @@ pub fn recording(name: &str) -> Option<PathBuf> {
     if path.exists() {
         return Some(path);
     }
-    let is_plain_clone =
-        env::var_os("OUTCRY_CAPTURES").is_none() && !root().join("../shared").exists();
-    let what = if is_plain_clone { "../shared".to_owned() } else { format!("recording {name}") };
-    skip(&what, &format!("{} does not exist", path.display()));
+    skip(&format!("recording {name}"), &format!("{} does not exist", path.display()));
     None
 }
 
@@ -93,11 +97,13 @@ mod tests {
         for (what, ci, has_shared, passes) in [
             ("promtool", "", true, true),
             ("promtool", "true", true, false),
+            ("promtool", "true", false, false),
             ("recording a.gz", "true", true, false),
+            ("recording a.gz", "true", false, true),
+            ("schema file a.xml", "true", true, false),
+            ("schema file a.xml", "true", false, true),
             ("Docker", "true", true, true),
             ("advisory database", "true", true, true),
-            ("../shared", "true", false, true),
-            ("../shared", "true", true, false),
         ] {
             let logged = if passes { format!("{what}\n") } else { String::new() };
             assert_eq!(run_script(what, ci, has_shared), (passes, logged), "{what}, CI={ci}");

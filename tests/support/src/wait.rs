@@ -1,0 +1,80 @@
+//! Waiting in tests. A test waits for a condition, because no fixed time is long enough on a busy machine.
+
+use std::fmt::Display;
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// How long a test waits for anything. Only a test that fails waits this long.
+pub const TIMEOUT: Duration = Duration::from_secs(180);
+const POLL_INTERVAL_MIN: Duration = Duration::from_micros(200);
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
+
+/// Calls `condition` until it returns `true`, `Some` or `Ok`, and returns the value inside.
+///
+/// # Panics
+/// After [`TIMEOUT`]. The message has `what`, and the last error if `condition` returns a `Result`.
+#[track_caller]
+pub fn until<C: Condition>(what: &str, mut condition: impl FnMut() -> C) -> C::Value {
+    let start = Instant::now();
+    loop {
+        let waited = start.elapsed();
+        match condition().into_result() {
+            Ok(value) => return value,
+            Err(state) => assert!(waited < TIMEOUT, "timed out waiting for \"{what}\": {state}"),
+        }
+        // A short wait ends promptly, and a long one takes little CPU time.
+        thread::sleep((waited / 8).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL_MAX));
+    }
+}
+
+/// Lets time pass, to choose the moment of a kill or of another fault. The test must also pass if the pause
+/// takes much longer, or if nothing else runs during it.
+pub fn pause(duration: Duration) {
+    thread::sleep(duration);
+}
+
+/// What the condition of [`until`] may return.
+pub trait Condition {
+    type Value;
+
+    /// The value if the condition holds, or else a description of the current state.
+    fn into_result(self) -> Result<Self::Value, impl Display>;
+}
+
+impl Condition for bool {
+    type Value = ();
+
+    fn into_result(self) -> Result<(), impl Display> {
+        self.then_some(()).ok_or("still false")
+    }
+}
+
+impl<T> Condition for Option<T> {
+    type Value = T;
+
+    fn into_result(self) -> Result<T, impl Display> {
+        self.ok_or("still missing")
+    }
+}
+
+impl<T, E: Display> Condition for Result<T, E> {
+    type Value = T;
+
+    fn into_result(self) -> Result<T, impl Display> {
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn waiting_ends_at_the_first_call_that_succeeds() {
+        let mut numbers = 1..;
+        until("the third number", || numbers.next() == Some(3));
+        assert_eq!(until("a multiple of 5", || numbers.next().filter(|n| n % 5 == 0)), 5);
+        let mut texts = ["", "x", "7", "8"].into_iter();
+        assert_eq!(until("a number", || texts.next().unwrap().parse::<u8>()), 7);
+    }
+}
