@@ -1,1 +1,24 @@
-//! A blocking client of outcry, and the launcher of its processes.
+//! A blocking client of outcry's REST, admin and WebSocket APIs, and the launcher of its processes.
+//!
+//! Nothing here sends a request twice, follows a redirect or uses a proxy.
+
+pub mod cluster;
+mod credentials;
+mod endpoint;
+pub mod faketime;
+mod outcome;
+mod port;
+mod process;
+mod rest;
+mod socket;
+mod transport;
+
+pub use credentials::{Credentials, unix_ms, unix_us};
+pub use endpoint::{Endpoint, UrlError};
+pub use outcome::Outcome;
+pub use port::ReservedPort;
+pub use process::{Process, StartError, this_program};
+pub use rest::{Response, Rest, encoded};
+pub use rustix::process::Signal;
+pub use socket::{Socket, SocketError, is_timeout, shown};
+pub use tungstenite::{self, Message};
