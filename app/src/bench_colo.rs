@@ -1,16 +1,16 @@
 //! `outcry bench colo`: compares a co-located program with a client of the WebSocket API, on a private
 //! exchange in another process.
 
-use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
+use client::{Process, this_program};
 use clients::probe::{self, ProbeOptions};
 use clients::{Latencies, Percentiles, PercentilesHeading};
 use colo::{Session, Update};
@@ -31,7 +31,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub fn run(args: &cli::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let folder = tempfile::tempdir().context("cannot make a folder for the exchange")?;
     let memory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir())?;
-    let _exchange = Exchange::start(folder.path(), memory.path(), &args.set)?;
+    let _exchange = start_exchange(folder.path(), memory.path(), &args.set)?;
     let data = folder.path().join("data");
     let venue = Venue::of(&data.join("demo.env"))?;
     let (mut symbols, assets) = venue.symbols(&[QUIET_SYMBOL.to_owned()])?;
@@ -74,42 +74,20 @@ pub fn run(args: &cli::BenchColo, signals: &Signals, out: &mut dyn Write) -> Res
     trader.session.close()
 }
 
-/// The demo without bots; killed when dropped.
-struct Exchange(Child);
-
-impl Exchange {
-    fn start(folder: &Path, memory: &Path, settings: &[String]) -> Result<Exchange> {
-        let (ready, stderr_path) = (folder.join("ready"), folder.join("said"));
-        let own = [
-            "log.durability=memory".to_owned(),
-            format!("data.runtime_directory={}", memory.display()),
-        ];
-        let mut command = Command::new(std::env::current_exe()?);
-        command.args(["serve", "--demo", "--no-bots", "--with-parent", "--listen", "127.0.0.1:0"]);
-        command.args(["--set", "demo.extras=none"]);
-        command.arg("--data").arg(folder.join("data")).arg("--ready-file").arg(&ready);
-        command.args(own.iter().chain(settings).flat_map(|setting| ["--set", setting]));
-        let mut exchange =
-            Exchange(command.stdin(Stdio::piped()).stderr(File::create(&stderr_path)?).spawn()?);
-        while !ready.exists() {
-            if exchange.0.try_wait()?.is_some() {
-                bail!(
-                    "the exchange does not start: {}",
-                    fs::read_to_string(&stderr_path)?.trim_end()
-                );
-            }
-            thread::sleep(POLL_INTERVAL);
-        }
-        Ok(exchange)
-    }
-}
-
-impl Drop for Exchange {
-    fn drop(&mut self) {
-        // It may have ended by itself.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+/// Starts the demo without bots.
+fn start_exchange(folder: &Path, memory: &Path, settings: &[String]) -> Result<Process> {
+    let own = [
+        "log.durability=memory".to_owned(),
+        format!("data.runtime_directory={}", memory.display()),
+    ];
+    let mut command = Command::new(this_program());
+    command.args(["serve", "--demo", "--no-bots", "--listen", "127.0.0.1:0"]);
+    command.args(["--set", "demo.extras=none", "--data"]).arg(folder.join("data"));
+    command.args(own.iter().chain(settings).flat_map(|setting| ["--set", setting]));
+    let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
+    let is_ready = process.wait_until_ready(Duration::MAX).is_ok();
+    ensure!(is_ready, "the exchange does not start: {}", process.output().trim_end());
+    Ok(process)
 }
 
 /// Places an order that rests, again and again, and cancels it.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::open::Variables;
-use clients::http;
+use client::{Rest, cluster};
 use config::local::Local;
 use serde_json::Value;
 
@@ -50,7 +50,7 @@ impl AdminClient {
     }
 
     /// Sends a request to the first node that responds.
-    pub(crate) fn request(&self, method: &str, path: &str, body: &str) -> Result<Value> {
+    pub(crate) fn request(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
         match first_alive(&self.bases) {
             Some(base) => self.request_at(base, method, path, body),
             None => Err(self.unreachable_error()),
@@ -58,24 +58,22 @@ impl AdminClient {
     }
 
     /// Sends a request to the leader, if its address is known. A follower's error names the leader.
-    pub(crate) fn post_to_leader(&self, path: &str, body: &str) -> Result<Value> {
-        let leader = self.request("GET", "cluster", "")?["leader"].as_u64();
-        let base =
-            leader.and_then(|number| self.nodes.get(usize::try_from(number).ok()?.checked_sub(1)?));
+    pub(crate) fn post_to_leader(&self, path: &str, body: &Value) -> Result<Value> {
+        let leader = cluster::leader([&self.request("GET", "cluster", &Value::Null)?]);
+        let base = leader.and_then(|number| self.nodes.get(number.checked_sub(1)?));
         match base.filter(|base| is_alive(base)) {
             Some(base) => self.request_at(base, "POST", path, body),
             None => self.request("POST", path, body),
         }
     }
 
-    fn request_at(&self, base: &str, method: &str, path: &str, body: &str) -> Result<Value> {
-        let (path, header) = (format!("/admin/v1/{path}"), format!("Bearer {}", self.token));
-        let response =
-            http::request_within(TIMEOUT, base, method, &path, &[("Authorization", &header)], body);
-        let (status, body) = response.with_context(|| format!("the request to {base} failed"))?;
-        let response: Value = serde_json::from_str(&body).context("the response is not JSON")?;
-        ensure!(status == 200, "{}", response["msg"].as_str().unwrap_or(&body));
-        Ok(response)
+    fn request_at(&self, base: &str, method: &str, path: &str, body: &Value) -> Result<Value> {
+        let sent =
+            Rest::new(base).with_token(&self.token).with_timeout(TIMEOUT).admin(method, path, body);
+        let response = sent.with_context(|| format!("the request to {base} failed"))?;
+        let body = response.json().context("the response is not JSON")?;
+        ensure!(response.status == 200, "{}", body["msg"].as_str().unwrap_or(&response.text()));
+        Ok(body)
     }
 
     fn unreachable_error(&self) -> anyhow::Error {
@@ -124,7 +122,7 @@ pub(crate) fn first_alive(bases: &[String]) -> Option<&String> {
 
 /// A server with which TLS fails counts as alive, so that the next request reports the cause.
 fn is_alive(base: &str) -> bool {
-    let response = http::request_within(PROBE_TIMEOUT, base, "GET", "/healthz", &[], "");
+    let response = Rest::new(base).with_timeout(PROBE_TIMEOUT).get("/healthz");
     response.map_or_else(|error| tls::client::is_tls_error(&error), |_| true)
 }
 

@@ -8,9 +8,8 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cli_support::Signals;
 use cli_support::open::Variables;
-use clients::http;
+use client::Rest;
 use clients::top::{self, ExchangeAddress};
-use serde_json::Value;
 
 use crate::cli;
 use crate::contact::{demo_bases, demo_env, demo_file, first_alive};
@@ -39,16 +38,16 @@ pub fn top(args: &cli::Top, signals: &Signals, out: &mut dyn Write) -> Result<bo
 
 /// For health checks: prints one line, and returns whether the exchange is ready.
 fn ready(base: &str, out: &mut dyn Write) -> io::Result<bool> {
-    let (status, body) = match http::request_within(READY_WITHIN, base, "GET", "/readyz", &[], "") {
+    let response = match Rest::new(base).with_timeout(READY_WITHIN).get("/readyz") {
         Ok(response) => response,
         Err(error) => {
             writeln!(out, "no exchange answers on {base}: {error}")?;
             return Ok(false);
         }
     };
-    let body: Value = serde_json::from_str(&body).unwrap_or_default();
+    let body = response.json().unwrap_or_default();
     writeln!(out, "{}", body["state"].as_str().unwrap_or("this is no exchange"))?;
-    Ok(status == 200 && body["state"] == "ready")
+    Ok(response.status == 200 && body["state"] == "ready")
 }
 
 /// Finds the address and the token. A file's token is sent only to that file's exchange, unless the user

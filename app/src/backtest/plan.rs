@@ -4,7 +4,8 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow, ensure};
-use backtest::{Mode, faketime};
+use backtest::Mode;
+use client::faketime;
 use marketdata::mirror::Speed;
 use performance::text::exact;
 use protocol::Amount;

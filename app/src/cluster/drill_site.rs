@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use client::{ReservedPort, Signal};
 use clients::Credentials;
 use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
@@ -14,13 +15,12 @@ use drill::{
 };
 use gateway_fix::Role;
 use protocol::{Price, Quantity};
-use rustix::process::Signal;
 use toml::Table;
 
 use super::feed_ports::FeedPorts;
 use super::fix_ports::FixPorts;
-use super::node::{Node, ReservedPort};
-use super::nodes::{Nodes, wait_for};
+use super::node::Node;
+use super::nodes::Nodes;
 use super::venue::Venue;
 use crate::serve::bots::Bots;
 
@@ -45,12 +45,12 @@ pub fn start_drill_site(
         venue.add_account(&account(trader), &["BTC", "USDT"])?;
     }
     let ports: Vec<ReservedPort> =
-        (0..count).map(|_| ReservedPort::take()).collect::<Result<_>>()?;
+        (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let listening: Vec<_> = ports.iter().map(|port| port.address).collect();
     let links = Links::open(&listening)?;
     let settings = settings(shared);
     let dialed = |from, to| links.proxy_address(from, to);
-    let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_>>()?;
+    let clients = (0..count).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let feed = if has_feed { FeedPorts::take(folder, count)? } else { None };
     let fix = if has_fix { FixPorts::take(folder, count)? } else { FixPorts::default() };
     let mut nodes = Nodes::new(folder, (clients, feed, fix), venue, &settings, ports, dialed)?;
@@ -142,18 +142,18 @@ impl DrillCluster for LocalSite {
         &mut self,
         number: usize,
         action: NodeAction,
-        mut may_wait: InterruptCheck<'_>,
+        may_wait: InterruptCheck<'_>,
     ) -> Result<()> {
         let node = number.checked_sub(1).and_then(|it| self.nodes.all.get_mut(it));
         let node: &mut Node = node.context("no such node")?;
         match action {
             NodeAction::Kill | NodeAction::Stop => {
                 node.signal(if action == NodeAction::Kill { Signal::KILL } else { Signal::TERM })?;
-                node.reap()?;
+                node.reap();
             }
             NodeAction::Start => {
                 node.start()?;
-                wait_for(node, &mut may_wait)?;
+                node.wait_until_ready(may_wait)?;
             }
             NodeAction::Pause => node.signal(Signal::STOP)?,
             NodeAction::Resume => node.signal(Signal::CONT)?,

@@ -4,11 +4,11 @@ use std::net::UdpSocket;
 use std::path::Path;
 
 use anyhow::Result;
+use client::ReservedPort;
 use itch::publisher::{Options, Sockets};
 use itch::receiver::Addresses;
 use toml::{Table, Value};
 
-use super::node::ReservedPort;
 use crate::itch::addresses;
 use crate::serve::itch_feed::has_multicast;
 

@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use anyhow::Result;
+use client::ReservedPort;
 use gateway_fix::Role;
 use toml::{Table, Value};
 
-use super::node::ReservedPort;
 use crate::serve::fix_ports::{FixAddresses, of_last_demo};
 
 /// The default has no ports, so FIX is off.

@@ -19,9 +19,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use client::{ReservedPort, Rest, Signal};
 use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
-use rustix::process::Signal;
 use toml::Table;
 use tracing::{info, warn};
 
@@ -32,7 +32,6 @@ use crate::serve::{demo, web_ui};
 pub use drill_site::start_drill_site;
 use feed_ports::FeedPorts;
 use fix_ports::FixPorts;
-pub use node::ReservedPort;
 use nodes::Nodes;
 use venue::Venue;
 
@@ -88,9 +87,8 @@ pub fn demo(args: &cli::Cluster, signals: &Signals) -> Result<()> {
 
 /// The symbols that a node lists on `/fapi`; none if it does not respond.
 fn listed_contracts(address: &str) -> Vec<String> {
-    let response = clients::http::request(address, "GET", "/fapi/v1/exchangeInfo", &[], "");
-    let body = response.map(|(_, body)| body).unwrap_or_default();
-    let info: serde_json::Value = serde_json::from_str(&body).unwrap_or_default();
+    let response = Rest::new(address).get("/fapi/v1/exchangeInfo");
+    let info = response.and_then(|it| it.success()).unwrap_or_default();
     let symbols = info["symbols"].as_array().into_iter().flatten();
     symbols.filter_map(|it| Some(it["symbol"].as_str()?.to_owned())).collect()
 }
@@ -149,7 +147,7 @@ fn prepare(
         venue.add_ed25519_key()?;
     }
     let links: Vec<ReservedPort> =
-        ports.iter().map(|_| ReservedPort::take()).collect::<Result<_>>()?;
+        ports.iter().map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
     let addresses: Vec<String> = links.iter().map(|it| it.address.to_string()).collect();
     let dialed = |_, to: usize| addresses.get(to - 1).cloned().unwrap_or_default();
     let retention = ("retention_bytes_max".to_owned(), i64::from(demo::RETENTION_BYTES).into());
@@ -218,7 +216,7 @@ impl ClusterMonitor {
     fn check_processes(&mut self, nodes: &mut Nodes) -> Result<()> {
         for (node, down_since) in nodes.all.iter_mut().zip(&mut self.down_since) {
             let number = node.number;
-            if let Some(status) = node.ended()? {
+            if let Some(status) = node.ended() {
                 *down_since = Some(Instant::now());
                 let then = if self.leave_dead { "" } else { "; it starts again in 3 s" };
                 warn!("node {number} is gone ({status}){then}");
@@ -240,9 +238,9 @@ impl ClusterMonitor {
     }
 
     /// Kills the nodes that the Kill button of the web UI has selected, through any node.
-    fn kill_doomed(&self, statuses: &[NodeStatus], nodes: &Nodes) -> Result<()> {
+    fn kill_doomed(&self, statuses: &[NodeStatus], nodes: &mut Nodes) -> Result<()> {
         for number in statuses.iter().filter_map(|it| it.doomed) {
-            let node = nodes.all.get(number.wrapping_sub(1));
+            let node = nodes.all.get_mut(number.wrapping_sub(1));
             if let Some(node) = node.filter(|node| node.id().is_some()) {
                 node.signal(Signal::KILL)?;
             }

@@ -1,25 +1,17 @@
 //! A group of nodes on this machine: their configuration, start and shutdown.
 
-use std::fs::{self, DirBuilder};
-use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
-use std::thread;
-use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+use client::cluster::{SECRET_FILE, copy_secret, peers};
+use client::{ReservedPort, Signal};
 use drill::ClusterClient;
-use rustix::process::Signal;
 use toml::Table;
 
 use super::feed_ports::FeedPorts;
 use super::fix_ports::FixPorts;
-use super::node::{Node, ReservedPort};
+use super::node::Node;
 use super::venue::Venue;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// How long a node may take until it serves.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
-const SECRET_NAME: &str = "secret.key";
 
 pub(crate) struct Nodes {
     pub(crate) all: Vec<Node>,
@@ -50,11 +42,7 @@ impl Nodes {
             own.extend(feed.iter().map(|feed| ("itch".to_owned(), feed.section(number))));
             own.extend(fix.section(number));
             if count > 1 {
-                let address = |other: usize| match links.get(other - 1) {
-                    Some(link) if other == number => link.address.to_string(),
-                    _ => dialed(number, other),
-                };
-                let nodes: Vec<String> = (1..=count).map(address).collect();
+                let nodes = peers(number, &links, |other| dialed(number, other));
                 let cluster_section = own.entry("cluster").or_insert_with(|| Table::new().into());
                 cluster_section.as_table_mut().context("cluster is a section")?.extend([
                     ("node".to_owned(), i64::try_from(number)?.into()),
@@ -74,7 +62,7 @@ impl Nodes {
             self.bootstrap()?;
         }
         self.all.iter_mut().try_for_each(Node::start)?;
-        self.all.iter_mut().try_for_each(|node| wait_for(node, &mut may_wait))
+        self.all.iter_mut().try_for_each(|node| node.wait_until_ready(&mut may_wait))
     }
 
     /// Begins a cluster in the first folder, and copies its secret to the others so that they can join.
@@ -83,16 +71,9 @@ impl Nodes {
         if !first.data.join("node").exists() {
             first.begin()?;
         }
-        let secret = first.data.join(SECRET_NAME);
-        for node in self.all.iter().skip(1) {
-            let (what, copy) =
-                (|| format!("cannot make {}", node.data.display()), node.data.join(SECRET_NAME));
-            if !copy.exists() {
-                let made = DirBuilder::new().recursive(true).mode(0o700).create(&node.data);
-                made.with_context(what)?;
-                // The copy keeps the mode, so only the owner can read it.
-                fs::copy(&secret, copy).with_context(what)?;
-            }
+        for node in self.all.iter().skip(1).filter(|it| !it.data.join(SECRET_FILE).exists()) {
+            copy_secret(&first.data, &node.data)
+                .with_context(|| format!("cannot make {}", node.data.display()))?;
         }
         Ok(())
     }
@@ -104,25 +85,10 @@ impl Nodes {
 
     /// Shuts all nodes down cleanly.
     pub(crate) fn stop(&mut self) -> Result<()> {
-        for node in self.all.iter().filter(|node| node.id().is_some()) {
+        for node in self.all.iter_mut().filter(|node| node.id().is_some()) {
             node.signal(Signal::TERM)?;
         }
-        self.all.iter_mut().try_for_each(Node::reap)
+        self.all.iter_mut().for_each(Node::reap);
+        Ok(())
     }
-}
-
-/// Waits until a node serves.
-pub(crate) fn wait_for(node: &mut Node, may_wait: &mut impl FnMut() -> Result<()>) -> Result<()> {
-    let deadline = Instant::now() + START_TIMEOUT;
-    while !node.is_ready()? {
-        may_wait()?;
-        let number = node.number;
-        ensure!(
-            Instant::now() < deadline,
-            "node {number} does not serve: {}",
-            node.recent_output()
-        );
-        thread::sleep(POLL_INTERVAL);
-    }
-    Ok(())
 }

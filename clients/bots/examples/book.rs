@@ -55,11 +55,8 @@ struct Snapshot {
 
 fn rest_book(base: &str) -> Result<(u64, [Side; 2]), Box<dyn Error>> {
     let path = format!("/api/v3/depth?symbol={SYMBOL}&limit=5000");
-    let (status, body) = clients::http::request(base, "GET", &path, &[], "")?;
-    if status != 200 {
-        return Err(format!("{status}: {body}").into());
-    }
-    let snapshot: Snapshot = serde_json::from_str(&body)?;
+    let snapshot: Snapshot =
+        serde_json::from_value(client::Rest::new(base).get(&path)?.success()?)?;
     let mut book = [Side::default(), Side::default()];
     book[0].change(snapshot.bids);
     book[1].change(snapshot.asks);

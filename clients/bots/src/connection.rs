@@ -1,9 +1,9 @@
 //! A bot's connection to the WebSocket API. It sends requests and receives messages without interpreting
 //! them.
 
-use std::fmt;
 use std::time::Duration;
 
+use client::{Credentials, Endpoint, shown, unix_ms};
 use futures_util::{SinkExt, StreamExt};
 use tls::Stream;
 use tokio::sync::watch;
@@ -11,46 +11,28 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::{self, Message, Utf8Bytes};
 use tokio_tungstenite::{WebSocketStream, client_async};
 
-use crate::credentials::Credentials;
-use crate::handshake::{API_PATH, Endpoint};
+use crate::handshake::{API_PATH, connect};
 use crate::scan::response_head;
-use crate::session::{shown, unix_ms};
 
 /// The timeout for connecting, for writing, and for a response during setup.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The reason why a connection is no longer usable.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectionError {
+    #[error("{0}")]
     Socket(Box<tungstenite::Error>),
+    #[error("closed by the server")]
     Closed,
     /// Nothing arrived in time.
+    #[error("no response in time")]
     Timeout,
     /// A setup request was rejected.
-    Rejected {
-        method: &'static str,
-        response: String,
-    },
+    #[error("{method} rejected: {response}")]
+    Rejected { method: &'static str, response: String },
     /// A status of 500 or more: the outcome of the request is unknown.
-    UnknownOutcome {
-        status: u16,
-    },
-}
-
-impl fmt::Display for ConnectionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ConnectionError::Socket(error) => write!(f, "{error}"),
-            ConnectionError::Closed => f.write_str("closed by the server"),
-            ConnectionError::Timeout => f.write_str("no response in time"),
-            ConnectionError::Rejected { method, response } => {
-                write!(f, "{method} rejected: {response}")
-            }
-            ConnectionError::UnknownOutcome { status } => {
-                write!(f, "status {status}: outcome unknown")
-            }
-        }
-    }
+    #[error("status {status}: outcome unknown")]
+    UnknownOutcome { status: u16 },
 }
 
 impl From<tungstenite::Error> for ConnectionError {
@@ -81,7 +63,7 @@ impl Connection {
         endpoint: &Endpoint,
         path: &str,
     ) -> Result<Connection, ConnectionError> {
-        let connect = async { client_async(endpoint.url(path), endpoint.connect().await?).await };
+        let connect = async { client_async(endpoint.url(path), connect(endpoint).await?).await };
         let (socket, _) =
             timeout(TIMEOUT, connect).await.map_err(|_| ConnectionError::Timeout)??;
         Ok(Connection { socket, next_id: 1 })

@@ -9,15 +9,16 @@ use std::io;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use client::{Endpoint, SocketError, unix_us};
 use tls::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, LocalSet};
 
-use crate::handshake::{Endpoint, Upgrade};
+use crate::handshake::{Upgrade, connect};
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
 use crate::scan::{number_after, text_after};
-use crate::session::{SessionError, unix_us};
+use crate::session::SessionError;
 use crate::usage::{CpuTime, memory_bytes};
 use crate::wire::{FrameReader, Opcode, push_pong};
 
@@ -113,7 +114,7 @@ pub fn run(
     options: &FanoutOptions,
     stop: watch::Receiver<bool>,
 ) -> Result<FanoutReport, SessionError> {
-    let endpoint = Endpoint::parse(&options.ws)?;
+    let endpoint = Endpoint::parse(&options.ws).map_err(SocketError::Url)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     LocalSet::new().block_on(&runtime, listen(options, endpoint, stop))
 }
@@ -216,7 +217,7 @@ struct StreamPosition {
 
 impl Subscriber {
     async fn connect(endpoint: &Endpoint, path: &str) -> Result<Subscriber, SessionError> {
-        let stream = endpoint.connect().await?;
+        let stream = connect(endpoint).await?;
         let reader = FrameReader::new(RECEIVE_CAPACITY);
         let mut subscriber = Subscriber { stream, reader, positions: Vec::new() };
         let upgrade = Upgrade::new(endpoint, path);

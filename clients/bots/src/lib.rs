@@ -1,20 +1,18 @@
 //! Client programs of the venue: the demo bots, the load generator, the round-trip probe, the stream
 //! subscribers, a FIX client, and a terminal dashboard.
 //!
-//! They use only the venue's APIs and streams, and from this workspace only `tls`, the codecs, and the
-//! fixed-point numbers and enums of `protocol`. Nothing here prints: results are returned or passed to a
-//! callback.
+//! They use only the venue's APIs and streams, and from this workspace only `client`, `tls`, the codecs,
+//! and the fixed-point numbers and enums of `protocol`. Nothing here prints: results are returned or
+//! passed to a callback.
 
 pub mod audited;
 pub mod bots;
 mod connection;
-mod credentials;
 #[cfg(test)]
 mod fake;
 pub mod fanout;
 pub mod fix_client;
 mod handshake;
-pub mod http;
 mod latency;
 pub mod load;
 pub mod probe;
@@ -24,8 +22,8 @@ pub mod top;
 mod usage;
 mod wire;
 
-pub use credentials::Credentials;
-pub use handshake::{Endpoint, HandshakeError};
+pub use client::Credentials;
+pub use handshake::HandshakeError;
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
 pub use session::SessionError;
 pub use tls::client::trust;

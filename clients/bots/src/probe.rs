@@ -1,18 +1,16 @@
 //! A round-trip latency probe: it places and cancels an order in a loop, with one request in flight.
 
 use std::fmt;
-use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-use crate::credentials::Credentials;
-use crate::handshake::{API_PATH, Endpoint};
+use client::{Credentials, Message, Socket, SocketError, is_timeout, shown, unix_ms};
+
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
 use crate::load::LoadSymbol;
 use crate::scan::{self, response_head};
-use crate::session::{Session, SessionError, shown, symbol_json, unix_ms};
+use crate::session::{SETUP_TIMEOUT, cancel_all, log_on, symbol_json};
 use crate::usage::CpuTime;
-use crate::wire::{self, Opcode, begin_frame, end_frame};
 
 /// Ticks below the middle at which the probe's order rests.
 const TICKS_AWAY: u64 = 100;
@@ -50,7 +48,7 @@ impl fmt::Display for ProbeReport {
 }
 
 /// Runs all rounds, or until `stop`. The first rejection ends the run with an error.
-pub fn run(options: &ProbeOptions, stop: &AtomicBool) -> Result<ProbeReport, SessionError> {
+pub fn run(options: &ProbeOptions, stop: &AtomicBool) -> Result<ProbeReport, SocketError> {
     let mut probe = Probe::open(options)?;
     for _ in 0..options.warm_up {
         probe.round()?;
@@ -71,8 +69,8 @@ pub fn run(options: &ProbeOptions, stop: &AtomicBool) -> Result<ProbeReport, Ses
 }
 
 struct Probe {
-    session: Session,
-    out: Vec<u8>,
+    socket: Socket,
+    spins: bool,
     /// Requests so far.
     number: u64,
     place_parameters: String,
@@ -82,16 +80,12 @@ struct Probe {
 }
 
 impl Probe {
-    fn open(options: &ProbeOptions) -> Result<Probe, SessionError> {
+    fn open(options: &ProbeOptions) -> Result<Probe, SocketError> {
         let LoadSymbol { symbol, price, tick, quantity } = &options.symbol;
-        let endpoint = Endpoint::parse(&options.ws)?;
-        let mut session = Session::open(&endpoint, API_PATH)?;
-        session.logon(&options.credentials)?;
+        let mut socket = log_on(&options.ws, &options.credentials, SETUP_TIMEOUT)?;
+        cancel_all(&mut socket, symbol)?;
+        socket.inner.get_ref().socket().set_nonblocking(options.spin).map_err(SocketError::Io)?;
         let symbol_json = symbol_json(symbol);
-        session.cancel_all(&symbol_json)?;
-        if options.spin {
-            session.spin()?;
-        }
         let away = tick.0.saturating_mul(TICKS_AWAY);
         let price = protocol::Price(price.0.saturating_sub(away).max(tick.0));
         let place_parameters = format!(
@@ -99,8 +93,8 @@ impl Probe {
              \"price\":\"{price}\",\"quantity\":\"{quantity}\",\"newOrderRespType\":\"RESULT\""
         );
         Ok(Probe {
-            session,
-            out: Vec::new(),
+            socket,
+            spins: options.spin,
             number: 0,
             place_parameters,
             symbol_json,
@@ -109,7 +103,7 @@ impl Probe {
         })
     }
 
-    fn round(&mut self) -> Result<(), SessionError> {
+    fn round(&mut self) -> Result<(), SocketError> {
         let parameters = self.place_parameters.clone();
         let (response, place_ns) = self.round_trip("order.place", &parameters)?;
         let order_id = scan::number_after(&response, b"\"orderId\":").unwrap_or(0);
@@ -125,30 +119,36 @@ impl Probe {
         &mut self,
         method: &'static str,
         parameters: &str,
-    ) -> Result<(Vec<u8>, u64), SessionError> {
+    ) -> Result<(Vec<u8>, u64), SocketError> {
         let id = self.number;
         self.number += 1;
-        self.out.clear();
-        let frame = begin_frame(&mut self.out);
         let timestamp = unix_ms();
-        let request = format_args!(
+        let request = format!(
             "{{\"id\":{id},\"method\":\"{method}\",\"params\":{{{parameters},\"timestamp\":{timestamp}}}}}"
         );
-        self.out.write_fmt(request)?;
-        end_frame(&mut self.out, frame, Opcode::Text, wire::MASK);
+        self.socket.inner.write(Message::text(request))?;
         let sent = Instant::now();
         // A request is far smaller than an empty socket buffer, so it is written in one call.
-        self.session.stream.write_all(&self.out)?;
+        self.socket.inner.flush()?;
         loop {
-            let message = self.session.next_message()?;
+            let message = match self.socket.read() {
+                Err(SocketError::Io(error)) if self.spins && is_timeout(&error) => None,
+                read => read?,
+            };
+            let Some(message) = message.map(Message::into_data) else { continue };
             let elapsed_ns = sent.elapsed().as_nanos() as u64;
             match response_head(&message) {
                 Some(head) if head.id == id && head.status == 200 => {
-                    return Ok((message, elapsed_ns));
+                    return Ok((message.to_vec(), elapsed_ns));
                 }
                 Some(head) if head.id != id => {}
                 None if scan::is_event(&message) => {}
-                _ => return Err(SessionError::Rejected { method, response: shown(&message) }),
+                _ => {
+                    return Err(SocketError::Rejected {
+                        method: method.to_owned(),
+                        response: shown(&message),
+                    });
+                }
             }
         }
     }

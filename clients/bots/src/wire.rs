@@ -8,8 +8,6 @@
 //!         payload
 //! ```
 
-use std::fmt;
-
 const FINAL: u8 = 0x80;
 const RESERVED: u8 = 0x70;
 const MASKED: u8 = 0x80;
@@ -67,27 +65,18 @@ impl Opcode {
 }
 
 /// Data from the server that is not a frame which this client supports.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
     /// A reserved bit, an unknown opcode or a masked server frame; or a garbled FIX message.
+    #[error("malformed frame")]
     Malformed,
     /// A message in several frames.
+    #[error("message in several frames")]
     Fragmented,
     /// A frame, or an HTTP response, above the limit.
+    #[error("frame of {length} bytes")]
     TooLong { length: u64 },
 }
-
-impl fmt::Display for WireError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            WireError::Malformed => f.write_str("malformed frame"),
-            WireError::Fragmented => f.write_str("message in several frames"),
-            WireError::TooLong { length } => write!(f, "frame of {length} bytes"),
-        }
-    }
-}
-
-impl std::error::Error for WireError {}
 
 /// Starts a frame at the end of `out`; the caller appends the payload. Returns the offset to pass to
 /// [`end_frame`].

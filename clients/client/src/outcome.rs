@@ -17,7 +17,7 @@ impl Outcome {
     pub fn of(status: u16, code: Option<i64>) -> Outcome {
         match (status, code) {
             (200, _) => Outcome::Acknowledged,
-            // The futures API reports a timeout as 408.
+            // Binance's futures API reports a timeout as 408.
             (400..=407 | 409..=499, _) | (_, Some(BUSY)) => Outcome::Rejected,
             _ => Outcome::Unknown,
         }

@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
-const LIBRARY: &str = "faketime/libfaketimeMT.so.1";
-
 /// The clock of the processes that are started with its [`environment`](FakeClock::environment).
 #[derive(Debug, Clone)]
 pub struct FakeClock {
@@ -28,9 +26,7 @@ impl FakeClock {
             "this binary is linked statically and cannot load libfaketime: use one that \
              `cargo build` or `cargo install` made"
         );
-        let debian = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
-        let folders = [debian.as_str(), "/usr/lib64", "/usr/lib", "/usr/local/lib"];
-        folders.iter().map(|it| Path::new(it).join(LIBRARY)).find(|it| it.is_file()).context(
+        client::faketime::find_library().map_err(anyhow::Error::msg)?.context(
             "libfaketime is not installed: on Debian or Ubuntu, run `sudo apt-get install libfaketime`",
         )
     }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
-use clients::http;
+use anyhow::{Context, Result, anyhow, ensure};
+use client::{Rest, cluster};
 use replication::Encryption;
 use serde_json::{Value, json};
 
@@ -52,7 +52,7 @@ impl NodeStatus {
             encryption: encryption.unwrap_or_default(),
             links: members.iter().filter_map(link).collect(),
             role: response.get("role")?.as_str()?.to_owned(),
-            leader: response.get("leader").and_then(Value::as_u64).map(|it| it as usize),
+            leader: cluster::leader([response]),
             term: response.get("term")?.as_u64()?,
             has_quorum: response.get("hasQuorum")?.as_bool()?,
             applied: response.get("applied")?.as_u64()?,
@@ -105,8 +105,9 @@ impl ClusterClient {
     pub fn status(&self, number: usize) -> Option<NodeStatus> {
         let is_single_node = self.count() == 1;
         let path = if is_single_node { "state" } else { "cluster" };
-        let response = self.admin(STATUS_TIMEOUT, number, "GET", path, "").ok()?;
-        let response = serde_json::from_str(&response).ok()?;
+        let response =
+            self.node(number).ok()?.with_timeout(STATUS_TIMEOUT).admin("GET", path, &Value::Null);
+        let response = response.ok()?.success().ok()?;
         if is_single_node {
             NodeStatus::of_single_node(&response)
         } else {
@@ -116,17 +117,13 @@ impl ClusterClient {
 
     /// The time of the newest command that a node has executed, in milliseconds since 1970.
     pub(crate) fn log_time_ms(&self, number: usize) -> Result<u64> {
-        let stamp = self.state(number)?["stamp"].as_u64();
+        let stamp = self.admin(number, "GET", "state", &Value::Null)?["stamp"].as_u64();
         stamp.with_context(|| format!("node {number} reports no log time"))
     }
 
     /// The version of the rules in force on a node. `None` if the node is older than version 7.
     pub(crate) fn rules_version(&self, number: usize) -> Result<Option<u64>> {
-        Ok(self.state(number)?["rulesVersion"].as_u64())
-    }
-
-    fn state(&self, number: usize) -> Result<Value> {
-        Ok(serde_json::from_str(&self.admin(REQUEST_TIMEOUT, number, "GET", "state", "")?)?)
+        Ok(self.admin(number, "GET", "state", &Value::Null)?["rulesVersion"].as_u64())
     }
 
     /// The election term of a node that is up. A single node has none.
@@ -134,33 +131,19 @@ impl ClusterClient {
         if self.count() == 1 {
             return Ok(0);
         }
-        let status: Value =
-            serde_json::from_str(&self.admin(REQUEST_TIMEOUT, number, "GET", "cluster", "")?)?;
+        let status = self.admin(number, "GET", "cluster", &Value::Null)?;
         status["term"].as_u64().with_context(|| format!("node {number} reports no term"))
     }
 
-    fn admin(
-        &self,
-        timeout: Duration,
-        number: usize,
-        method: &str,
-        path: &str,
-        body: &str,
-    ) -> Result<String> {
-        let http =
-            number.checked_sub(1).and_then(|it| self.http.get(it)).context("no such node")?;
-        let bearer = format!("Bearer {}", self.token);
-        let headers = [("Authorization", bearer.as_str())];
-        let path = format!("/admin/v1/{path}");
-        let result = http::request_within(timeout, http, method, &path, &headers, body);
-        let (status, response) = result?;
-        ensure!(status == 200, "{method} {path}: {status} {response}");
-        Ok(response)
+    fn admin(&self, number: usize, method: &str, path: &str, body: &Value) -> Result<Value> {
+        let response =
+            self.node(number)?.with_timeout(REQUEST_TIMEOUT).admin(method, path, body)?;
+        response.success().map_err(|error| anyhow!("{method} /admin/v1/{path}: {error}"))
     }
 
-    /// The leader, if all nodes are up and agree on it.
-    pub fn leader_of_all(&self) -> Option<usize> {
-        self.complete_cluster().map(|(leader, _)| leader)
+    fn node(&self, number: usize) -> Result<Rest> {
+        let http = self.http.get(number.wrapping_sub(1)).context("no such node")?;
+        Ok(Rest::new(http).with_token(&self.token))
     }
 
     /// The leader and the status of each node, if all nodes are up and agree on the leader.
@@ -199,7 +182,6 @@ impl ClusterClient {
 
     /// Requests a leadership transfer.
     pub fn hand_over(&self, from: usize, to: usize) -> Result<()> {
-        let body = json!({ "node": to }).to_string();
-        self.admin(REQUEST_TIMEOUT, from, "POST", "cluster/leader", &body).map(drop)
+        self.admin(from, "POST", "cluster/leader", &json!({ "node": to })).map(drop)
     }
 }

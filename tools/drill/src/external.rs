@@ -28,9 +28,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open;
+use client::{Credentials, Rest};
 use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
-use clients::{Credentials, http};
 use itch::receiver::Addresses;
 use toml::{Table, Value};
 
@@ -269,8 +269,8 @@ impl DrillCluster for ExternalCluster {
         };
         self.run(node, name, &self.folder)?;
         let (base, deadline) = (&self.client.http[node - 1], Instant::now() + TIMEOUT);
-        let is_ready = || http::request_within(TIMEOUT, base, "GET", "/readyz", &[], "");
-        while action == NodeAction::Start && !is_ready().is_ok_and(|(status, _)| status == 200) {
+        let is_ready = || Rest::new(base).with_timeout(TIMEOUT).get("/readyz");
+        while action == NodeAction::Start && !is_ready().is_ok_and(|it| it.status == 200) {
             interrupt_check()?;
             ensure!(Instant::now() < deadline, "node {node} was started and does not serve");
             thread::sleep(POLL_INTERVAL);

@@ -126,15 +126,15 @@ fn keep_trading(
         all.push(FileTail::new(trader, file.clone()));
         Ok(AuditedTraderOptions { name, file, ..template.clone() })
     };
-    let mut options = enlist()?;
+    let mut options = enlist().map_err(AuditedTraderError::File)?;
     loop {
         match trade(options.clone(), stop) {
             Err(AuditedTraderError::Rejected(error))
                 if error.to_string().contains(WRONG_TIMESTAMP) => {}
             ended => return ended,
         }
-        if options.file.metadata()?.len() > 0 {
-            options = enlist()?;
+        if options.file.metadata().map_err(AuditedTraderError::File)?.len() > 0 {
+            options = enlist().map_err(AuditedTraderError::File)?;
         }
         thread::sleep(RESTART_PAUSE);
     }

@@ -17,15 +17,14 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use client::{Credentials, Endpoint, Outcome, Socket, SocketError, UrlError, unix_ms};
 use protocol::Side;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 pub use entry::{AuditEntry, AuditEvent};
 
-use crate::credentials::Credentials;
-use crate::handshake::{API_PATH, Endpoint, HandshakeError};
 use crate::load::LoadSymbol;
-use crate::session::{Session, SessionError, symbol_json, unix_ms};
+use crate::session::log_on;
 
 /// The time to wait for a response before the outcome counts as unknown.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -52,8 +51,6 @@ const BACKLOG_MAX: u32 = 20;
 /// The time allowed at shutdown for resolving unknown outcomes.
 const END_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Error codes that leave the outcome unknown: a timeout, and a server that is shutting down.
-const CODES_UNKNOWN: [i64; 2] = [-1007, -1016];
 const CODE_BUSY: i64 = -1008;
 const CODE_NO_SUCH_ORDER: i64 = -2013;
 
@@ -79,42 +76,27 @@ pub struct AuditedTraderOptions {
 }
 
 /// A fatal error of the trader. An unreachable node is not one.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum AuditedTraderError {
-    Url(HandshakeError),
+    #[error("{0}")]
+    Url(UrlError),
+    #[error("recorder: {0}")]
     File(io::Error),
     /// A running node rejects the API key.
-    Rejected(SessionError),
-}
-
-impl std::fmt::Display for AuditedTraderError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            AuditedTraderError::Url(error) => write!(f, "{error}"),
-            AuditedTraderError::File(error) => write!(f, "recorder: {error}"),
-            AuditedTraderError::Rejected(error) => write!(f, "{error}"),
-        }
-    }
-}
-
-impl std::error::Error for AuditedTraderError {}
-
-impl From<io::Error> for AuditedTraderError {
-    fn from(error: io::Error) -> AuditedTraderError {
-        AuditedTraderError::File(error)
-    }
+    #[error("{0}")]
+    Rejected(SocketError),
 }
 
 /// Trades until `stop` is true, then resolves the outcomes that are still unknown.
 pub fn trade(options: AuditedTraderOptions, stop: &AtomicBool) -> Result<(), AuditedTraderError> {
-    let nodes = options.nodes.iter().map(|ws| Endpoint::parse(ws)).collect::<Result<_, _>>();
-    let file = File::options().create(true).append(true).open(&options.file)?;
-    let nodes: Vec<Endpoint> = nodes.map_err(AuditedTraderError::Url)?;
+    let file = File::options().create(true).append(true).open(&options.file);
+    let file = file.map_err(AuditedTraderError::File)?;
+    for ws in &options.nodes {
+        Endpoint::parse(ws).map_err(AuditedTraderError::Url)?;
+    }
     let mut trader = AuditedTrader {
         // The node before its home, so that the home node is tried first.
-        last_node: options.home + nodes.len().saturating_sub(1),
-        nodes,
-        symbol: symbol_json(&options.symbol.symbol),
+        last_node: options.home + options.nodes.len().saturating_sub(1),
         file,
         session: None,
         home_tried: Instant::now(),
@@ -152,12 +134,9 @@ struct UnresolvedOrder {
 
 struct AuditedTrader {
     options: AuditedTraderOptions,
-    nodes: Vec<Endpoint>,
-    /// As JSON.
-    symbol: String,
     file: File,
     /// The node that it trades on.
-    session: Option<(usize, Session)>,
+    session: Option<(usize, Socket)>,
     last_node: usize,
     home_tried: Instant,
     /// The number of the last order.
@@ -173,15 +152,12 @@ enum OrderOutcome {
 }
 
 impl OrderOutcome {
-    fn of(response: &[u8]) -> OrderOutcome {
-        let Ok(response) = serde_json::from_slice::<Value>(response) else {
-            return OrderOutcome::Unknown;
-        };
-        let order = response.pointer("/result/orderId").and_then(Value::as_u64);
-        let code = response.pointer("/error/code").and_then(Value::as_i64);
-        match (order, code) {
-            (Some(order), _) => OrderOutcome::Accepted { order },
-            (None, Some(code)) if !CODES_UNKNOWN.contains(&code) => OrderOutcome::Rejected { code },
+    fn of(response: &Value) -> OrderOutcome {
+        let status = response["status"].as_u64().unwrap_or(0) as u16;
+        let code = response["error"]["code"].as_i64();
+        match (Outcome::of(status, code), response["result"]["orderId"].as_u64(), code) {
+            (Outcome::Acknowledged, Some(order), _) => OrderOutcome::Accepted { order },
+            (Outcome::Rejected, _, Some(code)) => OrderOutcome::Rejected { code },
             _ => OrderOutcome::Unknown,
         }
     }
@@ -213,7 +189,7 @@ impl AuditedTrader {
         event: AuditEvent,
     ) -> Result<(), AuditedTraderError> {
         let entry = AuditEntry::new(self.now_us(), node, number, event);
-        Ok(self.file.write_all(format!("{entry}\n").as_bytes())?)
+        self.file.write_all(format!("{entry}\n").as_bytes()).map_err(AuditedTraderError::File)
     }
 
     /// Periodically tries to return to its home node, if it is connected to another.
@@ -230,21 +206,18 @@ impl AuditedTrader {
     }
 
     /// Opens a session on a node. `None` if the node is unavailable.
-    fn open_session(&self, node: usize) -> Result<Option<Session>, AuditedTraderError> {
-        let Some(endpoint) = self.nodes.get(node) else { return Ok(None) };
-        let opened =
-            Session::open_within(endpoint, API_PATH, CONNECT_TIMEOUT).and_then(|mut session| {
-                session.logon(&self.options.credentials)?;
-                session.set_timeout(TIMEOUT)?;
-                Ok(session)
-            });
-        match opened {
-            Ok(session) => Ok(Some(session)),
+    fn open_session(&self, node: usize) -> Result<Option<Socket>, AuditedTraderError> {
+        let Some(ws) = self.options.nodes.get(node) else { return Ok(None) };
+        match log_on(ws, &self.options.credentials, CONNECT_TIMEOUT) {
+            Ok(mut session) => {
+                session.timeout = TIMEOUT;
+                Ok(Some(session))
+            }
             // Only 4xx is fatal. A node that is starting, stopping or has no majority responds with 503.
-            Err(SessionError::Rejected { method, response })
+            Err(SocketError::Rejected { method, response })
                 if response.contains("\"status\":4") =>
             {
-                Err(AuditedTraderError::Rejected(SessionError::Rejected { method, response }))
+                Err(AuditedTraderError::Rejected(SocketError::Rejected { method, response }))
             }
             Err(_) => Ok(None),
         }
@@ -255,8 +228,8 @@ impl AuditedTrader {
         if let Some((node, _)) = self.session {
             return Ok(Some(node));
         }
-        for step in 1..=self.nodes.len() {
-            let node = (self.last_node + step) % self.nodes.len();
+        for step in 1..=self.options.nodes.len() {
+            let node = (self.last_node + step) % self.options.nodes.len();
             if let Some(session) = self.open_session(node)? {
                 (self.session, self.last_node) = (Some((node, session)), node);
                 self.home_tried = Instant::now();
@@ -267,16 +240,14 @@ impl AuditedTrader {
         Ok(None)
     }
 
-    /// Sends one request and returns the response. `None` if the connection was lost meanwhile.
-    fn request(&mut self, method: &'static str, parameters: &str) -> Option<Vec<u8>> {
-        let (_, session) = self.session.as_mut()?;
-        match session.request(method, parameters) {
-            Ok((_, response)) => Some(response),
-            Err(_) => {
-                self.session = None;
-                None
-            }
+    /// Sends one request about its symbol. The outcome is unknown if the connection was lost meanwhile.
+    fn request(&mut self, method: &str, mut parameters: Value) -> OrderOutcome {
+        parameters["symbol"] = self.options.symbol.symbol.as_str().into();
+        let response = self.session.as_mut().and_then(|it| it.1.request(method, &parameters).ok());
+        if response.is_none() {
+            self.session = None;
         }
+        OrderOutcome::of(&response.unwrap_or_default())
     }
 
     fn place(&mut self) -> Result<(), AuditedTraderError> {
@@ -285,8 +256,7 @@ impl AuditedTrader {
         let (number, timestamp) = (self.number, unix_ms());
         let parameters = self.order(number, timestamp);
         self.write(node, number, AuditEvent::Sent)?;
-        let response = self.request("order.place", &parameters);
-        match response.map_or(OrderOutcome::Unknown, |response| OrderOutcome::of(&response)) {
+        match self.request("order.place", parameters) {
             OrderOutcome::Accepted { order } => {
                 self.write(node, number, AuditEvent::Accepted { order })
             }
@@ -308,15 +278,15 @@ impl AuditedTrader {
     }
 
     /// Alternates buys and sells, all at one price, so that the traders' orders match each other.
-    fn order(&self, number: u32, timestamp: u64) -> String {
+    fn order(&self, number: u32, timestamp: u64) -> Value {
         let LoadSymbol { price, quantity, .. } = &self.options.symbol;
         let side = if number.is_multiple_of(2) { Side::Buy } else { Side::Sell };
-        format!(
-            "{{\"symbol\":{},\"side\":\"{side}\",\"type\":\"LIMIT\",\"timeInForce\":\"GTC\",\
-             \"price\":\"{price}\",\"quantity\":\"{quantity}\",\"newClientOrderId\":\"{}-{number}\",\
-             \"newOrderRespType\":\"ACK\",\"recvWindow\":{WINDOW_MS},\"timestamp\":{timestamp}}}",
-            self.symbol, self.options.name
-        )
+        json!({
+            "side": side.to_string(), "type": "LIMIT", "timeInForce": "GTC",
+            "price": price.to_string(), "quantity": quantity.to_string(),
+            "newClientOrderId": format!("{}-{number}", self.options.name),
+            "newOrderRespType": "ACK", "recvWindow": WINDOW_MS, "timestamp": timestamp,
+        })
     }
 
     /// Queries each order whose outcome is unknown and whose next query is due.
@@ -339,34 +309,29 @@ impl AuditedTrader {
     fn query_order(&mut self, unresolved: &UnresolvedOrder) -> Result<bool, AuditedTraderError> {
         let Some(node) = self.connected()? else { return Ok(false) };
         let (number, timestamp) = (unresolved.number, unix_ms());
-        let parameters = format!(
-            "{{\"symbol\":{},\"origClientOrderId\":\"{}-{number}\",\"timestamp\":{timestamp}}}",
-            self.symbol, self.options.name
-        );
-        let response = self.request("order.status", &parameters);
-        let event =
-            match response.map_or(OrderOutcome::Unknown, |response| OrderOutcome::of(&response)) {
-                OrderOutcome::Accepted { order } => AuditEvent::Accepted { order },
-                OrderOutcome::Rejected { code: CODE_NO_SUCH_ORDER }
-                    if timestamp > unresolved.final_ms =>
-                {
-                    AuditEvent::Absent
-                }
-                OrderOutcome::Rejected { code: CODE_BUSY } => {
-                    self.session = None;
-                    return Ok(false);
-                }
-                _ => return Ok(false),
-            };
+        let id = format!("{}-{number}", self.options.name);
+        let parameters = json!({ "origClientOrderId": id, "timestamp": timestamp });
+        let event = match self.request("order.status", parameters) {
+            OrderOutcome::Accepted { order } => AuditEvent::Accepted { order },
+            OrderOutcome::Rejected { code: CODE_NO_SUCH_ORDER }
+                if timestamp > unresolved.final_ms =>
+            {
+                AuditEvent::Absent
+            }
+            OrderOutcome::Rejected { code: CODE_BUSY } => {
+                self.session = None;
+                return Ok(false);
+            }
+            _ => return Ok(false),
+        };
         self.write(node, number, event)?;
         Ok(true)
     }
 
     fn cancel_all(&mut self) -> Result<(), AuditedTraderError> {
         if self.connected()?.is_some() {
-            let parameters = format!("{{\"symbol\":{},\"timestamp\":{}}}", self.symbol, unix_ms());
             // Having no open orders is fine, and any that are missed now are canceled next time.
-            self.request("openOrders.cancelAll", &parameters);
+            self.request("openOrders.cancelAll", json!({ "timestamp": unix_ms() }));
         }
         Ok(())
     }

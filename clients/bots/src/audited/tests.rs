@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use client::Credentials;
 use protocol::{Price, Quantity};
 
 use super::{AuditEntry, AuditEvent, AuditedTraderOptions, trade};
-use crate::credentials::Credentials;
 use crate::fake::{FakeVenue, QUERIED_ORDER};
 use crate::load::LoadSymbol;
 

@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use client::{Credentials, Endpoint, Rest, unix_ms};
 use protocol::random::Random;
 use protocol::{Price, Quantity, Side};
 use serde_json::{Value, json};
@@ -14,10 +15,6 @@ use tokio::sync::watch;
 use super::market::BotSymbol;
 use super::options::{BACK_OFF_MAX, BACK_OFF_MIN, BotOptions};
 use crate::connection::{Connection, ConnectionError, stopped};
-use crate::credentials::Credentials;
-use crate::handshake::Endpoint;
-use crate::http;
-use crate::session::unix_ms;
 
 const API_PATH: &str = "/ws-fapi/v1?returnRateLimits=false";
 /// The time between two rounds at full speed.
@@ -209,11 +206,11 @@ impl FuturesBot<'_> {
         let credentials = self.credentials().clone();
         let sent = tokio::task::spawn_blocking(move || {
             let (path, parameters) = ("/fapi/v1/allOpenOrders", [("symbol", symbol.as_str())]);
-            http::signed(&base, "DELETE", path, &credentials, &parameters, unix_ms())
+            Rest::new(&base).signed(&credentials, "DELETE", path, &parameters)
         });
         match sent.await {
-            Ok(Ok((200, _))) => Ok(()),
-            Ok(Ok((_, response))) => Err(ConnectionError::Rejected { method: "cancel", response }),
+            Ok(Ok(it)) if it.status == 200 => Ok(()),
+            Ok(Ok(it)) => Err(ConnectionError::Rejected { method: "cancel", response: it.text() }),
             _ => Err(ConnectionError::Closed),
         }
     }

@@ -23,6 +23,7 @@ mod tests;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use client::Endpoint;
 use tokio::sync::watch;
 
 pub use market::BotSymbol;
@@ -30,7 +31,6 @@ pub use options::{BotOptions, Rates};
 pub use trading::Tally;
 
 use crate::connection::stopped;
-use crate::handshake::Endpoint;
 use futures::Role;
 use maker::Maker;
 use noise::Noise;

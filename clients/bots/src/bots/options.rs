@@ -5,8 +5,9 @@ use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
+use client::Credentials;
+
 use super::market::BotSymbol;
-use crate::credentials::Credentials;
 
 /// Pauses between attempts to connect.
 pub(super) const BACK_OFF_MIN: Duration = Duration::from_millis(200);

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::pin::pin;
 use std::time::Instant;
 
+use client::Credentials;
 use futures_util::FutureExt;
 use protocol::{Amount, OrderKind, OrderStatus, Quantity, Side, notional};
 
@@ -16,7 +17,6 @@ use super::state::{Balance, BotState, Intent, NewOrder};
 use super::taker::Taker;
 use super::trading::PENDING_MAX;
 use super::{BotOptions, LEVELS, Rates, Trader, run};
-use crate::credentials::Credentials;
 use crate::fake::{FakeVenue, closed_port, runtime, until};
 use protocol::random::Random;
 

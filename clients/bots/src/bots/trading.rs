@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
+use client::{Credentials, Endpoint, unix_ms};
 use tokio::time::MissedTickBehavior;
 
 use super::market::BotSymbol;
@@ -14,9 +15,7 @@ use super::message::{self, ErrorBody, Incoming};
 use super::state::{BotState, Intent};
 use super::trader::Trader;
 use crate::connection::{Connection, ConnectionError};
-use crate::credentials::Credentials;
-use crate::handshake::Endpoint;
-use crate::session::{symbol_json, unix_ms};
+use crate::session::symbol_json;
 
 /// The interval of the trading loop.
 const TICK: Duration = Duration::from_millis(50);

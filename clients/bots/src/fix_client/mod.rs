@@ -11,12 +11,12 @@ mod tests;
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
 
+use client::{Endpoint, unix_us};
 use fix::Message;
 use protocol::Stamp;
 use tls::client::BlockingStream;
 
-use crate::handshake::Endpoint;
-use crate::session::{SessionError, unix_us};
+use crate::session::SessionError;
 use crate::wire::FrameReader;
 pub use key::{Ed25519Key, FixKey};
 pub use session::FixSession;
@@ -52,8 +52,7 @@ pub struct FixConnection {
 impl FixConnection {
     /// Connects. Each read and write then waits at most `timeout`.
     pub fn open(address: &FixAddress, timeout: Duration) -> Result<FixConnection, SessionError> {
-        let stream = address.0.connect_blocking(timeout)?;
-        stream.socket().set_write_timeout(Some(timeout))?;
+        let stream = address.0.connect(timeout)?;
         Ok(FixConnection { stream, reader: FrameReader::new(RECEIVE_CAPACITY), out: Vec::new() })
     }
 

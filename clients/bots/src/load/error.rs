@@ -1,36 +1,22 @@
 //! The errors of a load run.
 
-use std::fmt;
 use std::io;
 
-use crate::handshake::HandshakeError;
+use client::UrlError;
+
 use crate::session::SessionError;
 
 /// The reason why a run could not be started or finished.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum LoadError {
+    #[error("{0}")]
     Options(&'static str),
-    Url(HandshakeError),
+    #[error("{0}")]
+    Url(UrlError),
     /// An error of one connection, numbered from 0.
-    Session {
-        connection: usize,
-        error: SessionError,
-    },
+    #[error("connection {connection}: {error}")]
+    Session { connection: usize, error: SessionError },
     /// An error of the recorder's file.
+    #[error("recorder: {0}")]
     Recorder(io::Error),
 }
-
-impl fmt::Display for LoadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            LoadError::Options(text) => f.write_str(text),
-            LoadError::Url(error) => write!(f, "{error}"),
-            LoadError::Session { connection, error } => {
-                write!(f, "connection {connection}: {error}")
-            }
-            LoadError::Recorder(error) => write!(f, "recorder: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for LoadError {}

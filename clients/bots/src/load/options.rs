@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use client::Credentials;
+
 use super::error::LoadError;
 use super::fix_link::FixOptions;
 use super::flow::{LEVELS, LoadSymbol, Mix};
-use crate::credentials::Credentials;
 
 /// The default limit of orders in flight: 0.2 s at 150,000 orders/s.
 pub const IN_FLIGHT_MAX: usize = 32 << 10;

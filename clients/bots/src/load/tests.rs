@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use client::Credentials;
 use protocol::{Price, Quantity};
 
 use super::{LoadError, LoadOptions, LoadSymbol, run};
-use crate::credentials::Credentials;
 use crate::fake::FakeVenue;
 use crate::latency::Percentiles;
 

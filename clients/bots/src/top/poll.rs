@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
+use client::{Response, Rest};
 use serde_json::Value;
-
-use crate::http;
 
 /// The timeout for one response.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -78,7 +77,7 @@ impl Poller {
             self.tickers = self.get("/api/v3/ticker/24hr")?.1;
         }
         self.polls += 1;
-        let metrics = metrics(&self.text("/metrics")?.1);
+        let metrics = metrics(&self.request("/metrics")?.text());
         let tickers = self.tickers.clone();
         Ok(Sample {
             readiness,
@@ -95,17 +94,16 @@ impl Poller {
 
     /// A response that is not JSON counts as null.
     fn get(&self, path: &str) -> io::Result<(u16, Value)> {
-        let (status, body) = self.text(path)?;
-        Ok((status, serde_json::from_str(&body).unwrap_or_default()))
+        self.request(path).map(|it| (it.status, it.json().unwrap_or_default()))
     }
 
-    fn text(&self, path: &str) -> io::Result<http::Response> {
-        let bearer = self.address.token.as_ref().map(|token| format!("Bearer {token}"));
-        let header = bearer.as_deref().map(|bearer| ("Authorization", bearer));
-        // The token is sent only to the admin API.
-        let headers = header.as_slice().get(..usize::from(path.starts_with("/admin/")));
-        let headers = headers.unwrap_or_default();
-        http::request_within(TIMEOUT, &self.address.base, "GET", path, headers, "")
+    fn request(&self, path: &str) -> io::Result<Response> {
+        let rest = Rest::new(&self.address.base).with_timeout(TIMEOUT);
+        match &self.address.token {
+            // The token is sent only to the admin API.
+            Some(token) if path.starts_with("/admin/") => rest.with_token(token).get(path),
+            _ => rest.get(path),
+        }
     }
 }
 

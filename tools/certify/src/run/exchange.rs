@@ -1,25 +1,22 @@
 //! The exchange of one scenario: a demo in a process of its own, controlled through its admin API.
 
-use std::fs::{self, File};
-use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::fs;
+use std::path::Path;
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open::Variables;
-use clients::{Credentials, http};
+use client::{Credentials, Process, Response, Rest, StartError, this_program};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::bot::Environment;
 use crate::options::Certify;
 use crate::scenario::rule_name;
-use crate::text::{now, one_line};
+use crate::text::one_line;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The name of the bot's lane.
@@ -31,11 +28,10 @@ const FIX_VARIABLES: [(&str, &str); 3] =
     [("FIX_OE", "orderEntry"), ("FIX_DC", "dropCopy"), ("FIX_MD", "marketData")];
 
 pub(super) struct Exchange {
-    process: Child,
-    log: PathBuf,
+    process: Process,
     /// The main port, which no rule of a scenario touches.
     pub(super) http: String,
-    token: String,
+    admin: Rest,
     /// `None` if the user's configuration turns TLS off.
     ca_file: Option<String>,
     /// Removed after the process has ended.
@@ -51,22 +47,14 @@ impl Exchange {
         stop: &AtomicBool,
     ) -> Result<Exchange> {
         fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
-        let (log, ready, data) =
-            (folder.join("exchange.log"), folder.join("ready.json"), folder.join("data"));
+        let data = folder.join("data");
         let mut temporary = tempfile::Builder::new();
         temporary.prefix("outcry-certify-");
         let shared_memory =
             temporary.tempdir_in("/dev/shm").or_else(|_| temporary.tempdir_in(folder))?;
-        // A program whose file was replaced is still there under this name.
-        let program = std::env::current_exe().ok().filter(|path| path.exists());
-        let mut command = Command::new(program.unwrap_or_else(|| "/proc/self/exe".into()));
-        command.args(["serve", "--demo", "--no-bots", "--with-parent", "--listen", "127.0.0.1:0"]);
-        command
-            .args(["--seed", &seed.to_string()])
-            .arg("--data")
-            .arg(&data)
-            .arg("--ready-file")
-            .arg(&ready);
+        let mut command = Command::new(this_program());
+        command.args(["serve", "--demo", "--no-bots", "--listen", "127.0.0.1:0"]);
+        command.args(["--seed", &seed.to_string()]).arg("--data").arg(&data);
         for setting in [
             format!("data.runtime_directory={}", shared_memory.path().display()),
             format!("faults.seed={seed}"),
@@ -85,58 +73,23 @@ impl Exchange {
                 command.args(["--futures", "--funding-rate", "0.01%"]);
             }
         }
-        let output = File::create(&log)?;
-        command.stdout(output.try_clone()?).stderr(output);
-        // With a process group of its own it does not get the terminal's Ctrl-C.
-        let process = command
-            .stdin(Stdio::piped())
-            .process_group(0)
-            .spawn()
+        let mut process = Process::serve(&mut command, &folder.join("exchange.log"))
             .context("cannot start an exchange")?;
-        let (http, token) = (String::new(), String::new());
-        let mut exchange =
-            Exchange { process, log, http, token, ca_file: None, _shared_memory: shared_memory };
-        exchange.wait_until_ready(&ready, stop)?;
+        wait_until_ready(&mut process, stop)?;
         let variables = Variables::read(&data.join("demo.env"))?;
-        variables.need("BASE_HTTP")?.clone_into(&mut exchange.http);
-        variables.need("ADMIN_TOKEN")?.clone_into(&mut exchange.token);
-        exchange.ca_file = variables.need("CA_FILE").ok().map(str::to_owned);
-        Ok(exchange)
-    }
-
-    fn wait_until_ready(&mut self, ready: &Path, stop: &AtomicBool) -> Result<()> {
-        let began = Instant::now();
-        while !ready.exists() {
-            if self.process.try_wait()?.is_some() {
-                let log = fs::read_to_string(&self.log).unwrap_or_default();
-                let cause = log.rsplit_once("outcry: ").map_or(&*log, |it| it.1);
-                bail!("the exchange did not start: {}", one_line(cause.trim(), 500));
-            }
-            ensure!(!stop.load(Ordering::Acquire), "stopped");
-            ensure!(
-                began.elapsed() < START_TIMEOUT,
-                "the exchange did not start in time: try fewer --jobs"
-            );
-            thread::sleep(POLL_INTERVAL);
-        }
-        Ok(())
+        let http = variables.need("BASE_HTTP")?.to_owned();
+        let admin = Rest::new(&http).with_token(variables.need("ADMIN_TOKEN")?);
+        let ca_file = variables.need("CA_FILE").ok().map(str::to_owned);
+        Ok(Exchange { process, http, admin, ca_file, _shared_memory: shared_memory })
     }
 
     /// A request to the admin API. The error is the response's message.
     pub(super) fn admin(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
-        self.request(method, &format!("/admin/v1/{path}"), body)
+        result_of(self.admin.admin(method, path, body), method, &format!("/admin/v1/{path}"))
     }
 
     pub(super) fn get(&self, path: &str) -> Result<Value> {
-        self.request("GET", path, &Value::Null)
-    }
-
-    fn request(&self, method: &str, path: &str, body: &Value) -> Result<Value> {
-        let bearer = format!("Bearer {}", self.token);
-        let body = if body.is_null() { String::new() } else { body.to_string() };
-        let response =
-            http::request(&self.http, method, path, &[("Authorization", &bearer)], &body);
-        result_of(response, method, path)
+        result_of(self.admin.get(path), "GET", path)
     }
 
     /// A signed request on the main port.
@@ -147,7 +100,7 @@ impl Exchange {
         path: &str,
         params: &[(&str, &str)],
     ) -> Result<Value> {
-        result_of(http::signed(&self.http, method, path, key, params, now()), method, path)
+        result_of(Rest::new(&self.http).signed(key, method, path, params), method, path)
     }
 
     /// Opens the bot's lane, on the ports that are given, and returns the variables with its addresses.
@@ -189,23 +142,29 @@ impl Exchange {
     }
 }
 
-fn result_of(response: std::io::Result<http::Response>, method: &str, path: &str) -> Result<Value> {
-    let (status, text) = response.context("the exchange does not respond")?;
-    let response: Value =
-        serde_json::from_str(&text).with_context(|| format!("{method} {path}: status {status}"))?;
-    ensure!(status == 200, "{}", response["msg"].as_str().unwrap_or(&text));
-    Ok(response)
+fn wait_until_ready(process: &mut Process, stop: &AtomicBool) -> Result<()> {
+    let is_stopped = || stop.load(Ordering::Acquire);
+    match process.wait_until_ready_or(START_TIMEOUT, is_stopped) {
+        Ok(_) => Ok(()),
+        Err(StartError::Ended(_, log)) => {
+            let cause = log.rsplit_once("outcry: ").map_or(&*log, |it| it.1);
+            bail!("the exchange did not start: {}", one_line(cause.trim(), 500))
+        }
+        Err(_) if is_stopped() => bail!("stopped"),
+        Err(_) => bail!("the exchange did not start in time: try fewer --jobs"),
+    }
+}
+
+fn result_of(response: std::io::Result<Response>, method: &str, path: &str) -> Result<Value> {
+    let response = response.context("the exchange does not respond")?;
+    let status = response.status;
+    let body = response.json().with_context(|| format!("{method} {path}: status {status}"))?;
+    ensure!(status == 200, "{}", body["msg"].as_str().unwrap_or(&response.text()));
+    Ok(body)
 }
 
 impl Drop for Exchange {
     fn drop(&mut self) {
-        // It stops when its input closes.
-        drop(self.process.stdin.take());
-        let began = Instant::now();
-        while matches!(self.process.try_wait(), Ok(None)) && began.elapsed() < STOP_TIMEOUT {
-            thread::sleep(POLL_INTERVAL);
-        }
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        self.process.stop(STOP_TIMEOUT);
     }
 }

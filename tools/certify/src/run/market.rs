@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::Result;
-use clients::Credentials;
+use client::Credentials;
 use protocol::random::Random;
 use protocol::{Price, Quantity};
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 //! streams of a second key.
 
 use anyhow::{Context, Result};
-use clients::Credentials;
+use client::Credentials;
 use protocol::Amount;
 use serde_json::{Value, json};
 
@@ -164,8 +164,8 @@ impl Streams {
         let mut events = Vec::new();
         match self {
             Streams::Spot(socket) => {
-                socket.call(json!({ "method": "time" }))?;
-                for mut message in socket.events.drain(..) {
+                socket.call(json!({ "method": "time", "params": {} }))?;
+                for mut message in socket.take_events() {
                     events.push((
                         message["subscriptionId"].as_u64().unwrap_or(0),
                         message["event"].take(),
@@ -181,7 +181,7 @@ impl Streams {
                 }
                 for (socket, account) in sockets.iter_mut().zip(0..) {
                     socket.flush_events()?;
-                    events.extend(socket.events.drain(..).map(|it| (account, it)));
+                    events.extend(socket.take_events().map(|it| (account, it)));
                 }
             }
         }

@@ -1,13 +1,11 @@
 //! A blocking connection to a WebSocket API or a futures user data stream on the exchange's main port.
 
-use std::net::TcpStream;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, ensure};
-use clients::Credentials;
+use anyhow::{Context, Result, ensure};
+use client::Credentials;
 use serde_json::{Value, json};
-use tokio_tungstenite::tungstenite::{Message, WebSocket, client};
 
 use crate::text::now;
 
@@ -20,20 +18,12 @@ pub(super) type SocketRequest = Value;
 
 /// A signed request. `params` is an object of strings.
 pub(super) fn signed(key: &Credentials, method: &str, mut params: Value) -> SocketRequest {
-    params["apiKey"] = key.key.as_str().into();
-    params["timestamp"] = now().to_string().into();
     params["recvWindow"] = "60000".into();
-    let fields = params.as_object().into_iter().flatten();
-    let pairs: Vec<(&str, &str)> =
-        fields.filter_map(|(name, it)| Some((&**name, it.as_str()?))).collect();
-    params["signature"] = key.sign(&pairs).into();
-    json!({ "method": method, "params": params })
+    json!({ "method": method, "params": key.signed(params, now()) })
 }
 
 pub(super) struct Socket {
-    socket: WebSocket<TcpStream>,
-    /// The user data events that arrived between responses, with their envelopes. The owner takes them.
-    pub(super) events: Vec<Value>,
+    socket: client::Socket,
     next_flush: Instant,
 }
 
@@ -47,13 +37,14 @@ impl Socket {
     }
 
     pub(super) fn connect(http: &str, path: &str) -> Result<Socket> {
-        let host = http.trim_start_matches("http://");
-        let stream = TcpStream::connect(host)?;
-        stream.set_read_timeout(Some(TIMEOUT))?;
-        stream.set_nodelay(true)?;
-        let url = format!("ws://{host}/{path}");
-        let (socket, _) = client(url, stream).map_err(|error| anyhow!("{error}"))?;
-        Ok(Socket { socket, events: Vec::new(), next_flush: Instant::now() })
+        let socket =
+            client::Socket::open(&http.replacen("http", "ws", 1), &format!("/{path}"), TIMEOUT)?;
+        Ok(Socket { socket, next_flush: Instant::now() })
+    }
+
+    /// The user data events that arrived between responses, with their envelopes.
+    pub(super) fn take_events(&mut self) -> impl Iterator<Item = Value> {
+        self.socket.events.drain(..)
     }
 
     /// Returns the result. A rejection is an error.
@@ -75,24 +66,10 @@ impl Socket {
     /// Sends requests in one write, so that they are executed in order and almost at once. Returns their
     /// responses, including rejections.
     pub(super) fn batch(&mut self, requests: Vec<SocketRequest>) -> Result<Vec<Value>> {
-        self.exchange(requests).context("the connection to the exchange was lost")
-    }
-
-    fn exchange(&mut self, requests: Vec<SocketRequest>) -> Result<Vec<Value>> {
-        let mut responses = vec![Value::Null; requests.len()];
-        for (id, mut request) in requests.into_iter().enumerate() {
-            request["id"] = id.into();
-            self.socket.write(Message::text(request.to_string()))?;
-        }
-        self.socket.flush()?;
-        while responses.iter().any(Value::is_null) {
-            let Message::Text(text) = self.socket.read()? else { continue };
-            let message: Value = serde_json::from_str(&text)?;
-            match message["id"].as_u64().and_then(|id| responses.get_mut(id as usize)) {
-                Some(response) => *response = message,
-                None => self.events.push(message),
-            }
-        }
-        Ok(responses)
+        let queue =
+            |it: Value| self.socket.queue(it["method"].as_str().unwrap_or(""), &it["params"]);
+        let ids: Result<Vec<u64>, _> = requests.into_iter().map(queue).collect();
+        ids.and_then(|ids| ids.into_iter().map(|id| self.socket.response(id)).collect())
+            .context("the connection to the exchange was lost")
     }
 }

@@ -1,11 +1,11 @@
 //! The requests of the feed's check to the nodes' public API.
 
 use std::thread;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
+use client::{Credentials, Rest};
 use clients::load::LoadSymbol;
-use clients::{Credentials, http};
 use protocol::{Amount, Price, Side};
 use serde_json::Value;
 
@@ -51,10 +51,9 @@ impl Market {
         ];
         let (node, began) = (self.nodes.first().context("no nodes")?, Instant::now());
         loop {
-            let now_ms = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
-            let response =
-                http::signed(node, "POST", "/api/v3/order", &self.credentials, &order, now_ms);
-            match response.with_context(|| format!("cannot reach {node}"))? {
+            let sent = Rest::new(node).signed(&self.credentials, "POST", "/api/v3/order", &order);
+            let response = sent.with_context(|| format!("cannot reach {node}"))?;
+            match (response.status, response.text()) {
                 (200, _) => return Ok(()),
                 (500.., _) if began.elapsed() < timeout => thread::sleep(RETRY_DELAY),
                 (status, body) => bail!("an order for the check of the ITCH feed: {status} {body}"),
@@ -65,9 +64,8 @@ impl Market {
     /// `GET depth` at the node with this number.
     pub(super) fn depth(&self, node: usize) -> Result<Depth> {
         let path = format!("/api/v3/depth?symbol={}&limit={LEVELS_MAX}", self.symbol.symbol);
-        let (status, body) = http::request(&self.nodes[node - 1], "GET", &path, &[], "")?;
-        ensure!(status == 200, "GET {path}: {status} {body}");
-        let depth: Value = serde_json::from_str(&body)?;
+        let response = Rest::new(&self.nodes[node - 1]).get(&path)?;
+        let depth = response.success().with_context(|| format!("GET {path}"))?;
         let level = |it: &Value| {
             Some((Price::parse(it[0].as_str()?).ok()?, Amount::parse(it[1].as_str()?).ok()?))
         };
@@ -75,6 +73,6 @@ impl Market {
         side("bids")
             .zip(side("asks"))
             .map(Depth::from)
-            .with_context(|| format!("GET {path}: {body}"))
+            .with_context(|| format!("GET {path}: {}", response.text()))
     }
 }

@@ -6,8 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use certify::positions::signed_amount as amount;
-use certify::text::now;
-use clients::{Credentials, http};
+use client::{Credentials, Response, Rest};
 use protocol::{Amount, Price, Quantity, SCALE, Side};
 use serde_json::{Value, json};
 
@@ -31,8 +30,6 @@ const LEVERAGE: u64 = 50;
 const RATE_MIN: i64 = 10_000;
 /// Later rounds have no funding, so that the rate stays at about 0.5 % or below.
 const FUNDED_ROUNDS_MAX: u64 = 500_000;
-/// A server error with this code says that the request was not executed.
-const BUSY: i64 = -1008;
 
 /// Shared between the drill and the trader's thread.
 #[derive(Default)]
@@ -227,27 +224,22 @@ impl Trader {
     }
 
     /// Sends a request to the next node.
-    fn send(&mut self, request: impl FnOnce(&Trader, usize) -> Result<http::Response>) -> Outcome {
+    fn send(&mut self, request: impl FnOnce(&Trader, usize) -> Result<Response>) -> Outcome {
         thread::sleep(REQUEST_INTERVAL);
         self.sent += 1;
         let response = request(self, self.sent % self.client.count());
-        let (status, text) = response.unwrap_or_else(|error| (0, format!("{error:#}")));
+        let (status, text) =
+            response.map_or_else(|error| (0, format!("{error:#}")), |it| (it.status, it.text()));
         let body: Value = serde_json::from_str(&text).unwrap_or_default();
         if status == 200 && !body.is_null() {
             return Outcome::Acknowledged(body["orderId"].as_u64().unwrap_or(0));
         }
         self.error = Some(text);
-        let is_rejected = matches!(status, 400..=407 | 409..=499) || body["code"] == BUSY;
-        if is_rejected { Outcome::Rejected } else { Outcome::Unknown }
+        let outcome = client::Outcome::of(status, body["code"].as_i64());
+        if outcome == client::Outcome::Rejected { Outcome::Rejected } else { Outcome::Unknown }
     }
 
-    fn admin(
-        &self,
-        node: usize,
-        method: &str,
-        route: &str,
-        body: &Value,
-    ) -> Result<http::Response> {
+    fn admin(&self, node: usize, method: &str, route: &str, body: &Value) -> Result<Response> {
         let venue = Venue::new(&self.client.http[node], "", &self.client.token);
         venue.admin(method, &format!("instruments/{}/{route}", self.contract.name), body)
     }
@@ -260,10 +252,10 @@ impl Trader {
         method: &str,
         path: &str,
         params: &[(&str, &str)],
-    ) -> Result<http::Response> {
+    ) -> Result<Response> {
         let params = [&[("symbol", self.contract.symbol.as_str())], params].concat();
         let (node, path) = (&self.client.http[node], format!("/fapi/{path}"));
-        let response = http::signed(node, method, &path, &self.keys[account], &params, now());
+        let response = Rest::new(node).signed(&self.keys[account], method, &path, &params);
         response.with_context(|| format!("cannot reach {node}"))
     }
 
@@ -276,9 +268,8 @@ impl Trader {
         path: &str,
         params: &[(&str, &str)],
     ) -> Result<Value> {
-        let (status, text) = self.signed(node, account, method, path, params)?;
-        ensure!(status == 200, "{method} /fapi/{path}: {status} {text}");
-        Ok(serde_json::from_str(&text)?)
+        let response = self.signed(node, account, method, path, params)?;
+        response.success().with_context(|| format!("{method} /fapi/{path}"))
     }
 
     /// Notes what the nodes show, cancels the orders, releases the mark price and removes the keys.
