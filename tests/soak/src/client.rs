@@ -1,6 +1,6 @@
 //! The client that all threads of a test share. It records every request and response.
 
-use std::io::ErrorKind;
+use std::io;
 use std::net::{SocketAddr, TcpStream};
 use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,9 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
-use clients::{Credentials, http};
+use client::{Credentials, Rest, SocketError};
 use serde_json::{Value, json};
-use tokio_tungstenite::tungstenite::{self, Message, WebSocket};
 
 use crate::history::{Call, History, Order, Outcome, WINDOW_MS};
 use crate::record::{Ms, Record, lock, seconds};
@@ -23,9 +22,6 @@ pub(crate) const NOT_FOUND: i64 = -2013;
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// A read of a WebSocket returns after this time, so that its thread can stop.
 const READ_TIMEOUT: Duration = Duration::from_millis(200);
-/// Errors that leave the outcome of a command open. The admin API also sends -1000 with a rejection,
-/// under a status below 500.
-const UNKNOWN_CODES: [i64; 5] = [-1000, -1001, -1006, -1007, -1016];
 
 /// The faults of a node, as the workload may know them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -167,13 +163,12 @@ impl Client {
     }
 
     pub(crate) fn get(&self, node: usize, path: &str) -> Response {
-        self.http(node, "GET", path, &[], "", self.now())
+        self.http(node, ("GET", path, &Value::Null), self.now(), |rest| rest.get(path))
     }
 
     pub(crate) fn admin(&self, node: usize, method: &str, path: &str, body: &Value) -> Response {
-        let body = if body.is_null() { String::new() } else { body.to_string() };
-        let (path, bearer) = (format!("/admin/v1/{path}"), format!("Bearer {TOKEN}"));
-        self.http(node, method, &path, &[("Authorization", &bearer)], &body, self.now())
+        let send = |rest: Rest| rest.with_token(TOKEN).admin(method, path, body);
+        self.http(node, (method, &format!("/admin/v1/{path}"), body), self.now(), send)
     }
 
     pub(crate) fn admin_get(&self, node: usize, path: &str) -> Response {
@@ -227,54 +222,43 @@ impl Client {
 
     fn signed(&self, node: usize, method: &str, key: &str, parameters: &Value) -> Response {
         let sent = self.now();
-        let mut query = format!("timestamp={}", self.record.start_unix_ms + sent);
-        for (name, value) in parameters.as_object().into_iter().flatten() {
-            query += &format!("&{name}={}", plain(value));
-        }
-        let signature = Credentials::new(key, key).sign_text(&query);
-        let path = format!("/api/v3/order?{query}&signature={signature}");
-        self.http(node, method, &path, &[("X-MBX-APIKEY", key)], "", sent)
+        let (path, mut parameters) = ("/api/v3/order", parameters.clone());
+        parameters["timestamp"] = (self.record.start_unix_ms + sent).into();
+        let fields = parameters.as_object().into_iter().flatten();
+        let texts: Vec<(&str, String)> = fields.map(|(name, it)| (&**name, plain(it))).collect();
+        let pairs: Vec<(&str, &str)> = texts.iter().map(|(name, it)| (*name, &**it)).collect();
+        let send = |rest: Rest| rest.signed(&Credentials::new(key, key), method, path, &pairs);
+        self.http(node, (method, path, &parameters), sent, send)
     }
 
+    /// Records a request, makes it with `send`, and records the response.
     fn http(
         &self,
         node: usize,
-        method: &str,
-        path: &str,
-        headers: &[(&str, &str)],
-        body: &str,
+        (method, path, content): (&str, &str, &Value),
         sent: Ms,
+        send: impl FnOnce(Rest) -> io::Result<client::Response>,
     ) -> Response {
         let (id, base) = (self.unique(), self.addresses[node - 1].to_string());
-        self.record.write("request", node, &json!([id, method, path, body]));
-        let response = http::request_within(TIMEOUT, &base, method, path, headers, body);
-        let (status, text) = response.unwrap_or_else(|error| (0, error.to_string()));
+        self.record.write("request", node, &json!([id, method, path, content]));
+        let response = send(Rest::new(&base).with_timeout(TIMEOUT));
+        let (status, text) =
+            response.map_or_else(|error| (0, error.to_string()), |it| (it.status, it.text()));
         let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
         self.record.write("response", node, &json!([id, status, body]));
         self.response(node, sent, status, body)
     }
 
     fn response(&self, node: usize, sent: Ms, status: u16, body: Value) -> Response {
-        let outcome = match (status, body["code"].as_i64()) {
-            (200, _) => Outcome::Acknowledged,
-            (400..500, Some(-1000)) => Outcome::Rejected,
-            (_, Some(code)) if !UNKNOWN_CODES.contains(&code) => Outcome::Rejected,
-            _ => Outcome::Unknown,
-        };
+        let outcome = Outcome::of(status, body["code"].as_i64());
         Response { status, body, call: Call { node, sent, responded: self.now(), outcome } }
     }
 
     /// Opens a connection to the WebSocket API.
     pub(crate) fn connect(&self, node: usize) -> Result<Socket> {
         let address = self.addresses[node - 1];
-        let stream = TcpStream::connect(address)?;
-        stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(TIMEOUT))?;
-        stream.set_write_timeout(Some(TIMEOUT))?;
-        let opened = tungstenite::client(format!("ws://{address}/ws-api/v3"), stream);
-        let (socket, _) =
-            opened.map_err(|error| anyhow!("no WebSocket at node {node}: {error}"))?;
-        socket.get_ref().set_read_timeout(Some(READ_TIMEOUT))?;
+        let socket = client::Socket::open(&format!("ws://{address}"), "/ws-api/v3", TIMEOUT)
+            .map_err(|error| anyhow!("no WebSocket at node {node}: {error}"))?;
         Ok(Socket { client: self.clone(), node, id: self.unique(), socket, events: Vec::new() })
     }
 }
@@ -289,7 +273,7 @@ pub(crate) struct Socket {
     client: Client,
     node: usize,
     id: u64,
-    socket: WebSocket<TcpStream>,
+    socket: client::Socket,
     /// Events of user streams that were received and not yet taken.
     pub(crate) events: Vec<Value>,
 }
@@ -332,18 +316,14 @@ impl Socket {
 
     /// Waits briefly for one message, and returns it if it is a response. Fails if the connection has ended.
     pub(crate) fn read(&mut self) -> Result<Option<Value>> {
-        let text = match self.socket.read() {
-            Ok(Message::Text(text)) => text,
-            Ok(Message::Close(frame)) => return Err(self.ended(&format!("{frame:?}"))),
-            Ok(_) => return Ok(None),
-            Err(tungstenite::Error::Io(error))
-                if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) =>
-            {
-                return Ok(None);
+        let mut message = match self.socket.receive(READ_TIMEOUT) {
+            Ok(Some(message)) => message,
+            Ok(None) => return Ok(None),
+            Err(SocketError::Closed { code, reason }) => {
+                return Err(self.ended(&format!("{code} {reason}")));
             }
             Err(error) => return Err(self.ended(&error.to_string())),
         };
-        let mut message: Value = serde_json::from_str(&text)?;
         self.client.record.write("received", self.node, &json!([self.id, message]));
         let Some(event) = message.get_mut("event") else { return Ok(Some(message)) };
         self.events.push(event.take());
@@ -355,18 +335,14 @@ impl Socket {
         anyhow!("the connection has ended: {reason}")
     }
 
-    fn send(&mut self, id: usize, method: &str, key: &str, mut parameters: Value) -> Ms {
+    fn send(&mut self, id: usize, method: &str, key: &str, parameters: Value) -> Ms {
         let sent = self.client.now();
-        parameters["apiKey"] = key.into();
-        parameters["timestamp"] = (self.client.record.start_unix_ms + sent).into();
-        let pairs = parameters.as_object().into_iter().flatten();
-        let texts: Vec<(&str, String)> = pairs.map(|(name, it)| (&**name, plain(it))).collect();
-        let pairs: Vec<(&str, &str)> = texts.iter().map(|(name, it)| (*name, &**it)).collect();
-        parameters["signature"] = Credentials::new(key, key).sign(&pairs).into();
+        let now_ms = (self.client.record.start_unix_ms + sent).unsigned_abs();
+        let parameters = Credentials::new(key, key).signed(parameters, now_ms);
         let request = json!({ "id": id, "method": method, "params": parameters });
         self.client.record.write("sent", self.node, &json!([self.id, request]));
         // A failed write shows as a missing response.
-        let _ = self.socket.send(Message::text(request.to_string()));
+        let _ = self.socket.send(request.to_string());
         sent
     }
 

@@ -12,16 +12,17 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use client::cluster::{copy_secret, leader, peers};
+use client::{ReservedPort, Signal};
 use drill::{FakeClock, Links, Rule};
-use rustix::process::Signal;
+use protocol::random::Random;
 use serde_json::json;
 use tempfile::TempDir;
+use test_support::nats::Nats;
 
 use crate::client::{Client, Health, NODES, NewOrder, TOKEN};
 use crate::history::Span;
-use crate::nats::Nats;
-use crate::node::{Node, Port};
-use crate::random::Random;
+use crate::node::Node;
 use crate::record::{Ms, Record, seconds};
 use crate::verdicts::Check;
 
@@ -74,7 +75,7 @@ struct Active {
 pub(crate) struct Cluster {
     pub(crate) client: Client,
     /// Makes the random choices of the scenarios.
-    pub(crate) random: Random,
+    random: Random,
     /// The node that archives its whole log. Its disk is never wiped or damaged.
     pub(crate) witness: usize,
     // Processes end before their links and folders do.
@@ -92,7 +93,7 @@ pub(crate) struct Cluster {
     counts: BTreeMap<&'static str, u64>,
     left_out: Vec<&'static str>,
     interrupted: Arc<AtomicBool>,
-    _ports: Vec<Port>,
+    _ports: Vec<ReservedPort>,
     _memory: TempDir,
     folder: TempDir,
 }
@@ -115,23 +116,25 @@ impl Cluster {
             made.with_context(|| format!("cannot make a folder in {}", parent.display()))
         };
         let (folder, memory) = (temporary(&std::env::temp_dir())?, temporary("/dev/shm".as_ref())?);
-        let ports: Vec<Port> = (0..6).map(|_| Port::take()).collect::<Result<_>>()?;
+        let ports: Vec<ReservedPort> =
+            (0..6).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
         let addresses: Vec<_> = ports.iter().map(|it| it.address).collect();
         let (public, private) = addresses.split_at(NODES.len());
         let links = Links::open(private)?;
-        let nats = Nats::program().map(|it| Nats::start(&it, folder.path())).transpose()?;
-        let mut random = Random::new(setup.seed, 0);
-        let [witness, ..] = random.shuffled(NODES);
+        let store = folder.path().join("nats");
+        let nats = Nats::program()
+            .map(|it| Nats::start(&it, folder.path(), Some(&store), &[]))
+            .transpose()?;
+        let mut random = Random::lane(setup.seed, 0);
+        let witness = random.pick(&NODES);
         let mut nodes = Vec::new();
         for number in NODES {
             let mut node = Node::new(number, &setup.program, folder.path(), memory.path());
             if let Some(library) = FakeClock::library().ok().filter(|_| setup.has_faults) {
                 node.clock = Some(FakeClock::new(&library, &node.config.with_extension("time"))?);
             }
-            let peers = NODES.map(|peer| match peer == number {
-                true => private[peer - 1].to_string(),
-                false => links.proxy_address(number, peer),
-            });
+            let peers =
+                peers(number, &ports[NODES.len()..], |peer| links.proxy_address(number, peer));
             let settings = json!({
                 "server.listen": public[number - 1].to_string(),
                 "cluster.node": number,
@@ -157,7 +160,7 @@ impl Cluster {
             faults: [None; 3],
             background: Background::None,
             exposed: Vec::new(),
-            background_random: Random::new(setup.seed, 1),
+            background_random: Random::lane(setup.seed, 1),
             next_background: 0,
             crashes: 0,
             counts: BTreeMap::new(),
@@ -173,7 +176,7 @@ impl Cluster {
         let first = self.node(1);
         fs::create_dir(&first.runtime)?;
         first.run(&["cluster", "begin", "--config"], &first.config)?;
-        fs::copy(first.data.join("secret.key"), self.folder.path().join("secret.key"))?;
+        copy_secret(&first.data, self.folder.path())?;
         for node in NODES {
             if node > 1 {
                 self.wipe(node)?;
@@ -190,6 +193,14 @@ impl Cluster {
 
     pub(crate) fn node_mut(&mut self, number: usize) -> &mut Node {
         &mut self.nodes[number - 1]
+    }
+
+    /// The items in a random order, which the seed decides.
+    pub(crate) fn shuffled<T, const N: usize>(&mut self, mut items: [T; N]) -> [T; N] {
+        for last in (1..N).rev() {
+            items.swap(last, self.random.place(last + 1));
+        }
+        items
     }
 
     pub(crate) fn has_nats(&self) -> bool {
@@ -218,7 +229,7 @@ impl Cluster {
     }
 
     pub(crate) fn wipe(&self, node: usize) -> Result<()> {
-        self.node(node).wipe(&self.folder.path().join("secret.key"))
+        self.node(node).wipe(self.folder.path())
     }
 
     pub(crate) fn start_node(&mut self, node: usize) -> Result<()> {
@@ -240,7 +251,7 @@ impl Cluster {
     /// SIGTERM. The node stays down until it is started.
     pub(crate) fn stop(&mut self, node: usize) -> Result<()> {
         self.note("stop", node);
-        self.node(node).signal(Signal::TERM)?;
+        self.node_mut(node).signal(Signal::TERM);
         let deadline = self.client.now() + TIMEOUT_MS;
         let status = loop {
             if let Some(status) = self.node_mut(node).exit_status() {
@@ -284,7 +295,7 @@ impl Cluster {
         self.faults[node - 1] = Some(Active { fault, since: self.client.now(), until: None });
         match fault {
             Fault::Killed => self.kill(node),
-            Fault::Paused => self.node(node).signal(Signal::STOP)?,
+            Fault::Paused => self.node_mut(node).signal(Signal::STOP),
             _ => {}
         }
         self.publish_faults();
@@ -297,7 +308,7 @@ impl Cluster {
         match fault {
             Fault::Killed => self.start_node(node)?,
             Fault::Paused => {
-                self.node(node).signal(Signal::CONT)?;
+                self.node_mut(node).signal(Signal::CONT);
                 let pause = Span { node, from: since, to: self.client.now() };
                 self.client.history().pauses.push(pause);
             }
@@ -348,7 +359,8 @@ impl Cluster {
             Background::NoRestarts => 5,
             Background::All => 7,
         };
-        let (kind, node) = (random.between(1, kinds), random.pick(&self.exposed).copied());
+        let (kind, node) =
+            (random.between(1, kinds), self.exposed.get(random.place(self.exposed.len())).copied());
         let (delay_ms, length_ms) = (random.between(10, 50), random.between(200, 1_500));
         self.next_background = now + random.between(400, 1_600) as Ms;
         let active = self.faults.iter().flatten().filter(|it| it.until.is_some()).count();
@@ -447,9 +459,9 @@ impl Cluster {
     pub(crate) fn leader(&self) -> Option<usize> {
         let away = self.client.nodes_with(Health::Away);
         let statuses = NODES.into_iter().filter(|it| !away.contains(it));
-        let statuses = statuses.map(|node| (node, self.client.admin_get(node, "cluster").body));
-        let leaders = statuses.filter(|(_, it)| it["role"] == "leader");
-        leaders.max_by_key(|(_, it)| it["term"].as_u64()).map(|(node, _)| node)
+        let statuses =
+            Vec::from_iter(statuses.map(|node| self.client.admin_get(node, "cluster").body));
+        leader(statuses.iter().filter(|it| it["role"] == "leader"))
     }
 
     /// True if the node leads already.

@@ -1,5 +1,7 @@
 //! The history of a run: the requests and responses that are compared with the log at the end.
 
+pub(crate) use client::Outcome;
+
 use crate::record::Ms;
 
 /// `recvWindow` of the traders' orders.
@@ -7,16 +9,6 @@ pub(crate) const WINDOW_MS: Ms = 2_000;
 
 /// Only orders of this age are queried, which keeps them within `history.closed_orders`.
 const RECENT_MS: Ms = 40_000;
-
-/// The response to a command.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    Acknowledged,
-    /// An error that means "not executed".
-    Rejected,
-    /// No response, or an error that leaves the outcome open.
-    Unknown,
-}
 
 /// One request and its response.
 #[derive(Debug, Clone, Copy)]

@@ -17,11 +17,12 @@ mod cluster;
 mod history;
 mod log;
 mod nats;
+mod neighbours;
 mod node;
 mod probes;
-mod random;
 mod record;
 mod scenarios;
+mod training;
 mod upgrade;
 mod verdicts;
 mod workload;
@@ -70,6 +71,18 @@ enum Test {
         #[arg(long, value_name = "BINARY")]
         program: PathBuf,
     },
+    /// Measure a good client beside each kind of bad one
+    Neighbours {
+        /// The binary of `outcry` to test
+        #[arg(long, value_name = "BINARY")]
+        program: PathBuf,
+    },
+    /// Run the workload for profile-guided optimization
+    Train {
+        /// The instrumented binary of `outcry`
+        #[arg(long, value_name = "BINARY")]
+        program: PathBuf,
+    },
 }
 
 fn main() -> ExitCode {
@@ -101,6 +114,12 @@ fn run(test: Test) -> Result<bool> {
             let seed = seed_or_fresh(seed);
             let setup = Setup { seed, program: from, has_faults: false, interrupted };
             run_test(&setup, Load::UPGRADE, &Check::of_upgrade(), |it| upgrade::run(it, &program))
+        }
+        Test::Neighbours { program } => {
+            neighbours::run(&binary(&program, "--program")?, &interrupted)
+        }
+        Test::Train { program } => {
+            training::run(&binary(&program, "--program")?, &interrupted).map(|()| true)
         }
     }
 }

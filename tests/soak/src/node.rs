@@ -1,34 +1,15 @@
 //! One node under test: its process, its files, and the command line on its data folder.
 
-use std::fs::{self, DirBuilder, File};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 
 use anyhow::{Context, Result, ensure};
+use client::{Process, Signal, cluster};
 use drill::FakeClock;
-use rustix::process::{Pid, Signal, kill_process};
-use tokio::net::TcpSocket;
 
 use crate::log::number_after;
-
-/// A free port that stays reserved while its server is down.
-pub(crate) struct Port {
-    pub(crate) address: SocketAddr,
-    /// Bound and never listening: the server may bind beside it, and nobody else is given the port.
-    _reservation: TcpSocket,
-}
-
-impl Port {
-    pub(crate) fn take() -> Result<Port> {
-        let socket = TcpSocket::new_v4()?;
-        socket.set_reuseaddr(true)?;
-        socket.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).context("no port is free")?;
-        Ok(Port { address: socket.local_addr()?, _reservation: socket })
-    }
-}
 
 pub(crate) struct Node {
     pub(crate) number: usize,
@@ -40,9 +21,10 @@ pub(crate) struct Node {
     pub(crate) runtime: PathBuf,
     pub(crate) clock: Option<FakeClock>,
     output: PathBuf,
-    /// Where the output of the newest start begins.
-    output_start: usize,
-    process: Option<Child>,
+    /// The newest process, which may have ended.
+    process: Option<Process>,
+    /// False once the end of that process has been noticed.
+    is_running: bool,
 }
 
 impl Node {
@@ -56,43 +38,38 @@ impl Node {
             runtime: memory.join(number.to_string()),
             clock: None,
             output: path(".log"),
-            output_start: 0,
             process: None,
+            is_running: false,
         }
     }
 
     pub(crate) fn id(&self) -> Option<u32> {
-        self.process.as_ref().map(Child::id)
+        self.process.as_ref().filter(|_| self.is_running).map(Process::id)
     }
 
     pub(crate) fn start(&mut self) -> Result<()> {
-        let output = File::options().create(true).append(true).open(&self.output)?;
-        self.output_start = output.metadata()?.len() as usize;
         let mut command = Command::new(&self.program);
-        command.args(["serve", "--with-parent", "--config"]).arg(&self.config);
+        command.args(["serve", "--config"]).arg(&self.config);
         command.envs(self.clock.iter().flat_map(FakeClock::environment));
-        // In a group of its own, so that Ctrl-C reaches only the test, which then ends it.
-        command.stdin(Stdio::piped()).stdout(output.try_clone()?).stderr(output).process_group(0);
-        self.process = Some(command.spawn().context("cannot start a node")?);
+        self.process =
+            Some(Process::serve(&mut command, &self.output).context("cannot start a node")?);
+        self.is_running = true;
         Ok(())
     }
 
-    pub(crate) fn signal(&self, signal: Signal) -> Result<()> {
-        self.process.iter().try_for_each(|it| Ok(kill_process(Pid::from_child(it), signal)?))
+    pub(crate) fn signal(&mut self, signal: Signal) {
+        self.process.iter_mut().for_each(|it| it.signal(signal));
     }
 
     pub(crate) fn kill(&mut self) {
-        if let Some(mut process) = self.process.take() {
-            let _ = process.kill();
-            let _ = process.wait();
-        }
+        self.process.iter_mut().for_each(Process::kill);
+        self.is_running = false;
     }
 
     /// The exit status, once, if the process has ended.
     pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
-        let status = self.process.as_mut()?.try_wait().ok()??;
-        self.process = None;
-        Some(status)
+        let status = self.process.as_mut()?.ended()?;
+        std::mem::take(&mut self.is_running).then_some(status)
     }
 
     /// The output of all its starts.
@@ -102,8 +79,8 @@ impl Node {
 
     /// The message of a panic since the newest start.
     pub(crate) fn panic(&self) -> Option<String> {
-        let output = self.output();
-        let lines = output.get(self.output_start..)?.lines();
+        let output = self.process.as_ref()?.output();
+        let lines = output.lines();
         let lines: Vec<&str> = lines.skip_while(|it| !it.contains("panicked")).take(2).collect();
         (!lines.is_empty()).then(|| lines.join(" "))
     }
@@ -113,16 +90,15 @@ impl Node {
         self.panic().unwrap_or_else(|| self.output().lines().last().unwrap_or("").to_owned())
     }
 
-    /// Gives it a new disk that holds only `secret.key`.
-    pub(crate) fn wipe(&self, secret_key: &Path) -> Result<()> {
+    /// Gives it a new disk that holds only a copy of the secret in `backup`.
+    pub(crate) fn wipe(&self, backup: &Path) -> Result<()> {
         for folder in [&self.data, &self.runtime] {
             if folder.exists() {
                 fs::remove_dir_all(folder)?;
             }
             DirBuilder::new().mode(0o700).create(folder)?;
         }
-        fs::copy(secret_key, self.data.join("secret.key"))?;
-        Ok(())
+        Ok(cluster::copy_secret(backup, &self.data)?)
     }
 
     /// Runs `outcry WORDS… PATH` and returns its standard output.
@@ -162,11 +138,5 @@ impl Node {
         }
         segments.sort();
         Ok(segments)
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        self.kill();
     }
 }

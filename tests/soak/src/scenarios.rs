@@ -47,14 +47,14 @@ const DAY_S: i64 = 86_400;
 pub(crate) fn run(cluster: &mut Cluster, length: Duration) -> Result<()> {
     let end = cluster.client.now() + length.as_millis() as Ms;
     for round in 0.. {
-        for (name, scenario) in cluster.random.shuffled(SCENARIOS) {
+        for (name, scenario) in cluster.shuffled(SCENARIOS) {
             if round > 0 && cluster.client.now() > end {
                 return Ok(());
             }
             println!("{:>9}  {name}", seconds(cluster.client.now()));
             cluster.client.record.write("scenario", 0, &json!(name));
             scenario(cluster).and_then(|()| cluster.recover()).context(name)?;
-            let [node, ..] = cluster.random.shuffled(NODES);
+            let [node, ..] = cluster.shuffled(NODES);
             probes::check_decisions(cluster, node)?;
             probes::check_disconnect(cluster, node)?;
         }
@@ -65,7 +65,7 @@ pub(crate) fn run(cluster: &mut Cluster, length: Duration) -> Result<()> {
 /// A node is cut off for longer than any command may wait. It holds orders, admin commands, a revert
 /// and a cancel on disconnect, and has user streams.
 fn long_partition(cluster: &mut Cluster) -> Result<()> {
-    let [node, others @ ..] = cluster.random.shuffled(NODES);
+    let [node, others @ ..] = cluster.shuffled(NODES);
     let session = probes::open_session(cluster, node, "stranded")?;
     let order = probes::place_resting(cluster, node, "stranded")?;
     // A late revert shows by the orders that it cancels.
@@ -119,7 +119,7 @@ fn probe_isolated(cluster: &Cluster, node: usize) {
 /// A follower is paused while the leader dies, and then leads. The third node is cut off and holds
 /// orders that have long expired by the clock, though not by the last time in the log.
 fn paused_successor(cluster: &mut Cluster) -> Result<()> {
-    let [leader, successor, isolated] = cluster.random.shuffled(NODES);
+    let [leader, successor, isolated] = cluster.shuffled(NODES);
     cluster.make_leader(leader)?;
     cluster.inject(isolated, Fault::Isolated)?;
     cluster.inject(successor, Fault::Paused)?;
@@ -165,7 +165,7 @@ fn last_sequence(cluster: &mut Cluster, node: usize) -> Result<u64> {
 /// The two nodes that are not the witness.
 fn victim_and_source(cluster: &mut Cluster) -> (usize, usize) {
     let next = |node: usize| node % NODES.len() + 1;
-    cluster.random.shuffled([next(cluster.witness), next(next(cluster.witness))]).into()
+    cluster.shuffled([next(cluster.witness), next(next(cluster.witness))]).into()
 }
 
 /// Trades and takes snapshots until retention has removed this command on `source` and the witness.
@@ -308,8 +308,8 @@ fn write_byte(segment: &Path, byte: u8) -> Result<()> {
 
 /// The leader's clock jumps, and the others have short faults meanwhile.
 fn wrong_clock(cluster: &mut Cluster) -> Result<()> {
-    let [node, others @ ..] = cluster.random.shuffled(NODES);
-    let [offset_s, ..] = cluster.random.shuffled([DAY_S, DAY_S, 20, -20, -DAY_S]);
+    let [node, others @ ..] = cluster.shuffled(NODES);
+    let [offset_s, ..] = cluster.shuffled([DAY_S, DAY_S, 20, -20, -DAY_S]);
     let is_loaded = cluster.node(node).id().is_some_and(FakeClock::is_loaded_in);
     let Some(clock) = cluster.node(node).clock.clone().filter(|_| is_loaded) else {
         cluster.leave_out("the wrong clock: it needs libfaketime and a dynamically linked binary");
@@ -329,7 +329,7 @@ fn wrong_clock(cluster: &mut Cluster) -> Result<()> {
 
 /// The caller of a revert leaves after its first step, which cancels all orders.
 fn abandoned_revert(cluster: &mut Cluster) -> Result<()> {
-    let [node, leader, _] = cluster.random.shuffled(NODES);
+    let [node, leader, _] = cluster.shuffled(NODES);
     place_many(cluster, node, NewOrder::resting("resting"), REVERTED_ORDERS);
     // Its response shows that the node has executed those before it.
     probes::place_resting(cluster, node, "resting")?;
@@ -391,7 +391,7 @@ fn lists_what_is_left(revert: &Value) -> bool {
 
 /// A follower lags, so that the operator's reads and deleted keys meet old state there.
 fn slow_follower(cluster: &mut Cluster) -> Result<()> {
-    let [node, leader, _] = cluster.random.shuffled(NODES);
+    let [node, leader, _] = cluster.shuffled(NODES);
     cluster.make_leader(leader)?;
     cluster.inject(node, Fault::Slow(Duration::from_millis(50)))?;
     cluster.wait(2_500)
@@ -399,7 +399,7 @@ fn slow_follower(cluster: &mut Cluster) -> Result<()> {
 
 /// All nodes are killed at once, and then restarted one at a time.
 fn restart_all(cluster: &mut Cluster) -> Result<()> {
-    let order = cluster.random.shuffled(NODES);
+    let order = cluster.shuffled(NODES);
     order.into_iter().try_for_each(|node| cluster.inject(node, Fault::Killed))?;
     cluster.recover()?;
     cluster.set_background(Background::Delays, &NODES)?;

@@ -20,7 +20,7 @@ const RULES_DELAY_MAX_MS: Ms = 10_000;
 const GAP_MAX_MS: Ms = 2_000;
 
 pub(crate) fn run(cluster: &mut Cluster, program: &Path) -> Result<()> {
-    let order = cluster.random.shuffled(NODES);
+    let order = cluster.shuffled(NODES);
     let [first, _, last] = order;
     let old_rules = built_rules(cluster, first)?;
     cluster.make_leader(last)?;

@@ -7,11 +7,11 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
+use protocol::random::Random;
 use serde_json::{Value, json};
 
 use crate::client::{Client, Health, NODES, NOT_FOUND, NewOrder, Response};
 use crate::history::{Outcome, Query, Stream};
-use crate::random::Random;
 
 use crate::verdicts::Check;
 
@@ -73,14 +73,14 @@ impl Workload {
             let mut buys = node % 2 == 0;
             requests.repeat(client, load.order_interval_ms, move |it| trade(it, node, &mut buys));
             requests.repeat(client, 400, move |it| deposit(it, node));
-            let mut random = Random::new(seed, 10 + node as u64);
+            let mut random = Random::lane(seed, 10 + node as u64);
             requests.repeat(client, 250, move |it| query(it, node, &mut random));
             let stop = Arc::clone(&streams.stop);
             streams.repeat(client, 300, move |it| follow_user_stream(it, node, &stop));
         }
         if load.has_operator {
             let mut operator =
-                Operator { random: Random::new(seed, 2), unknown_prices: Vec::new() };
+                Operator { random: Random::lane(seed, 2), unknown_prices: Vec::new() };
             requests.repeat(client, 600, move |it| operator.step(it));
         }
         Workload { requests, streams }
@@ -114,10 +114,10 @@ fn deposit(client: &Client, node: usize) {
 
 /// Queries a recent order of any trader; half of the time one whose outcome is unknown.
 fn query(client: &Client, node: usize, random: &mut Random) {
-    let [outcome, _] = random.shuffled([Outcome::Acknowledged, Outcome::Unknown]);
+    let outcome = random.pick(&[Outcome::Acknowledged, Outcome::Unknown]);
     let history = client.history();
     let recent = Vec::from_iter(history.recent_orders(client.now(), outcome));
-    let Some(order) = random.pick(&recent).copied().cloned() else { return };
+    let Some(order) = recent.get(random.place(recent.len())).copied().cloned() else { return };
     drop(history);
     let response = client.query(node, &order);
     if response.is_ok() || response.code() == Some(NOT_FOUND) {
@@ -159,10 +159,10 @@ struct Operator {
 impl Operator {
     fn step(&mut self, client: &Client) {
         let (good, lagging) = (client.nodes_with(Health::Good), client.nodes_with(Health::Lagging));
-        let Some(&writer) = self.random.pick(&good) else { return };
+        let Some(&writer) = good.get(self.random.place(good.len())) else { return };
         let others: Vec<usize> = good.into_iter().filter(|it| *it != writer).collect();
         let readers = if lagging.is_empty() { others } else { lagging };
-        let Some(&reader) = self.random.pick(&readers) else { return };
+        let Some(&reader) = readers.get(self.random.place(readers.len())) else { return };
         let pair = Pair { client, writer, reader };
         pair.rotate_key();
         match self.random.between(0, 1) {

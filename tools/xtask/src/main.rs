@@ -8,7 +8,6 @@ mod cycles;
 mod dependencies;
 mod files;
 mod imports;
-mod neighbours;
 mod package;
 mod release;
 mod sbe;
@@ -23,7 +22,7 @@ use anyhow::{Context, Result, bail, ensure};
 use cargo::{call, cargo, root, target_folder};
 use package::Source;
 use std::env;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use testing::Selection;
 
@@ -95,12 +94,19 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["golden"] => golden(root),
         ["sbe", schemas] => sbe::run(root, Path::new(schemas)),
         ["bench", "engine", ..] => bench_engine(root, &arguments[2..]),
+        ["bench", "pipeline" | "cluster" | "feed" | "operations", ..] => {
+            run_bench(root, &arguments[1..])
+        }
         [
             "bench",
-            "pipeline" | "cluster" | "gateway" | "peak" | "feed" | "measuring" | "report"
-            | "restart" | "mirror" | "backtest" | "wires" | "operations",
+            "gateway" | "peak" | "measuring" | "report" | "restart" | "mirror" | "backtest"
+            | "wires",
             ..,
-        ] => call(bench(&root.join("tests/bench/Cargo.toml")).arg("--").args(&arguments[1..])),
+        ] => {
+            // These run the `outcry` that is beside the benchmark's executable.
+            build_release(root)?;
+            run_bench(root, &arguments[1..])
+        }
         ["crash"] => {
             soak::SIMULATOR_KILLS.run(root, None)?;
             soak::SERVER_KILLS.run(root, None)
@@ -112,14 +118,24 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["crash", rest @ ..] => soak::SIMULATOR_KILLS.run(root, count("--runs", rest)?),
         ["depth", rest @ ..] => soak::DEPTH.run(root, count("--seconds", rest)?),
         ["feed", rest @ ..] => soak::FEED.run(root, count("--seconds", rest)?),
-        ["neighbours"] => neighbours::run(root, None),
-        ["neighbours", binary] => neighbours::run(root, Some(binary)),
+        ["neighbours"] => run(root, &["neighbours", &build_release(root)?.to_string_lossy()]),
+        ["neighbours", binary] => soak_cluster::run(root, "neighbours", &["--program", binary]),
         ["soak", test @ ("cluster" | "upgrade"), rest @ ..] => soak_cluster::run(root, test, rest),
         ["soak", "certify", rest @ ..] => soak::certify(root, count("--runs", rest)?),
         ["soak", "--commands", _] => soak::run(root, 100, count("--commands", &arguments[1..])?),
         ["soak", rest @ ..] => soak::run(root, count("--percent", rest)?.unwrap_or(100), None),
         _ => bail!("{USAGE}"),
     }
+}
+
+/// Builds `outcry` for release, and returns its path.
+fn build_release(root: &Path) -> Result<PathBuf> {
+    call(cargo(root).args(["build", "--release", "-p", "outcry"]))?;
+    Ok(target_folder(root).join("release/outcry"))
+}
+
+fn run_bench(root: &Path, arguments: &[&str]) -> Result<()> {
+    call(bench(&root.join("tests/bench/Cargo.toml")).arg("--").args(arguments))
 }
 
 /// Runs the engine benchmark, which is a separate workspace. It uses this workspace's profiles (a manifest is

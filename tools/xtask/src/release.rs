@@ -1,25 +1,15 @@
 //! `cargo xtask release`: the fastest binary that this machine can build.
 //!
 //! It uses profile-guided optimization. An instrumented build runs a short exchange under load, and the
-//! second build is optimized with that profile, as one unit. Sockets stay on loopback, and files in one
-//! scratch folder.
+//! second build is optimized with that profile, as one unit. The workload is `soak train`.
 
 use crate::cargo::{call, cargo};
-use anyhow::{Context, Result, bail, ensure};
+use crate::soak_cluster;
+use anyhow::{Context, Result};
 use std::ffi::OsString;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
-use std::time::{Duration, Instant};
-use std::{fs, thread};
-
-const READY_WAIT: Duration = Duration::from_secs(60);
-/// The training runs without a server, as arguments of `outcry`. `@` is the scratch folder.
-const OFFLINE: [&str; 2] =
-    ["simulate --seed 7 --commands 300000 --data @/market", "replay --quiet @/market"];
-const SERVED: [&str; 2] = [
-    "load --env @/demo/demo.env --rate 4000 --seconds 20",
-    "load --env @/demo/demo.env --rate 500 --seconds 5 --connections 2",
-];
+use std::process::Command;
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     let merger = merger()?;
@@ -33,7 +23,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     println!("── 1 of 3: an instrumented build");
     let counting = build(root, "release", &flag("-Cprofile-generate=", &counts))?;
     println!("── 2 of 3: a short exchange under load");
-    train(&counting, &scratch)?;
+    soak_cluster::run(root, "train", &["--program", &counting.to_string_lossy()])?;
     call(Command::new(merger).arg("merge").arg("-o").arg(&profile).arg(&counts))?;
     println!("── 3 of 3: the optimized build");
     let built = build(root, "dist", &flag("-Cprofile-use=", &profile))?;
@@ -92,50 +82,6 @@ fn merger() -> Result<PathBuf> {
 fn version(text: &str) -> Option<u32> {
     let (_, behind) = text.split_once("version ")?;
     behind.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
-}
-
-fn train(outcry: &Path, scratch: &Path) -> Result<()> {
-    for line in OFFLINE {
-        call(&mut command(outcry, scratch, line))?;
-    }
-    let ready = scratch.join("ready");
-    let mut serve = command(outcry, scratch, "serve --demo --listen 127.0.0.1:0 --data @/demo");
-    let mut server = serve.arg("--ready-file").arg(&ready).spawn().context("cannot start serve")?;
-    let trained = wait_for(&ready, &mut server).and_then(|()| {
-        SERVED.iter().try_for_each(|line| load(&mut command(outcry, scratch, line)))
-    });
-    // A clean exit writes the profile.
-    let stopped = call(Command::new("kill").arg(server.id().to_string()));
-    let status = server.wait()?;
-    trained.and(stopped)?;
-    ensure!(status.success(), "the server that was trained: {status}");
-    Ok(())
-}
-
-/// Runs a load. If this slow build cannot hold the rate (exit code 1), the run still counts as training.
-fn load(command: &mut Command) -> Result<()> {
-    let status = command.status().with_context(|| format!("cannot start {command:?}"))?;
-    ensure!(matches!(status.code(), Some(0 | 1)), "{status} of {command:?}");
-    Ok(())
-}
-
-fn command(outcry: &Path, scratch: &Path, line: &str) -> Command {
-    let mut command = Command::new(outcry);
-    let folder = scratch.to_string_lossy();
-    command.args(line.split(' ').map(|word| word.replace('@', &folder)));
-    command
-}
-
-fn wait_for(ready: &Path, server: &mut Child) -> Result<()> {
-    let began = Instant::now();
-    while !ready.exists() {
-        if let Some(status) = server.try_wait()? {
-            bail!("the server ended before it was ready: {status}");
-        }
-        ensure!(began.elapsed() < READY_WAIT, "the server was not ready in {READY_WAIT:?}");
-        thread::sleep(Duration::from_millis(50));
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -1,17 +1,18 @@
-//! `cargo xtask neighbours`: measures a good client on its own demo next to each kind of bad client. The
-//! latency is only printed. The task fails if the good client gets a wrong response or none.
+//! `soak neighbours`: measures a good client on its own demo next to each kind of bad client. The
+//! latency is only printed. The test fails if the good client gets a wrong response or none.
 
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crate::cargo::{call, cargo, target_folder};
 use anyhow::{Context, Result, bail, ensure};
+use client::{Process, Rest};
+use tempfile::TempDir;
 
 /// Connections of a bad client.
 const CONNECTIONS: usize = 4;
@@ -105,80 +106,59 @@ fn frame(opcode: u8, payload: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Without a `binary`, the release is built first.
-pub(crate) fn run(root: &Path, binary: Option<&str>) -> Result<()> {
-    let binary = match binary {
-        Some(binary) => PathBuf::from(binary),
-        None => {
-            call(cargo(root).args(["build", "--release", "-p", "outcry"]))?;
-            target_folder(root).join("release/outcry")
-        }
-    };
-    let demo = Demo::start(&binary)?;
+/// True if the good client was served beside every bad one.
+pub(crate) fn run(binary: &Path, interrupted: &AtomicBool) -> Result<bool> {
+    let demo = Demo::start(binary)?;
     println!("{:<24}{:>10}{:>10}", "beside", "p50 ms", "p99 ms");
     let mut wrong = Vec::new();
     for (name, behavior) in neighbours() {
-        match demo.beside(&behavior) {
-            Ok((p50, p99)) => println!("{name:<24}{p50:>10.2}{p99:>10.2}"),
+        let measured = demo.beside(&behavior);
+        ensure!(!interrupted.load(Ordering::Acquire), "interrupted");
+        match measured {
+            Ok((p50, p99)) => println!("{name:<24}{:>10}{:>10}", as_ms(p50), as_ms(p99)),
             Err(error) => {
                 println!("{name:<24}{:>10}", "FAILED");
                 wrong.push(format!("{name}: {error:#}"));
             }
         }
     }
-    ensure!(wrong.is_empty(), "the good client was not served:\n{}", wrong.join("\n"));
-    Ok(())
+    if !wrong.is_empty() {
+        println!("the good client was not served:\n{}", wrong.join("\n"));
+    }
+    Ok(wrong.is_empty())
 }
 
-/// A demo exchange. It is stopped and its folder is removed on drop.
+fn as_ms(time_us: u64) -> String {
+    format!("{}.{:02}", time_us / 1_000, time_us % 1_000 / 10)
+}
+
+/// A demo exchange. It is killed and its folder is removed on drop.
 struct Demo {
-    server: Child,
+    _server: Process,
     binary: PathBuf,
-    folder: PathBuf,
+    folder: TempDir,
     /// `HOST:PORT`.
     host: String,
 }
 
-impl Drop for Demo {
-    fn drop(&mut self) {
-        let _ = self.server.kill();
-        let _ = self.server.wait();
-        let _ = fs::remove_dir_all(&self.folder);
-    }
-}
-
 impl Demo {
     fn start(binary: &Path) -> Result<Demo> {
-        let name = format!("outcry-neighbours-{}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
-        let (data, ready, shared) =
-            (folder.join("data"), folder.join("ready.json"), folder.join("shared"));
-        fs::create_dir_all(&shared).context("cannot make a folder for the demo")?;
-        let runtime = format!("data.runtime_directory={}", shared.display());
-        let server = Command::new(binary)
-            .args(["serve", "--demo", "--listen", "127.0.0.1:0", "--set", &runtime, "--data"])
-            .arg(&data)
-            .arg("--ready-file")
-            .arg(&ready)
-            .stderr(Stdio::null())
-            .spawn()
+        let folder = TempDir::with_prefix("outcry-neighbours-")
+            .context("cannot make a folder for the demo")?;
+        let runtime = format!("data.runtime_directory={}", folder.path().display());
+        let mut command = Command::new(binary);
+        command.args(["serve", "--demo", "--listen", "127.0.0.1:0", "--set", &runtime]);
+        command.arg("--data").arg(folder.path().join("data"));
+        let mut server = Process::serve(&mut command, &folder.path().join("demo.log"))
             .with_context(|| format!("cannot start {}", binary.display()))?;
-        let binary = binary.to_owned();
-        let mut demo = Demo { server, binary, folder, host: String::new() };
-        let deadline = Instant::now() + START_TIME;
-        while demo.host.is_empty() {
-            ensure!(demo.server.try_wait()?.is_none(), "the demo ended at its start");
-            ensure!(Instant::now() < deadline, "the demo is not ready after {START_TIME:?}");
-            thread::sleep(POLL_INTERVAL);
-            let text = fs::read_to_string(&ready).unwrap_or_default();
-            let host = text.split_once("http://").and_then(|(_, rest)| rest.split_once('"'));
-            demo.host = host.map_or_else(String::new, |(host, _)| host.to_owned());
-        }
-        Ok(demo)
+        let ready = server.wait_until_ready(START_TIME).context("the demo did not start")?;
+        let host =
+            ready["http"].as_str().context("the demo has no address")?.replace("http://", "");
+        Ok(Demo { _server: server, binary: binary.to_owned(), folder, host })
     }
 
     /// p50 and p99 of the good client while another client shows this behavior.
-    fn beside(&self, behavior: &Behavior) -> Result<(f64, f64)> {
+    fn beside(&self, behavior: &Behavior) -> Result<(u64, u64)> {
         let stop = AtomicBool::new(false);
         thread::scope(|scope| {
             let count = match behavior {
@@ -211,27 +191,18 @@ impl Demo {
     fn load(&self, rate: &str, connections: &str, seconds: &str) -> Command {
         let mut load = Command::new(&self.binary);
         load.args(["load", "--rate", rate, "--connections", connections, "--seconds", seconds]);
-        load.arg("--env").arg(self.folder.join("data/demo.env"));
+        load.arg("--env").arg(self.folder.path().join("data/demo.env"));
         load.stdout(Stdio::null()).stderr(Stdio::null());
         load
     }
 
-    fn measure(&self) -> Result<(f64, f64)> {
+    fn measure(&self) -> Result<(u64, u64)> {
         let output = self.load(RATE, "1", SECONDS).stdout(Stdio::piped()).output()?;
         let text = String::from_utf8_lossy(&output.stdout);
         ensure!(output.status.success(), "{}: {text}", output.status);
-        let health = self.health()?;
-        ensure!(health.starts_with("HTTP/1.1 200 "), "/healthz: {health}");
+        let health = Rest::new(&self.host).with_timeout(TIMEOUT).get("/healthz")?;
+        ensure!(health.status == 200, "/healthz: {} {}", health.status, health.text());
         percentiles(&text).with_context(|| format!("no latency in: {text}"))
-    }
-
-    fn health(&self) -> Result<String> {
-        let mut stream = self.connect()?;
-        stream
-            .write_all(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
-        let mut response = String::new();
-        stream.read_to_string(&mut response)?;
-        Ok(response)
     }
 
     fn connect(&self) -> std::io::Result<TcpStream> {
@@ -285,7 +256,7 @@ impl Demo {
 
     /// Each Logon is valid except for its signature, so the server has to check that.
     fn send_fix_logons(&self, goes_on: impl Fn() -> bool) -> Result<()> {
-        let env = fs::read_to_string(self.folder.join("data/demo.env"))?;
+        let env = fs::read_to_string(self.folder.path().join("data/demo.env"))?;
         let variable =
             |name| env.lines().find_map(|it| it.strip_prefix(name)).context("no FIX in demo.env");
         let time = Command::new("date").args(["-u", "+%Y%m%d-%H:%M:%S"]).output()?.stdout;
@@ -320,13 +291,13 @@ fn upgrade(stream: &mut TcpStream, path: Option<&str>) -> Result<()> {
     if response.ends_with(b"101") { Ok(()) } else { bail!("no WebSocket") }
 }
 
-/// Reads p50 and p99 in milliseconds from the line `latency  COUNT p50us p90us p99us …`.
-fn percentiles(text: &str) -> Option<(f64, f64)> {
+/// Reads p50 and p99 in microseconds from the line `latency  COUNT p50us p90us p99us …`.
+fn percentiles(text: &str) -> Option<(u64, u64)> {
     let line = text.lines().find(|line| line.starts_with("latency"))?;
     let mut columns = line.split_whitespace().skip(2);
-    let mut next = || columns.next()?.strip_suffix("us")?.parse::<f64>().ok();
+    let mut next = || columns.next()?.strip_suffix("us")?.split('.').next()?.parse::<u64>().ok();
     let (p50, _, p99) = (next()?, next()?, next()?);
-    Some((p50 / 1_000.0, p99 / 1_000.0))
+    Some((p50, p99))
 }
 
 #[cfg(test)]
@@ -337,7 +308,7 @@ mod tests {
     fn percentiles_are_read_from_what_load_prints() {
         let text = "                 count         p50         p90         p99       p99.9         max\n\
                     latency            200     250.0us     300.1us    1500.0us    2000.0us    2000.0us\n";
-        assert_eq!(percentiles(text), Some((0.25, 1.5)));
+        assert_eq!(percentiles(text), Some((250, 1_500)));
         assert_eq!(percentiles("refused 1"), None);
     }
 
