@@ -6,12 +6,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use clients::http;
+use client::Rest;
 use drill::Venue;
 use protocol::random::Random;
+use serde_json::json;
 
 use crate::measurements::median;
-use crate::sandbox::{Process, Sandbox};
+use crate::sandbox::Sandbox;
 use crate::{Result, machine};
 
 const TOKEN: &str = "the-token-of-the-backtest-bench";
@@ -112,40 +113,29 @@ fn measure(program: Option<&Path>, candles: u64, step: u64) -> Result<Measured> 
             ("quantity", "1"),
             ("side", side),
             ("price", price),
+            ("timestamp", &START_MS.to_string()),
+            ("recvWindow", "60000"),
         ];
-        successful(http::signed(http, "POST", "/api/v3/order", &bot, &order, START_MS)?)?;
+        Rest::new(http).signed(&bot, "POST", "/api/v3/order", &order)?.success()?;
     }
-    let before = log_bytes(&server)?;
+    let admin = Rest::new(http).with_token(TOKEN).with_timeout(TIMEOUT);
+    let before = log_bytes(&admin)?;
     for played in (0..candles).step_by(step as usize) {
         let until = START_MS + candles.min(played + step) * MINUTE_MS;
-        admin(
-            &server,
-            "POST",
-            "/admin/v1/clock",
-            &format!("{{\"action\":\"run\",\"until\":{until}}}"),
-        )?;
+        admin.admin("POST", "clock", &json!({ "action": "run", "until": until }))?.success()?;
     }
     let each = |time: Duration| time.as_nanos() as u64 / candles;
     Ok(Measured {
         elapsed_ns: each(began.elapsed()),
         cpu_ns: each(machine::cpu_time(server.id())),
-        log_bytes: (log_bytes(&server)? - before) / candles,
+        log_bytes: (log_bytes(&admin)? - before) / candles,
         memory_mib: anonymous_memory_mib(server.id())?,
     })
 }
 
-fn successful((status, body): (u16, String)) -> Result<String> {
-    if status == 200 { Ok(body) } else { Err(format!("HTTP {status}: {body}").into()) }
-}
-
-fn admin(server: &Process, method: &str, path: &str, body: &str) -> Result<String> {
-    let token = [("Authorization", &*format!("Bearer {TOKEN}"))];
-    successful(http::request_within(TIMEOUT, server.http()?, method, path, &token, body)?)
-}
-
 /// Returns the size of both logs.
-fn log_bytes(server: &Process) -> Result<u64> {
-    let metrics = admin(server, "GET", "/metrics", "")?;
+fn log_bytes(admin: &Rest) -> Result<u64> {
+    let metrics = admin.get("/metrics")?.text();
     let position = |stage: &str| {
         let line = metrics.lines().find(|it| {
             it.contains("log_bytes_total") && it.contains(stage) && !it.starts_with('#')

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use bus::Readers;
 use clap::Parser;
+use client::ReservedPort;
 use node::{
     ClusterConfig, ClusterView, Links, Node, NodeOptions, RunningNode, WaitStrategy, begin_cluster,
 };
-use outcry::cluster::ReservedPort;
 use replication::{Clock, Durability, LinkKey, NodeId, SystemClock};
 use store::CursorKind;
 use workload::QUANTILE_NAMES;

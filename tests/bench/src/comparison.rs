@@ -123,11 +123,11 @@ impl Subject<'_> {
             Subject::Echo => (None, &[][..]),
         };
         let settings = Vec::from_iter(settings.iter().map(String::as_str).chain([NO_SNAPSHOTS]));
-        let mut server = Server::launch(program, "serve", "async", &settings)?;
+        let mut server = Server::launch(program, "async", &settings)?;
         let (credentials, symbols) = server.accounts(connections)?;
         if let Subject::Echo = self {
             // The echo server accepts the same requests and checks no key.
-            server = Server::launch(None, "echo", "async", &[])?;
+            server = Server::echo()?;
         }
         let load = LoadOptions::new(server.ws(), credentials, symbols);
         Ok((server, LoadOptions { connections, warm_up: WARM_UP, duration: MEASURED, ..load }))

@@ -6,6 +6,7 @@ use std::thread::available_parallelism;
 
 use protocol::text::grouped;
 use replication::Durability;
+use serde_json::{Value, json};
 use workload::{
     BookOnly, FullEngine, OperationFile, Operations, Outcome, Stopwatch, Subject, Timing, replay,
 };
@@ -16,7 +17,7 @@ use crate::measurements::Measurements;
 use crate::path::{self, OneThread};
 use crate::pipeline_bench::name as name_of;
 use crate::workload::{FULL_SIZE, Mix, Workload};
-use crate::{Result, instructions, json};
+use crate::{Result, instructions};
 
 /// Runs the operations, starting from an empty book.
 type Run = Box<dyn Fn(&mut dyn Operations, &mut Stopwatch) -> Result<Outcome>>;
@@ -156,7 +157,7 @@ struct Row {
 
 impl Contest<'_> {
     /// Runs the benchmark and prints the results. Returns them as JSON.
-    pub(crate) fn run(&self, print: &mut dyn FnMut(&str)) -> Result<String> {
+    pub(crate) fn run(&self, print: &mut dyn FnMut(&str)) -> Result<Value> {
         let workload = Workload::generate(self.mix, self.operations);
         let expected = match self.operations {
             FULL_SIZE => self.mix.expected(),
@@ -174,17 +175,17 @@ impl Contest<'_> {
         print(&baselines.goals(self.mix));
         let verdict = verdict(&rows, of_others);
         print(&format!("  {verdict}"));
-        Ok(json::object(&[
-            ("mix", json::text(self.mix.name())),
-            ("prefill", workload.prefill.len().to_string()),
-            ("operations", workload.operations.len().to_string()),
-            ("trades", expected.trades.to_string()),
-            ("volume", expected.volume.to_string()),
-            ("hash", json::text(&format!("{:016x}", expected.hash))),
-            ("cpu_share_of_others", json::or_null(of_others.map(|share| format!("{share:.3}")))),
-            ("verdict", json::text(&verdict)),
-            ("contestants", json::list(self.rows_as_json(&rows, &baselines, expected))),
-        ]))
+        Ok(json!({
+            "mix": self.mix.name(),
+            "prefill": workload.prefill.len(),
+            "operations": workload.operations.len(),
+            "trades": expected.trades,
+            "volume": expected.volume,
+            "hash": format!("{:016x}", expected.hash),
+            "cpu_share_of_others": of_others,
+            "verdict": verdict,
+            "contestants": self.rows_as_json(&rows, &baselines, expected),
+        }))
     }
 
     #[allow(clippy::print_stderr, reason = "progress, not a log line")]
@@ -262,21 +263,18 @@ impl Contest<'_> {
         line
     }
 
-    fn rows_as_json(&self, rows: &[Row], baselines: &Baselines, expected: Outcome) -> Vec<String> {
+    fn rows_as_json(&self, rows: &[Row], baselines: &Baselines, expected: Outcome) -> Vec<Value> {
         let row = |(contestant, row): (&Contestant, &Row)| {
             let ratios = baselines.ratios(contestant.role, row.measurements.per_second());
-            let ratios = ratios.map(|it| json::or_null(it.map(|ratio| format!("{ratio:.4}"))));
             let [naive, peer, engine] = ratios;
-            let mut fields = vec![("name", json::text(&contestant.name))];
-            fields.extend(row.measurements.as_json());
-            fields.extend([
-                ("instructions", json::or_null(row.instructions)),
-                ("of_naive_book", naive),
-                ("of_fastest_peer", peer),
-                ("of_engine", engine),
-                ("trades_alike", (row.outcome == expected).to_string()),
-            ]);
-            json::object(&fields)
+            let mut fields = row.measurements.as_json();
+            fields["name"] = json!(contestant.name);
+            fields["instructions"] = json!(row.instructions);
+            fields["of_naive_book"] = json!(naive);
+            fields["of_fastest_peer"] = json!(peer);
+            fields["of_engine"] = json!(engine);
+            fields["trades_alike"] = json!(row.outcome == expected);
+            fields
         };
         self.contestants.iter().zip(rows).map(row).collect()
     }

@@ -7,6 +7,7 @@ use clap::Args;
 use clients::memory_bytes;
 use protocol::text::grouped;
 use random_market::Shape;
+use serde_json::{Value, json};
 use workload::{
     BUY, CHUNK, Exchange, Kind, Operation, QUANTILE_NAMES, Stopwatch, Timing, Translator, clock_ns,
 };
@@ -15,7 +16,7 @@ use crate::contest::{self, Contest, Contestant};
 use crate::measurements::Measurements;
 use crate::tape::{Length, Tape};
 use crate::workload::{FULL_SIZE, Mix};
-use crate::{Result, instructions, json, machine};
+use crate::{Result, instructions, machine};
 
 #[derive(Debug, Clone, Args)]
 pub struct Arguments {
@@ -87,12 +88,10 @@ pub fn run(
     }
     if let Some(file) = &options.json {
         let mut fields = machine::facts();
-        fields.extend([
-            ("rounds", rounds.to_string()),
-            ("random_market", market),
-            ("mixes", json::list(mixes)),
-        ]);
-        fs::write(file, json::object(&fields) + "\n")?;
+        fields["rounds"] = json!(rounds);
+        fields["random_market"] = market;
+        fields["mixes"] = json!(mixes);
+        fs::write(file, format!("{fields:#}\n"))?;
     }
     Ok(())
 }
@@ -114,7 +113,7 @@ fn add(measurements: &mut Measurements, timing: Timing, watch: &Stopwatch) {
 }
 
 /// Runs the engine on a random market. Returns the results as JSON.
-fn market(options: &Arguments, print: &mut dyn FnMut(&str)) -> Result<String> {
+fn market(options: &Arguments, print: &mut dyn FnMut(&str)) -> Result<Value> {
     let length = Length { pipelined: options.commands, serial: 0 };
     let tape = Tape::generate(options.seed, &Shape::default(), 1, length);
     let (mut measurements, mut hash) = (Measurements::default(), None);
@@ -131,9 +130,9 @@ fn market(options: &Arguments, print: &mut dyn FnMut(&str)) -> Result<String> {
     let (hash, state) = hash.unwrap_or_default();
     print(&format!("{:<24}{measurements}", "random market"));
     print(&format!("  events hash {hash:016x}, state hash {state:016x}, equal in all rounds"));
-    let mut fields = vec![("commands", options.commands.to_string())];
-    fields.extend(measurements.as_json());
-    Ok(json::object(&fields))
+    let mut fields = measurements.as_json();
+    fields["commands"] = json!(options.commands);
+    Ok(fields)
 }
 
 /// Plays a tape from the start. Returns the hashes of the events and of the state.

@@ -3,10 +3,10 @@
 use std::fs;
 use std::process::Command;
 use std::thread::available_parallelism;
+use std::time::Duration;
 
 use clients::CpuTime;
-
-use crate::json;
+use serde_json::{Value, json};
 
 /// `2 cores, normal priority`.
 pub fn describe() -> String {
@@ -30,7 +30,7 @@ fn is_real_time() -> Option<bool> {
 }
 
 /// Machine, commit and date, for a run whose results are saved.
-pub fn facts() -> Vec<(&'static str, String)> {
+pub fn facts() -> Value {
     let cores = available_parallelism().map_or(0, usize::from);
     let processors = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model =
@@ -42,32 +42,41 @@ pub fn facts() -> Vec<(&'static str, String)> {
     };
     let commit = output_of("git", &["rev-parse", "HEAD"]);
     let is_changed = output_of("git", &["status", "--porcelain", "--untracked-files=no"]);
-    let quoted = |text: Option<String>| json::or_null(text.map(|text| json::text(&text)));
-    vec![
-        ("date", quoted(output_of("date", &["-u", "+%Y-%m-%dT%H:%M:%SZ"]))),
-        ("commit", quoted(commit)),
-        ("is_changed", json::or_null(is_changed.map(|files| !files.is_empty()))),
-        ("processor", quoted(model.map(|(_, model)| model.to_owned()))),
-        ("cores", cores.to_string()),
-        ("is_real_time", json::or_null(is_real_time())),
-    ]
+    json!({
+        "date": output_of("date", &["-u", "+%Y-%m-%dT%H:%M:%SZ"]),
+        "commit": commit,
+        "is_changed": is_changed.map(|files| !files.is_empty()),
+        "processor": model.map(|(_, model)| model),
+        "cores": cores,
+        "is_real_time": is_real_time(),
+    })
 }
 
-/// CPU time of the machine and of this process since a starting point.
+/// CPU time of the child processes that have ended and were waited for.
+pub(crate) fn cpu_time_of_children() -> Duration {
+    let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
+    // `cutime` and `cstime` are the 14th and 15th fields after the program's name.
+    let fields = stat.rsplit(") ").next().unwrap_or_default().split(' ').skip(13).take(2);
+    Duration::from_micros(fields.filter_map(|it| it.parse::<u64>().ok()).sum::<u64>() * US_PER_TICK)
+}
+
+/// CPU time of the machine, and of this process with its ended children, since a starting point.
 pub struct Load {
     machine: Option<Ticks>,
     ours: CpuTime,
+    children: Duration,
 }
 
 impl Load {
     pub fn begin() -> Load {
-        Load { machine: Ticks::now(), ours: CpuTime::now() }
+        Load { machine: Ticks::now(), ours: CpuTime::now(), children: cpu_time_of_children() }
     }
 
     /// The share of all cores that other processes have used since the start, if the kernel reports it.
     pub fn of_others(&self) -> Option<f64> {
         let ours = CpuTime::now().since(self.ours);
-        let ours = (ours.user_us + ours.system_us) / US_PER_TICK;
+        let children_us = cpu_time_of_children().saturating_sub(self.children).as_micros() as u64;
+        let ours = (ours.user_us + ours.system_us + children_us) / US_PER_TICK;
         Some(others(self.machine?, Ticks::now()?, ours))
     }
 }
@@ -103,12 +112,12 @@ fn others(before: Ticks, after: Ticks, ours: u64) -> f64 {
 }
 
 /// Returns the CPU time that a process has used so far.
-pub(crate) fn cpu_time(process: u32) -> std::time::Duration {
+pub(crate) fn cpu_time(process: u32) -> Duration {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
     let fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields);
     // utime and stime, in ticks of 10 ms (proc(5)).
     let ticks: u64 = fields.split_whitespace().skip(11).take(2).flat_map(str::parse::<u64>).sum();
-    std::time::Duration::from_millis(ticks * 10)
+    Duration::from_millis(ticks * 10)
 }
 
 #[cfg(test)]

@@ -8,8 +8,7 @@ use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, backtest_bench, cluster_bench, comparison, engine_bench, feed_bench, futures_bench,
-    measuring_bench, mirror_bench, peak, pipeline_bench, report_bench, restart_bench, sandbox,
-    wires,
+    measuring_bench, mirror_bench, peak, pipeline_bench, report_bench, restart_bench, wires,
 };
 use clap::{Parser, ValueEnum};
 use node::WaitStrategy;
@@ -83,29 +82,14 @@ enum Arguments {
     Backtest(backtest_bench::Arguments),
     /// Fairness of multicast and WebSockets, and the cost of TLS and of the ITCH feed
     Wires(wires::Arguments),
-    /// The processes that are measured from outside
-    #[command(hide = true)]
-    Outcry {
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        arguments: Vec<String>,
-    },
-    /// The server of the gateway bench
-    #[command(hide = true)]
-    Serve {
-        #[arg(long)]
-        folder: PathBuf,
-        #[arg(long)]
-        durability: String,
-        #[arg(long = "set")]
-        settings: Vec<String>,
-    },
     /// The echo server of the gateway bench
     #[command(hide = true)]
     Echo {
         #[arg(long)]
-        folder: PathBuf,
+        ready_file: PathBuf,
+        /// Exit when standard input closes
         #[arg(long)]
-        durability: String,
+        with_parent: bool,
     },
     /// Writes an operation file
     Operations {
@@ -157,7 +141,6 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Restart(arguments) => restart_bench::run(&arguments, print),
         Arguments::Backtest(arguments) => backtest_bench::run(&arguments, print),
         Arguments::Wires(arguments) => wires::run(&arguments, print),
-        Arguments::Outcry { arguments } => sandbox::outcry(&arguments),
         Arguments::Mirror(arguments) => mirror_bench::run(&arguments, print),
         Arguments::Pipeline {
             commands,
@@ -201,10 +184,9 @@ fn run(arguments: Arguments) -> Result<()> {
             let options = gateway_bench::Options { parts, rounds, orders, seconds, subscribers };
             gateway_bench::run(&options, print)
         }
-        Arguments::Serve { folder, durability, settings } => {
-            gateway_bench::serve(&folder, &durability, settings)
+        Arguments::Echo { ready_file, with_parent } => {
+            gateway_bench::echo(&ready_file, with_parent)
         }
-        Arguments::Echo { folder, .. } => gateway_bench::echo(&folder),
         Arguments::Operations { mix, file, operations } => {
             Ok(std::fs::write(file, Workload::generate(mix, operations).encode())?)
         }

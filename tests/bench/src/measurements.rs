@@ -4,8 +4,9 @@ use std::fmt;
 
 use hdrhistogram::Histogram;
 use protocol::text::grouped;
+use serde_json::{Value, json};
 
-use crate::{Result, json};
+use crate::Result;
 
 /// Quantiles that are printed.
 const QUANTILES: [f64; 4] = [0.5, 0.99, 0.999, 0.9999];
@@ -52,17 +53,17 @@ impl Measurements {
         (self.per_second.len() > 1).then(|| range / self.per_second())
     }
 
-    /// The results of each round, as JSON fields.
-    pub fn as_json(&self) -> Vec<(&'static str, String)> {
-        let [p50, p99, p999, p9999] = self.quantiles.each_ref().map(json::list);
-        let speeds = json::list(self.per_second.iter().map(|speed| *speed as u64));
-        vec![
-            ("operations_per_second", speeds),
-            ("p50_ns", p50),
-            ("p99_ns", p99),
-            ("p99_9_ns", p999),
-            ("p99_99_ns", p9999),
-        ]
+    /// The results of each round, as a JSON object.
+    pub fn as_json(&self) -> Value {
+        let [p50, p99, p999, p9999] = &self.quantiles;
+        let speeds = Vec::from_iter(self.per_second.iter().map(|speed| *speed as u64));
+        json!({
+            "operations_per_second": speeds,
+            "p50_ns": p50,
+            "p99_ns": p99,
+            "p99_9_ns": p999,
+            "p99_99_ns": p9999,
+        })
     }
 
     /// The medians of the rounds, in nanoseconds.

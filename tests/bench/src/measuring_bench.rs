@@ -36,7 +36,7 @@ type Run = [u64; 4];
 impl Side {
     fn start(measures: bool) -> Result<Side> {
         let setting = format!("latency.measure={measures}");
-        let server = Server::start_with("serve", "async", &[&setting])?;
+        let server = Server::start("async", &[&setting])?;
         let (credentials, symbols) = server.accounts(8)?;
         Ok(Side { server, credentials, symbols })
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
-use clients::http;
+use client::Rest;
 use protocol::text::grouped;
 use recordings::Recording;
 
@@ -109,8 +109,8 @@ impl Exchange {
     }
 
     fn request(&self, method: &str, path: &str, body: &str) -> Result<String> {
-        let token = [("Authorization", "Bearer bench")];
-        Ok(http::request(self.process.http()?, method, path, &token, body)?.1)
+        let rest = Rest::new(self.process.http()?).with_token("bench");
+        Ok(rest.request(method, path, &[], body)?.text())
     }
 
     /// Returns the number of messages played.

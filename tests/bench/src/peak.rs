@@ -69,7 +69,7 @@ fn holds(report: &LoadReport, rate: u64) -> bool {
 fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Result<LoadReport> {
     let Arguments { symbols, spread, program, .. } = arguments;
     let settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
-    let server = Server::with_symbols(*symbols, program.as_deref(), "serve", "async", &settings)?;
+    let server = Server::with_symbols(*symbols, program.as_deref(), "async", &settings)?;
     let connections = if *spread { 64 } else { 8 };
     let (credentials, symbols) = server.accounts(connections)?;
     let load = LoadOptions {

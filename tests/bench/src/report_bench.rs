@@ -2,13 +2,10 @@
 
 use std::time::Instant;
 
-use clap::Parser;
-use cli_support::Signals;
 use cli_support::progress::per_second;
-use clients::CpuTime;
-use outcry::cli::{Cli, Command, Run};
 use report::{Target, tables};
 
+use crate::sandbox::outcry;
 use crate::{Result, machine};
 
 #[derive(Debug, clap::Args)]
@@ -28,10 +25,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let data = folder.path().join("data");
     let data = data.to_str().ok_or("the temporary folder has no name")?;
     let (commands, seed) = (arguments.commands.to_string(), arguments.seed.to_string());
-    let line = ["outcry", "simulate", "--data", data, "--commands", &commands, "--seed", &seed];
-    if let Command::Simulate(simulate) = Cli::parse_from(line).command {
-        outcry::commands::simulate(&simulate, &Signals::default())?;
-    }
+    run_outcry(&["simulate", "--data", data, "--commands", &commands, "--seed", &seed])?;
     print(&format!("{commands} commands of a random market, {}", machine::describe()));
     print("database      orders/s     rows/s  orders/s of CPU  others' share");
     let file = format!("sqlite:{}", folder.path().join("report.db").display());
@@ -42,14 +36,13 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
 }
 
 fn measure(data: &str, url: &str) -> Result<String> {
-    let line = ["outcry", "run", "report", "--data", data, "--url", url];
-    let Command::Run(Run::Report(args)) = Cli::parse_from(line).command else {
-        return Err("another command".into());
-    };
-    let (load, began, cpu) = (machine::Load::begin(), Instant::now(), CpuTime::now());
-    let done = outcry::report::run(&args, &Signals::default())?.ok_or("nothing was written")?;
-    let (took, cpu) = (began.elapsed(), CpuTime::now().since(cpu));
-    let cpu = std::time::Duration::from_micros(cpu.user_us + cpu.system_us);
+    let (load, began, cpu) =
+        (machine::Load::begin(), Instant::now(), machine::cpu_time_of_children());
+    let log = run_outcry(&["run", "report", "--data", data, "--url", url])?;
+    let (took, cpu) = (began.elapsed(), machine::cpu_time_of_children().saturating_sub(cpu));
+    let rows =
+        log.rsplit_once(" rows are new").and_then(|it| it.0.rsplit(' ').next()?.parse().ok());
+    let rows = rows.ok_or_else(|| format!("the reporter does not say what it wrote: {log}"))?;
     let mut orders = 0;
     let target = Target::parse(url, std::path::Path::new(data), None)?;
     target.read(&tables::ORDERS, &mut |_| orders += 1)?;
@@ -58,7 +51,14 @@ fn measure(data: &str, url: &str) -> Result<String> {
     Ok(format!(
         "{name:<12} {:>9} {:>10} {:>16}  {others}",
         per_second(orders, took),
-        per_second(done.rows, took),
+        per_second(rows, took),
         per_second(orders, cpu),
     ))
+}
+
+/// Runs a command to its end, and returns its log.
+fn run_outcry(arguments: &[&str]) -> Result<String> {
+    let output = outcry(None)?.args(arguments).env_remove("RUST_LOG").output()?;
+    let log = String::from_utf8_lossy(&output.stderr).into_owned();
+    if output.status.success() { Ok(log) } else { Err(log.trim_end().into()) }
 }

@@ -3,11 +3,11 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 use bus::Bus;
 use clap::Args;
-use clients::{Credentials, http};
+use client::{Credentials, Rest};
 use colo::{Session, Update};
 use protocol::hash::hash_bytes;
 use protocol::{OrderId, Price, Quantity, SCALE, Side};
@@ -80,9 +80,8 @@ fn order(gateway: &Process, last: &mut u64) -> Result<()> {
         ("quantity", "1"),
         ("price", "60"),
     ];
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
     let credentials = Credentials::new(KEY, SECRET);
-    let (_, body) = http::signed(base, "POST", "/api/v3/order", &credentials, &order, now_ms)?;
+    let body = Rest::new(base).signed(&credentials, "POST", "/api/v3/order", &order)?.text();
     *last += 1;
     match body.contains(&format!("\"orderId\":{last},")) {
         true => Ok(()),

@@ -1,13 +1,12 @@
 //! Processes of `outcry` in temporary folders, for black-box benchmarks.
 
-use std::fs::{self, File};
-use std::io;
-use std::path::PathBuf;
-use std::process::{Child, Command};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use outcry::{bundle, cli, serve};
+use client::this_program;
 
 use crate::Result;
 use crate::pipeline_bench::Folders;
@@ -15,28 +14,15 @@ use crate::pipeline_bench::Folders;
 const TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// The hidden command `outcry`: the processes that are measured.
-pub fn outcry(arguments: &[String]) -> Result<()> {
-    let line = std::iter::once("outcry").chain(arguments.iter().map(String::as_str));
-    outcry::logging::init();
-    let signals = &cli_support::Signals::default();
-    Ok(match <cli::Cli as clap::Parser>::try_parse_from(line)?.command {
-        cli::Command::Serve { serve, markets } => serve::serve(&serve, &markets, signals),
-        cli::Command::Run(cli::Run::Node(args)) => serve::run_node(&args, signals),
-        cli::Command::Run(cli::Run::Gateway(args)) => serve::run_gateway(&args, signals),
-        cli::Command::Replay { data, to, story, quiet } => {
-            let passed = bundle::replay(&data.path(), to, (story, quiet), &mut io::stdout())?;
-            return if passed { Ok(()) } else { Err("the replay differs from the log".into()) };
-        }
-        cli::Command::Itch(command) => {
-            outcry::itch::itch(command, signals, &mut io::stdout()).map(drop)
-        }
-        _ => {
-            return Err(
-                "the bench has only `serve`, `run node`, `run gateway`, `replay` and `itch`".into(),
-            );
-        }
-    }?)
+/// A command that runs `program`, or else the `outcry` beside this executable.
+pub(crate) fn outcry(program: Option<&Path>) -> Result<Command> {
+    let beside = this_program().with_file_name("outcry");
+    if program.is_none() && !beside.exists() {
+        return Err(
+            format!("{} is missing: `cargo xtask bench` builds it", beside.display()).into()
+        );
+    }
+    Ok(Command::new(program.unwrap_or(&beside)))
 }
 
 pub(crate) fn wait_for(what: &str, mut is_done: impl FnMut() -> Result<bool>) -> Result<()> {
@@ -50,27 +36,27 @@ pub(crate) fn wait_for(what: &str, mut is_done: impl FnMut() -> Result<bool>) ->
     Ok(())
 }
 
-/// A child process, which is killed on drop.
+/// A server that is ready. It is killed on drop.
 pub(crate) struct Process {
-    child: Child,
-    /// The content of its ready file.
-    ready: String,
+    pub(crate) child: client::Process,
+    /// `run node` has no address.
+    http: Option<String>,
 }
 
 impl Process {
+    pub(crate) fn start(command: &mut Command, log: &Path) -> Result<Process> {
+        let mut child = client::Process::serve(command, log)
+            .map_err(|it| format!("cannot start {:?}: {it}", command.get_program()))?;
+        let ready = child.wait_until_ready(TIMEOUT).map_err(|it| format!("the server {it}"))?;
+        Ok(Process { child, http: ready["http"].as_str().map(str::to_owned) })
+    }
+
     pub(crate) fn id(&self) -> u32 {
         self.child.id()
     }
 
     pub(crate) fn http(&self) -> Result<&str> {
-        Ok(self.ready.split('"').find(|it| it.starts_with("http://")).ok_or("no address")?)
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        Ok(self.http.as_deref().ok_or("no address")?)
     }
 }
 
@@ -97,22 +83,9 @@ impl Sandbox {
 
     /// Starts a process and waits until it is ready.
     pub(crate) fn start(&self, words: &[&str]) -> Result<Process> {
-        let (ready, output) =
-            (self.path("ready"), self.path(&words[..words.len().min(2)].join("-")));
-        let mut command =
-            Command::new(self.program.clone().map_or_else(std::env::current_exe, Ok)?);
-        command.args(self.program.is_none().then_some("outcry")).args(words);
+        let mut command = outcry(self.program.as_deref())?;
+        command.args(words);
         command.arg("--config").arg(self.path("bench.toml")).arg("--data").arg(self.path("data"));
-        let child = command.arg("--ready-file").arg(&ready).stderr(File::create(&output)?).spawn();
-        let child =
-            child.map_err(|it| format!("cannot start {:?}: {it}", command.get_program()))?;
-        let mut process = Process { child, ready: String::new() };
-        wait_for("a start", || match process.child.try_wait()? {
-            None => Ok(ready.exists()),
-            Some(_) => Err(fs::read_to_string(&output)?.trim_end().into()),
-        })?;
-        process.ready = fs::read_to_string(&ready)?;
-        fs::remove_file(&ready)?;
-        Ok(process)
+        Process::start(&mut command, &self.path(&words[..words.len().min(2)].join("-")))
     }
 }

@@ -1,7 +1,7 @@
 //! The server's CPU time for an order with each wire, and the time of `outcry itch export`.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -14,6 +14,7 @@ use super::exchange::FEED_SETTINGS;
 use crate::Result;
 use crate::gateway_bench::Server;
 use crate::measurements::median;
+use crate::sandbox::outcry;
 
 const CONNECTIONS: usize = 8;
 /// The time that the readers of the log get to finish their work, which counts too.
@@ -71,7 +72,7 @@ pub(super) fn cpu(
         let mut runs: [(Vec<u64>, Vec<u64>); VARIANTS.len()] = Default::default();
         for (round, at) in interleaved(rounds, VARIANTS.len()) {
             // A process's memory layout makes it a few percent slower or faster, so each run starts a new one.
-            let server = Server::start_with("serve", "async", VARIANTS[at].settings)?;
+            let server = Server::start("async", VARIANTS[at].settings)?;
             let run = load(&server, (VARIANTS[at].url)(&server, folder)?, rate, seconds, round)?;
             runs[at].0.push(run.throughput);
             runs[at].1.push(run.cpu.as_nanos() as u64 / run.orders);
@@ -122,7 +123,7 @@ pub(super) fn export(
     seconds: u64,
     print: &mut dyn FnMut(&str),
 ) -> Result<()> {
-    let mut server = Server::start_with("serve", "async", &[])?;
+    let mut server = Server::start("async", &[])?;
     let rate = rates.iter().copied().max().unwrap_or(1);
     let orders = load(&server, server.ws().to_owned(), rate, seconds, 1)?.orders;
     server.kill();
@@ -132,9 +133,9 @@ pub(super) fn export(
         [&["replay", &data, "--quiet"], &["itch", "export", &data, "--into", &into]];
     let mut times_us: [Vec<u64>; 2] = Default::default();
     for (_, at) in interleaved(rounds, commands.len()) {
-        let mut command = Command::new(std::env::current_exe()?);
+        let mut command = outcry(None)?;
         let began = Instant::now();
-        let output = command.arg("outcry").args(commands[at]).stdout(Stdio::null()).output()?;
+        let output = command.args(commands[at]).stdout(Stdio::null()).output()?;
         times_us[at].push(began.elapsed().as_micros() as u64);
         if !output.status.success() {
             return Err(format!("{command:?}: {}", String::from_utf8_lossy(&output.stderr)).into());

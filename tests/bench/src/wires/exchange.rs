@@ -3,8 +3,9 @@
 use std::net::{Ipv4Addr, SocketAddrV4, TcpStream};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use client::{Socket, unix_ms};
 use itch::receiver::Addresses;
-use tokio_tungstenite::tungstenite::{self, WebSocket};
+use serde_json::{Value, json};
 
 use crate::Result;
 use crate::gateway_bench::{Server, TOKEN};
@@ -41,49 +42,42 @@ pub(super) struct Exchange {
     pub(super) server: Server,
     /// The feed, with line A alone.
     pub(super) feed: Addresses,
-    trader: WebSocket<TcpStream>,
+    trader: Socket,
     open_order: Option<u64>,
 }
 
 impl Exchange {
     pub(super) fn start() -> Result<Exchange> {
-        let server = Server::start_with("serve", "async", FEED_SETTINGS)?;
+        let server = Server::start("async", FEED_SETTINGS)?;
         server.accounts(1)?;
-        let stream = connect(&server)?;
-        stream.set_read_timeout(Some(TIMEOUT))?;
-        let (trader, _) = tungstenite::client(format!("{}/ws-api/v3", server.ws()), stream)?;
-        let mut exchange =
-            Exchange { feed: feed_addresses(&server)?, server, trader, open_order: None };
-        exchange.call("console.logon", &format!("\"token\":\"{TOKEN}\",\"account\":\"load-1\""))?;
-        Ok(exchange)
+        let mut trader = Socket::open(server.ws(), "/ws-api/v3", TIMEOUT)?;
+        trader.call("console.logon", &json!({ "token": TOKEN, "account": "load-1" }))?;
+        Ok(Exchange { feed: feed_addresses(&server)?, server, trader, open_order: None })
     }
 
     /// Places an order, or cancels the one before. Returns the change and when its request was sent.
     pub(super) fn change_book(&mut self) -> Result<(Change, u64)> {
-        let common = format!("\"symbol\":\"{SYMBOL}\",\"timestamp\":{}", now_ns() / 1_000_000);
         if let Some(order) = self.open_order.take() {
-            let (_, sent_ns) =
-                self.call("order.cancel", &format!("{common},\"orderId\":{order}"))?;
+            let (_, sent_ns) = self.call("order.cancel", json!({ "orderId": order }))?;
             return Ok((Change::Deleted(order), sent_ns));
         }
-        let terms =
-            r#""side":"BUY","type":"LIMIT","timeInForce":"GTC","price":"59000","quantity":"0.001""#;
-        let (response, sent_ns) = self.call("order.place", &format!("{common},{terms}"))?;
-        let order = number_after(&response, "\"orderId\":").ok_or("a response has no order id")?;
+        let terms = json!({
+            "side": "BUY", "type": "LIMIT", "timeInForce": "GTC", "price": "59000", "quantity": "0.001",
+        });
+        let (result, sent_ns) = self.call("order.place", terms)?;
+        let order = result["orderId"].as_u64().ok_or("a response has no order id")?;
         self.open_order = Some(order);
         Ok((Change::Added(order), sent_ns))
     }
 
-    fn call(&mut self, method: &str, parameters: &str) -> Result<(String, u64)> {
-        let request = format!("{{\"id\":1,\"method\":\"{method}\",\"params\":{{{parameters}}}}}");
+    fn call(&mut self, method: &str, mut parameters: Value) -> Result<(Value, u64)> {
+        parameters["symbol"] = SYMBOL.into();
+        parameters["timestamp"] = unix_ms().into();
+        let id = self.trader.queue(method, &parameters)?;
         let sent_ns = now_ns();
-        self.trader.send(request.into())?;
-        loop {
-            let tungstenite::Message::Text(response) = self.trader.read()? else { continue };
-            return match number_after(&response, "\"status\":") {
-                Some(200) => Ok((response.to_string(), sent_ns)),
-                _ => Err(format!("{method} was rejected: {response}").into()),
-            };
+        match self.trader.response(id)? {
+            mut response if response["status"] == 200 => Ok((response["result"].take(), sent_ns)),
+            response => Err(format!("{method} was rejected: {response}").into()),
         }
     }
 }

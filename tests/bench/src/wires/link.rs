@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use gateway_core::testing::wire::client_frame;
 use gateway_core::wire::websocket::codec::split_frame;
-use tokio_tungstenite::tungstenite::{self, client::IntoClientRequest};
+use tungstenite::client::IntoClientRequest;
 
 use super::exchange::TIMEOUT;
 use crate::Result;

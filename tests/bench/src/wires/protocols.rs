@@ -154,7 +154,7 @@ fn print_streams(without: &Runs, runs: [&Runs; 2], print: &mut dyn FnMut(&str)) 
 fn measure(cycles: u64, orders: u64, runs: &mut [Runs]) -> Result<()> {
     // A process's memory layout makes it a few percent slower or faster, so each round starts new ones.
     let start = |variant: &Variant| {
-        let server = Server::start_with("serve", "async", variant.settings)?;
+        let server = Server::start("async", variant.settings)?;
         let mut clients = Clients::connect(&server, variant)?;
         (0..WARM_UP_CYCLES).try_for_each(|_| clients.cycle())?;
         clients.messages = 0;
@@ -186,14 +186,15 @@ fn take_turns(
     turns: u64,
     mut run: impl FnMut(usize, &mut Clients) -> Result<()>,
 ) -> Result<()> {
-    all.iter().try_for_each(|it| it.1.set_paused(true))?;
+    all.iter_mut().for_each(|it| it.1.set_paused(true));
     for (_, at) in interleaved(turns, all.len()) {
         let (clients, server) = &mut all[at];
-        server.set_paused(false)?;
+        server.set_paused(false);
         run(at, clients).map_err(|error| format!("{}: {error}", VARIANTS[at].name))?;
-        server.set_paused(true)?;
+        server.set_paused(true);
     }
-    all.iter().try_for_each(|it| it.1.set_paused(false))
+    all.iter_mut().for_each(|it| it.1.set_paused(false));
+    Ok(())
 }
 
 /// Returns each server's CPU time so far.

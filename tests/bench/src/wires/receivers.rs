@@ -9,7 +9,7 @@ use itch::mold::Packet;
 use itch::{Body, Message};
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg, setsockopt, sockopt};
 use nix::sys::time::{TimeSpec, TimeValLike};
-use tokio_tungstenite::tungstenite::{self, WebSocket};
+use tungstenite::WebSocket;
 
 use super::exchange::{Change, Exchange, SYMBOL, TIMEOUT, connect, now_ns, number_after};
 use crate::Result;
