@@ -1,5 +1,6 @@
 //! `bench peak`: the specified peak of 215,000 orders a second on 100 symbols, against a server with its default
-//! settings. If that rate does not hold, lower ones are tried until one does.
+//! settings. If that rate does not hold, lower ones are tried until one does. The benchmark fails unless the
+//! server executed the stated mix on every symbol at that rate.
 
 use std::cmp::Reverse;
 use std::path::PathBuf;
@@ -7,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use clients::load::{LoadOptions, LoadReport, run as run_load};
+use clients::load::{Executed, LoadOptions, LoadReport, run as run_load};
 use protocol::text::grouped;
 
 use crate::comparison::check_all_accepted;
@@ -19,6 +20,11 @@ const P99_MAX: Duration = Duration::from_millis(50);
 /// The next rate is this percentage of the responses per second that the last one reached.
 const NEXT_RATE_PERCENT: u64 = 85;
 const RATE_STEP: u64 = 1_000;
+/// Resting orders, cancels and orders that trade, in percent of a symbol's requests.
+const MIX_PERCENT: [f64; 3] = [50.0, 30.0, 20.0];
+/// How many percentage points each share of each symbol may differ. The generator places an order when an
+/// account has none to cancel. That moves about 2 points on 8 connections, and up to 5 on 64.
+const TOLERANCE_POINTS: f64 = 7.0;
 
 #[derive(Debug, Args)]
 pub struct Arguments {
@@ -44,15 +50,24 @@ pub struct Arguments {
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let Arguments { seconds, symbols, .. } = arguments;
     print(&machine::describe());
+    let [resting, cancels, trading] = MIX_PERCENT;
+    let writes = if arguments.spread { "one order per write" } else { "batched writes" };
     print(&format!(
-        "{symbols} symbols for {seconds} s; 50 % resting orders, 30 % cancels, 20 % orders that trade; \
+        "{symbols} symbols for {seconds} s, {writes}; {resting} % resting orders, {cancels} % cancels, \
+         {trading} % orders that trade, within {TOLERANCE_POINTS} points on every symbol; \
          a rate holds with p99 below {P99_MAX:?}"
     ));
     let mut rate = arguments.rate;
     while rate > 0 {
         let report = offer(arguments, rate, print)?;
+        let mix = check_mix(&report.by_symbol, *symbols);
+        match &mix {
+            Ok(shares) => print(&format!("  executed on every symbol: {shares}")),
+            Err(problem) => print(&format!("  these figures are not valid: {problem}")),
+        }
         if holds(&report, rate) {
-            print(&format!("holds: {} orders/s", grouped(rate)));
+            mix?;
+            print(&format!("holds: {} orders/s with {writes}", grouped(rate)));
             return Ok(());
         }
         rate = report.throughput.min(rate) * NEXT_RATE_PERCENT / 100 / RATE_STEP * RATE_STEP;
@@ -63,6 +78,31 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
 fn holds(report: &LoadReport, rate: u64) -> bool {
     // Orders that became due in the last millisecond may be unsent.
     report.never_sent <= rate / 1_000 && Duration::from_nanos(report.latency.p99_ns) < P99_MAX
+}
+
+/// Checks that each symbol had at least half of an even share of the requests, in the stated mix. Returns
+/// the range of each share as text.
+fn check_mix(by_symbol: &[Executed], symbols: usize) -> Result<String, String> {
+    let total: u64 = by_symbol.iter().map(|it| it.responses).sum();
+    let responses_min = (total / (2 * symbols.max(1) as u64)).max(1);
+    let traded = by_symbol.iter().filter(|it| it.responses >= responses_min).count();
+    if traded != symbols {
+        return Err(format!("only {traded} of {symbols} symbols had their share of the requests"));
+    }
+    let range = |count: fn(&Executed) -> u64| {
+        let shares = by_symbol.iter().map(|it| 100.0 * count(it) as f64 / it.responses as f64);
+        (shares.clone().fold(100.0, f64::min), shares.fold(0.0, f64::max))
+    };
+    let ranges = [range(|it| it.rested), range(|it| it.canceled), range(|it| it.filled)];
+    let [rested, canceled, filled] = ranges.map(|(low, high)| format!("{low:.1} to {high:.1} %"));
+    let shares = format!("{rested} rested, {canceled} canceled, {filled} traded");
+    let is_near = |((low, high), stated): ((f64, f64), f64)| {
+        (stated - low).max(high - stated) <= TOLERANCE_POINTS
+    };
+    match ranges.into_iter().zip(MIX_PERCENT).all(is_near) {
+        true => Ok(shares),
+        false => Err(format!("not every symbol had the stated mix: {shares}")),
+    }
 }
 
 /// One run against a new server.
@@ -108,4 +148,38 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         print(&format!("  {name:<18}{:>14.1}{:>14.2}", 100.0 * share, 1e6 * each));
     }
     Ok(report)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STATED: Executed = Executed { responses: 1_000, rested: 500, canceled: 300, filled: 200 };
+
+    #[test]
+    fn one_symbol_outside_the_stated_mix_fails_the_run() {
+        for ([responses, rested, canceled, filled], passes) in [
+            ([1_000, 500, 300, 200], true),
+            ([1_000, 570, 230, 200], true),
+            ([1_000, 571, 250, 179], false),
+            ([1_000, 540, 229, 231], false),
+            // The orders that should trade found nothing.
+            ([1_000, 500, 300, 0], false),
+            // The right proportions, but half of the requests did nothing.
+            ([1_000, 250, 150, 100], false),
+            // The right mix, but hardly any requests.
+            ([10, 5, 3, 2], false),
+            ([0, 0, 0, 0], false),
+        ] {
+            let mut by_symbol = [STATED; 100];
+            by_symbol[63] = Executed { responses, rested, canceled, filled };
+            assert_eq!(check_mix(&by_symbol, 100).is_ok(), passes, "{:?}", by_symbol[63]);
+        }
+    }
+
+    #[test]
+    fn a_load_on_fewer_symbols_than_stated_fails_the_run() {
+        assert!(check_mix(&[STATED; 4], 100).unwrap_err().starts_with("only 4 of 100 symbols"));
+        assert!(check_mix(&[Executed::default(); 100], 100).is_err());
+    }
 }

@@ -19,7 +19,7 @@ pub use error::LoadError;
 pub use fix_link::FixOptions;
 pub use flow::{LoadSymbol, Mix};
 pub use options::{IN_FLIGHT_MAX, LoadOptions, OPEN_ORDERS_MAX, POLL};
-pub use report::{LoadReport, Progress};
+pub use report::{Executed, LoadReport, Progress};
 
 /// Connects, logs on, cancels old orders, sends the flow, and waits for the last responses.
 ///

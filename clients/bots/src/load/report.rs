@@ -25,6 +25,16 @@ pub struct Progress {
     pub in_flight: u64,
 }
 
+/// What the server did with the requests for one symbol, according to its responses.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Executed {
+    /// All responses, including rejections and orders that found nothing to trade with.
+    pub responses: u64,
+    pub rested: u64,
+    pub canceled: u64,
+    pub filled: u64,
+}
+
 /// **Invariants:** `sent = responses + missing_responses`; latencies are those of orders sent after the
 /// warm-up.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -44,6 +54,8 @@ pub struct LoadReport {
     pub traded: u64,
     /// Of `traded`: those that were filled at all.
     pub filled: u64,
+    /// In the order of the options' symbols, without the warm-up.
+    pub by_symbol: Vec<Executed>,
     /// Other responses by error code. Code 0 represents all codes after the first 64.
     pub rejected: BTreeMap<i64, u64>,
     /// The first few rejections, verbatim.
@@ -121,9 +133,10 @@ pub(super) struct Counts {
 }
 
 impl Counts {
-    pub(super) fn new() -> Counts {
+    pub(super) fn new(symbols: usize) -> Counts {
+        let by_symbol = vec![Executed::default(); symbols];
         Counts {
-            report: LoadReport::default(),
+            report: LoadReport { by_symbol, ..LoadReport::default() },
             latency: Latencies::new(),
             service: Latencies::new(),
             measured_responses: 0,

@@ -41,6 +41,8 @@ fn every_order_is_sent_once_and_gets_a_response() {
         assert_eq!((report.sent, report.responses, report.missing_responses), (1_000, 1_000, 0));
         assert_eq!(report.rested + report.canceled + report.traded, 1_000, "{report}");
         assert_eq!(report.latency.count, 800);
+        assert_eq!(report.by_symbol.iter().map(|it| it.responses).sum::<u64>(), 800);
+        assert!(report.by_symbol.iter().all(|it| it.responses > 0), "{report:?}");
         assert!(report.latency.p50_ns >= report.service.p50_ns);
         assert!(report.rejected.is_empty(), "{report}");
         assert!(report.user_events >= 1_000);
