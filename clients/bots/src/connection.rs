@@ -11,8 +11,8 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::{self, Message, Utf8Bytes};
 use tokio_tungstenite::{WebSocketStream, client_async};
 
-use crate::handshake::{API_PATH, connect};
 use crate::scan::response_head;
+use crate::session::API_PATH;
 
 /// The timeout for connecting, for writing, and for a response during setup.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,6 +49,20 @@ pub(crate) async fn stopped(stop: &mut watch::Receiver<bool>) {
     let _ = stop.wait_for(|&is_stopped| is_stopped).await;
 }
 
+/// Connects and upgrades to WebSocket. The caller sets the timeout.
+pub(crate) async fn open_socket(
+    endpoint: &Endpoint,
+    path: &str,
+) -> tungstenite::Result<WebSocketStream<Stream>> {
+    let socket = tokio::net::TcpStream::connect(endpoint.address()).await?;
+    socket.set_nodelay(true)?;
+    let stream = match endpoint.is_tls {
+        true => tls::client::connect(&endpoint.host, socket).await?,
+        false => Stream::Plain(socket),
+    };
+    Ok(client_async(endpoint.url(path), stream).await?.0)
+}
+
 pub(crate) struct Connection {
     socket: WebSocketStream<Stream>,
     next_id: u64,
@@ -63,14 +77,13 @@ impl Connection {
         endpoint: &Endpoint,
         path: &str,
     ) -> Result<Connection, ConnectionError> {
-        let connect = async { client_async(endpoint.url(path), connect(endpoint).await?).await };
-        let (socket, _) =
-            timeout(TIMEOUT, connect).await.map_err(|_| ConnectionError::Timeout)??;
+        let opened = timeout(TIMEOUT, open_socket(endpoint, path)).await;
+        let socket = opened.map_err(|_| ConnectionError::Timeout)??;
         Ok(Connection { socket, next_id: 1 })
     }
 
     pub(crate) async fn logon(&mut self, credentials: &Credentials) -> Result<(), ConnectionError> {
-        let parameters = credentials.logon_parameters(unix_ms());
+        let parameters = credentials.signed(serde_json::json!({}), unix_ms()).to_string();
         self.call("session.logon", &parameters).await.map(drop)
     }
 

@@ -116,13 +116,16 @@ fn serve(state: &State, stream: TcpStream) {
         Ok(response)
     };
     let Ok(mut socket) = accept_hdr(stream, see) else { return };
-    match path.strip_prefix("/stream?streams=") {
-        Some(streams) => publish(state, &mut socket, streams.split(['/', '&']).next().unwrap()),
-        None => respond_to_all(state, &mut socket),
+    match path.starts_with("/stream") {
+        true => publish(state, &mut socket),
+        false => respond_to_all(state, &mut socket),
     }
 }
 
-fn publish(state: &State, socket: &mut WebSocket<TcpStream>, stream: &str) {
+fn publish(state: &State, socket: &mut WebSocket<TcpStream>) {
+    let request: Value = serde_json::from_slice(&socket.read().unwrap().into_data()).unwrap();
+    let stream = &request["params"][0];
+    socket.send(Message::text(json!({ "result": null, "id": request["id"] }).to_string())).unwrap();
     // Everyone is connected before the first trade that counts.
     for id in 1..=TRADES {
         if state.loses_a_trade && id == TRADES - 1 {

@@ -9,18 +9,19 @@ use std::io;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use client::{Endpoint, SocketError, unix_us};
+use client::{Endpoint, SocketError, shown, unix_us};
+use serde_json::json;
 use tls::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, LocalSet};
 
-use crate::handshake::{Upgrade, connect};
+use crate::connection::open_socket;
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
 use crate::scan::{number_after, text_after};
 use crate::session::SessionError;
 use crate::usage::{CpuTime, memory_bytes};
-use crate::wire::{FrameReader, Opcode, push_pong};
+use crate::wire::{FrameReader, Opcode, push_frame, push_pong};
 
 /// The initial size of a subscriber's receive buffer.
 const RECEIVE_CAPACITY: usize = 8 << 10;
@@ -133,9 +134,9 @@ async fn listen(
     endpoint: Endpoint,
     mut stop: watch::Receiver<bool>,
 ) -> Result<FanoutReport, SessionError> {
-    let path = format!("/stream?streams={}&timeUnit=MICROSECOND", options.streams.join("/"));
+    let request = json!({ "id": 1, "method": "SUBSCRIBE", "params": options.streams }).to_string();
     let shared = Rc::new(RefCell::new(Shared::new()));
-    let tasks = connect_all(options, &endpoint, &path, &shared).await;
+    let tasks = connect_all(options, &endpoint, &request, &shared).await;
     let (start, cpu) = (Instant::now(), CpuTime::now());
     shared.borrow_mut().is_measuring = true;
     tokio::select! {
@@ -156,7 +157,7 @@ async fn listen(
 async fn connect_all(
     options: &FanoutOptions,
     endpoint: &Endpoint,
-    path: &str,
+    request: &str,
     shared: &Rc<RefCell<Shared>>,
 ) -> Vec<JoinHandle<()>> {
     let mut listening = Vec::with_capacity(options.subscribers);
@@ -165,9 +166,9 @@ async fn connect_all(
         let group_size = rest.min(CONNECTING_MAX);
         rest -= group_size;
         let group = (0..group_size).map(|_| {
-            let (endpoint, path) = (endpoint.clone(), path.to_owned());
+            let (endpoint, request) = (endpoint.clone(), request.to_owned());
             tokio::task::spawn_local(async move {
-                let connect = Subscriber::connect(&endpoint, &path);
+                let connect = Subscriber::connect(&endpoint, &request);
                 tokio::time::timeout(CONNECT_TIMEOUT, connect).await
             })
         });
@@ -216,17 +217,20 @@ struct StreamPosition {
 }
 
 impl Subscriber {
-    async fn connect(endpoint: &Endpoint, path: &str) -> Result<Subscriber, SessionError> {
-        let stream = connect(endpoint).await?;
+    async fn connect(endpoint: &Endpoint, request: &str) -> Result<Subscriber, SessionError> {
+        // It subscribes after the upgrade, so that no message stays behind in the library's buffer.
+        let opened = open_socket(endpoint, "/stream?timeUnit=MICROSECOND").await;
+        let stream = opened.map_err(SocketError::from)?.into_inner();
         let reader = FrameReader::new(RECEIVE_CAPACITY);
         let mut subscriber = Subscriber { stream, reader, positions: Vec::new() };
-        let upgrade = Upgrade::new(endpoint, path);
-        subscriber.write(upgrade.request.as_bytes()).await?;
+        let mut out = Vec::new();
+        push_frame(&mut out, Opcode::Text, request.as_bytes());
+        subscriber.write(&out).await?;
         loop {
-            match subscriber.reader.take_head()? {
-                Some(head) => {
-                    upgrade.check(&head)?;
-                    return Ok(subscriber);
+            match subscriber.reader.next_frame()?.map(|frame| shown(frame.payload)) {
+                Some(response) if response.contains("\"result\":null") => return Ok(subscriber),
+                Some(response) => {
+                    return Err(SessionError::Rejected { method: "SUBSCRIBE", response });
                 }
                 None => subscriber.read().await.map(drop)?,
             }

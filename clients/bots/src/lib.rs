@@ -12,7 +12,6 @@ mod connection;
 mod fake;
 pub mod fanout;
 pub mod fix_client;
-mod handshake;
 mod latency;
 pub mod load;
 pub mod probe;
@@ -23,7 +22,6 @@ mod usage;
 mod wire;
 
 pub use client::Credentials;
-pub use handshake::HandshakeError;
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
 pub use session::SessionError;
 pub use tls::client::trust;

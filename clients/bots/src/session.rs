@@ -7,9 +7,11 @@ use client::{Credentials, Socket, SocketError, shown, unix_ms};
 use serde_json::json;
 use tls::client::BlockingStream;
 
-use crate::handshake::{API_PATH, HandshakeError};
 use crate::scan::response_head;
 use crate::wire::{FrameReader, WireError};
+
+/// The path of the WebSocket API, with the option that omits rate limits from responses.
+pub(crate) const API_PATH: &str = "/ws-api/v3?returnRateLimits=false";
 
 /// The timeout for one response during setup.
 pub(crate) const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -22,8 +24,6 @@ const RECEIVE_CAPACITY: usize = 256 << 10;
 pub enum SessionError {
     #[error(transparent)]
     Client(#[from] SocketError),
-    #[error(transparent)]
-    Handshake(#[from] HandshakeError),
     #[error("socket: {0}")]
     Socket(io::Error),
     #[error(transparent)]

@@ -23,9 +23,6 @@ pub(crate) const FRAME_LENGTH_MAX: usize = 16 << 20;
 /// Payload of a control frame (RFC 6455, 5.5).
 const CONTROL_LENGTH_MAX: usize = 125;
 
-/// An HTTP response head with more bytes than this is rejected.
-const HEAD_LENGTH_MAX: usize = 16 << 10;
-
 /// The minimum free space that is offered to one read.
 const READ_ROOM_MIN: usize = 4 << 10;
 
@@ -73,7 +70,7 @@ pub enum WireError {
     /// A message in several frames.
     #[error("message in several frames")]
     Fragmented,
-    /// A frame, or an HTTP response, above the limit.
+    /// A frame above the limit.
     #[error("frame of {length} bytes")]
     TooLong { length: u64 },
 }
@@ -188,22 +185,6 @@ impl FrameReader {
             fix::frame::next(unread, FRAME_LENGTH_MAX).map_err(|_| WireError::Malformed)?;
         self.start += length.unwrap_or(0);
         Ok(length.map(|length| &unread[..length]))
-    }
-
-    /// Returns the head of an HTTP response, including its empty line, once it is complete.
-    pub(crate) fn take_head(&mut self) -> Result<Option<Vec<u8>>, WireError> {
-        let unread = &self.buffer[self.start..self.end];
-        match unread.windows(4).position(|window| window == b"\r\n\r\n") {
-            Some(position) => {
-                let head = unread[..position + 4].to_vec();
-                self.start += head.len();
-                Ok(Some(head))
-            }
-            None if unread.len() > HEAD_LENGTH_MAX => {
-                Err(WireError::TooLong { length: unread.len() as u64 })
-            }
-            None => Ok(None),
-        }
     }
 }
 

@@ -41,11 +41,6 @@ impl Credentials {
         hex::encode(hmac::sign(&key, payload.as_bytes()).as_ref())
     }
 
-    /// The parameters of `session.logon` as a JSON object; `now_ms` in milliseconds since 1970.
-    pub fn logon_parameters(&self, now_ms: u64) -> String {
-        self.signed(json!({}), now_ms).to_string()
-    }
-
     /// Adds the key, the timestamp and the signature to the parameters of a WebSocket API request.
     pub fn signed(&self, mut parameters: Value, now_ms: u64) -> Value {
         parameters["apiKey"] = self.key.as_str().into();

@@ -1,16 +1,12 @@
 //! Times and numbers as they appear in verdicts and reports, and text that is safe to print.
 
-use std::time::UNIX_EPOCH;
-
 use protocol::text::write_escaped;
 
 /// Unix time or a duration, in milliseconds.
 pub type Millis = u64;
 
 /// The system clock, which is also the clock of a lane's record.
-pub fn now() -> Millis {
-    UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as Millis
-}
+pub use client::unix_ms as now;
 
 /// `40 ms` or `2.3 s`.
 pub fn duration(ms: Millis) -> String {

@@ -19,7 +19,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The cluster status that one node reports.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NodeStatus {
     pub role: String,
     pub leader: Option<usize>,
@@ -64,22 +64,13 @@ impl NodeStatus {
 
     /// The status of a single node that is not in a cluster.
     fn of_single_node(response: &Value) -> Option<NodeStatus> {
-        let applied = response.get("sequence")?.as_u64()?;
-        let role = "alone".to_owned();
-        let (leader, sockets, doomed) = (Some(1), (0, 0), None);
-        let (term, has_quorum, voters) = (0, true, 1);
-        let (encryption, links) = (Encryption::Off, BTreeMap::new());
         Some(NodeStatus {
-            role,
-            leader,
-            term,
-            has_quorum,
-            applied,
-            voters,
-            sockets,
-            doomed,
-            encryption,
-            links,
+            role: "alone".to_owned(),
+            leader: Some(1),
+            has_quorum: true,
+            applied: response.get("sequence")?.as_u64()?,
+            voters: 1,
+            ..NodeStatus::default()
         })
     }
 }
