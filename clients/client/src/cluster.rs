@@ -16,7 +16,7 @@ pub const SECRET_FILE: &str = "secret.key";
 /// `dialed` returns the address at which this node reaches another, which may be that of a proxy.
 pub fn peers(node: usize, links: &[ReservedPort], dialed: impl Fn(usize) -> String) -> Vec<String> {
     let address =
-        |peer| if peer == node { links[peer - 1].address.to_string() } else { dialed(peer) };
+        |peer: usize| if peer == node { links[peer - 1].address.to_string() } else { dialed(peer) };
     (1..=links.len()).map(address).collect()
 }
 

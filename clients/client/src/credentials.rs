@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use protocol::hex;
 use ring::hmac;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// An API key of kind HMAC with its secret.
 #[derive(Clone, PartialEq, Eq)]

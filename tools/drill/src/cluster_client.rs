@@ -94,15 +94,11 @@ impl ClusterClient {
 
     /// The status of the node with this number, or `None` if it does not respond.
     pub fn status(&self, number: usize) -> Option<NodeStatus> {
-        let is_single_node = self.count() == 1;
-        let path = if is_single_node { "state" } else { "cluster" };
-        let response =
-            self.node(number).ok()?.with_timeout(STATUS_TIMEOUT).admin("GET", path, &Value::Null);
-        let response = response.ok()?.success().ok()?;
-        if is_single_node {
-            NodeStatus::of_single_node(&response)
-        } else {
-            NodeStatus::of(&response)
+        let node = self.node(number).ok()?.with_timeout(STATUS_TIMEOUT);
+        let get = |path| node.admin("GET", path, &Value::Null).ok()?.success().ok();
+        match self.count() {
+            1 => NodeStatus::of_single_node(&get("state")?),
+            _ => NodeStatus::of(&get("cluster")?),
         }
     }
 

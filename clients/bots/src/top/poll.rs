@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
-use client::{Response, Rest};
+use client::{Response, Rest, is_timeout};
 use serde_json::Value;
 
 /// The timeout for one response.
@@ -53,9 +53,9 @@ impl Poller {
     }
 
     pub(super) fn poll(&mut self) -> PollResult {
-        self.request_all().map_err(|error| match error.kind() {
-            io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => "it takes too long".to_owned(),
-            _ => error.to_string(),
+        self.request_all().map_err(|error| match is_timeout(&error) {
+            true => "it takes too long".to_owned(),
+            false => error.to_string(),
         })
     }
 
