@@ -3,17 +3,15 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, channel};
-use std::time::Duration;
 
 use node::offline::Folder;
 use node::{Node, NodeOptions, ReplayMismatch, RunningNode, Threads};
 use replication::{Durability, SystemClock};
 use simulation::Lockstep;
 use store::SnapshotFacts;
+use test_support::{TIMEOUT, until};
 
-use crate::support::{fused, on_disk, small, until};
-
-const TIMEOUT: Duration = Duration::from_secs(30);
+use crate::support::{fused, on_disk, small};
 
 /// Runs the node, and reports each snapshot on the channel.
 fn run(node: Node) -> (RunningNode, Receiver<SnapshotFacts>) {

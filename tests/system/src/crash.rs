@@ -10,9 +10,9 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::mpsc::{Receiver, channel};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use cli_support::Signals;
 use node::Node;
@@ -22,6 +22,7 @@ use replication::{Durability, SystemClock};
 use simulation::{ResponseLine, run};
 use store::segment::LogKind;
 use store::sim::Random;
+use test_support::{TIMEOUT, pause};
 
 use crate::support::{for_each_event, on_disk, small};
 
@@ -53,7 +54,7 @@ fn simulate_until_killed() {
     let mut random = Random::new(seed);
     thread::spawn(move || {
         loop {
-            thread::park_timeout(Duration::from_millis(20 + random.below(200)));
+            pause(Duration::from_millis(20 + random.below(200)));
             snapshot.store(true, std::sync::atomic::Ordering::Release);
         }
     });
@@ -121,20 +122,13 @@ fn run_and_kill(
     let mut child = start_child(folder, durability, seed, COMMANDS_PER_SECOND);
     let file = File::create(folder.join(format!("answers-{seed}"))).unwrap();
     let responses = record(&mut child, file);
-    let next = || responses.recv_timeout(Duration::from_secs(60)).ok();
+    let next = || responses.recv_timeout(TIMEOUT).ok();
     let mut counted: Vec<_> = std::iter::from_fn(next).take(responses_min).collect();
-    let deadline = Instant::now() + uptime;
-    loop {
-        let left = deadline.saturating_duration_since(Instant::now());
-        match responses.recv_timeout(left) {
-            Ok(response) => counted.push(response),
-            Err(RecvTimeoutError::Timeout) => break,
-            Err(RecvTimeoutError::Disconnected) => {
-                let output = child.wait_with_output().unwrap();
-                let error = String::from_utf8_lossy(&output.stderr);
-                panic!("seed {seed}: the child ended by itself: {error}");
-            }
-        }
+    pause(uptime);
+    if child.try_wait().unwrap().is_some() {
+        let output = child.wait_with_output().unwrap();
+        let error = String::from_utf8_lossy(&output.stderr);
+        panic!("seed {seed}: the child ended by itself: {error}");
     }
     child.kill().unwrap();
     child.wait().unwrap();

@@ -11,8 +11,9 @@ use protocol::command::Genesis;
 use replication::{Durability, SystemClock};
 use store::map::{Map, MapMut};
 use store::{Disk, Storage, StorageFile};
+use test_support::until;
 
-use crate::support::{attach, fused, on_disk, until};
+use crate::support::{attach, fused, on_disk};
 
 /// Storage whose file syncs block while the test holds the lock.
 struct HangingStorage<T>(T, Arc<RwLock<()>>);

@@ -8,8 +8,9 @@ use protocol::command::{Genesis, MassCancel};
 use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause, Stamp};
 use replication::{Durability, SystemClock};
 use store::SimDisk;
+use test_support::until;
 
-use crate::support::{attach, fused, on_disk, simulated, until};
+use crate::support::{attach, fused, on_disk, simulated};
 
 /// A node that runs, and two producers that have joined.
 fn start(options: &NodeOptions, threads: &Threads) -> (RunningNode, [Slot; 2]) {

@@ -9,14 +9,12 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
-use std::time::{Duration, Instant};
 
 use async_nats::jetstream::stream::Info;
 use async_nats::jetstream::{self, Context, consumer};
 use futures_util::StreamExt;
+use test_support::until;
 
-const TIMEOUT: Duration = Duration::from_secs(30);
-const POLL_INTERVAL: Duration = Duration::from_millis(3);
 /// Ends the server when its own standard input ends, so that no server outlives a test that was killed.
 const GUARD: &str = r#""$@" & server=$!; read -r _; kill -9 $server; wait $server 2>/dev/null"#;
 
@@ -52,13 +50,7 @@ impl Nats {
         let command = command.args(more).stdin(Stdio::piped()).stdout(Stdio::null());
         let guard = command.stderr(log.unwrap()).spawn().unwrap();
         let mut nats = Nats { guard, port: 0 };
-        let deadline = Instant::now() + TIMEOUT;
-        while nats.port == 0 {
-            let log = fs::read_to_string(folder.join("nats.log")).unwrap_or_default();
-            assert!(Instant::now() < deadline, "nats-server does not start: {log}");
-            thread::park_timeout(POLL_INTERVAL);
-            nats.port = read_port(ports.path()).unwrap_or(0);
-        }
+        nats.port = until("nats-server listens", || read_port(ports.path()));
         Some(nats)
     }
 

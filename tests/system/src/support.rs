@@ -2,8 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bus::{Slot, Waker};
 use node::{Node, NodeOptions, Threads, WaitStrategy};
@@ -67,15 +66,6 @@ pub(crate) fn attach(node: &mut Node, slot: u8) -> Slot {
     let (slot, ring) = Slot::new(slot, 1 << 16, &node.readers(), Waker::default()).unwrap();
     node.ingest.attach(ring);
     slot
-}
-
-/// Waits until other threads have made the condition true.
-pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !condition() {
-        assert!(began.elapsed() < Duration::from_secs(60), "waited in vain for {what}");
-        thread::park_timeout(Duration::from_micros(200));
-    }
 }
 
 /// A market small enough to be set up many times.

@@ -12,9 +12,10 @@ use protocol::*;
 use replication::{Durability, SystemClock};
 use store::SimDisk;
 use story::StoryParser;
+use test_support::until;
 
 use super::exchange::INSTRUMENT;
-use crate::support::{attach, fused, simulated, until};
+use crate::support::{attach, fused, simulated};
 
 fn venue() -> Vec<Command> {
     let mut language = StoryParser::new(engine::RULES_VERSION);

@@ -1,7 +1,6 @@
 //! Tests of the admin API: accounts, keys of every kind, deposits and withdrawals, halts and mass cancels.
 
-use std::time::{Duration, Instant};
-use std::{fs, thread};
+use std::fs;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -9,9 +8,10 @@ use protocol::SCALE;
 use ring::rand::SystemRandom;
 use ring::signature::{Ed25519KeyPair, KeyPair, RSA_PKCS1_SHA256, RsaKeyPair};
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{Trader, rows, units};
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::Http;
 
 const ONE: i128 = SCALE as i128;
@@ -176,7 +176,10 @@ fn a_key_that_is_deleted_is_cut_off(server: &Server) {
     server.admin("DELETE", &path, NOTHING).ok();
     let notice = socket.next();
     assert_eq!(notice["event"]["e"], "eventStreamTerminated", "{notice}");
-    let rejected = socket.call("account.status", &json!({ "timestamp": super::api::now_ms() }));
+    let rejected = socket.call(
+        "account.status",
+        &json!({ "timestamp": super::api::now_ms(), "recvWindow": 60_000 }),
+    );
     assert_eq!(rejected["error"]["code"], -2015, "{rejected}");
     assert_eq!(trader.call("GET", "/api/v3/account", &[]).rejection(), (401, -2015));
     assert_eq!(server.admin("DELETE", &path, NOTHING).status, 404);
@@ -285,9 +288,5 @@ fn state_and_snapshot(server: &Server, setting: &Setting) {
     let taken = || fs::read_dir(setting.data().join("snapshots")).map_or(0, Iterator::count);
     let before = taken();
     assert_eq!(server.admin("POST", "snapshot", NOTHING).ok(), json!({ "requested": true }));
-    let deadline = Instant::now() + TIMEOUT;
-    while taken() == before {
-        assert!(Instant::now() < deadline, "no snapshot");
-        thread::park_timeout(Duration::from_millis(5));
-    }
+    until("a snapshot is taken", || taken() != before);
 }

@@ -6,6 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use clients::Credentials;
 use protocol::number::parse_decimal;
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::child::Server;
 use super::http::{Http, Reply};
@@ -18,10 +19,11 @@ pub(super) fn now_ms() -> u64 {
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 
-/// Rate limits are counted in fixed windows of the clock. If the current window of this length ends within half
-/// a minute, this waits for the next one, so that no count restarts during the calling test.
+/// Rate limits are counted in fixed windows of the clock. If the current window of this length ends soon, this
+/// waits for the next one, so that no count restarts during the calling test.
 pub(super) fn avoid_end_of_window(length_ms: u64) {
-    super::child::until("the window has ended", || length_ms - now_ms() % length_ms > 30_000);
+    let margin_ms = (length_ms / 10).min(150_000);
+    until("the window has ended", || length_ms - now_ms() % length_ms > margin_ms);
 }
 
 /// Parses a decimal into units of 10^-8.
@@ -42,6 +44,14 @@ pub(super) fn encoded(text: &str) -> String {
             false => format!("%{byte:02X}"),
         })
         .collect()
+}
+
+/// The parameters of `session.logon`, with the longest `recvWindow`.
+pub(super) fn logon_parameters(credentials: &Credentials, timestamp: u64) -> Value {
+    let key = &credentials.key;
+    let signature =
+        credentials.sign_text(&format!("apiKey={key}&recvWindow=60000&timestamp={timestamp}"));
+    json!({ "apiKey": key, "recvWindow": 60_000, "timestamp": timestamp, "signature": signature })
 }
 
 /// Signs a payload, and returns the signature as text.
@@ -152,8 +162,8 @@ impl Server {
     #[track_caller]
     pub(super) fn logged_on(&self, credentials: &Credentials) -> Socket {
         let mut socket = Socket::open(&self.ws, "/ws-api/v3");
-        let parameters = credentials.logon_parameters(now_ms());
-        let status = socket.ok("session.logon", &serde_json::from_str(&parameters).unwrap());
+        let parameters = logon_parameters(credentials, now_ms());
+        let status = socket.ok("session.logon", &parameters);
         assert_eq!(status["apiKey"], credentials.key.as_str());
         socket
     }

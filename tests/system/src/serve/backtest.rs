@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use test_support::until;
 
 use super::api::{Trader, now_ms, units};
-use super::child::{Process, Server, TIMEOUT, until};
+use super::child::{Process, Server};
 use super::http::{Http, Reply};
 
 /// 2024-03-01, in milliseconds.
@@ -98,7 +99,7 @@ impl Backtest {
 
     /// Returns the exit code, the JSON and the output, and checks that nothing is left.
     fn finish(mut self) -> (i32, Value, String) {
-        let code = self.server.process.wait(TIMEOUT).code().unwrap();
+        let code = self.server.process.wait().code().unwrap();
         let env = &self.server.env;
         let left = [
             Path::new("/proc").join(&env["PID"]),
@@ -315,7 +316,7 @@ fn bad_input_ends_with_2_before_the_bot_starts() {
     ] {
         let mut backtest = Backtest::spawn("BTCUSDT-1m-2024-03.csv", &candles(), &flags);
         let process = &mut backtest.server.process;
-        assert_eq!(process.wait(TIMEOUT).code(), Some(2));
+        assert_eq!(process.wait().code(), Some(2));
         assert!(
             process.output().contains(expected) && !process.output().contains("the bot prints")
         );

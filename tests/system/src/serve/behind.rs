@@ -10,11 +10,12 @@ use inspect::replay::Outcome;
 use serde_json::Value;
 use store::LogKind;
 use store::segment;
+use test_support::until;
 
 use super::api::now_ms;
 use super::child::{Server, Setting};
 use super::cluster::{
-    begin, cluster_status, copy_key, is_ready, peer_addresses, setting, start_all, three, until,
+    begin, cluster_status, copy_key, is_ready, peer_addresses, setting, start_all, three,
 };
 use super::http::Http;
 

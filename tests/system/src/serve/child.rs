@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::LazyLock;
 use std::thread;
-use std::time::{Duration, Instant};
 
 use clap::Parser;
 use cli_support::Signals;
@@ -22,15 +21,14 @@ use outcry::cluster::ReservedPort;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use signal_hook::consts::SIGTERM;
+use test_support::until;
 
 /// The name avoids the prefix `OUTCRY_`, which is for the program's settings.
 const ARGUMENTS: &str = "TESTED_ARGUMENTS";
 /// `KEY=VALUE`, separated by spaces: settings for every server that the tests start.
 const SETTINGS: &str = "TESTED_SETTINGS";
 const SEPARATOR: char = '\n';
-/// The timeout for anything that must happen, such as the start or stop of a child.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(3);
+
 /// The client order id at which the engine of a debug build panics.
 pub(super) const POISON: &str = "makes-the-engine-panic";
 /// The exit status of a child whose parent has died.
@@ -45,16 +43,6 @@ pub(super) fn arguments() -> Option<Vec<String>> {
         std::process::exit(ORPHANED);
     });
     Some(arguments.split(SEPARATOR).map(str::to_owned).collect())
-}
-
-/// Waits until the condition holds.
-#[track_caller]
-pub(super) fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(Instant::now() < deadline, "waited in vain until {what}");
-        thread::park_timeout(POLL_INTERVAL);
-    }
 }
 
 /// A loopback address that rejects connections. No other test can get its port.
@@ -149,16 +137,9 @@ impl Process {
     }
 
     /// Waits for it to exit.
-    pub(super) fn wait(&mut self, timeout: Duration) -> ExitStatus {
-        let deadline = Instant::now() + timeout;
-        loop {
-            if let Some(status) = self.ended() {
-                return status;
-            }
-            let is_late = Instant::now() > deadline;
-            assert!(!is_late, "still running after {timeout:?}: {}", self.output());
-            thread::park_timeout(POLL_INTERVAL);
-        }
+    #[track_caller]
+    pub(super) fn wait(&mut self) -> ExitStatus {
+        until("the process has exited", || self.ended())
     }
 
     /// `kill -9`.
@@ -318,16 +299,11 @@ impl Setting {
 
     /// Waits until a spawned process is ready. A node has no addresses.
     pub(super) fn started(&self, mut process: Process) -> Server {
-        let deadline = Instant::now() + TIMEOUT;
-        let ready = loop {
-            if let Ok(text) = fs::read_to_string(self.ready_file()) {
-                break text;
-            }
-            let ended = process.ended();
-            assert!(ended.is_none(), "ended with {ended:?}: {}", process.output());
-            assert!(Instant::now() < deadline, "not ready: {}", process.output());
-            thread::park_timeout(POLL_INTERVAL);
-        };
+        let ready = until("the server is ready", || {
+            let text = fs::read_to_string(self.ready_file());
+            assert!(text.is_ok() || process.ended().is_none(), "{}", process.output());
+            text
+        });
         let ready: Value = serde_json::from_str(&ready).unwrap();
         let text = |name: &str| ready[name].as_str().unwrap_or_default().to_owned();
         let (http, ws) = (text("http"), text("ws"));
@@ -363,7 +339,7 @@ impl Server {
     /// Sends SIGTERM, and asserts that the server exits successfully.
     pub(super) fn stop(mut self) {
         self.process.terminate();
-        let status = self.process.wait(TIMEOUT);
+        let status = self.process.wait();
         assert!(status.success(), "{status}: {}", self.process.output());
     }
 }

@@ -9,16 +9,17 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clients::{Credentials, http};
 use node::offline::Folder;
 use protocol::event::OrderAccepted;
 use serde_json::{Value, json};
 use store::segment::LogKind;
+use test_support::{pause, until};
 
 use super::api::now_ms;
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::Http;
 use crate::support::for_each_event;
 
@@ -28,7 +29,6 @@ const KILLS: usize = 6;
 const CLIENTS: usize = 4;
 /// The time under load between two kills.
 const KILL_INTERVAL: Duration = Duration::from_millis(300);
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// With the default of 100 ms a busy machine causes elections. The end of a process starts one at once anyway.
 pub(super) const ELECTION_TIMEOUT_MS: &str = "2000";
 
@@ -85,15 +85,6 @@ pub(super) fn start_all(settings: &[Setting]) -> Vec<Server> {
     settings.iter().zip(processes).map(|(setting, process)| setting.started(process)).collect()
 }
 
-#[track_caller]
-pub(super) fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < TIMEOUT, "never: {what}");
-        thread::park_timeout(POLL_INTERVAL);
-    }
-}
-
 pub(super) fn is_ready(server: &Server) -> bool {
     Http::new(&server.http).get("/readyz").status == 200
 }
@@ -105,12 +96,7 @@ pub(super) fn cluster_status(server: &Server) -> Value {
 /// The index of the leader, once this node knows one.
 #[track_caller]
 pub(super) fn leader(server: &Server) -> usize {
-    let mut leader = None;
-    until("a leader", || {
-        leader = cluster_status(server)["leader"].as_u64();
-        leader.is_some()
-    });
-    leader.unwrap() as usize - 1
+    until("a leader", || cluster_status(server)["leader"].as_u64()) as usize - 1
 }
 
 /// The state that the clients share: the nodes' addresses and the acknowledged orders.
@@ -130,31 +116,38 @@ impl Load {
         lock(&self.acknowledged).len()
     }
 
-    /// Sends orders to one node, one at a time, for as long as the node is up.
+    /// Sends orders to one node, one at a time, until the test is over.
     fn run(&self, node: usize, client: usize, credentials: &Credentials) {
-        for number in 0.. {
-            if self.is_over.load(Ordering::Acquire) {
-                return;
+        let is_over = || self.is_over.load(Ordering::Acquire);
+        let mut ids = (0..).map(|number| format!("{node}-{client}-{number}"));
+        while !is_over() {
+            until("the node accepts an order", || {
+                is_over() || self.place(node, ids.next().unwrap(), credentials)
+            });
+        }
+    }
+
+    /// Returns whether the order was acknowledged.
+    fn place(&self, node: usize, id: String, credentials: &Credentials) -> bool {
+        let base = lock(&self.bases)[node].clone();
+        let order = [
+            ("symbol", "LTCUSDT"),
+            ("side", "BUY"),
+            ("type", "LIMIT"),
+            ("timeInForce", "IOC"),
+            ("quantity", "1"),
+            ("price", "50"),
+            ("newClientOrderId", &id),
+        ];
+        match http::signed(&base, "POST", "/api/v3/order", credentials, &order, now_ms()) {
+            Ok((200, body)) => {
+                let body: Value = serde_json::from_str(&body).unwrap();
+                lock(&self.acknowledged).insert(id, body["orderId"].as_u64().unwrap());
+                true
             }
-            let (base, id) = (lock(&self.bases)[node].clone(), format!("{node}-{client}-{number}"));
-            let order = [
-                ("symbol", "LTCUSDT"),
-                ("side", "BUY"),
-                ("type", "LIMIT"),
-                ("timeInForce", "IOC"),
-                ("quantity", "1"),
-                ("price", "50"),
-                ("newClientOrderId", &id),
-            ];
-            match http::signed(&base, "POST", "/api/v3/order", credentials, &order, now_ms()) {
-                Ok((200, body)) => {
-                    let body: Value = serde_json::from_str(&body).unwrap();
-                    lock(&self.acknowledged).insert(id, body["orderId"].as_u64().unwrap());
-                }
-                // The node is down or there is no leader. The outcome is unknown, so the id is not reused.
-                Ok((503 | 504, _)) | Err(_) => thread::park_timeout(POLL_INTERVAL),
-                Ok(rejected) => panic!("node {}: {rejected:?}", node + 1),
-            }
+            // The node is down or there is no leader. The outcome is unknown, so the id is not reused.
+            Ok((503 | 504, _)) | Err(_) => false,
+            Ok(rejected) => panic!("node {}: {rejected:?}", node + 1),
         }
     }
 }
@@ -180,7 +173,7 @@ fn the_death_of_any_node_loses_no_acknowledged_order() {
             scope.spawn(move || load.run(client % NODES, client / NODES, credentials));
         }
         for kill in 0..KILLS {
-            thread::park_timeout(KILL_INTERVAL);
+            pause(KILL_INTERVAL);
             let leader = leader(&servers[kill % NODES]);
             // Usually kill the leader, but a follower in the last round. One round uses a clean stop.
             let dead = if kill == KILLS - 1 { (leader + 1) % NODES } else { leader };
@@ -188,7 +181,7 @@ fn the_death_of_any_node_loses_no_acknowledged_order() {
             match kill {
                 0 => {
                     servers[dead].process.terminate();
-                    assert!(servers[dead].process.wait(TIMEOUT).success());
+                    assert!(servers[dead].process.wait().success());
                 }
                 _ => servers[dead].process.kill(),
             }

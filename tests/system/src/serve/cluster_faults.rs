@@ -4,10 +4,11 @@ use std::fs;
 
 use outcry::{admin, copies};
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{copy_key, is_ready, leader, peer_addresses, setting, three, until};
+use super::cluster::{copy_key, is_ready, leader, peer_addresses, setting, three};
 use super::http::Http;
 
 fn status(setting: &Setting, server: &Server) -> String {
@@ -87,14 +88,9 @@ fn a_lost_majority_is_recovered_from_the_longest_log() {
     let processes = [0, 1].map(|at| settings[at].spawn());
     let advice = || Http::new(&survivor.http).get("/readyz").json()["problems"].to_string();
     until("it names the next step", || advice().contains("on node 3, which has the longest log"));
-    let mut text = Err(String::new());
-    until("it is recovered", || {
-        text = recover(false);
-        text.is_ok()
-    });
+    let text = until("it is recovered", || recover(false));
     assert!(
-        text.unwrap()
-            .ends_with("node 3 has the longest log and leads; the others join it by themselves\n")
+        text.ends_with("node 3 has the longest log and leads; the others join it by themselves\n")
     );
     let mut servers: Vec<Server> =
         settings.iter().zip(processes).map(|(it, process)| it.started(process)).collect();

@@ -1,13 +1,12 @@
 //! Tests of the operator's controls: trading rules, phases and their auctions, risk limits and kill switches.
 //! Also tests cancel on disconnect, which a client enables for itself.
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
+use test_support::until;
 use tokio_tungstenite::tungstenite::Message;
 
 use super::api::{Trader, now_ms, rows};
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::Http;
 use super::socket::Socket;
 
@@ -126,11 +125,7 @@ fn a_price_too_far_begins_an_auction(server: &Server) {
     let taken = buyer.limit("LTCUSDT", "BUY", "1", "106").ok();
     assert_eq!((&taken["status"], &taken["fills"]), (&json!("NEW"), &json!([])), "{taken}");
     let requested = [("symbol", "LTCUSDT"), ("orderId", &*taken["orderId"].to_string())];
-    let deadline = Instant::now() + TIMEOUT;
-    while buyer.get("/api/v3/order", &requested)["status"] != "FILLED" {
-        assert!(Instant::now() < deadline, "the auction does not end");
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+    until("the auction has ended", || buyer.get("/api/v3/order", &requested)["status"] == "FILLED");
     let info = Http::new(&server.http).get("/api/v3/exchangeInfo?symbol=LTCUSDT").ok();
     assert_eq!(info["symbols"][0]["status"], "TRADING");
     band("0");
@@ -227,11 +222,7 @@ fn open(trader: &mut Trader) -> usize {
 
 #[track_caller]
 fn until_open(trader: &mut Trader, count: usize) {
-    let deadline = Instant::now() + TIMEOUT;
-    while open(trader) != count {
-        assert!(Instant::now() < deadline, "{} are open, not {count}", open(trader));
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+    until(&format!("{count} orders are open"), || open(trader) == count);
 }
 
 #[test]
@@ -259,7 +250,7 @@ fn a_connection_that_ends_takes_its_orders_along() {
     let place = |socket: &mut Socket| {
         let order = json!({
             "symbol": "LTCUSDT", "side": "BUY", "type": "LIMIT", "timeInForce": "GTC",
-            "quantity": "1", "price": "90", "timestamp": now_ms(),
+            "quantity": "1", "price": "90", "timestamp": now_ms(), "recvWindow": 60_000,
         });
         socket.ok("order.place", &order);
     };

@@ -12,10 +12,11 @@ use protocol::command::{RemoveKey, SetInstrumentStatus};
 use protocol::{Command, Envelope, InstrumentStatus, Text};
 use replication::{Durability, SystemClock};
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
-use super::cluster::{ELECTION_TIMEOUT_MS, begin, is_ready, peer_addresses, start_all, until};
+use super::cluster::{ELECTION_TIMEOUT_MS, begin, is_ready, peer_addresses, start_all};
 use crate::support::{attach, fused, on_disk};
 
 const VENUE: &str = r#"

@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use protocol::SCALE;
 use serde_json::{Value, json};
 
 use super::api::{Trader, rows, units};
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::Http;
 use super::socket::Socket;
 
@@ -144,12 +144,10 @@ fn is_alive(server: &Server) {
     let names = ["btcusdt@trade", "ethusdt@trade", "bnbusdt@trade"];
     let mut socket = Socket::open(&server.ws, &format!("/stream?streams={}", names.join("/")));
     let mut silent = names.to_vec();
-    let deadline = Instant::now() + TIMEOUT;
-    while !silent.is_empty() {
-        let message = socket.next();
+    socket.find(|message| {
         silent.retain(|name| message["stream"] != *name);
-        assert!(Instant::now() < deadline, "no trade on {silent:?}");
-    }
+        silent.is_empty()
+    });
     let mut quiet = Socket::open(&server.ws, "/ws/ltcusdt@trade/ltcusdt@depth@100ms");
     let received = quiet.next_within(Duration::from_millis(500));
     assert_eq!(received, super::socket::ReadResult::Silence);

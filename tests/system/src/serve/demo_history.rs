@@ -1,9 +1,10 @@
 //! Tests that the demo can be used at once: it has old candles, prices and a deep book.
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{Trader, now_ms, rows};
-use super::child::{Server, Setting, until};
+use super::child::{Server, Setting};
 use super::http::Http;
 
 fn get(server: &Server, target: &str) -> Value {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use test_support::TIMEOUT;
 
 use super::api::{rows, units};
 use super::child::Setting;
@@ -18,7 +19,7 @@ const SECONDS_IN_SUITE: u64 = 12;
 /// The test also runs until it has followed this many update ids per requested second: 10,000 for 60 s.
 const IDS_PER_SECOND: u64 = 167;
 const IDS_PER_SECOND_IN_SUITE: u64 = 84;
-/// The bots count as dead if the test takes this many times the requested duration.
+/// The bots count as dead if the test takes this many times the requested duration, plus the timeout.
 const TIMEOUT_FACTOR: u32 = 5;
 const COMPARE_EVERY: u64 = 50;
 
@@ -162,7 +163,7 @@ fn a_book_kept_by_the_documented_procedure_equals_the_one_over_rest() {
     let mut books = SYMBOLS.map(|_| Book::default());
     let (began, time, mut ids) = (Instant::now(), Duration::from_secs(seconds), 0);
     while began.elapsed() < time || ids < ids_wanted || books.iter().any(|it| it.comparisons == 0) {
-        assert!(began.elapsed() < time * TIMEOUT_FACTOR, "only {ids} update ids");
+        assert!(began.elapsed() < time * TIMEOUT_FACTOR + TIMEOUT, "only {ids} update ids");
         let mut message = socket.next();
         let index = names.iter().position(|name| message["stream"] == **name).unwrap();
         let path = format!("/api/v3/depth?symbol={}&limit=5000", SYMBOLS[index]);

@@ -3,8 +3,7 @@
 
 use std::collections::HashSet;
 use std::path::Path;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy};
 use gateway_binance::streams::Relay;
@@ -14,15 +13,15 @@ use protocol::event::CommandBegan;
 use protocol::random::Random;
 use protocol::{Event, Sequence, Stamp};
 use store::segment::LogKind;
+use test_support::{pause, until};
 
 use super::api::now_ms;
-use super::child::{Process, Server, Setting, TIMEOUT};
+use super::child::{Process, Server, Setting};
 use super::cluster;
 use super::http::Http;
 use crate::nats::{Nats, StoredMessage, TcpProxy, read_all, with_jetstream};
 use crate::support::for_each_event;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const STREAM: &str = "OUTCRY";
 /// The number of rounds in the test suite, and the variable that sets more.
 const ROUNDS: u64 = 8;
@@ -42,19 +41,10 @@ fn metric(server: &Server, name: &str) -> Option<u64> {
 /// Waits until JetStream has nearly everything.
 #[track_caller]
 fn catch_up(server: &Server) {
-    until(server, || {
+    until("the fan-out has caught up", || {
         metric(server, "connected") == Some(1)
             && metric(server, "behind_commands").is_some_and(|behind| behind < 100)
     });
-}
-
-#[track_caller]
-fn until(server: &Server, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{}", server.process.output());
-        thread::park_timeout(POLL_INTERVAL);
-    }
 }
 
 /// The expected content according to the event log: all event bytes, and the subject and payload of each
@@ -135,11 +125,9 @@ fn jetstream_has_everything_once_whoever_is_killed() {
     let rounds = std::env::var(ROUNDS_VARIABLE).ok().and_then(|it| it.parse().ok());
     let seed = test_support::seed();
     let mut random = Random::new(seed);
-    let wait = |random: &mut Random, ms| {
-        thread::park_timeout(Duration::from_millis(random.below(ms)));
-    };
+
     for round in 0..rounds.unwrap_or(ROUNDS) {
-        wait(&mut random, 800);
+        pause(Duration::from_millis(random.below(800)));
         let victims = 1 + random.below(7);
         println!("round {round}: victims {victims:03b}");
         if victims & 1 != 0 {
@@ -147,7 +135,7 @@ fn jetstream_has_everything_once_whoever_is_killed() {
         }
         if victims & 2 != 0 {
             nats.kill();
-            wait(&mut random, 300);
+            pause(Duration::from_millis(random.below(300)));
         }
         if victims & 4 != 0 {
             server.process.kill();
@@ -180,7 +168,7 @@ fn a_new_leader_goes_on_where_the_last_one_stopped() {
     let settings: Vec<Setting> = (1..=3).map(setting).collect();
     cluster::begin(&settings);
     let mut servers: Vec<Server> = settings.iter().map(Setting::start).collect();
-    cluster::until("three votes", || servers.iter().all(cluster::is_ready));
+    until("three votes", || servers.iter().all(cluster::is_ready));
     let credentials = servers[0].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
     let order = [
         ("symbol", "LTCUSDT"),
@@ -200,18 +188,18 @@ fn a_new_leader_goes_on_where_the_last_one_stopped() {
         }
         servers[leader].process.kill();
         let others = [&servers[(leader + 1) % 3], &servers[(leader + 2) % 3]];
-        cluster::until("another publisher", || {
+        until("another publisher", || {
             others.iter().any(|it| metric(it, "behind_commands").is_some_and(|behind| behind < 10))
         });
         servers[leader] = settings[leader].start();
-        cluster::until("its return", || servers.iter().all(cluster::is_ready));
+        until("its return", || servers.iter().all(cluster::is_ready));
     }
     let end = cluster::cluster_status(&servers[0])["committed"]["sequence"].as_u64().unwrap();
     let has_all = |stored: &[StoredMessage]| {
         let events = stored.iter().rfind(|it| it.subject == "outcry.events").unwrap();
         events.id.parse::<u64>().unwrap() >= end
     };
-    cluster::until("all of it", || has_all(&read_all(nats.port, STREAM).1));
+    until("all of it", || has_all(&read_all(nats.port, STREAM).1));
     servers.into_iter().for_each(Server::stop);
     let (_, stored) = read_all(nats.port, STREAM);
     // The node that stopped first has a shorter log than the others.
@@ -227,7 +215,7 @@ fn check_error(folder: &Path, url: &str, expected_message: &str) -> (Setting, Se
     std::fs::create_dir(&folder).unwrap();
     let setting = Setting::quiet(&folder, "").set("fanout.url", url);
     let server = setting.start();
-    until(&server, || metric(&server, "failures_total") >= Some(3));
+    until("three attempts have failed", || metric(&server, "failures_total") >= Some(3));
     let output = server.process.output();
     let lines: Vec<&str> = output.lines().filter(|line| line.contains("fan-out: ")).collect();
     assert!(
@@ -283,7 +271,9 @@ fn a_stream_that_takes_nothing_loses_nothing() {
     with_jetstream(nats.port, async |context| context.update_stream(large).await.map(drop))
         .unwrap();
     catch_up(&server);
-    until(&server, || server.process.output().contains("takes messages again"));
+    until("the stream accepts messages", || {
+        server.process.output().contains("takes messages again")
+    });
     server.stop();
     check(&setting.data(), &read_all(nats.port, STREAM).1);
     // Another exchange with the same names must not change the stream.
@@ -311,7 +301,7 @@ fn a_server_elsewhere_is_reached_over_tls() {
         server.stop();
         let setting = setting.set("fanout.stream", scheme).set("fanout.subject", scheme);
         let server = setting.set("fanout.certificates", &certificate).start();
-        until(&server, || metric(&server, "messages_total") > Some(0));
+        until("a message is published", || metric(&server, "messages_total") > Some(0));
     }
 }
 
@@ -349,13 +339,13 @@ fn the_publisher_goes_on_at_the_next_server_of_its_list() {
     let urls = proxies.each_ref().map(|proxy| format!("nats://127.0.0.1:{}", proxy.port));
     let setting = Setting::quiet(folder.path(), "").set("fanout.url", &urls.join(","));
     let server = setting.start();
-    until(&server, || metric(&server, "messages_total") > Some(0));
+    until("a message is published", || metric(&server, "messages_total") > Some(0));
     // The first server of the list has failed already.
     let failures = metric(&server, "failures_total");
     proxies[1].forward_to(0);
     proxies[2].forward_to(nats.port);
     proxies[1].cut();
-    until(&server, || metric(&server, "failures_total") > failures);
+    until("the connection has failed", || metric(&server, "failures_total") > failures);
     server.trader("demo-a").limit("LTCUSDT", "BUY", "1", "90").ok();
     catch_up(&server);
     server.stop();

@@ -28,6 +28,7 @@ use marketdata::Feeds;
 use protocol::feed::FeedStatusChanged;
 use protocol::{FeedEvent, Side, Stamp};
 use serde_json::Value;
+use test_support::{TIMEOUT, until};
 use tokio::sync::watch;
 
 use super::api::{rows, units};
@@ -40,8 +41,7 @@ const SYMBOLS: [&str; 3] = ["BTCUSDT", "ETHUSDT", "BNBUSDT"];
 /// `cargo xtask feed` sets a longer run.
 const SECONDS: &str = "OUTCRY_FEED_SECONDS";
 const SECONDS_IN_SUITE: u64 = 4;
-/// The time within which the feed must recover after the last fault.
-const TIMEOUT: Duration = Duration::from_secs(40);
+
 const MILLISECOND_NS: u64 = 1_000_000;
 
 /// Price and quantity in units of 10^-8, for bids and asks, best first.
@@ -228,7 +228,7 @@ impl Reference {
     fn listen(&mut self, time: Duration, truth: &mut Books) {
         let until = Instant::now() + time;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
-            match self.socket.next_within(left.min(Duration::from_millis(50))) {
+            match self.socket.next_within(left) {
                 ReadResult::Message(message) => self.take(message, truth),
                 ReadResult::Silence => {}
                 ReadResult::Closed(code, reason) => {
@@ -250,8 +250,7 @@ impl Reference {
 
     /// Reads what is left after the server has died. Returns the newest ids.
     fn drain(mut self, truth: &mut Books) -> [u64; SYMBOLS.len()] {
-        while let ReadResult::Message(message) = self.socket.next_within(Duration::from_millis(200))
-        {
+        while let ReadResult::Message(message) = self.socket.next_within(TIMEOUT) {
             self.take(message, truth);
         }
         self.books.map(|book| book.map_or(0, |(update, _)| update))
@@ -317,14 +316,13 @@ impl Fixture {
 
     /// Reads until all books of the feed are in sync again, and as new as the exchange's are now.
     fn until_synced(&mut self, reference: &mut Reference) {
-        let began = Instant::now();
         let wanted = reference.books.each_ref().map(|it| it.as_ref().map_or(0, |it| it.0));
-        let is_there = |synced: Vec<u64>| synced.iter().zip(wanted).all(|(it, least)| *it >= least);
-        while !self.feed.synced().is_some_and(is_there) {
+        let is_there =
+            |synced: &Vec<u64>| synced.iter().zip(wanted).all(|(it, least)| *it >= least);
+        until("the feed is in sync", || {
             reference.listen(Duration::from_millis(50), &mut self.truth);
-            let is_late = began.elapsed() > TIMEOUT;
-            assert!(!is_late, "not synced: {:?}", self.feed.statuses());
-        }
+            self.feed.synced().filter(is_there).ok_or_else(|| format!("{:?}", self.feed.statuses()))
+        });
     }
 
     /// Checks that every book that the feed has committed since the last call equals the exchange's.
@@ -409,16 +407,12 @@ fn whatever_happens_on_the_way_no_wrong_book_is_committed() {
     let undisturbed = fixture.check(Some(&mut reference));
 
     fixture.proxy.set(EVERYTHING);
-    let began = Instant::now();
-    let has_bad_snapshot =
-        |proxy: &Proxy| proxy.counts().snapshots_spoilt.load(Ordering::Relaxed) > 0;
-    while began.elapsed() < time
-        || fixture.feed.gaps() < GAPS_MIN
-        || !has_bad_snapshot(&fixture.proxy)
-    {
-        assert!(began.elapsed() < time + TIMEOUT, "only {} gaps", fixture.feed.gaps());
+    reference.listen(time, &mut fixture.truth);
+    until("the feed has had gaps and a bad snapshot", || {
         reference.listen(Duration::from_millis(100), &mut fixture.truth);
-    }
+        fixture.feed.gaps() >= GAPS_MIN
+            && fixture.proxy.counts().snapshots_spoilt.load(Ordering::Relaxed) > 0
+    });
     fixture.proxy.set(Faults::default());
     fixture.until_synced(&mut reference);
     fixture.check(Some(&mut reference));
@@ -436,11 +430,11 @@ fn whatever_happens_on_the_way_no_wrong_book_is_committed() {
 
     // A connection that stays open but delivers nothing.
     fixture.proxy.set(Faults { hang: 1_000, ..Faults::default() });
-    let (began, before) = (Instant::now(), fixture.proxy.counts().hung.load(Ordering::Relaxed));
-    while fixture.proxy.counts().hung.load(Ordering::Relaxed) == before {
-        assert!(began.elapsed() < TIMEOUT, "no message has passed the proxy");
+    let before = fixture.proxy.counts().hung.load(Ordering::Relaxed);
+    until("a connection hangs", || {
         reference.listen(Duration::from_millis(50), &mut fixture.truth);
-    }
+        fixture.proxy.counts().hung.load(Ordering::Relaxed) > before
+    });
     fixture.proxy.set(Faults::default());
     fixture.until_synced(&mut reference);
 

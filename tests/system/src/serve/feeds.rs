@@ -2,20 +2,18 @@
 //! this process while the server reads it, or by the server itself.
 
 use std::path::Path;
-use std::thread;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use feed::log::{FeedLog, FeedLogOptions};
 use protocol::feed::*;
 use protocol::{FeedEvent, FeedState, SCALE, Side, Text};
 use serde_json::{Value, json};
+use test_support::until;
 
-use super::child::{Process, Server, Setting, TIMEOUT, closed_address};
+use super::child::{Process, Server, Setting, closed_address};
 use super::events::Events;
 use super::http::Http;
 use super::socket::Socket;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Disables rate limits, because on a slow machine these tests poll more often than a client may.
 fn unlimited(setting: Setting) -> Setting {
@@ -44,15 +42,10 @@ impl ManualFeed {
     /// Repeats `attempt` until it succeeds, and keeps the feed alive meanwhile.
     #[track_caller]
     fn until<T>(&mut self, mut attempt: impl FnMut() -> Result<T, Value>) -> T {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
+        until("the server has read the feed log", || {
             self.0.publish(now_ns()).unwrap();
-            match attempt() {
-                Ok(found) => return found,
-                Err(last) => assert!(Instant::now() < deadline, "never came: {last}"),
-            }
-            thread::park_timeout(POLL_INTERVAL);
-        }
+            attempt()
+        })
     }
 }
 
@@ -150,6 +143,7 @@ fn a_feed_that_comes_later_is_served_over_rest_sockets_and_events() {
     let data: Value = serde_json::from_str(&event.data).unwrap();
     assert_eq!(data["data"]["i"], obi["i"]);
 
+    manual.until(|| is(&state_of(&mut http, "binance"), "synced"));
     let book = http.get("/feed/v1/book?symbol=BTCUSDT&venue=binance&limit=5").ok();
     assert_eq!((&book["state"], &book["lastUpdateId"]), (&json!("synced"), &json!(7)));
     let snapshot = http.get("/feed/v1/book?symbol=btcusdt").ok();
@@ -221,22 +215,15 @@ fn a_server_keeps_a_feed_of_its_own_and_shows_the_very_book_of_the_venue() {
     let setting = fed_by(&venue, folders[1].path());
     let server = setting.start();
     let (mut there, mut here) = (Http::new(&venue.http), Http::new(&server.http));
-    let deadline = Instant::now() + TIMEOUT;
-    let mut equal = 0;
-    while equal < 3 {
-        assert!(Instant::now() < deadline, "{}", here.get("/feed/v1/status").text);
-        thread::park_timeout(POLL_INTERVAL);
-        let target = "/feed/v1/book?symbol=BTCUSDT&venue=binance&market=spot&limit=5000";
-        let response = here.get(target);
-        if response.status != 200 {
-            continue;
-        }
-        let book = response.json();
-        let theirs = there.get("/api/v3/depth?symbol=BTCUSDT&limit=5000").ok();
-        if book["lastUpdateId"] == theirs["lastUpdateId"] {
-            assert_eq!((&book["bids"], &book["asks"]), (&theirs["bids"], &theirs["asks"]));
-            equal += 1;
-        }
+    for _ in 0..3 {
+        let (book, theirs) = until("both books have the same update id", || {
+            let book = here
+                .get("/feed/v1/book?symbol=BTCUSDT&venue=binance&market=spot&limit=5000")
+                .json();
+            let theirs = there.get("/api/v3/depth?symbol=BTCUSDT&limit=5000").ok();
+            (book["lastUpdateId"] == theirs["lastUpdateId"]).then_some((book, theirs))
+        });
+        assert_eq!((&book["bids"], &book["asks"]), (&theirs["bids"], &theirs["asks"]));
     }
     // Nobody else may write the feed log while the server does.
     let options = FeedLogOptions::default();
@@ -254,7 +241,7 @@ fn a_server_does_not_begin_a_feed_that_somebody_else_keeps() {
     let setting = setting.set("feed.rest_urls", &format!("binance=http://{}", closed_address()));
     let manual = ManualFeed::begin(&setting.data());
     let mut process = setting.spawn();
-    assert!(!process.wait(TIMEOUT).success());
+    assert!(!process.wait().success());
     let output = process.output();
     assert!(
         output.contains("cannot write the feed's log") && output.contains("feed.sources"),
@@ -281,23 +268,16 @@ fn a_feed_in_a_process_of_its_own_is_served_missed_when_killed_and_served_again(
     let setting = unlimited(Setting::quiet(folders[1].path(), ""));
     let (server, log) = (setting.start(), folders[1].path().join("watch.log"));
     let mut http = Http::new(&server.http);
-    let mut until = |state: &str, watching: &mut Process| {
-        let deadline = Instant::now() + TIMEOUT;
-        while state_of(&mut http, "binance") != state {
-            let last = http.get("/feed/v1/status").text;
-            assert!(Instant::now() < deadline, "not {state}: {last}\n{}", watching.output());
-            thread::park_timeout(POLL_INTERVAL);
-        }
-    };
+    let mut until_state = |state: &str| until(state, || is(&state_of(&mut http, "binance"), state));
     let mut watching = watch(&venue, &setting.data(), &log);
-    until("synced", &mut watching);
+    until_state("synced");
     watching.kill();
-    until("down", &mut watching);
+    until_state("down");
     let mut watching = watch(&venue, &setting.data(), &log);
-    until("synced", &mut watching);
+    until_state("synced");
     watching.terminate();
-    assert!(watching.wait(TIMEOUT).success());
-    until("down", &mut watching);
+    assert!(watching.wait().success());
+    until_state("down");
     server.stop();
     venue.stop();
 }

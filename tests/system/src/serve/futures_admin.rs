@@ -1,9 +1,10 @@
 //! Tests of the admin API for futures, and of the demo's contracts.
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{rows, units};
-use super::child::{Server, Setting, until};
+use super::child::{Server, Setting};
 use super::http::Http;
 
 const PRICES: &str = "instruments/LTCUSDT.P/prices";

@@ -3,10 +3,11 @@
 
 use clients::{Credentials, http};
 use outcry::admin;
+use test_support::until;
 
 use super::api::{Trader, now_ms, rows};
-use super::child::{POISON, Process, Server, Setting, TIMEOUT, output};
-use super::cluster::{is_ready, three, until};
+use super::child::{POISON, Process, Server, Setting, output};
+use super::cluster::{is_ready, three};
 use super::http::Http;
 
 /// Places one good order, and then the one that crashes the server.
@@ -57,7 +58,7 @@ fn a_single_node_halts_before_the_command_until_it_is_skipped() {
     let setting = Setting::quiet(folder.path(), "");
     let mut server = setting.start();
     let credentials = poison(&server);
-    assert!(!server.process.wait(TIMEOUT).success());
+    assert!(!server.process.wait().success());
     let process = setting.spawn();
     until("it names the command", || halted(&process).is_some());
     let (sequence, address) = halted(&process).unwrap();

@@ -2,11 +2,9 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::time::Duration;
 
 use serde_json::Value;
-
-const TIMEOUT: Duration = Duration::from_secs(30);
+use test_support::TIMEOUT;
 
 /// A response.
 #[derive(Debug)]

@@ -14,9 +14,10 @@ use outcry::cli::{Cli, Command};
 use protocol::Side;
 use protocol::random::Random;
 use serde_json::{Value, json};
+use test_support::{TIMEOUT, until};
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window};
-use super::child::{Server, Setting, TIMEOUT, output, until};
+use super::child::{Server, Setting, output};
 use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";
@@ -40,12 +41,9 @@ fn addresses(server: &Server) -> Addresses {
 }
 
 fn session(server: &Server) -> (Session, u64) {
-    let mut found = None;
-    until("a snapshot is served", || {
-        found = fetch_snapshot(addresses(server).snapshots[0], None).ok();
-        found.is_some()
-    });
-    found.map(|it| (it.session, it.next)).unwrap()
+    let snapshot =
+        until("a snapshot is served", || fetch_snapshot(addresses(server).snapshots[0], None));
+    (snapshot.session, snapshot.next)
 }
 
 fn trade(server: &Server, seed: u64) {

@@ -12,9 +12,10 @@ use std::time::{Duration, Instant};
 use clients::Credentials;
 use serde_json::{Value, json};
 use store::sim::Random;
+use test_support::{pause, until};
 
 use super::api::{Trader, balances, rows, units};
-use super::child::{Process, Server, Setting, TIMEOUT};
+use super::child::{Process, Server, Setting};
 use super::http::Http;
 use super::socket::{ReadResult, Socket};
 
@@ -23,7 +24,9 @@ const RUNS: &str = "OUTCRY_SERVE_CRASH_RUNS";
 const RUNS_IN_SUITE: u64 = 20;
 /// Kills on one folder before a new one is used, because only a limited number of closed orders is kept.
 const RUNS_PER_FOLDER: u64 = 20;
-/// The longest time that a server runs after the load's first response.
+/// The responses that a run waits for, however slow the machine is.
+const RESPONSES_MIN: usize = 60;
+/// The longest time that a server runs after those.
 const UPTIME_MS_MAX: u64 = 500;
 /// A quarter of the runs end before the load has started, or before the server is ready.
 const SHORT_UPTIME_MS_MAX: u64 = 250;
@@ -142,26 +145,28 @@ impl ExpectedState {
     fn run_and_kill(&mut self, setting: &Setting, file: &Path, random: &mut Random, run: u64) {
         if random.below(4) == 0 {
             let mut process = setting.spawn();
-            wait(&mut process, Duration::from_millis(random.below(SHORT_UPTIME_MS_MAX)));
+            pause(Duration::from_millis(random.below(SHORT_UPTIME_MS_MAX)));
+            assert_eq!(process.ended(), None, "it has exited by itself");
             process.kill();
         }
         let Server { mut process, ws, .. } = setting.start();
         let names = SYMBOLS.map(|it| format!("{}@depth@100ms", it.to_lowercase())).join("/");
         let mut socket = Socket::open(&ws, &format!("/stream?streams={names}"));
         let mut load = start_load(setting, file, run);
-        let begun = || fs::metadata(file).is_ok_and(|it| it.len() > 0);
+        let responses = || fs::read_to_string(file).unwrap_or_default().lines().count();
         let is_short = random.below(4) == 0;
-        let deadline = Instant::now() + TIMEOUT;
-        while !is_short && !begun() {
-            self.follow(&mut socket, Duration::from_millis(5));
-            assert!(load.ended().is_none(), "the load ended: {}", load.output());
-            assert!(Instant::now() < deadline, "no answer: {}", load.output());
+        if !is_short {
+            until("the load has its first responses", || {
+                self.follow(&mut socket, Duration::from_millis(5));
+                assert!(load.ended().is_none(), "the load ended: {}", load.output());
+                responses() >= RESPONSES_MIN
+            });
         }
         let uptime = if is_short { SHORT_UPTIME_MS_MAX } else { UPTIME_MS_MAX };
         self.follow(&mut socket, Duration::from_millis(random.below(uptime)));
         process.kill();
         // The load reads the responses that are still in flight, and then exits.
-        load.wait(TIMEOUT);
+        load.wait();
         self.record(&fs::read_to_string(file).unwrap_or_default());
     }
 
@@ -380,14 +385,4 @@ fn start_load(setting: &Setting, file: &Path, run: u64) -> Process {
     arguments.extend(["--tolerate-disconnect", "--leave-open"]);
     SYMBOLS.iter().for_each(|symbol| arguments.extend(["--symbol", symbol]));
     Process::start(&arguments, &file.with_extension("load"))
-}
-
-/// Lets a process run for a while.
-fn wait(process: &mut Process, time: Duration) {
-    let end = Instant::now() + time;
-    while let Some(left) = end.checked_duration_since(Instant::now()) {
-        std::thread::park_timeout(left);
-        let ended = process.ended();
-        assert!(ended.is_none(), "ended by itself with {ended:?}: {}", process.output());
-    }
 }

@@ -1,10 +1,11 @@
 //! Tests of the latency that the exchange reports: to operators, to an account, in streams and in metrics.
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{Trader, now_ms};
 use super::child::{Server, Setting};
-use super::cluster::{begin, is_ready, leader, peer_addresses, setting, until};
+use super::cluster::{begin, is_ready, leader, peer_addresses, setting};
 use super::events::Events;
 use super::http::Http;
 use super::socket::Socket;
@@ -57,8 +58,10 @@ fn each_request_with_a_command_is_measured_on_one_thread_and_on_two() {
         buyer.balances();
         seller.limit("LTCUSDT", "SELL", "1", "110").ok();
         let mut socket = server.logged_on(&server.key("demo-b", &["TRADE"]));
-        let now = now_ms();
-        socket.ok("openOrders.cancelAll", &json!({ "symbol": "LTCUSDT", "timestamp": now }));
+        socket.ok(
+            "openOrders.cancelAll",
+            &json!({ "symbol": "LTCUSDT", "timestamp": now_ms(), "recvWindow": 60_000 }),
+        );
         let reported = counted(8, || admin(&server, "latency"));
         check_window(&reported["start"], 8, &[]);
         assert_eq!(reported["leftOut"], 0);
@@ -70,7 +73,7 @@ fn each_request_with_a_command_is_measured_on_one_thread_and_on_two() {
         check_trace(&server, &order);
         let http = server
             .logged_on(&server.key("demo-a", &["TRADE"]))
-            .call("myLatency", &json!({ "timestamp": now }));
+            .call("myLatency", &json!({ "timestamp": now_ms(), "recvWindow": 60_000 }));
         assert_eq!(http["status"], 401, "the key may not read: {http}");
         check_metrics(&server);
         server.stop();

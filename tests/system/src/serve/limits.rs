@@ -129,7 +129,7 @@ fn over_the_socket_too(server: &super::child::Server) {
     Socket::open(&server.ws, "/ws-api/v3").ok("ping", &json!({}));
     Http::new(&server.http).get("/api/v3/exchangeInfo").ok();
     let mut known = server.logged_on(&server.key("demo-b", &["USER_DATA"]));
-    known.ok("account.status", &json!({ "timestamp": super::api::now_ms() }));
+    known.ok("account.status", &json!({ "timestamp": super::api::now_ms(), "recvWindow": 60_000 }));
     // A client that keeps sending is disconnected.
     for id in 0..2_000 {
         let request = json!({ "id": id, "method": "ping" }).to_string();

@@ -5,10 +5,11 @@ use std::thread;
 use node::offline::Folder;
 use protocol::{Amount, Text};
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::rows;
 use super::child::{Server, Setting};
-use super::cluster::{leader, three, until};
+use super::cluster::{leader, three};
 
 const ACCOUNTS: usize = 1_000;
 const CLIENTS: usize = 10;

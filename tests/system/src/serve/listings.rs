@@ -2,9 +2,10 @@
 //! data.
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{now_ms, rows};
-use super::child::{Server, Setting, until};
+use super::child::{Server, Setting};
 use super::cluster::three;
 use super::http::Http;
 

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, rows, units};
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::{Http, Reply};
 use super::socket::Socket;
 
@@ -542,11 +542,7 @@ fn from_snapshot(mut fixture: TradingFixture, setting: &Setting) -> TradingFixtu
     // The history is saved once the snapshot of the views exists.
     let before = files(setting, "views");
     fixture.server.admin("POST", "snapshot", &Value::Null).ok();
-    let deadline = Instant::now() + TIMEOUT;
-    while files(setting, "views") == before {
-        assert!(Instant::now() < deadline, "no snapshot");
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+    until("a snapshot is taken", || files(setting, "views") != before);
     fixture.server.process.kill();
     TradingFixture::start(&setting.clone().set("history.replay_bytes_max", "0"))
 }
@@ -712,9 +708,5 @@ fn auction(fixture: &TradingFixture) -> Value {
 
 #[track_caller]
 fn until_indicated(fixture: &mut TradingFixture, quantity: &str) {
-    let deadline = Instant::now() + TIMEOUT;
-    while auction(fixture)["auction"]["quantity"] != quantity {
-        assert!(Instant::now() < deadline, "{}", auction(fixture));
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+    until("the auction has this quantity", || auction(fixture)["auction"]["quantity"] == quantity);
 }

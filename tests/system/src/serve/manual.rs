@@ -5,18 +5,16 @@
 
 use std::os::unix::fs::symlink;
 use std::process::{Command, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
+
+use test_support::{TIMEOUT, until};
 
 use super::api::rows;
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::Http;
 use crate::manual::{Block, blocks, fits, read};
 
 const TOOLS: [&str; 5] = ["bash", "curl", "openssl", "python3", "timeout"];
-/// How long all examples of a page may take.
-const SECONDS_MAX: &str = "60";
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
 /// Separates the outputs of two examples.
 const SEPARATOR: char = '\0';
 
@@ -69,7 +67,7 @@ fn run(page: &str, check: impl Fn(&Server, &str, &[Block])) {
         script += "printf '\\0'\n";
     }
     let output = Command::new("timeout")
-        .args([SECONDS_MAX, "bash", "-c", &script])
+        .args([&TIMEOUT.as_secs().to_string(), "bash", "-c", &script])
         .current_dir(folder.path())
         .env("NO_PROXY", "127.0.0.1")
         .stdin(Stdio::null())
@@ -92,18 +90,13 @@ fn run(page: &str, check: impl Fn(&Server, &str, &[Block])) {
 /// Waits until the bots have traded and both sides of the book have orders. A reader types slower than a
 /// test.
 fn wait_for_prices(server: &Server) {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
+    until("the bots have traded", || {
         // Each connection has its own rate limit, which a few seconds of polling would reach.
         let mut http = Http::new(&server.http);
         let book = http.get("/api/v3/depth?symbol=BTCUSDT").ok();
         let trades = http.get("/api/v3/trades?symbol=BTCUSDT&limit=1").ok();
-        if [&book["bids"], &book["asks"], &trades].iter().all(|it| !rows(it).is_empty()) {
-            return;
-        }
-        assert!(Instant::now() < deadline, "nobody trades: {book} {trades}");
-        thread::park_timeout(POLL_INTERVAL);
-    }
+        [&book["bids"], &book["asks"], &trades].iter().all(|it| !rows(it).is_empty())
+    });
 }
 
 fn is_there(tool: &str) -> bool {

@@ -3,14 +3,13 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use test_support::until;
 use tokio_tungstenite::tungstenite::Message;
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, now_ms};
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::http::{Http, Reply, connect, read_head};
 use super::socket::Socket;
 
@@ -22,7 +21,6 @@ limit = 200
 "#;
 /// More than the limit of invalid requests.
 const MANY: usize = 1_100;
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 fn host(server: &Server) -> &str {
     server.http.trim_start_matches("http://")
@@ -67,13 +65,11 @@ fn partial_requests_lose_their_connections_and_health_has_its_own() {
         Http::new(&server.http).get(path).ok();
     }
     server.admin("GET", "state", &Value::Null).ok();
-    let deadline = Instant::now() + TIMEOUT;
-    while !half.is_empty() {
-        assert!(Instant::now() < deadline, "{} are still open", half.len());
+    until("all connections are closed", || {
         // Trickling in a few bytes does not keep the connections open.
         half.retain_mut(|stream| stream.write_all(b"a").is_ok() && !is_ended(stream));
-        thread::park_timeout(POLL_INTERVAL);
-    }
+        half.is_empty()
+    });
     Http::new(&server.http).get("/api/v3/time").ok();
     server.stop();
 }
@@ -146,11 +142,7 @@ fn who_sends_nothing_but_nonsense_is_ended() {
         let text = format!("{request} HTTP/1.1\r\nHost: x\r\n\r\n");
         // The connection may be closed before everything is sent.
         let _ = stream.get_mut().write_all(text.repeat(MANY).as_bytes());
-        let deadline = Instant::now() + TIMEOUT;
-        while !is_ended(stream.get_mut()) {
-            assert!(Instant::now() < deadline, "{request}: still open");
-            thread::park_timeout(POLL_INTERVAL);
-        }
+        until(&format!("{request} is disconnected"), || is_ended(stream.get_mut()));
         bystander.ok("ping", &json!({}));
     }
     let pong = || Message::Pong(b"x".to_vec().into());
@@ -172,13 +164,10 @@ fn a_client_that_sends_and_never_reads_is_cut_off() {
     let mut non_reader = TcpStream::connect(host(&server)).unwrap();
     non_reader.set_nonblocking(true).unwrap();
     let request = b"GET /api/v3/exchangeInfo HTTP/1.1\r\nHost: x\r\n\r\n".repeat(100);
-    let deadline = Instant::now() + TIMEOUT;
     // The responses fill the socket buffers, then the server stops reading, and then it disconnects.
-    while non_reader.write(&request).map_or_else(|it| it.kind() == ErrorKind::WouldBlock, |_| true)
-    {
-        assert!(Instant::now() < deadline, "still open");
-        thread::park_timeout(Duration::from_millis(1));
-    }
+    until("it is disconnected", || {
+        non_reader.write(&request).is_err_and(|it| it.kind() != ErrorKind::WouldBlock)
+    });
     Http::new(&server.http).get("/api/v3/time").ok();
     server.stop();
 }

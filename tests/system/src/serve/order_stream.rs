@@ -9,9 +9,10 @@ use marketdata::orders::FIRST_NEW_ID;
 use protocol::Side;
 use serde_json::{Value, json};
 use store::{Disk, SnapshotFacts, Snapshots};
+use test_support::until;
 
 use super::api::rows;
-use super::child::{Server, Setting, until};
+use super::child::{Server, Setting};
 use super::cluster;
 use super::events::Events;
 use super::http::Http;

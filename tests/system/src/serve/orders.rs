@@ -67,7 +67,7 @@ fn kinds(events: &[Value]) -> Vec<[&Value; 3]> {
 
 fn order(symbol: &str, side: &str, more: &Value) -> Value {
     let mut order = json!({ "symbol": symbol, "side": side, "newOrderRespType": "RESULT" });
-    order["timestamp"] = json!(now_ms());
+    (order["timestamp"], order["recvWindow"]) = (json!(now_ms()), json!(60_000));
     order["recvWindow"] = json!(60_000);
     order.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     order

@@ -2,9 +2,10 @@
 
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::child::{Server, Setting, closed_address};
-use super::cluster::{begin, is_ready, peer_addresses, setting, until};
+use super::cluster::{begin, is_ready, peer_addresses, setting};
 use super::http::Http;
 
 fn readiness(server: &Server) -> (u16, Value) {

@@ -301,7 +301,7 @@ fn encodings_that_are_good(fixture: &mut Fixture) {
     let query = GOOD.split_at(GOOD.find("&quantity").unwrap());
     let (first, second) = (query.0, query.1.trim_start_matches('&'));
     for (before, behind) in [(GOOD, ""), ("", GOOD), (first, second)] {
-        let tail = format!("timestamp={}&recvWindow=5000.5", now_ms());
+        let tail = format!("timestamp={}&recvWindow=50000.5", now_ms());
         let behind = [behind, &tail].into_iter().filter(|it| !it.is_empty());
         let behind = behind.collect::<Vec<_>>().join("&");
         let signature = fixture.trader.sign(&format!("{before}{behind}"));

@@ -2,6 +2,7 @@
 //! filters of user data, and the start and end of a WebSocket API connection.
 
 use serde_json::{Value, json};
+use test_support::TIMEOUT;
 use tokio_tungstenite::tungstenite::Message;
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, rows, units};
@@ -173,6 +174,6 @@ fn a_connection_of_the_api_checks_its_format_and_repeats_pings() {
     assert!(matches!(pong("/ws-api/v3", b"no ping had this").until_closed(), (_, 1008, _)));
     let mut stream = pong("/ws/ltcusdt@trade", b"no ping had this");
     stream.send(json!({ "id": 1, "method": "LIST_SUBSCRIPTIONS" }).to_string());
-    assert!(matches!(stream.next_within(super::child::TIMEOUT), ReadResult::Message(_)));
+    assert!(matches!(stream.next_within(TIMEOUT), ReadResult::Message(_)));
     server.stop();
 }

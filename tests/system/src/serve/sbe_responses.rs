@@ -9,7 +9,7 @@ use gateway_binance::request::of_method;
 use protocol::random::Random;
 use serde_json::{Value, json};
 
-use super::api::{DAY_MS, Trader, avoid_end_of_window, now_ms};
+use super::api::{DAY_MS, Trader, avoid_end_of_window, logon_parameters, now_ms};
 use super::child::{Server, Setting};
 use super::http::Http;
 use super::socket::Socket;
@@ -98,7 +98,7 @@ fn check(sbe: &Value, json: &Value, path: &str, is_twin: bool) {
 fn logged_on(server: &Server, account: &str, path: &str) -> Socket {
     let key = server.key(account, &["TRADE", "USER_DATA", "UNLIMITED"]);
     let mut socket = Socket::open(&server.ws, path);
-    let params = serde_json::from_str(&key.logon_parameters(now_ms())).unwrap();
+    let params = logon_parameters(&key, now_ms());
     assert_eq!(socket.ok("session.logon", &params)["apiKey"], key.key.as_str());
     assert_eq!(socket.ok("userDataStream.subscribe", &json!({}))["subscriptionId"], 0);
     socket

@@ -6,12 +6,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use test_support::TIMEOUT;
 use tokio_tungstenite::tungstenite::protocol::CloseFrame;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::{Error, Message};
 
 use super::api::now_ms;
-use super::child::{Server, Setting, TIMEOUT};
+use super::child::{Server, Setting};
 use super::events::Events;
 use super::http::{Http, connect};
 use super::socket::{ReadResult, Socket};
@@ -48,7 +49,7 @@ fn a_key_of_the_same_text_is_another_key(server: &Server) {
 
     let rejected = |socket: &mut Socket, method: &str, more: &Value| {
         let mut parameters = more.clone();
-        parameters["timestamp"] = json!(now_ms());
+        (parameters["timestamp"], parameters["recvWindow"]) = (json!(now_ms()), json!(60_000));
         let response = socket.call(method, &parameters);
         let actual = (&response["status"], &response["error"]["code"]);
         assert_eq!(actual, (&json!(401), &json!(-2015)), "{method}: {response}");
@@ -60,7 +61,8 @@ fn a_key_of_the_same_text_is_another_key(server: &Server) {
     });
     rejected(&mut trading, "order.place", &order);
     let mut other = server.logged_on(&clients::Credentials::new(&*key.key, "another"));
-    let open = other.ok("openOrders.status", &json!({ "timestamp": now_ms() }));
+    let open =
+        other.ok("openOrders.status", &json!({ "timestamp": now_ms(), "recvWindow": 60_000 }));
     assert_eq!(open, json!([]));
 }
 

@@ -1,18 +1,18 @@
 //! Tests of SIGTERM. All clients are notified, pending requests get their responses, and the next start has
 //! nothing to replay.
 
+use std::fs;
 use std::path::Path;
-use std::time::Duration;
-use std::{fs, thread};
 
 use clap::Parser;
 use cli_support::Signals;
 use outcry::cli::{self, Cli};
 use rustix::fs::{CWD, Mode, mkfifoat};
 use serde_json::json;
+use test_support::until;
 
 use super::api::Trader;
-use super::child::{Process, Server, Setting, TIMEOUT};
+use super::child::{Process, Server, Setting};
 use super::events::Events;
 use super::socket::Socket;
 
@@ -28,7 +28,7 @@ fn connected_clients_are_notified_and_the_next_start_replays_nothing() {
     let mut process = server.process;
     process.terminate();
     connections.check();
-    assert!(process.wait(TIMEOUT).success(), "{}", process.output());
+    assert!(process.wait().success(), "{}", process.output());
     replays_nothing(&setting, &order["orderId"].to_string());
 }
 
@@ -96,12 +96,12 @@ fn a_start_that_is_ended_is_made_up_for_by_the_next() {
     mkfifoat(CWD, &snapshot, Mode::RUSR | Mode::WUSR).unwrap();
     let is_bare = || fs::read_dir(setting.shared_memory()).unwrap().next().is_none();
     let mut process = setting.spawn();
-    while is_bare() {
+    until("the recovery has begun", || {
         assert_eq!(process.ended(), None, "{}", process.output());
-        thread::park_timeout(Duration::from_millis(1));
-    }
+        !is_bare()
+    });
     process.terminate();
-    assert!(process.wait(TIMEOUT).success(), "{}", process.output());
+    assert!(process.wait().success(), "{}", process.output());
     assert!(process.output().contains("stopped while it recovered"), "{}", process.output());
 
     // Without snapshots the start replays all commands.
@@ -136,8 +136,8 @@ fn it_ends_although_the_load_goes_on() {
     }
     let mut process = server.process;
     process.terminate();
-    assert!(process.wait(TIMEOUT).success(), "{}", process.output());
-    assert!(load.wait(TIMEOUT).success(), "{}", load.output());
+    assert!(process.wait().success(), "{}", process.output());
+    assert!(load.wait().success(), "{}", load.output());
     let server = setting.start();
     assert!(
         server.process.output().contains(" 0 commands replayed"),

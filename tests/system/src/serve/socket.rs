@@ -6,10 +6,9 @@ use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use test_support::TIMEOUT;
 use tls::client::{BlockingStream, connect_blocking};
 use tokio_tungstenite::tungstenite::{self, Message, WebSocket, client};
-
-use super::child::TIMEOUT;
 
 /// The result of a read.
 #[derive(Debug, Clone, PartialEq)]
@@ -155,7 +154,7 @@ impl Socket {
 
     /// The next message that satisfies the predicate. Others are dropped.
     #[track_caller]
-    pub(super) fn find(&mut self, predicate: impl Fn(&Value) -> bool) -> Value {
+    pub(super) fn find(&mut self, mut predicate: impl FnMut(&Value) -> bool) -> Value {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             let message = self.next();

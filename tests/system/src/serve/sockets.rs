@@ -6,10 +6,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use test_support::{TIMEOUT, until};
 use tokio_tungstenite::tungstenite::Message;
 
 use super::api::now_ms;
-use super::child::{Server, Setting, TIMEOUT, until};
+use super::child::{Server, Setting};
 use super::http::{Reply, connect, read_head};
 use super::socket::{ReadResult, Socket};
 
@@ -294,10 +295,10 @@ fn a_client_that_neither_sends_nor_reads_is_cut_off() {
             });
         });
         // It must respond to pings all the time.
-        while !clients.is_finished() {
+        until("both clients are disconnected", || {
             bystander.ok("ping", &json!({}));
-            thread::park_timeout(Duration::from_millis(50));
-        }
+            clients.is_finished()
+        });
     });
     bystander.ok("ping", &json!({}));
     server.stop();

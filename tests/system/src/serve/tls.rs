@@ -12,12 +12,13 @@ use outcry::cluster::ReservedPort;
 use ring::signature::Ed25519KeyPair;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
+use test_support::{TIMEOUT, until};
 use tls::client::{config_trusting, connect_blocking_with};
 use tls::pem::PemFile;
 use tls::{Certificates, Source};
 
-use super::api::{Trader, now_ms};
-use super::child::{Server, Setting, TIMEOUT, output, until};
+use super::api::{Trader, logon_parameters, now_ms};
+use super::child::{Server, Setting, output};
 use super::http::Http;
 use super::socket::Socket;
 
@@ -66,8 +67,8 @@ fn a_client_that_reads_late_under_load_misses_nothing() {
     let server =
         start_trusted(&demo(folder.path()).set("server.rate_limits", "false").assuming_load());
     let mut socket = Socket::open(&server.env["BASE_WSS"], "/ws-api/v3");
-    let logon = server.demo_key("A").logon_parameters(now_ms());
-    socket.ok("session.logon", &serde_json::from_str(&logon).unwrap());
+    let logon = logon_parameters(&server.demo_key("A"), now_ms());
+    socket.ok("session.logon", &logon);
     socket.ok("userDataStream.subscribe", &json!({}));
     for id in 0..ORDERS {
         let order = json!({
@@ -182,7 +183,7 @@ fn a_start_names_what_is_wrong_with_the_certificate() {
         (setting.set("tls.certificate", expired), "but tls.mode is not"),
     ] {
         let mut process = setting.spawn();
-        assert!(!process.wait(TIMEOUT).success());
+        assert!(!process.wait().success());
         assert!(process.output().contains(expected), "{}", process.output());
     }
 }

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::api::now_ms;
+use super::api::{logon_parameters, now_ms};
 use super::child::{Server, Setting};
 use super::markets::recorded::market;
 use super::socket::Socket;
@@ -11,8 +11,8 @@ use super::socket::Socket;
 /// A logged-on connection of a demo account, subscribed to its user data.
 fn session(server: &Server, account: &str, query: &str) -> Socket {
     let mut socket = Socket::open(&server.ws, &format!("/ws-api/v3{query}"));
-    let logon = server.demo_key(account).logon_parameters(now_ms());
-    socket.ok("session.logon", &serde_json::from_str(&logon).unwrap());
+    let logon = logon_parameters(&server.demo_key(account), now_ms());
+    socket.ok("session.logon", &logon);
     socket.ok("userDataStream.subscribe", &json!({}));
     socket
 }
@@ -20,7 +20,7 @@ fn session(server: &Server, account: &str, query: &str) -> Socket {
 fn send(socket: &mut Socket, id: usize, method: &str, parameters: &Value) {
     let mut parameters = parameters.clone();
     if method != "ping" {
-        parameters["timestamp"] = now_ms().into();
+        (parameters["timestamp"], parameters["recvWindow"]) = (now_ms().into(), 60_000.into());
     }
     socket.send(json!({ "id": id, "method": method, "params": parameters }).to_string());
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::api::{Trader, balances, now_ms, units};
+use super::api::{Trader, balances, logon_parameters, now_ms, units};
 use super::child::{Server, Setting};
 use super::socket::Socket;
 
@@ -166,10 +166,11 @@ fn subscriptions_end(server: &Server) {
     assert_eq!(over["error"]["code"], -2036, "{over}");
     // Subscribe with a signature instead of a logon.
     let mut other = Socket::open(&server.ws, "/ws-api/v3");
-    let signed: Value = serde_json::from_str(&key.logon_parameters(now_ms())).unwrap();
+    let signed: Value = logon_parameters(&key, now_ms());
     other.ok("userDataStream.subscribe.signature", &signed);
     assert_eq!(other.ok("session.status", &json!({}))["apiKey"], Value::Null);
     socket.ok("session.logout", &json!({}));
-    let rejected = socket.call("account.status", &json!({ "timestamp": now_ms() }));
+    let rejected =
+        socket.call("account.status", &json!({ "timestamp": now_ms(), "recvWindow": 60_000 }));
     assert!(rejected["status"] != 200, "{rejected}");
 }

@@ -160,15 +160,18 @@ fn rejections_are_published(server: &Server, operator: &mut Socket, token: &str)
 fn owners_get_the_audit_trails_of_their_orders(server: &Server, operator: &mut Socket) {
     let order = json!({
         "symbol": "LTCUSDT", "side": "SELL", "type": "LIMIT", "timeInForce": "GTC",
-        "quantity": "1", "price": "101", "timestamp": now_ms(),
+        "quantity": "1", "price": "101", "timestamp": now_ms(), "recvWindow": 60_000,
     });
     let placed = operator.ok("order.place", &order);
-    let query = json!({ "orderId": placed["orderId"], "timestamp": now_ms() });
+    let query =
+        json!({ "orderId": placed["orderId"], "timestamp": now_ms(), "recvWindow": 60_000 });
     let trail = operator.ok("order.life", &query);
     assert_eq!(trail["orders"][0]["account"], "demo-a", "{trail}");
     let mut other = server.logged_on(&server.demo_key("B"));
-    let rejected =
-        other.call("order.life", &json!({ "orderId": placed["orderId"], "timestamp": now_ms() }));
+    let rejected = other.call(
+        "order.life",
+        &json!({ "orderId": placed["orderId"], "timestamp": now_ms(), "recvWindow": 60_000 }),
+    );
     assert_eq!(rejected["error"]["code"], -2013, "{rejected}");
 }
 

@@ -10,17 +10,18 @@ use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
 use store::sim::Random;
+use test_support::{TIMEOUT, pause, until};
 use tokio_tungstenite::tungstenite::handshake::server::{Request, Response};
 use tokio_tungstenite::tungstenite::{self, Message, WebSocket, accept_hdr, client};
 
 use crate::serve::socket::is_timeout;
 
 /// How long a relay waits for one side before it polls the other.
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const HEAD_LENGTH_MAX: usize = 16 << 10;
 
 /// The rate of each fault, per 1,000 depth messages.
@@ -173,17 +174,14 @@ fn relay(mut stream: TcpStream, shared: &Shared, random: Random) {
 
 /// Returns the head of the request without consuming it.
 fn peek_head(stream: &TcpStream) -> Option<String> {
-    stream.set_read_timeout(Some(Duration::from_secs(5))).ok()?;
+    stream.set_read_timeout(Some(TIMEOUT)).ok()?;
     let mut bytes = vec![0; HEAD_LENGTH_MAX];
-    let deadline = Instant::now() + Duration::from_secs(5);
-    while Instant::now() < deadline {
-        let length = stream.peek(&mut bytes).ok().filter(|&it| it > 0)?;
-        let head = String::from_utf8_lossy(bytes.get(..length)?).into_owned();
-        if head.contains("\r\n\r\n") {
-            return Some(head);
-        }
-    }
-    None
+    let head = until("the request's head is complete", || {
+        let length = stream.peek(&mut bytes).unwrap_or(0);
+        let head = String::from_utf8_lossy(&bytes[..length]).into_owned();
+        (head.is_empty() || head.contains("\r\n\r\n")).then_some(head)
+    });
+    (!head.is_empty()).then_some(head)
 }
 
 type Connection = WebSocket<TcpStream>;
@@ -263,7 +261,7 @@ fn forward(
     }
     if hit(faults.delay) {
         count(&counts.delayed);
-        wait(Duration::from_millis(20 + random.below(200)));
+        pause(Duration::from_millis(20 + random.below(200)));
     }
     if hit(faults.swap) && held.is_none() {
         count(&counts.swapped);
@@ -287,23 +285,11 @@ fn forward(
 
 /// Neither sends nor responds until the other side gives up.
 fn hang(shared: &Shared, here: &mut Connection) {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    let mut bytes = [0; 64];
-    let is_over = || shared.ends.load(Ordering::Acquire) || Instant::now() > deadline;
-    while !is_over() {
-        match here.get_mut().read(&mut bytes) {
-            Ok(0) => return,
-            Err(error) if !is_timeout(&error) => return,
-            _ => wait(POLL_INTERVAL),
-        }
-    }
-}
-
-fn wait(time: Duration) {
-    let until = Instant::now() + time;
-    while let Some(left) = until.checked_duration_since(Instant::now()) {
-        thread::park_timeout(left);
-    }
+    until("the feed has closed a dead connection", || {
+        let read = here.get_mut().read(&mut [0; 64]);
+        let is_closed = read.map_or_else(|error| !is_timeout(&error), |length| length == 0);
+        is_closed || shared.ends.load(Ordering::Acquire)
+    });
 }
 
 /// The message truncated, or with one byte replaced by a letter or a quote.

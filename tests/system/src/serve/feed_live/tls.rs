@@ -5,9 +5,9 @@ use std::net::{SocketAddr, TcpListener as StdListener};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
 
 use feed::shell::net::NetOptions;
+use test_support::until;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -17,7 +17,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::super::child::Setting;
-use super::{RunningFeed, TIMEOUT};
+use super::RunningFeed;
 
 /// For localhost, valid for a hundred years.
 const CERTIFICATE: &[u8] = include_bytes!("certificate.pem");
@@ -125,11 +125,11 @@ async fn tunnel(mut here: TcpStream, requests: Arc<Mutex<Vec<String>>>) -> std::
 /// Waits for a status whose reason has these words.
 #[track_caller]
 fn until_reason(feed: &RunningFeed, words: &str) {
-    let began = Instant::now();
-    while !feed.statuses().iter().any(|status| status.reason.as_str().contains(words)) {
-        assert!(began.elapsed() < TIMEOUT, "no {words}: {:?}", feed.statuses());
-        thread::park_timeout(Duration::from_millis(5));
-    }
+    until(words, || {
+        let statuses = feed.statuses();
+        let found = statuses.iter().position(|status| status.reason.as_str().contains(words));
+        found.ok_or_else(|| format!("{statuses:?}"))
+    });
 }
 
 #[test]
@@ -137,12 +137,8 @@ fn a_venue_is_reached_through_a_proxy_and_under_tls_and_only_by_whom_they_trust(
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).start();
     let proxies = Proxies::begin(server.http.trim_start_matches("http://"), folder.path());
-    let began = Instant::now();
     let feed = proxies.feed("feed:secret@", Some(&proxies.certificate));
-    while feed.synced().is_none() {
-        assert!(began.elapsed() < TIMEOUT, "not synced: {:?}", feed.statuses());
-        thread::park_timeout(Duration::from_millis(5));
-    }
+    until("the feed is in sync", || feed.synced().ok_or_else(|| format!("{:?}", feed.statuses())));
     let requests = proxies.requests.lock().unwrap().clone();
     let target = format!("localhost:{}", proxies.tls.port());
     // The stream and a snapshot for each book.

@@ -11,12 +11,13 @@ use fix::{Header, frame};
 use protocol::{MILLISECOND_NS, Stamp};
 use ring::signature::Ed25519KeyPair;
 use sbe::tag_value;
+use test_support::TIMEOUT;
 use tls::client::config_trusting;
 use tls::pem::PemFile;
 use tls::rustls::{ClientConnection, StreamOwned};
 
 use crate::serve::api::now_ms;
-use crate::serve::child::{Server, TIMEOUT};
+use crate::serve::child::Server;
 
 enum Stream {
     Plain(BufReader<TcpStream>),

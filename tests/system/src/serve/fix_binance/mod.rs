@@ -7,9 +7,10 @@ use std::net::TcpStream;
 use std::path::Path;
 
 use serde_json::{Value, json};
+use test_support::{TIMEOUT, until};
 
 use super::api::{Trader, rows};
-use super::child::{Server, Setting, TIMEOUT, until};
+use super::child::{Server, Setting};
 use super::http::Http;
 use super::markets::recorded::market;
 use client::{Client, now, value};
@@ -244,7 +245,7 @@ fn a_gateway_process_keeps_its_ports_and_ends_sessions_at_a_stop() {
     let reserved = tokio::net::TcpSocket::new_v4().unwrap();
     reserved.set_reuseaddr(true).unwrap();
     let mut process = server.process;
-    assert!(process.wait(TIMEOUT).success());
+    assert!(process.wait().success());
     let is_reserved = reserved.bind(last.parse().unwrap()).is_ok();
     let server = setting.start();
     assert!(server.env["FIX_DC"] == last || !is_reserved);

@@ -4,10 +4,10 @@ use std::io::ErrorKind;
 use std::time::Instant;
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::support::{SYMBOL, Venue, order};
-use crate::serve::api::{now_ms, rows};
-use crate::serve::child::until;
+use crate::serve::api::{logon_parameters, now_ms, rows};
 use crate::serve::http::Http;
 use crate::serve::socket::Socket;
 
@@ -98,8 +98,7 @@ fn a_late_order_enters_after_its_error_and_within_its_window() {
     let mut venue = Venue::start();
     let (mut user_stream, (_, ws)) = (venue.subscribed(), venue.lane("a"));
     let mut socket = Socket::open(&ws, "/ws-api/v3");
-    socket
-        .ok("session.logon", &serde_json::from_str(&venue.key.logon_parameters(now_ms())).unwrap());
+    socket.ok("session.logon", &logon_parameters(&venue.key, now_ms()));
     venue.rule(json!({ "on": "order.place", "do": "fail", "as": "timeout", "executed": "late" }));
     let timestamp = now_ms();
     for window in WINDOWS_MS {
@@ -214,8 +213,7 @@ fn a_wrong_clock_rejects_true_timestamps_and_accepts_those_that_follow_it() {
         let time = venue.public("/api/v3/time").ok()["serverTime"].as_u64().unwrap();
         assert!(time.abs_diff(now_ms().saturating_add_signed(ahead_ms)) < 60_000);
         let mut socket = Socket::open(&venue.server.ws, "/ws-api/v3");
-        socket
-            .ok("session.logon", &serde_json::from_str(&venue.key.logon_parameters(time)).unwrap());
+        socket.ok("session.logon", &logon_parameters(&venue.key, time));
         let mut synced = order(&format!("o{ahead_ms}"));
         synced["timestamp"] = json!(time);
         assert_eq!(socket.ok("order.place", &synced)["status"], "NEW");

@@ -2,10 +2,11 @@
 
 use inspect::explain::{ExplainOptions, explain};
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::support::{SYMBOL, Venue, order};
-use crate::serve::api::rows;
-use crate::serve::child::{Setting, output, until};
+use crate::serve::api::{logon_parameters, rows};
+use crate::serve::child::{Setting, output};
 use crate::serve::http::Http;
 use crate::serve::socket::Socket;
 
@@ -50,8 +51,8 @@ fn a_lane_has_its_own_rules_weight_and_record() {
     assert_eq!(weight(&http).unwrap(), "1");
 
     let mut socket = Socket::open(&ws, "/ws-api/v3");
-    let logon = venue.key.logon_parameters(crate::serve::api::now_ms());
-    socket.ok("session.logon", &serde_json::from_str(&logon).unwrap());
+    let logon = logon_parameters(&venue.key, crate::serve::api::now_ms());
+    socket.ok("session.logon", &logon);
     socket.ok("userDataStream.subscribe", &json!({}));
     assert_eq!(socket.call("order.place", &order("a"))["status"], 504);
     venue.bot.http = Http::new(&http);

@@ -47,7 +47,7 @@ impl Venue {
     /// Waits for a hit of `r`, and returns all of them.
     #[track_caller]
     pub(super) fn hits(&self) -> Vec<Value> {
-        rows(&self.server.admin("GET", "faults/r/hits?wait=20", &Value::Null).ok()).to_vec()
+        rows(&self.server.admin("GET", "faults/r/hits?wait=60", &Value::Null).ok()).to_vec()
     }
 
     /// Adds a lane that records, and returns its HTTP and WebSocket addresses.

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::get;
 use crate::serve::api::{Trader, rows, units};
-use crate::serve::child::{Server, Setting, TIMEOUT};
+use crate::serve::child::{Server, Setting};
 
 /// 2024-03-01, in milliseconds.
 const START: u64 = 1_709_251_200_000;
@@ -118,7 +118,7 @@ fn futures_without_funding_rates_need_a_chosen_rate() {
     let folder = tempfile::tempdir().unwrap();
     let setting = falling(folder.path());
     let mut rejected = setting.spawn();
-    assert!(!rejected.wait(TIMEOUT).success());
+    assert!(!rejected.wait().success());
     assert!(rejected.output().contains("BTCUSDT.P has no funding rates in these files"));
     let server = setting.with(&["--funding-rate", "-0.02%"]).start();
     let prices = get(&server, "/fapi/v1/premiumIndex?symbol=BTCUSDT");

@@ -13,9 +13,10 @@ use protocol::{Amount, Command, Event, Price, Records, Sequenced, Side, Stamp, T
 use serde_json::json;
 use store::reader::ReadFrom;
 use store::segment::LogKind;
+use test_support::until;
 
 use super::{depth, fidelity, status};
-use crate::serve::child::{Server, Setting, closed_address, until};
+use crate::serve::child::{Server, Setting, closed_address};
 use crate::serve::feed_live::proxy::{Faults, Proxy};
 use crate::serve::socket::Socket;
 

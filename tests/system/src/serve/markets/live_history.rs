@@ -4,11 +4,12 @@ use std::path::Path;
 
 use marketdata::Interval;
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::mock::{Mock, response};
 use super::{fidelity, get};
 use crate::serve::api::{now_ms, rows, units};
-use crate::serve::child::{Server, Setting, closed_address, until};
+use crate::serve::child::{Server, Setting, closed_address};
 
 const MINUTE: u64 = 60_000;
 const SCALE: i128 = protocol::SCALE as i128;

@@ -4,10 +4,11 @@ use std::fs;
 use std::path::Path;
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::get;
 use crate::serve::api::{now_ms, rows, units};
-use crate::serve::child::{Server, Setting, TIMEOUT, until};
+use crate::serve::child::{Server, Setting};
 use crate::serve::socket::Socket;
 
 /// 2024-03-01, in milliseconds.
@@ -219,7 +220,7 @@ fn a_from_outside_the_recording_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     for (from, expected) in [("20240301", "is read as 1970"), ("2024-03-02", "has ended by then")] {
         let mut process = playing(folder.path(), (9, HOUR), &format!("--from {from}")).spawn();
-        assert!(!process.wait(TIMEOUT).success() && process.output().contains(expected));
+        assert!(!process.wait().success() && process.output().contains(expected));
     }
     let server = playing(folder.path(), (9, HOUR), "--lockstep --from 2024-02-01").start();
     assert!(server.process.output().contains("--from is before the recording"));

@@ -4,10 +4,11 @@ use std::fs;
 use std::path::Path;
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::{depth, fidelity, get, status};
 use crate::serve::api::{Trader, now_ms, rows, units};
-use crate::serve::child::{Server, Setting, TIMEOUT, until};
+use crate::serve::child::{Server, Setting};
 use crate::serve::http::Reply;
 use crate::serve::socket::Socket;
 
@@ -139,7 +140,7 @@ fn requests_are_checked_against_the_recorded_clock_unless_bots_keep_their_own() 
 fn loops_and_jumps_go_forward() {
     let folder = tempfile::tempdir().unwrap();
     let mut late = market(folder.path(), &["--from", "2024-08-09"]).spawn();
-    assert!(!late.wait(TIMEOUT).success() && late.output().contains("has ended by then"));
+    assert!(!late.wait().success() && late.output().contains("has ended by then"));
     let flags = ["--lockstep", "--loop", "--from", "2024-08-08T00:00:30.2"];
     let server = market(folder.path(), &flags).start();
     assert_eq!(
@@ -221,5 +222,5 @@ fn a_damaged_recording_is_played_up_to_the_damage_and_its_folder_is_not_used_aga
     assert_eq!(fidelity(&server)["fidelity"], "100.00");
     server.stop();
     let mut again = setting.spawn();
-    assert!(!again.wait(TIMEOUT).success() && again.output().contains("takes a new folder"));
+    assert!(!again.wait().success() && again.output().contains("takes a new folder"));
 }

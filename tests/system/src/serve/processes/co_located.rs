@@ -9,10 +9,11 @@ use protocol::{
     RejectReason, SCALE, Side, Text,
 };
 use serde_json::Value;
+use test_support::until;
 
 use super::SYMBOL;
 use crate::serve::api::{DAY_MS, Trader, avoid_end_of_window, rows};
-use crate::serve::child::{Process, Setting, arguments, until};
+use crate::serve::child::{Process, Setting, arguments};
 
 const PERMISSIONS: [&str; 2] = ["TRADE", "USER_DATA"];
 

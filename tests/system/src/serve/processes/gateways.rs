@@ -3,10 +3,11 @@
 use std::fs;
 
 use serde_json::{Value, json};
+use test_support::until;
 
 use super::SYMBOL;
 use crate::serve::api::{Trader, now_ms, rows};
-use crate::serve::child::{Server, Setting, TIMEOUT, until};
+use crate::serve::child::{Server, Setting};
 use crate::serve::http::Http;
 use crate::serve::socket::Socket;
 
@@ -81,7 +82,7 @@ fn a_second_process_on_a_slot_is_rejected_until_the_first_is_dead() {
     let mut first = first.start();
     for (rejected, holder) in [(&second, &first), (&setting, &node)] {
         let mut rejected = rejected.spawn();
-        assert!(!rejected.wait(TIMEOUT).success());
+        assert!(!rejected.wait().success());
         assert!(rejected.output().contains(&format!("by process {}", holder.process.id())));
     }
     first.process.kill();

@@ -10,10 +10,11 @@ use node::offline::Folder;
 use protocol::{Event, RejectReason};
 use store::segment::LogKind;
 use store::sim::Random;
+use test_support::{pause, until};
 
 use super::SYMBOL;
 use crate::serve::api::units;
-use crate::serve::child::{Process, Server, Setting, TIMEOUT, until};
+use crate::serve::child::{Process, Server, Setting};
 use crate::serve::http::Http;
 use crate::serve::socket::{ReadResult, Socket};
 
@@ -86,20 +87,25 @@ fn kill_each(setting: &Setting, times: u64, records: &mut Records, random: &mut 
         gateways.get_mut(victim).map_or(&mut node, |it| &mut it.server).process.kill();
         if random.chance(1, 4) {
             let _killed_while_it_starts = settings[victim].spawn();
-            std::thread::park_timeout(Duration::from_millis(random.below(SHORT_UPTIME_MS_MAX)));
+            pause(Duration::from_millis(random.below(SHORT_UPTIME_MS_MAX)));
         }
         match gateways.get_mut(victim) {
             Some(gateway) => {
-                gateway.load.wait(TIMEOUT);
+                gateway.load.wait();
                 *gateway = LoadedGateway::start(&settings[victim], gateway.update, records);
             }
             None => node = settings[victim].start(),
         }
         gateways.iter_mut().for_each(LoadedGateway::goes_on);
     }
+    until("there are enough responses and depth updates", || {
+        gateways.iter_mut().for_each(|gateway| gateway.follow(records));
+        let lines = |file| fs::read_to_string(file).unwrap().lines().count() as u64;
+        records.diffs > times && records.responses.iter().map(lines).sum::<u64>() > times * 200
+    });
     let servers = gateways.map(|mut gateway| {
         gateway.load.terminate();
-        gateway.load.wait(TIMEOUT);
+        gateway.load.wait();
         assert!(gateway.load.output().contains("unanswered 0"));
         gateway.server
     });

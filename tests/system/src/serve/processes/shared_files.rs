@@ -8,7 +8,7 @@ use bus::{DataDir, EXIT_MEMORY_LOST, runtime_folder};
 
 use super::SYMBOL;
 use crate::serve::api::rows;
-use crate::serve::child::{Setting, TIMEOUT};
+use crate::serve::child::Setting;
 
 fn shared(setting: &Setting, name: &str) -> PathBuf {
     let (_, file) = DataDir::existing(&setting.data()).unwrap();
@@ -43,7 +43,7 @@ fn both_end_with_a_line_and_the_next_start_has_every_order() {
         trader.limit(SYMBOL, "BUY", "1", "90").ok();
         harm(&shared(&setting, name));
         for mut process in [node.process, gateway.process] {
-            assert_eq!(process.wait(TIMEOUT).code(), Some(EXIT_MEMORY_LOST), "{case}: {name}");
+            assert_eq!(process.wait().code(), Some(EXIT_MEMORY_LOST), "{case}: {name}");
             let output = process.output();
             let last = output.lines().last().unwrap();
             assert!(last.contains("shared") && last.contains("start"), "{case}: {last}");
@@ -59,7 +59,7 @@ fn a_file_of_another_version_is_named() {
     let control_block = shared(&setting, "board");
     open(&control_block).write_all_at(&[0], 8).unwrap();
     let mut gateway = setting.gateway("one").spawn();
-    assert_eq!(gateway.wait(TIMEOUT).code(), Some(EXIT_MEMORY_LOST));
+    assert_eq!(gateway.wait().code(), Some(EXIT_MEMORY_LOST));
     assert!(
         gateway
             .output()

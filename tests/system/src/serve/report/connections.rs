@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use report::read::{self, output::OutputFormat};
 use serde_json::json;
+use test_support::until;
 
 use super::postgres::Postgres;
 use super::tables::target;
-use crate::serve::child::{Server, Setting, until};
+use crate::serve::child::{Server, Setting};
 use crate::serve::http::Http;
 
 fn query(url: &str, sql: &str) -> Result<String, String> {

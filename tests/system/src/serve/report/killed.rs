@@ -8,7 +8,7 @@ use std::process::Child;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use node::Node;
 use node::offline::Folder;
@@ -16,11 +16,12 @@ use protocol::event::{InstrumentDefined, Trade};
 use replication::{Durability, SystemClock};
 use store::segment::LogKind;
 use store::sim::Random;
+use test_support::{pause, until};
 
 use super::postgres::Postgres;
 use super::tables::{check_equal, check_ledger, target, trades};
 use crate::crash::start_child;
-use crate::serve::child::{Process, TIMEOUT, until};
+use crate::serve::child::Process;
 use crate::support::{for_each_event, on_disk};
 
 /// The variable that sets the kills per kind of database, and the number in the test suite.
@@ -49,11 +50,7 @@ impl Market {
     fn begin(folder: tempfile::TempDir, url: &str) -> Market {
         let responses = Arc::default();
         let exchange = exchange(folder.path(), 1, &responses);
-        let deadline = Instant::now() + TIMEOUT;
-        while !data(folder.path()).join("node").exists() {
-            assert!(Instant::now() < deadline, "the exchange does not start");
-            thread::park_timeout(Duration::from_millis(1));
-        }
+        until("the exchange has started", || data(folder.path()).join("node").exists());
         let report = report(folder.path(), url);
         Market { folder, url: url.to_owned(), exchange, report, starts: 1, responses }
     }
@@ -109,12 +106,12 @@ fn trade_and_kill(url: &str, mut database: Option<&mut Postgres>, runs: u64) -> 
                 market.responses.load(Ordering::Relaxed) >= run * RESPONSES_PER_KILL
             });
         }
-        thread::park_timeout(Duration::from_millis(random.below(UPTIME_MS_MAX)));
+        pause(Duration::from_millis(random.below(UPTIME_MS_MAX)));
         match (random.below(3), &mut database) {
             (0, _) => market.kill_exchange(),
             (1, Some(database)) => {
                 database.kill();
-                thread::park_timeout(Duration::from_millis(random.below(UPTIME_MS_MAX)));
+                pause(Duration::from_millis(random.below(UPTIME_MS_MAX)));
                 database.resume();
             }
             _ => market.kill_report(),
@@ -135,7 +132,7 @@ fn trade_and_kill(url: &str, mut database: Option<&mut Postgres>, runs: u64) -> 
 /// Writes the rows that are still missing.
 fn finish(folder: &Path, url: &str) {
     let mut report = report(folder, url);
-    let status = report.wait(10 * TIMEOUT);
+    let status = report.wait();
     assert!(status.success(), "{}", report.output());
 }
 

@@ -4,11 +4,12 @@ use std::path::Path;
 
 use clients::http;
 use report::tables::ORDERS;
+use test_support::until;
 
 use super::tables::{check_equal, rows, target};
 use crate::serve::api::now_ms;
-use crate::serve::child::{Process, Server, Setting, TIMEOUT};
-use crate::serve::cluster::{begin, is_ready, leader, peer_addresses, setting, until};
+use crate::serve::child::{Process, Server, Setting};
+use crate::serve::cluster::{begin, is_ready, leader, peer_addresses, setting};
 
 const LEADERS: usize = 3;
 const ORDERS_EACH: usize = 20;
@@ -60,7 +61,7 @@ fn a_report_goes_on_at_another_node() {
     // The node that stopped last has the longest log.
     for name in ["report.db", "anew.db"] {
         let mut process = report(&settings[2], &url(name), &log);
-        assert!(process.wait(TIMEOUT).success(), "{}", process.output());
+        assert!(process.wait().success(), "{}", process.output());
     }
     let (moved, anew) = (target(&url("report.db")), target(&url("anew.db")));
     assert_eq!(rows(&moved, &ORDERS).len(), LEADERS * ORDERS_EACH);

@@ -6,12 +6,9 @@ use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
 
 use outcry::cluster::ReservedPort;
-
-use crate::serve::child::{TIMEOUT, until};
+use test_support::until;
 
 const CERTIFICATE: &str = include_str!("../feed_live/certificate.pem");
 const KEY: &str = include_str!("../feed_live/key.pem");
@@ -19,7 +16,6 @@ const KEY: &str = include_str!("../feed_live/key.pem");
 /// Stops the server as a crash would when the script's input closes, which also happens if the test dies.
 const GUARD: &str = "\"$@\" & server=$!; cat; kill -QUIT $server; wait $server";
 const POOLER_GUARD: &str = "\"$@\" & pooler=$!; cat; kill -KILL $pooler";
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The user `nobody`, for machines without a database user.
 const NOBODY: u32 = 65_534;
 
@@ -165,15 +161,11 @@ impl Postgres {
             .stderr(log)
             .spawn();
         self.server = Some(server.unwrap());
-        let deadline = Instant::now() + TIMEOUT;
         let is_ready = || {
             let pid = fs::read_to_string(self.data().join("postmaster.pid")).unwrap_or_default();
             pid.lines().nth(7).is_some_and(|state| state.trim() == "ready")
         };
-        while !is_ready() {
-            assert!(Instant::now() < deadline, "{}", self.output());
-            thread::park_timeout(POLL_INTERVAL);
-        }
+        until("PostgreSQL is ready", || is_ready().then_some(()).ok_or_else(|| self.output()));
     }
 
     fn output(&self) -> String {

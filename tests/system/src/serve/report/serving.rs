@@ -1,13 +1,11 @@
 //! Tests of the report that `serve` writes.
 
-use std::thread;
-use std::time::{Duration, Instant};
-
 use report::tables::{ACCOUNTS, TRANSFERS};
 use serde_json::json;
+use test_support::until;
 
 use super::tables::{check_ledger, rows, target};
-use crate::serve::child::{Setting, TIMEOUT, until};
+use crate::serve::child::Setting;
 use crate::serve::http::Http;
 
 /// 32 bytes at most.
@@ -20,17 +18,13 @@ fn a_server_reports_what_happens_and_names_arrive_intact() {
     let server = setting.start();
     server.admin("POST", "accounts", &json!({ "name": NAME })).ok();
     let report = target(&format!("sqlite:{}", setting.data().join("report.db").display()));
-    let deadline = Instant::now() + TIMEOUT;
     let quoted = format!("{NAME:?}");
     let is_there = || {
         setting.data().join("report.db").exists()
             && report.read(&ACCOUNTS, &mut |_| ()).is_ok()
             && rows(&report, &ACCOUNTS).iter().any(|row| row.contains(&quoted))
     };
-    while !is_there() {
-        assert!(Instant::now() < deadline, "{}", server.process.output());
-        thread::park_timeout(Duration::from_millis(20));
-    }
+    until("the report has the account", is_there);
     let page = Http::new(&server.http).get("/metrics").text;
     assert!(page.contains("outcry_report_late{to="), "{page}");
     // The server's shutdown waits for the last row.
