@@ -25,7 +25,7 @@ use crate::support::{simulated, small};
 static ALLOCATOR: dlmalloc::GlobalDlmalloc = dlmalloc::GlobalDlmalloc;
 
 const CHILD: &str = "OUTCRY_DETERMINISM_CHILD";
-const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/determinism.txt");
+const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/system/determinism.txt");
 
 fn outcome(seed: u64) -> String {
     let options = simulated(SimDisk::new().shared(), Durability::Async);

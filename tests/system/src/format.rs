@@ -16,7 +16,7 @@ use tempfile::TempDir;
 use crate::support::{on_disk, small};
 
 fn in_tests(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
+    test_support::repository_path("tests/system").join(path)
 }
 
 /// This build must know every file schema in the document's table of releases.

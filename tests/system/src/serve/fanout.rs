@@ -287,7 +287,7 @@ fn a_server_elsewhere_is_reached_over_tls() {
     let folder = tempfile::tempdir().unwrap();
     let store = folder.path().join("jetstream");
     let file = |name: &str| {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/serve/feed_live").join(name);
+        let path = test_support::repository_path("tests/system/src/serve/feed_live").join(name);
         path.to_str().unwrap().to_owned()
     };
     let (certificate, key) = (file("certificate.pem"), file("key.pem"));

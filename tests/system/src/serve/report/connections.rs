@@ -25,7 +25,7 @@ fn query(url: &str, sql: &str) -> Result<String, String> {
 fn tls_modes_and_passwords_work_as_documented() {
     let Some((mut server, port)) = Postgres::start_encrypted() else { return };
     let base = format!("hostaddr=127.0.0.1 host=localhost port={port} user=outcry dbname=postgres");
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/serve/feed_live/certificate.pem");
+    let root = test_support::repository_path("tests/system/src/serve/feed_live/certificate.pem");
     let root = format!("sslrootcert='{}'", root.display());
     // `t` or `f`: whether the connection is encrypted. Anything else is a part of the error.
     let check = |more: &str, expected: &str| {

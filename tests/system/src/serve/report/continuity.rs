@@ -165,7 +165,7 @@ fn a_database_elsewhere_is_reached_over_tls() {
     folder.trade(1_500);
     let url = format!("postgres://outcry@localhost:{port}/postgres?sslmode=require");
     let certificate =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("src/serve/feed_live/certificate.pem");
+        test_support::repository_path("tests/system/src/serve/feed_live/certificate.pem");
     let setting = format!("report.certificates={}", certificate.display());
     folder.report(&["--url", &url, "--set", &setting]).unwrap();
     folder.report(&[]).unwrap();

@@ -1,5 +1,4 @@
 //! Log output of the real binary: both formats, and `RUST_LOG`.
-#![allow(clippy::unwrap_used, reason = "everything here is test code")]
 
 use std::process::{Command, Stdio};
 use std::thread;

@@ -1,5 +1,4 @@
 //! `outcry load --via fix` as a process, against a demo.
-#![allow(clippy::unwrap_used, reason = "everything here is test code")]
 
 use std::fs::{self, File};
 use std::path::Path;

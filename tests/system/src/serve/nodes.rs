@@ -1,20 +1,14 @@
 //! `outcry drill` and `outcry cluster --demo` as processes: both start more of this very program.
-// Clippy takes only functions marked as tests for tests; here everything is one.
-#![allow(clippy::unwrap_used)]
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
 
 use clients::{Credentials, http};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
-
-const GRACE_PERIOD: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
+use test_support::until;
 
 /// This program, with temporary files in `folder`.
 fn outcry(folder: &Path, arguments: &[&str]) -> Command {
@@ -155,15 +149,6 @@ impl Drop for Demo {
     }
 }
 
-#[track_caller]
-fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let deadline = Instant::now() + GRACE_PERIOD;
-    while !is_so() {
-        assert!(Instant::now() < deadline, "it never came: {what}");
-        thread::park_timeout(POLL_INTERVAL);
-    }
-}
-
 #[test]
 fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
     let folder = tempfile::tempdir().unwrap();
@@ -180,12 +165,7 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
         [2, 3].iter().all(|it| metrics.contains(&format!("link_encrypted{{node=\"{it}\"}} 1")))
     });
     let processes: Vec<i32> = (1..=3).map(|node| demo.process_of(node).unwrap()).collect();
-    let mut leader = None;
-    until("a leader", || {
-        leader = demo.cluster_status(1).and_then(|it| it["leader"].as_u64());
-        leader.is_some()
-    });
-    let leader = leader.unwrap() as usize;
+    let leader = until("a leader", || demo.cluster_status(1)?["leader"].as_u64()) as usize;
     let victim = Pid::from_raw(processes[leader - 1]).unwrap();
     kill_process(victim, Signal::KILL).unwrap();
     let other = leader % 3 + 1;
