@@ -1,11 +1,9 @@
 //! A `nats-server` for the fan-out tests: a process on loopback with its own store, and a TCP proxy to it
 //! whose connections can be cut.
 
-use std::fs;
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
@@ -13,65 +11,15 @@ use std::thread;
 use async_nats::jetstream::stream::Info;
 use async_nats::jetstream::{self, Context, consumer};
 use futures_util::StreamExt;
-use test_support::until;
+use test_support::nats::Nats;
 
-/// Ends the server when its own standard input ends, so that no server outlives a test that was killed.
-const GUARD: &str = r#""$@" & server=$!; read -r _; kill -9 $server; wait $server 2>/dev/null"#;
-
-/// Debian installs it in a folder that is only on root's PATH.
-fn program() -> Option<PathBuf> {
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&folders).chain(["/usr/sbin".into()]);
-    folders.map(|folder| folder.join("nats-server")).find(|it| it.is_file())
-}
-
-/// A server; killed when it is dropped.
-pub(crate) struct Nats {
-    guard: Child,
-    pub(crate) port: u16,
-}
-
-impl Nats {
-    /// Starts a server. Reports a skip and returns `None` if it is not installed. `store` is the folder of its
-    /// streams; without one it has no JetStream.
-    pub(crate) fn start(folder: &Path, store: Option<&Path>, more: &[&str]) -> Option<Nats> {
-        let Some(program) = program() else {
-            test_support::skip("nats-server", "it is not on PATH");
-            return None;
-        };
-        let ports = tempfile::tempdir_in(folder).unwrap();
-        let mut command = Command::new("sh");
-        command.args(["-c", GUARD, "sh"]).arg(program);
-        command.args(["-a", "127.0.0.1", "-p", "-1", "--ports_file_dir"]).arg(ports.path());
-        if let Some(store) = store {
-            command.args(["-js", "-sd"]).arg(store);
-        }
-        let log = fs::File::options().create(true).append(true).open(folder.join("nats.log"));
-        let command = command.args(more).stdin(Stdio::piped()).stdout(Stdio::null());
-        let guard = command.stderr(log.unwrap()).spawn().unwrap();
-        let mut nats = Nats { guard, port: 0 };
-        nats.port = until("nats-server listens", || read_port(ports.path()));
-        Some(nats)
-    }
-
-    /// `kill -9`.
-    pub(crate) fn kill(&mut self) {
-        drop(self.guard.stdin.take());
-        self.guard.wait().unwrap();
-    }
-}
-
-impl Drop for Nats {
-    fn drop(&mut self) {
-        self.kill();
-    }
-}
-
-/// `{"nats":["nats://127.0.0.1:4222"],…}`, once it listens.
-fn read_port(folder: &Path) -> Option<u16> {
-    let file = fs::read_dir(folder).ok()?.next()?.ok()?;
-    let ports: serde_json::Value = serde_json::from_slice(&fs::read(file.path()).ok()?).ok()?;
-    ports["nats"][0].as_str()?.rsplit_once(':')?.1.parse().ok()
+/// Starts a server. Reports a skip and returns `None` if it is not installed.
+pub(crate) fn start_nats(folder: &Path, store: Option<&Path>, more: &[&str]) -> Option<Nats> {
+    let Some(program) = Nats::program() else {
+        test_support::skip("nats-server", "it is not on PATH");
+        return None;
+    };
+    Some(Nats::start(&program, folder, store, more).unwrap())
 }
 
 /// A TCP proxy whose target server can be changed.

@@ -1,21 +1,16 @@
 //! API helpers for tests: an account's signed requests, and the admin API.
 
 use std::collections::BTreeMap;
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use clients::Credentials;
+pub(super) use client::unix_ms as now_ms;
+use client::{Credentials, encoded};
 use protocol::number::parse_decimal;
 use serde_json::{Value, json};
 use test_support::until;
 
 use super::child::Server;
-use super::http::{Http, Reply};
+use super::http::{Http, Reply, rest};
 use super::socket::Socket;
-
-pub(super) fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-    u64::try_from(since.as_millis()).unwrap()
-}
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 
@@ -34,24 +29,9 @@ pub(super) fn units(text: &Value) -> i128 {
     sign * i128::try_from(parse_decimal(bare).unwrap()).unwrap()
 }
 
-/// Percent-encodes a text for a query.
-pub(super) fn encoded(text: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte);
-    let bytes = text.bytes();
-    bytes
-        .map(|byte| match plain(byte) {
-            true => char::from(byte).to_string(),
-            false => format!("%{byte:02X}"),
-        })
-        .collect()
-}
-
 /// The parameters of `session.logon`, with the longest `recvWindow`.
 pub(super) fn logon_parameters(credentials: &Credentials, timestamp: u64) -> Value {
-    let key = &credentials.key;
-    let signature =
-        credentials.sign_text(&format!("apiKey={key}&recvWindow=60000&timestamp={timestamp}"));
-    json!({ "apiKey": key, "recvWindow": 60_000, "timestamp": timestamp, "signature": signature })
+    credentials.signed(json!({ "recvWindow": 60_000 }), timestamp)
 }
 
 /// Signs a payload, and returns the signature as text.
@@ -137,10 +117,7 @@ pub(super) fn rows(list: &Value) -> &[Value] {
 impl Server {
     #[track_caller]
     pub(super) fn admin(&self, method: &str, path: &str, body: &Value) -> Reply {
-        let bearer = format!("Bearer {}", self.token);
-        let body = if body.is_null() { String::new() } else { body.to_string() };
-        let target = format!("/admin/v1/{path}");
-        Http::new(&self.http).request(method, &target, &[("Authorization", &bearer)], &body)
+        Reply::of(rest(&self.http).with_token(&self.token).admin(method, path, body))
     }
 
     /// A new HMAC key of an account that exists.

@@ -11,7 +11,7 @@ use test_support::until;
 
 use super::api::{Trader, now_ms, units};
 use super::child::{Process, Server};
-use super::http::{Http, Reply};
+use super::http::{Http, Reply, rest};
 
 /// 2024-03-01, in milliseconds.
 const START: u64 = 1_709_251_200_000;
@@ -150,9 +150,8 @@ fn a_bot_that_moves_the_clock_gets_the_same_result_however_it_was_started() {
     let in_real_time = Backtest::start(&[&flags[..], &more].concat());
     in_real_time.order("BUY", "1").ok();
     // The run is void from here on, so the response may not come.
-    let (bearer, body) = (format!("Bearer {}", in_real_time.server.token), r#"{"action":"step"}"#);
-    let mut http = Http::new(&in_real_time.server.http);
-    drop(http.try_request("POST", "/admin/v1/clock", &[("Authorization", &bearer)], body));
+    let admin = rest(&in_real_time.server.http).with_token(&in_real_time.server.token);
+    drop(admin.admin("POST", "clock", &json!({"action": "step"})));
     assert_eq!(trade_in_lockstep(in_real_time.with_next_bot()), json);
     let bytes = fs::read_dir(data.path().join("log"))
         .unwrap()
@@ -197,7 +196,7 @@ fn a_partial_run_is_never_shown_as_a_whole_one() {
         );
         assert!(output.contains("INCOMPLETE"), "{output}");
     }
-    let backtest = Backtest::start(&[]);
+    let mut backtest = Backtest::start(&[]);
     backtest.server.process.terminate();
     let (code, json, _) = backtest.finish();
     assert_eq!((code, &json["status"]), (130, &"interrupted".into()));
@@ -291,7 +290,7 @@ fn an_unmodified_bot_is_started_again_in_the_present_and_the_result_has_the_reco
 
 #[test]
 fn with_libfaketime_the_bot_has_the_recorded_time_and_a_stall_is_reported() {
-    if !matches!(backtest::faketime::find_library(), Ok(Some(_))) {
+    if !matches!(client::faketime::find_library(), Ok(Some(_))) {
         return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
     }
     let backtest = Backtest::start(&["--speed", "300"]);

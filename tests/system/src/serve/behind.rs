@@ -5,14 +5,14 @@ use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use clients::{Credentials, http};
+use client::Credentials;
 use inspect::replay::Outcome;
 use serde_json::Value;
 use store::LogKind;
 use store::segment;
 use test_support::until;
 
-use super::api::now_ms;
+use super::api::Trader;
 use super::child::{Server, Setting};
 use super::cluster::{
     begin, cluster_status, copy_key, is_ready, peer_addresses, setting, start_all, three,
@@ -45,10 +45,9 @@ fn trade(server: &Server, credentials: &Credentials) {
         ("quantity", "1"),
         ("price", "50"),
     ];
+    let mut trader = Trader::new(server, credentials);
     for _ in 0..ORDERS {
-        let base = &server.http;
-        let sent = http::signed(base, "POST", "/api/v3/order", credentials, &order, now_ms());
-        assert_eq!(sent.unwrap().0, 200);
+        trader.call("POST", "/api/v3/order", &order).ok();
     }
 }
 
@@ -68,7 +67,7 @@ fn outcome(setting: &Setting, end: u64) -> Outcome {
 #[test]
 fn a_node_whose_part_of_the_log_was_removed_receives_a_snapshot() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses(30);
+    let addresses = peer_addresses();
     let small = |node| {
         let setting = setting(folder.path(), node, &addresses).set("log.segment_bytes", "65536");
         setting.set("limits.retention_bytes_max", "65536").set("limits.snapshots_kept", "2")
@@ -124,7 +123,7 @@ fn assert_knows(server: &Server, filled: &str) {
 #[test]
 fn a_damaged_old_segment_of_the_leader_stops_no_trading() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, servers) = three(folder.path(), 140, |it| it.set("log.segment_bytes", "65536"));
+    let (settings, servers) = three(folder.path(), |it| it.set("log.segment_bytes", "65536"));
     let filled = fill_an_order(&servers[0]);
     let credentials = servers[0].key("demo-a", &["TRADE", "USER_DATA", "UNLIMITED"]);
     let segments = |setting: &Setting| {
@@ -172,7 +171,7 @@ fn stop_and_compare(servers: Vec<Server>, settings: &[Setting]) {
 #[test]
 fn nodes_whose_logs_lay_in_memory_go_on_from_the_newest_snapshot_of_any() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses(40);
+    let addresses = peer_addresses();
     let in_memory = |node| setting(folder.path(), node, &addresses).set("log.durability", "memory");
     let settings: Vec<Setting> = (1..=3).map(in_memory).collect();
     begin(&settings);

@@ -1,48 +1,39 @@
-//! Runs `outcry` as a child process. The child is this test binary, restarted on one test that does what
-//! `outcry` does with the same arguments.
+//! The `outcry` processes of the tests, started by the launcher of the `client` crate.
 //!
-//! A child is killed when its guard is dropped. It also exits when this process dies, because its standard
-//! input is a pipe that then closes. Everything that it writes is in the test's folder, including shared
-//! memory.
+//! A process is killed when it is dropped, and a server also stops when this process dies. Everything that it
+//! writes is in the test's folder, including shared memory.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::Read;
+use std::fs;
 use std::net::SocketAddr;
+use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use std::sync::LazyLock;
 use std::thread;
 
 use clap::Parser;
-use cli_support::Signals;
+use client::{ReservedPort, Signal};
 use outcry::cli::{self, Cli};
-use outcry::cluster::ReservedPort;
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
-use signal_hook::consts::SIGTERM;
-use test_support::until;
+use test_support::{TIMEOUT, until};
 
-/// The name avoids the prefix `OUTCRY_`, which is for the program's settings.
-const ARGUMENTS: &str = "TESTED_ARGUMENTS";
+pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_outcry");
 /// `KEY=VALUE`, separated by spaces: settings for every server that the tests start.
 const SETTINGS: &str = "TESTED_SETTINGS";
-const SEPARATOR: char = '\n';
-
 /// The client order id at which the engine of a debug build panics.
 pub(super) const POISON: &str = "makes-the-engine-panic";
-/// The exit status of a child whose parent has died.
-const ORPHANED: i32 = 86;
 
-/// In a child, returns its arguments and makes it exit with its parent. Returns `None` in any other process.
-pub(super) fn arguments() -> Option<Vec<String>> {
-    let arguments = std::env::var(ARGUMENTS).ok()?;
-    outcry::logging::init();
-    thread::spawn(|| {
-        let _ = std::io::stdin().read(&mut [0]);
-        std::process::exit(ORPHANED);
-    });
-    Some(arguments.split(SEPARATOR).map(str::to_owned).collect())
+/// A command line of `outcry` that takes no settings from the environment of the tests.
+pub(super) fn command(arguments: &[&str]) -> Command {
+    let mut command = Command::new(PROGRAM);
+    command.args(arguments).env_remove("RUST_LOG").env("TEST_PANIC_AT_ORDER", POISON);
+    for (name, _) in std::env::vars_os() {
+        if name.to_string_lossy().starts_with("OUTCRY_") {
+            command.env_remove(name);
+        }
+    }
+    command
 }
 
 /// A loopback address that rejects connections. No other test can get its port.
@@ -60,104 +51,60 @@ pub(super) fn output<E: std::fmt::Display>(
     Ok(String::from_utf8(out).unwrap())
 }
 
-/// Does nothing except in the child process, where it runs the program.
-#[test]
-fn be_outcry() {
-    let Some(arguments) = arguments() else { return };
-    let signals = Signals::default();
-    signal_hook::flag::register(SIGTERM, signals.stop.clone()).unwrap();
-    let arguments = ["outcry"].into_iter().chain(arguments.iter().map(String::as_str));
-    let done = match Cli::parse_from(arguments).command {
-        cli::Command::Serve { serve, markets } => outcry::serve::serve(&serve, &markets, &signals),
-        cli::Command::Run(cli::Run::Node(args)) => outcry::serve::run_node(&args, &signals),
-        cli::Command::Run(cli::Run::Gateway(args)) => outcry::serve::run_gateway(&args, &signals),
-        cli::Command::Backtest(args) => {
-            let code = outcry::backtest::backtest(&args, &signals, &mut std::io::stdout());
-            std::process::exit(
-                code.inspect_err(|error| eprintln!("outcry: {error:#}")).unwrap_or(2).into(),
-            )
-        }
-        cli::Command::Load(args) => {
-            outcry::load::load(&args, &signals, &mut std::io::stderr()).map(drop)
-        }
-        cli::Command::Run(cli::Run::Report(args)) => outcry::report::run(&args, &signals).map(drop),
-        cli::Command::Feed(outcry::feed::Feed::Watch(args)) => outcry::feed::watch(&args, &signals),
-        other => panic!("not run by any test: {other:?}"),
-    };
-    if let Some(error) = done.as_ref().err().filter(|error| bus::is_of_shared_file(error)) {
-        eprintln!("outcry: {error:#}");
-        std::process::exit(bus::EXIT_MEMORY_LOST);
-    }
-    done.unwrap_or_else(|error| panic!("outcry: {error:#}"));
-}
-
-/// A running child.
+/// A child process whose output is shown if the test fails.
 pub(super) struct Process {
-    child: Child,
+    inner: client::Process,
     log: PathBuf,
 }
 
 impl Process {
-    /// Starts a child whose output goes to `log`.
+    /// Starts `outcry`. Its output is appended to `log`.
     pub(super) fn start(arguments: &[&str], log: &Path) -> Process {
-        Process::of_test("serve::child::be_outcry", arguments, log)
+        Process::spawn(&mut command(arguments), log)
     }
 
-    /// Starts a child that runs another test, which must call [`arguments`].
-    pub(super) fn of_test(test: &str, arguments: &[&str], log: &Path) -> Process {
-        let output = File::options().create(true).append(true).open(log).unwrap();
-        let mut command = Command::new(std::env::current_exe().unwrap());
-        command
-            .args(["--exact", test, "--nocapture", "--test-threads=1"])
-            .env(ARGUMENTS, arguments.join(&SEPARATOR.to_string()))
-            .env_remove("RUST_LOG")
-            .env("TEST_PANIC_AT_ORDER", POISON)
-            .stdin(Stdio::piped())
-            .stdout(output.try_clone().unwrap())
-            .stderr(output);
-        for (name, _) in std::env::vars_os() {
-            if name.to_string_lossy().starts_with("OUTCRY_") {
-                command.env_remove(name);
-            }
-        }
-        Process { child: command.spawn().unwrap(), log: log.to_owned() }
+    pub(super) fn spawn(command: &mut Command, log: &Path) -> Process {
+        Process { inner: client::Process::spawn(command, log).unwrap(), log: log.to_owned() }
     }
 
-    pub(super) fn id(&self) -> u32 {
-        self.child.id()
+    /// Starts `serve`, `run node` or `run gateway`, and does not wait.
+    pub(super) fn serve(arguments: &[&str], log: &Path) -> Process {
+        let inner = client::Process::serve(&mut command(arguments), log).unwrap();
+        Process { inner, log: log.to_owned() }
     }
 
-    /// Its output so far.
+    /// Its output so far, after that of earlier processes with the same log.
     pub(super) fn output(&self) -> String {
         fs::read_to_string(&self.log).unwrap_or_default()
-    }
-
-    pub(super) fn ended(&mut self) -> Option<ExitStatus> {
-        self.child.try_wait().unwrap()
     }
 
     /// Waits for it to exit.
     #[track_caller]
     pub(super) fn wait(&mut self) -> ExitStatus {
-        until("the process has exited", || self.ended())
+        self.inner.wait(TIMEOUT).expect("the process still runs")
     }
 
-    /// `kill -9`.
-    pub(super) fn kill(&mut self) {
-        let _ = self.child.kill();
-        self.child.wait().unwrap();
+    pub(super) fn terminate(&mut self) {
+        self.inner.signal(Signal::TERM);
     }
+}
 
-    /// `kill -TERM`.
-    pub(super) fn terminate(&self) {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
+impl Deref for Process {
+    type Target = client::Process;
+
+    fn deref(&self) -> &client::Process {
+        &self.inner
+    }
+}
+
+impl DerefMut for Process {
+    fn deref_mut(&mut self) -> &mut client::Process {
+        &mut self.inner
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
         if thread::panicking() {
             println!("--- {}\n{}", self.log.display(), self.output());
         }
@@ -238,10 +185,6 @@ impl Setting {
         self.set("server.assume_load", "true").set("threads.writers", "2")
     }
 
-    fn ready_file(&self) -> PathBuf {
-        self.folder.join("ready").with_added_extension(self.name)
-    }
-
     pub(super) fn shared_memory(&self) -> PathBuf {
         self.folder.join("shm")
     }
@@ -285,11 +228,9 @@ impl Setting {
 
     /// Starts it and does not wait.
     pub(super) fn spawn(&self) -> Process {
-        let ready = self.ready_file();
-        let _ = fs::remove_file(&ready);
-        let mut arguments = [self.command, &["--ready-file", ready.to_str().unwrap()]].concat();
+        let mut arguments = self.command.to_vec();
         arguments.extend(self.arguments.iter().map(String::as_str));
-        Process::start(&arguments, &self.folder.join("log").with_added_extension(self.name))
+        Process::serve(&arguments, &self.folder.join("log").with_added_extension(self.name))
     }
 
     /// Starts it and waits until it serves.
@@ -299,12 +240,7 @@ impl Setting {
 
     /// Waits until a spawned process is ready. A node has no addresses.
     pub(super) fn started(&self, mut process: Process) -> Server {
-        let ready = until("the server is ready", || {
-            let text = fs::read_to_string(self.ready_file());
-            assert!(text.is_ok() || process.ended().is_none(), "{}", process.output());
-            text
-        });
-        let ready: Value = serde_json::from_str(&ready).unwrap();
+        let ready = process.wait_until_ready(TIMEOUT).unwrap_or_else(|error| panic!("{error}"));
         let text = |name: &str| ready[name].as_str().unwrap_or_default().to_owned();
         let (http, ws) = (text("http"), text("ws"));
         let env = read_env(&self.data().join("demo.env"));
@@ -314,7 +250,7 @@ impl Setting {
 }
 
 /// `NAME=value` lines; empty when there is no such file.
-fn read_env(path: &Path) -> BTreeMap<String, String> {
+pub(super) fn read_env(path: &Path) -> BTreeMap<String, String> {
     let text = fs::read_to_string(path).unwrap_or_default();
     let pairs = text.lines().filter_map(|line| line.split_once('='));
     pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()

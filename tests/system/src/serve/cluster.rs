@@ -3,22 +3,19 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::net::{Ipv4Addr, TcpListener};
-use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-use clients::{Credentials, http};
+use client::{Credentials, ReservedPort};
 use node::offline::Folder;
 use protocol::event::OrderAccepted;
 use serde_json::{Value, json};
 use store::segment::LogKind;
 use test_support::{pause, until};
 
-use super::api::now_ms;
 use super::child::{Server, Setting};
 use super::http::Http;
 use crate::support::for_each_event;
@@ -32,15 +29,10 @@ const KILL_INTERVAL: Duration = Duration::from_millis(300);
 /// With the default of 100 ms a busy machine causes elections. The end of a process starts one at once anyway.
 pub(super) const ELECTION_TIMEOUT_MS: &str = "2000";
 
-/// The addresses on which the nodes listen for each other. Each node has its own IP address, which no other
-/// test or client uses, so that its port is still free after a kill.
-pub(super) fn peer_addresses(test: u8) -> Vec<String> {
-    let [.., high, low] = std::process::id().to_be_bytes();
-    let address_of = |node: usize| {
-        let address = Ipv4Addr::new(127, high | 1, low, test + node as u8);
-        TcpListener::bind((address, 0)).unwrap().local_addr().unwrap().to_string()
-    };
-    (1..=NODES).map(address_of).collect()
+/// The addresses on which the nodes listen for each other. Their ports stay reserved until the tests end.
+pub(super) fn peer_addresses() -> Vec<String> {
+    let ports: Vec<_> = (0..NODES).map(|_| ReservedPort::take().unwrap()).collect();
+    ports.leak().iter().map(|port| port.address.to_string()).collect()
 }
 
 pub(super) fn setting(folder: &Path, node: usize, addresses: &[String]) -> Setting {
@@ -54,8 +46,7 @@ pub(super) fn setting(folder: &Path, node: usize, addresses: &[String]) -> Setti
 
 /// Creates an empty data folder with the secret key of another.
 pub(super) fn copy_key(from: &Setting, to: &Setting) {
-    fs::DirBuilder::new().mode(0o700).create(to.data()).unwrap();
-    fs::copy(from.data().join("secret.key"), to.data().join("secret.key")).unwrap();
+    client::cluster::copy_secret(&from.data(), &to.data()).unwrap();
 }
 
 /// Bootstraps a cluster in the first node's folder, which the others may join.
@@ -64,13 +55,12 @@ pub(super) fn begin(settings: &[Setting]) {
     settings.iter().skip(1).for_each(|joins| copy_key(&settings[0], joins));
 }
 
-/// Starts three nodes and waits until they are ready. `test` keeps their addresses apart from other tests'.
+/// Starts three nodes and waits until they are ready.
 pub(super) fn three(
     folder: &Path,
-    test: u8,
     change: impl Fn(Setting) -> Setting,
 ) -> (Vec<Setting>, Vec<Server>) {
-    let addresses = peer_addresses(test);
+    let addresses = peer_addresses();
     let settings: Vec<Setting> =
         (1..=NODES).map(|node| change(setting(folder, node, &addresses))).collect();
     begin(&settings);
@@ -139,15 +129,15 @@ impl Load {
             ("price", "50"),
             ("newClientOrderId", &id),
         ];
-        match http::signed(&base, "POST", "/api/v3/order", credentials, &order, now_ms()) {
-            Ok((200, body)) => {
-                let body: Value = serde_json::from_str(&body).unwrap();
+        match client::Rest::new(&base).signed(credentials, "POST", "/api/v3/order", &order) {
+            Ok(response) if response.status == 200 => {
+                let body = response.json().unwrap();
                 lock(&self.acknowledged).insert(id, body["orderId"].as_u64().unwrap());
                 true
             }
             // The node is down or there is no leader. The outcome is unknown, so the id is not reused.
-            Ok((503 | 504, _)) | Err(_) => false,
-            Ok(rejected) => panic!("node {}: {rejected:?}", node + 1),
+            Ok(client::Response { status: 503 | 504, .. }) | Err(_) => false,
+            Ok(rejected) => panic!("node {}: {} {}", node + 1, rejected.status, rejected.text()),
         }
     }
 }
@@ -155,7 +145,7 @@ impl Load {
 #[test]
 fn the_death_of_any_node_loses_no_acknowledged_order() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses(0);
+    let addresses = peer_addresses();
     // This test must hold through any election, so it has the default timeout.
     let setting =
         |node| setting(folder.path(), node, &addresses).set("cluster.election_timeout_ms", "auto");
@@ -245,7 +235,7 @@ fn check(settings: &[Setting], acknowledged: &BTreeMap<String, u64>) {
 #[test]
 fn a_node_that_does_not_belong_to_the_others_says_so_in_one_line() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses(10);
+    let addresses = peer_addresses();
     let first = setting(&folder.path().join("ours"), 1, &addresses);
     first.begin_cluster();
     let server = first.start();
@@ -255,17 +245,15 @@ fn a_node_that_does_not_belong_to_the_others_says_so_in_one_line() {
         process.kill();
     };
     let other_key = setting(&folder.path().join("key"), 2, &addresses);
-    fs::DirBuilder::new().mode(0o700).create(other_key.data()).unwrap();
-    let key = other_key.data().join("secret.key");
-    fs::copy(first.data().join("secret.key"), &key).unwrap();
-    fs::write(&key, [7; 32]).unwrap();
+    copy_key(&first, &other_key);
+    fs::write(other_key.data().join("secret.key"), [7; 32]).unwrap();
     reports(
         &other_key,
         "outcry: no link to node 1: it does not accept this node: compare secret.key",
     );
     let no_key = setting(&folder.path().join("none"), 2, &addresses);
     reports(&no_key, "secret.key: copy that file from the data folder of another node");
-    let outsider = setting(&folder.path().join("alone"), 2, &self::peer_addresses(20));
+    let outsider = setting(&folder.path().join("alone"), 2, &self::peer_addresses());
     outsider.begin_cluster();
     fs::copy(first.data().join("secret.key"), outsider.data().join("secret.key")).unwrap();
     let other_cluster = outsider.set("cluster.nodes", &addresses.join(","));

@@ -27,7 +27,7 @@ fn open_orders(server: &Server) -> usize {
 #[test]
 fn a_node_without_a_majority_closes_user_streams_and_serves_no_stale_read() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, mut servers) = three(folder.path(), 100, |it| it);
+    let (settings, mut servers) = three(folder.path(), |it| it);
     let credentials = servers[0].key("demo-a", &["TRADE", "USER_DATA"]);
     let [mut subscribed, mut later] = [0, 1].map(|_| servers[0].logged_on(&credentials));
     subscribed.ok("userDataStream.subscribe", &json!({}));
@@ -55,7 +55,7 @@ fn a_node_without_a_majority_closes_user_streams_and_serves_no_stale_read() {
 #[test]
 fn a_removed_node_counts_no_more_until_it_joins_again() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, mut servers) = three(folder.path(), 110, |it| it);
+    let (settings, mut servers) = three(folder.path(), |it| it);
     let leader = leader(&servers[0]);
     let (removed, at_leader) =
         ((leader + 1) % 3, settings[leader].settings_at(&servers[leader].http));
@@ -74,7 +74,7 @@ fn a_removed_node_counts_no_more_until_it_joins_again() {
 #[test]
 fn a_lost_majority_is_recovered_from_the_longest_log() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, mut servers) = three(folder.path(), 120, |it| it);
+    let (settings, mut servers) = three(folder.path(), |it| it);
     servers[2].trader("demo-a").limit("LTCUSDT", "BUY", "1", "90").ok();
     let survivor = servers.pop().unwrap();
     let recover =
@@ -106,7 +106,7 @@ fn a_cluster_begins_from_a_backup_at_any_node() {
     let server = single.start();
     server.trader("demo-a").limit("LTCUSDT", "BUY", "1", "90").ok();
     server.stop();
-    let addresses = peer_addresses(130);
+    let addresses = peer_addresses();
     let [first, second] = [1, 2].map(|node| setting(folder.path(), node, &addresses));
     output(|out| copies::restore(&single.data(), &second.data(), out)).unwrap();
     second.begin_cluster();

@@ -1,9 +1,9 @@
 //! Tests of the operator's controls: trading rules, phases and their auctions, risk limits and kill switches.
 //! Also tests cancel on disconnect, which a client enables for itself.
 
+use client::Message;
 use serde_json::{Value, json};
 use test_support::until;
-use tokio_tungstenite::tungstenite::Message;
 
 use super::api::{Trader, now_ms, rows};
 use super::child::{Server, Setting};
@@ -234,18 +234,11 @@ fn a_connection_that_ends_takes_its_orders_along() {
     let mut trader = server.trader("demo-a");
     let logged_on = |requested: Option<bool>, path: &str| {
         let mut socket = Socket::open(&server.ws, path);
-        let mut parameters: Vec<(&str, String)> =
-            vec![("apiKey", key.key.clone()), ("timestamp", now_ms().to_string())];
+        let mut parameters = json!({ "recvWindow": 60_000 });
         if let Some(requested) = requested {
-            parameters.push(("cancelOnDisconnect", requested.to_string()));
+            parameters["cancelOnDisconnect"] = requested.to_string().into();
         }
-        parameters.sort();
-        let pairs = parameters.iter().map(|(name, value)| format!("{name}={value}"));
-        let payload = pairs.collect::<Vec<_>>().join("&");
-        let mut all: serde_json::Map<String, Value> =
-            parameters.into_iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
-        all.insert("signature".to_owned(), key.sign_text(&payload).into());
-        (socket.ok("session.logon", &all.into()), socket)
+        (socket.ok("session.logon", &key.signed(parameters, now_ms())), socket)
     };
     let place = |socket: &mut Socket| {
         let order = json!({

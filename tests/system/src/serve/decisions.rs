@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use clients::Credentials;
+use client::Credentials;
 use node::seal::Sealer;
 use node::venue::{VenueState, set_up};
 use node::{Node, RunningNode};
@@ -109,7 +109,7 @@ fn only_the_fields_that_the_file_has_changed_are_applied() {
 
 #[test]
 fn a_followers_restart_undoes_nothing_and_brings_no_secret_of_its_own() {
-    let (folder, addresses) = (tempfile::tempdir().unwrap(), peer_addresses(150));
+    let (folder, addresses) = (tempfile::tempdir().unwrap(), peer_addresses());
     let setting = |node: usize, venue: &str| {
         let folder = folder.path().join(node.to_string());
         std::fs::create_dir_all(&folder).unwrap();

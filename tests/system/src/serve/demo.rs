@@ -39,7 +39,7 @@ fn a_demo_prints_its_addresses_trades_and_keeps_its_state() {
     let secret = &first["SECRET_A"];
     assert!(server.process.output().contains(secret), "the secret was not printed");
     server.stop();
-    assert!(!folder.path().join("ready.json").exists(), "ready, and gone");
+    assert!(!folder.path().join("log.ready").exists(), "ready, and gone");
 
     let printed = fs::read_to_string(folder.path().join("log")).unwrap().matches(secret).count();
     let again = setting.start();

@@ -9,7 +9,8 @@ use serde_json::Value;
 use store::sim::Random;
 
 use super::child::Setting;
-use super::http::{Http, connect, not_http, read_head};
+use super::http::Http;
+use super::raw::{connect, not_http, read_head};
 
 /// One event of a stream.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -15,11 +15,10 @@ use protocol::{Event, Sequence, Stamp};
 use store::segment::LogKind;
 use test_support::{pause, until};
 
-use super::api::now_ms;
 use super::child::{Process, Server, Setting};
 use super::cluster;
-use super::http::Http;
-use crate::nats::{Nats, StoredMessage, TcpProxy, read_all, with_jetstream};
+use super::http::{Http, rest};
+use crate::nats::{StoredMessage, TcpProxy, read_all, start_nats, with_jetstream};
 use crate::support::for_each_event;
 
 const STREAM: &str = "OUTCRY";
@@ -115,7 +114,7 @@ fn trade(setting: &Setting, seed: u64) -> Process {
 fn jetstream_has_everything_once_whoever_is_killed() {
     let folder = tempfile::tempdir().unwrap();
     let store = folder.path().join("jetstream");
-    let Some(mut nats) = Nats::start(folder.path(), Some(&store), &[]) else { return };
+    let Some(mut nats) = start_nats(folder.path(), Some(&store), &[]) else { return };
     let proxy = TcpProxy::new();
     proxy.forward_to(nats.port);
     let url = format!("nats://127.0.0.1:{}", proxy.port);
@@ -143,7 +142,7 @@ fn jetstream_has_everything_once_whoever_is_killed() {
             trading = trade(&setting, round);
         }
         if victims & 2 != 0 {
-            nats = Nats::start(folder.path(), Some(&store), &[]).unwrap();
+            nats = start_nats(folder.path(), Some(&store), &[]).unwrap();
             proxy.forward_to(nats.port);
         }
         if random.below(2) == 0 {
@@ -162,8 +161,8 @@ fn jetstream_has_everything_once_whoever_is_killed() {
 fn a_new_leader_goes_on_where_the_last_one_stopped() {
     let folder = tempfile::tempdir().unwrap();
     let store = folder.path().join("jetstream");
-    let Some(nats) = Nats::start(folder.path(), Some(&store), &[]) else { return };
-    let (url, addresses) = (format!("nats://127.0.0.1:{}", nats.port), cluster::peer_addresses(70));
+    let Some(nats) = start_nats(folder.path(), Some(&store), &[]) else { return };
+    let (url, addresses) = (format!("nats://127.0.0.1:{}", nats.port), cluster::peer_addresses());
     let setting = |node| cluster::setting(folder.path(), node, &addresses).set("fanout.url", &url);
     let settings: Vec<Setting> = (1..=3).map(setting).collect();
     cluster::begin(&settings);
@@ -182,9 +181,7 @@ fn a_new_leader_goes_on_where_the_last_one_stopped() {
         let leader = cluster::leader(&servers[0]);
         for _ in 0..ORDERS {
             let base = &servers[(leader + 1) % 3].http;
-            let now = now_ms();
-            clients::http::signed(base, "POST", "/api/v3/order", &credentials, &order, now)
-                .unwrap();
+            rest(base).signed(&credentials, "POST", "/api/v3/order", &order).unwrap();
         }
         servers[leader].process.kill();
         let others = [&servers[(leader + 1) % 3], &servers[(leader + 2) % 3]];
@@ -230,9 +227,9 @@ fn check_error(folder: &Path, url: &str, expected_message: &str) -> (Setting, Se
 #[test]
 fn a_server_that_does_not_work_is_logged_once_and_costs_nothing() {
     let folder = tempfile::tempdir().unwrap();
-    let Some(plain) = Nats::start(folder.path(), None, &[]) else { return };
+    let Some(plain) = start_nats(folder.path(), None, &[]) else { return };
     let login = ["--user", "me", "--pass", "hidden-right"];
-    let guarded = Nats::start(folder.path(), None, &login).unwrap();
+    let guarded = start_nats(folder.path(), None, &login).unwrap();
     let proxy = TcpProxy::new();
     let url = |login: &str, port| format!("nats://{login}127.0.0.1:{port}");
     let wrong = url("me:hidden-wrong@", guarded.port);
@@ -246,7 +243,7 @@ fn a_server_that_does_not_work_is_logged_once_and_costs_nothing() {
     let (setting, server) = check_error(&unborn, &url("", plain.port), "has no JetStream");
     server.stop();
     let store = folder.path().join("jetstream");
-    let nats = Nats::start(folder.path(), Some(&store), &[]).unwrap();
+    let nats = start_nats(folder.path(), Some(&store), &[]).unwrap();
     let server = setting.set("fanout.url", &url("", nats.port)).start();
     catch_up(&server);
 }
@@ -255,7 +252,7 @@ fn a_server_that_does_not_work_is_logged_once_and_costs_nothing() {
 fn a_stream_that_takes_nothing_loses_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let store = folder.path().join("jetstream");
-    let Some(nats) = Nats::start(folder.path(), Some(&store), &[]) else { return };
+    let Some(nats) = start_nats(folder.path(), Some(&store), &[]) else { return };
     let small = Config {
         name: STREAM.to_owned(),
         subjects: vec!["outcry.>".to_owned()],
@@ -292,7 +289,7 @@ fn a_server_elsewhere_is_reached_over_tls() {
     };
     let (certificate, key) = (file("certificate.pem"), file("key.pem"));
     let encrypted = ["--tls", "--tlscert", &certificate, "--tlskey", &key];
-    let Some(nats) = Nats::start(folder.path(), Some(&store), &encrypted) else { return };
+    let Some(nats) = start_nats(folder.path(), Some(&store), &encrypted) else { return };
     // The server requires TLS, whatever the scheme.
     for scheme in ["tls", "nats"] {
         let folder = tempfile::tempdir().unwrap();
@@ -311,7 +308,7 @@ fn a_stream_that_cannot_work_is_rejected_with_the_way_out() {
     let (store, file) = (folder.path().join("jetstream"), folder.path().join("nats.conf"));
     std::fs::write(&file, "jetstream { max_file_store: 64MB }\n").unwrap();
     let small = ["-c", file.to_str().unwrap()];
-    let Some(nats) = Nats::start(folder.path(), Some(&store), &small) else { return };
+    let Some(nats) = start_nats(folder.path(), Some(&store), &small) else { return };
     let url = format!("nats://127.0.0.1:{}", nats.port);
     drop(check_error(folder.path(), &url, "lower fanout.stream_bytes_max"));
     for (retention, subject, expected_message) in [
@@ -333,7 +330,7 @@ fn a_stream_that_cannot_work_is_rejected_with_the_way_out() {
 fn the_publisher_goes_on_at_the_next_server_of_its_list() {
     let folder = tempfile::tempdir().unwrap();
     let store = folder.path().join("jetstream");
-    let Some(nats) = Nats::start(folder.path(), Some(&store), &[]) else { return };
+    let Some(nats) = start_nats(folder.path(), Some(&store), &[]) else { return };
     let proxies = [TcpProxy::new(), TcpProxy::new(), TcpProxy::new()];
     proxies[1].forward_to(nats.port);
     let urls = proxies.each_ref().map(|proxy| format!("nats://127.0.0.1:{}", proxy.port));

@@ -429,8 +429,8 @@ fn whatever_happens_on_the_way_no_wrong_book_is_committed() {
     let after_restart = fixture.check(Some(&mut reference));
 
     // A connection that stays open but delivers nothing.
-    fixture.proxy.set(Faults { hang: 1_000, ..Faults::default() });
     let before = fixture.proxy.counts().hung.load(Ordering::Relaxed);
+    fixture.proxy.set(Faults { hang: 1_000, ..Faults::default() });
     until("a connection hangs", || {
         reference.listen(Duration::from_millis(50), &mut fixture.truth);
         fixture.proxy.counts().hung.load(Ordering::Relaxed) > before

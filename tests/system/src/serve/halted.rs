@@ -1,14 +1,14 @@
 //! Tests a command that makes the engine panic. There must be no crash loop, and after the operator skips the
 //! command every node must continue.
 
-use clients::{Credentials, http};
+use client::Credentials;
 use outcry::admin;
 use test_support::until;
 
-use super::api::{Trader, now_ms, rows};
+use super::api::{Trader, rows};
 use super::child::{POISON, Process, Server, Setting, output};
 use super::cluster::{is_ready, three};
-use super::http::Http;
+use super::http::{Http, rest};
 
 /// Places one good order, and then the one that crashes the server.
 fn poison(server: &Server) -> Credentials {
@@ -22,8 +22,8 @@ fn poison(server: &Server) -> Credentials {
         ("price", "91"),
         ("newClientOrderId", POISON),
     ];
-    let sent = http::signed(&server.http, "POST", "/api/v3/order", &credentials, &order, now_ms());
-    assert!(!matches!(sent, Ok((200, _))), "{sent:?}");
+    let sent = rest(&server.http).signed(&credentials, "POST", "/api/v3/order", &order);
+    assert!(!matches!(sent, Ok(client::Response { status: 200, .. })), "{sent:?}");
     credentials
 }
 
@@ -81,7 +81,7 @@ fn a_single_node_halts_before_the_command_until_it_is_skipped() {
 #[test]
 fn one_skip_lets_all_nodes_go_on() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, servers) = three(folder.path(), 90, |it| it);
+    let (settings, servers) = three(folder.path(), |it| it);
     let credentials = poison(&servers[0]);
     let mut processes: Vec<Process> = servers.into_iter().map(|it| it.process).collect();
     // Restart nodes as a supervisor would: one may learn of the command only after another is back.

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window};
-use super::child::{Server, Setting, output};
+use super::child::{Process, Server, Setting, output};
 use super::http::Http;
 
 const SYMBOL: &str = "LTCUSDT";
@@ -242,29 +242,19 @@ fn listen_prints_the_book_of_rest() {
     let server = setting.start();
     trade(&server, 1);
     let (data, depth) = (setting.data(), depth(&server));
-    let arguments = [
-        "outcry",
-        "itch",
-        "listen",
-        "--data",
-        data.to_str().unwrap(),
-        "--symbol",
-        SYMBOL,
-        "--json",
-        "--seconds",
-        "2",
-    ];
-    // It needs a heartbeat within its two seconds, which a stalled machine may not send.
-    until("it has listened long enough", || {
-        let (Command::Itch(command), mut out) = (Cli::parse_from(arguments).command, Vec::new())
-        else {
-            panic!()
-        };
-        let is_complete =
-            outcry::itch::itch(command, &Default::default(), &mut out).unwrap_or(false);
-        let book = |result: Value| json!([result["books"][0]["bids"], result["books"][0]["asks"]]);
-        is_complete && book(serde_json::from_slice(&out).unwrap()) == depth
-    });
+    // The feed must have the last order before the command takes its snapshot.
+    Receiver::join(&server, 0);
+    let listen = ["itch", "listen", "--data", data.to_str().unwrap(), "--symbol", SYMBOL, "--json"];
+    let log = folder.path().join("listen");
+    let mut process = Process::start(&listen, &log);
+    until("it has a snapshot", || process.output().contains("loaded a snapshot"));
+    process.terminate();
+    assert!(process.wait().success());
+    let result: Value = serde_json::from_str(process.output().lines().last().unwrap()).unwrap();
+    assert_eq!(json!([result["books"][0]["bids"], result["books"][0]["asks"]]), depth);
+    // With a time limit it ends by itself. It fails if no heartbeat has come by then.
+    let status = Process::start(&[&listen[..], &["--seconds", "1"]].concat(), &log).wait();
+    assert!(matches!(status.code(), Some(0 | 1)), "{status}");
     assert!(
         run_itch(&["listen", "--group", "127.0.0.1:9"])
             .unwrap_err()

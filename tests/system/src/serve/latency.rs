@@ -133,7 +133,7 @@ fn latency_is_streamed_to_everybody_and_to_its_owner() {
 #[test]
 fn a_node_that_does_not_lead_leaves_out_what_it_does_not_know() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses(50);
+    let addresses = peer_addresses();
     let settings: Vec<Setting> =
         (1..=3).map(|node| setting(folder.path(), node, &addresses)).collect();
     begin(&settings);

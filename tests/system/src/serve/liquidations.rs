@@ -37,7 +37,7 @@ fn open_positions(server: &Server) -> usize {
 #[test]
 fn a_futures_mark_that_falls_a_fifth_leaves_no_wallet_below_zero_and_equal_nodes() {
     let folder = tempfile::tempdir().unwrap();
-    let (settings, servers) = three(folder.path(), 160, |setting| setting);
+    let (settings, servers) = three(folder.path(), |setting| setting);
     let server = &servers[leader(&servers[0])];
     thread::scope(|scope| {
         for client in 0..CLIENTS {

@@ -86,7 +86,7 @@ fn filters_fees_and_an_announcement_apply_at_once_and_survive_restarts() {
 #[test]
 fn every_node_of_a_cluster_has_the_changed_terms() {
     let folder = tempfile::tempdir().unwrap();
-    let (_, servers) = three(folder.path(), 210, |setting| setting);
+    let (_, servers) = three(folder.path(), |setting| setting);
     let at = change_terms(&servers[1]);
     servers.iter().for_each(|server| assert_changed_terms(server, at));
 }

@@ -1,11 +1,13 @@
 //! Log output of the real binary: both formats, and `RUST_LOG`.
 
-use std::process::{Command, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::fs;
+use std::process::Command;
 
 use inspect::point_in_time::parse_time;
 use serde_json::Value;
+use test_support::TIMEOUT;
+
+use super::child::PROGRAM;
 
 /// Short enough to cause a warning.
 const TOKEN: &str = "hunter2";
@@ -15,31 +17,23 @@ const WARNING: &str = "warning: admin.token has fewer than";
 /// Starts a server and stops it. Returns its standard output and standard error.
 fn serve(format: &str, rust_log: &str) -> (String, String) {
     let folder = tempfile::tempdir().unwrap();
-    let mut server = Command::new(env!("CARGO_BIN_EXE_outcry"))
-        .args(["serve", "--listen", "127.0.0.1:0", "--data", "data", "--with-parent"])
-        .args(["--ready-file", "ready", "--set", "log.segment_bytes=4194304"])
+    // The shell separates standard output from the log.
+    let mut command = Command::new("/bin/sh");
+    command
+        .args(["-c", r#"exec "$@" > out"#, "sh", PROGRAM])
+        .args(["serve", "--listen", "127.0.0.1:0", "--data", "data"])
+        .args(["--set", "log.segment_bytes=4194304"])
         .args(["--set", &format!("data.runtime_directory={}", folder.path().display())])
         .args(["--set", &format!("admin.token={TOKEN}")])
         .args(["--set", &format!("log.format={format}")])
         .current_dir(&folder)
         .env_clear()
-        .env("RUST_LOG", rust_log)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while !folder.path().join("ready").exists()
-        && server.try_wait().unwrap().is_none()
-        && Instant::now() < deadline
-    {
-        thread::park_timeout(Duration::from_millis(5));
-    }
-    // This closes its standard input, which stops it.
-    let output = server.wait_with_output().unwrap();
-    let [out, log] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
-    assert!(output.status.success(), "{log}");
+        .env("RUST_LOG", rust_log);
+    let mut server = client::Process::serve(&mut command, &folder.path().join("log")).unwrap();
+    server.wait_until_ready(TIMEOUT).unwrap();
+    let status = server.stop(TIMEOUT);
+    let (out, log) = (fs::read_to_string(folder.path().join("out")).unwrap(), server.output());
+    assert!(status.is_some_and(|it| it.success()), "{log}");
     assert!(!log.contains(TOKEN), "{log}");
     (out, log)
 }

@@ -1,7 +1,7 @@
 //! Black-box tests of `outcry serve`, which runs in its own process and is reached only over sockets.
 //!
 //! Each test starts its server on a free port in its own folder, so tests and entire suites can run in
-//! parallel. However a test ends, its processes end with it ([`child`]).
+//! parallel. The processes of a test end with it ([`child`]).
 
 mod admin;
 mod api;
@@ -52,6 +52,7 @@ mod order_stream;
 mod orders;
 mod performance;
 mod processes;
+mod raw;
 mod readiness;
 mod released;
 mod report;

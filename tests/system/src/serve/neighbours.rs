@@ -4,13 +4,14 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 
+use client::Message;
 use serde_json::{Value, json};
 use test_support::until;
-use tokio_tungstenite::tungstenite::Message;
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, now_ms};
 use super::child::{Server, Setting};
-use super::http::{Http, Reply, connect, read_head};
+use super::http::{Http, Reply};
+use super::raw::{connect, read_head};
 use super::socket::Socket;
 
 const LIMITS: &str = r#"

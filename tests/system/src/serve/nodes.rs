@@ -1,19 +1,22 @@
 //! `outcry drill` and `outcry cluster --demo` as processes: both start more of this very program.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
-use clients::{Credentials, http};
+use client::{Credentials, Rest};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
-use serde_json::Value;
-use test_support::until;
+use serde_json::{Value, json};
+use test_support::{TIMEOUT, until};
+
+use super::child::{Process, command, read_env};
+use super::http::{Http, Reply, rest};
 
 /// This program, with temporary files in `folder`.
 fn outcry(folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_outcry"));
-    command.args(arguments).env("TMPDIR", folder).stdin(Stdio::null());
+    let mut command = command(arguments);
+    command.env("TMPDIR", folder).stdin(Stdio::null());
     command
 }
 
@@ -96,40 +99,40 @@ fn a_leader_that_loses_its_disk_or_its_links_loses_no_order() {
 
 #[test]
 fn a_leaders_wrong_clock_does_not_move_log_time() {
-    if let Err(error) = drill::FakeClock::library() {
-        return test_support::skip("libfaketime", &error.to_string());
+    if client::faketime::find_library().unwrap().is_none() {
+        return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
     }
     assert_eq!(passed_drill("clock")["fault"], "wrong clock");
 }
 
 /// A demo that ends with the test.
 struct Demo {
-    process: Child,
+    process: Process,
     env: BTreeMap<String, String>,
 }
 
 impl Demo {
     fn start(folder: &Path) -> Demo {
         let (data, log) = (folder.join("data"), folder.join("log"));
-        let said = File::create(&log).unwrap();
         let arguments = ["cluster", "--demo", "--data", data.to_str().unwrap()];
         let path = data.join("demo.env");
         let _ = fs::remove_file(&path);
-        let process = outcry(folder, &arguments).stderr(said).spawn().unwrap();
+        let process = Process::spawn(&mut outcry(folder, &arguments), &log);
         let mut demo = Demo { process, env: BTreeMap::new() };
-        until("demo.env", || path.exists());
-        let text = fs::read_to_string(path).unwrap();
-        let pairs = text.lines().filter_map(|line| line.split_once('='));
-        demo.env = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        until("demo.env is written", || {
+            assert_eq!(demo.process.ended(), None);
+            path.exists()
+        });
+        demo.env = read_env(&path);
         demo
     }
 
+    fn node(&self, node: usize) -> Rest {
+        rest(&self.env[&format!("BASE_HTTP_{node}")]).with_token(&self.env["ADMIN_TOKEN"])
+    }
+
     fn cluster_status(&self, node: usize) -> Option<Value> {
-        let base = &self.env[&format!("BASE_HTTP_{node}")];
-        let token = format!("Bearer {}", self.env["ADMIN_TOKEN"]);
-        let headers = [("Authorization", token.as_str())];
-        let asked = http::request(base, "GET", "/admin/v1/cluster", &headers, "").ok()?;
-        serde_json::from_str(&asked.1).ok()
+        self.node(node).admin("GET", "cluster", &Value::Null).ok()?.json().ok()
     }
 
     fn nodes(&self) -> Vec<Pid> {
@@ -144,8 +147,8 @@ impl Demo {
 
 impl Drop for Demo {
     fn drop(&mut self) {
-        let _ = kill_process(Pid::from_child(&self.process), Signal::INT);
-        let _ = self.process.wait();
+        self.process.signal(Signal::INT);
+        self.process.stop(TIMEOUT);
     }
 }
 
@@ -155,13 +158,13 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
     let demo = Demo::start(folder.path());
     let first = (&demo.env["BASE_HTTP"], &demo.env["BASE_WS"]);
     assert_eq!(first, (&demo.env["BASE_HTTP_1"], &demo.env["BASE_WS_1"]));
-    clients::trust(Path::new(&demo.env["CA_FILE"]));
+    tls::client::trust(Path::new(&demo.env["CA_FILE"]));
     for node in 1..=3 {
         let base = &demo.env[&format!("BASE_HTTPS_{node}")];
-        assert_eq!(http::request(base, "GET", "/healthz", &[], "").unwrap().0, 200);
+        assert_eq!(Http::new(base).get("/healthz").status, 200);
     }
     until("encrypted links", || {
-        let metrics = http::request(first.0, "GET", "/metrics", &[], "").unwrap().1;
+        let metrics = Http::new(first.0).get("/metrics").text;
         [2, 3].iter().all(|it| metrics.contains(&format!("link_encrypted{{node=\"{it}\"}} 1")))
     });
     let processes: Vec<i32> = (1..=3).map(|node| demo.process_of(node).unwrap()).collect();
@@ -173,10 +176,13 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
     until("another leader", || demo.cluster_status(other).as_ref().is_some_and(is_new));
     // Keys are valid on every node.
     let key = Credentials::new(&*demo.env["KEY_A"], &*demo.env["SECRET_A"]);
-    let now_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
     let base = &demo.env[&format!("BASE_HTTP_{other}")];
-    let account = http::signed(base, "GET", "/api/v3/account", &key, &[], now_ms).unwrap();
-    assert_eq!(account.0, 200, "{}", account.1);
+    // A busy machine may cause another election, during which a node serves no account.
+    let account = until("the node is available", || {
+        let reply = Reply::of(rest(base).signed(&key, "GET", "/api/v3/account", &[]));
+        (reply.status != 503).then_some(reply)
+    });
+    account.ok();
     until("the node that died", || {
         demo.process_of(leader).is_some_and(|it| it != processes[leader - 1])
     });
@@ -189,13 +195,10 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
     let mut demo = Demo::start(folder.path());
     assert_eq!(demo.env["SECRET_A"], secret);
     // The web UI can have a node killed, and it comes back.
-    let (before, token) = (demo.process_of(2), format!("Bearer {}", demo.env["ADMIN_TOKEN"]));
-    let headers = [("Authorization", token.as_str())];
-    let (base, path) = (&demo.env["BASE_HTTP_1"], "/admin/v1/cluster/kill");
-    let killed = http::request(base, "POST", path, &headers, r#"{"node":2}"#).unwrap();
-    assert_eq!(killed.0, 200, "{}", killed.1);
+    let before = demo.process_of(2);
+    Reply::of(demo.node(1).admin("POST", "cluster/kill", &json!({ "node": 2 }))).ok();
     until("the node that was killed", || demo.process_of(2).is_some_and(|it| Some(it) != before));
     let nodes = demo.nodes();
-    demo.process.kill().unwrap();
+    demo.process.kill();
     until("their end", || nodes.iter().all(|node| test_kill_process(*node).is_err()));
 }

@@ -202,7 +202,7 @@ fn a_snapshot_of_one_gateway_fits_the_stream_of_another() {
 #[test]
 fn all_nodes_send_the_same_messages_across_a_change_of_leader() {
     let folder = tempfile::tempdir().unwrap();
-    let (_, mut servers) = cluster::three(folder.path(), 180, |it| it);
+    let (_, mut servers) = cluster::three(folder.path(), |it| it);
     let dead = cluster::leader(&servers[0]);
     let mut leader = servers.remove(dead);
     let mut sockets: Vec<_> = servers.iter().map(subscribe).collect();

@@ -6,7 +6,7 @@ use super::api::units;
 use super::behind::trade_until_the_first_segment_is_removed;
 use super::child::{Server, Setting};
 use super::cluster::three;
-use super::http::Http;
+use super::http::{Reply, rest};
 
 const SYMBOL: &str = "LTCUSDT";
 
@@ -66,8 +66,8 @@ fn the_route_follows_the_trades_and_agrees_with_the_daily_report_and_after_a_res
     );
 
     let get = |path: &str| {
-        let headers = [("Authorization", "Bearer the-token-of-the-web-ui")];
-        Http::new(&server.http).request("GET", &format!("/admin/v1/accounts/{path}"), &headers, "")
+        let web_ui = rest(&server.http).with_token("the-token-of-the-web-ui");
+        Reply::of(web_ui.admin("GET", &format!("accounts/{path}"), &Value::Null))
     };
     assert_eq!(get("demo-a/performance?quote=LTC").ok()["quote"], "LTC");
     assert_eq!(
@@ -113,7 +113,7 @@ fn after_retention_it_begins_at_a_snapshot_and_says_so() {
 #[test]
 fn each_node_of_a_cluster_knows_the_trades_of_the_others() {
     let folder = tempfile::tempdir().unwrap();
-    let (_, servers) = three(folder.path(), 230, |it| it);
+    let (_, servers) = three(folder.path(), |it| it);
     take(&servers[0], "BUY", "2", "100");
     for server in &servers {
         check(&performance(server), &json!({"fills": 1, "fees": "0.20000000"}));

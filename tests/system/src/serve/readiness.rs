@@ -32,7 +32,7 @@ fn a_feed_that_is_down_is_reported_and_the_node_stays_ready() {
 #[test]
 fn a_node_without_a_majority_says_so() {
     let folder = tempfile::tempdir().unwrap();
-    let addresses = peer_addresses(60);
+    let addresses = peer_addresses();
     let settings: Vec<Setting> =
         (1..=3).map(|node| setting(folder.path(), node, &addresses)).collect();
     begin(&settings);

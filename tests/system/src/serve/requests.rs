@@ -1,11 +1,14 @@
 //! Tests of REST requests that are malformed, oversized, unsigned, stale or unknown. Each must get Binance's
 //! error code with the right HTTP status, and change nothing.
 
+use std::io::{Read, Write};
+
 use serde_json::{Value, json};
 
 use super::api::{Trader, now_ms};
 use super::child::{Server, Setting};
 use super::http::{Http, Reply};
+use super::raw::{connect, read_head};
 use super::socket::Socket;
 
 const ORDER: &str = "/api/v3/order";
@@ -266,8 +269,12 @@ fn too_large(fixture: &mut Fixture) {
     let reply = fixture.trader.http.request("POST", ORDER, &header, &large);
     assert_eq!((reply.status, reply.rejection().0), (413, 413));
     // Any layer of the server may be the one that rejects it.
-    let reply =
-        fixture.trader.http.request("GET", &format!("{ORDER}?x={}", &large[..70_000]), &[], "");
+    let host = fixture.server.http.trim_start_matches("http://");
+    let request = format!("GET {ORDER}?x={} HTTP/1.1\r\nHost: {host}\r\n\r\n", &large[..70_000]);
+    let mut stream = connect(host).unwrap();
+    // The server may respond before all of it is written.
+    let _ = stream.get_mut().write_all(request.as_bytes());
+    let reply = read_head(&mut stream).unwrap();
     assert!(matches!(reply.status, 400 | 414 | 431), "{}", reply.status);
     // The next request works normally.
     fixture.trader.get("/api/v3/account", &[]);
@@ -275,7 +282,6 @@ fn too_large(fixture: &mut Fixture) {
 
 /// Bytes that are not HTTP get a response or a closed connection, and affect nobody else.
 fn not_http(server: &Server) {
-    use std::io::{Read, Write};
     let host = server.http.trim_start_matches("http://");
     for bytes in [
         &b"\x16\x03\x01\x02\x00"[..],
@@ -283,7 +289,7 @@ fn not_http(server: &Server) {
         b"GET / HTTP/1.1\r\n\xFF\xFE: 1\r\n\r\n",
         b"\0\0\0\0\r\n\r\n",
     ] {
-        let mut stream = super::http::connect(host).unwrap();
+        let mut stream = connect(host).unwrap();
         // The server may have hung up before all of it was written.
         let _ = stream.get_mut().write_all(bytes);
         let _ = stream.get_mut().shutdown(std::net::Shutdown::Write);

@@ -1,9 +1,9 @@
 //! Tests of responses that need a complete exchange: orders by quote quantity, test orders, order counting,
 //! filters of user data, and the start and end of a WebSocket API connection.
 
+use client::Message;
 use serde_json::{Value, json};
 use test_support::TIMEOUT;
-use tokio_tungstenite::tungstenite::Message;
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, rows, units};
 use super::child::{Server, Setting};

@@ -305,7 +305,7 @@ fn sbe_has_the_values_of_json_in_random_states() {
 #[test]
 fn a_session_in_sbe_has_limits_and_ends_with_events() {
     let folder = tempfile::tempdir().unwrap();
-    let server = Setting::quiet(folder.path(), "").start();
+    let mut server = Setting::quiet(folder.path(), "").start();
     let mut socket = logged_on(&server, "demo-a", SBE_PATH);
     let limits = call(&mut socket, "account.rateLimits.orders", &json!({}));
     assert_eq!(limits["result"][0]["rateLimitType"], "ORDERS");

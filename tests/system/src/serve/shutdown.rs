@@ -137,7 +137,9 @@ fn it_ends_although_the_load_goes_on() {
     let mut process = server.process;
     process.terminate();
     assert!(process.wait().success(), "{}", process.output());
-    assert!(load.wait().success(), "{}", load.output());
+    // Its exit status depends on whether the shutdown has rejected an order. After an error it prints no report.
+    load.wait();
+    assert!(load.output().contains(", answered "), "{}", load.output());
     let server = setting.start();
     assert!(
         server.process.output().contains(" 0 commands replayed"),

@@ -5,13 +5,14 @@ use std::io::Write;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use client::Message;
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
-use tokio_tungstenite::tungstenite::Message;
 
 use super::api::now_ms;
 use super::child::{Server, Setting};
-use super::http::{Reply, connect, read_head};
+use super::http::Reply;
+use super::raw::{connect, read_head};
 use super::socket::{ReadResult, Socket};
 
 #[test]

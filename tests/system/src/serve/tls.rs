@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use base64::Engine as _;
-use clients::http;
-use outcry::cluster::ReservedPort;
+use client::ReservedPort;
 use ring::signature::Ed25519KeyPair;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -19,7 +18,7 @@ use tls::{Certificates, Source};
 
 use super::api::{Trader, logon_parameters, now_ms};
 use super::child::{Server, Setting, output};
-use super::http::Http;
+use super::http::{Http, rest};
 use super::socket::Socket;
 
 const UPGRADE: &str = "Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
@@ -32,7 +31,7 @@ fn demo(folder: &Path) -> Setting {
 /// Starts it, and makes this process trust its CA.
 fn start_trusted(setting: &Setting) -> Server {
     let server = setting.start();
-    clients::trust(&tls::ca_file(&setting.data()));
+    tls::client::trust(&tls::ca_file(&setting.data()));
     server
 }
 
@@ -90,7 +89,7 @@ fn a_lane_speaks_tls_and_its_faults_look_as_in_plain_text() {
     let server = start_trusted(&demo(folder.path()));
     let lane = server.admin("POST", "lanes", &json!({ "name": "a" })).ok();
     let [https, wss] = ["http", "ws"].map(|it| lane[it].as_str().unwrap().replacen(":", "s:", 1));
-    assert_eq!(http::request(&https, "GET", "/api/v3/time", &[], "").unwrap().0, 200);
+    assert_eq!(Http::new(&https).get("/api/v3/time").status, 200);
     for (how, close_code) in [("reset", 0), ("close", 1001), ("half", 0)] {
         let rule = json!({ "on": "time", "lane": "a", "do": "cut", "how": how, "executed": true });
         server.admin("PUT", "faults/r", &rule).ok();
@@ -144,7 +143,7 @@ fn sighup_loads_a_new_certificate_and_keeps_the_old_one_if_the_file_is_bad() {
     let setting = Setting::quiet(folder.path(), "").set("tls.mode", "only");
     let server = setting.set("tls.certificate", file.to_str().unwrap()).start();
     assert!(server.process.output().contains("the TLS certificate expires at 20"));
-    clients::trust(&first_ca);
+    tls::client::trust(&first_ca);
     let mut open = Socket::open(server.ready["wss"].as_str().unwrap(), "/ws-api/v3");
     let reload = |content: &[u8], logged: &str| {
         fs::write(&file, content).unwrap();
@@ -199,14 +198,13 @@ fn a_gateway_speaks_tls_while_it_waits_for_its_node() {
         format!("--data={}", setting.data().display()),
     ]);
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    let gateway = super::child::Process::start(&arguments, &folder.path().join("gateway.log"));
+    let gateway = super::child::Process::serve(&arguments, &folder.path().join("gateway.log"));
     until("it waits", || gateway.output().contains("waiting for the node"));
-    clients::trust(&tls::ca_file(&setting.data()));
-    let readiness =
-        || http::request(&format!("https://{}", port.address), "GET", "/readyz", &[], "");
-    assert_eq!(readiness().unwrap().0, 503);
+    tls::client::trust(&tls::ca_file(&setting.data()));
+    let readiness = || rest(&format!("https://{}", port.address)).get("/readyz");
+    assert_eq!(readiness().unwrap().status, 503);
     let _node = setting.node().start();
-    until("it is ready", || readiness().is_ok_and(|(status, _)| status == 200));
+    until("it is ready", || readiness().is_ok_and(|it| it.status == 200));
 }
 
 #[test]

@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 
 use super::api::{Trader, now_ms, rows};
 use super::child::{Server, Setting};
-use super::http::{Http, Reply, connect, read_head};
+use super::http::{Http, Reply, rest};
+use super::raw::{connect, read_head};
 use super::socket::Socket;
 
 const BROWSER: (&str, &str) = ("Accept", "text/html,application/xhtml+xml,*/*;q=0.8");
@@ -17,7 +18,6 @@ fn the_web_ui_is_served_to_browsers_and_its_token_allows_little() {
     let folder = tempfile::tempdir().unwrap();
     let server = Setting::demo(folder.path()).start();
     let output = server.process.output();
-    // The test's own name may precede it on the line.
     let link = output.lines().find_map(|line| Some(line.split_once("page  ")?.1)).expect("a link");
     let (address, token) = link.split_once("/#token=").unwrap();
     assert_eq!(address, server.http);
@@ -78,10 +78,10 @@ fn status_for(server: &Server, host: &str) -> u16 {
 
 /// Calls the admin API with the web UI's token.
 fn admin(server: &Server, token: &str, method: &str, path: &str, body: &Value) -> Reply {
-    let bearer = format!("Bearer {token}");
-    let headers = [("Authorization", &*bearer), ("Origin", "http://localhost:3000")];
+    let headers = [("Origin", "http://localhost:3000")];
     let body = if body.is_null() { String::new() } else { body.to_string() };
-    Http::new(&server.http).request(method, &format!("/admin/v1/{path}"), &headers, &body)
+    let web_ui = rest(&server.http).with_token(token);
+    Reply::of(web_ui.request(method, &format!("/admin/v1/{path}"), &headers, &body))
 }
 
 fn the_token_opens_no_keys_and_no_money(server: &Server, token: &str) {

@@ -12,13 +12,12 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use client::is_timeout;
+use client::tungstenite::handshake::server::{Request, Response};
+use client::tungstenite::{self, Message, WebSocket, accept_hdr};
 use serde_json::Value;
 use store::sim::Random;
 use test_support::{TIMEOUT, pause, until};
-use tokio_tungstenite::tungstenite::handshake::server::{Request, Response};
-use tokio_tungstenite::tungstenite::{self, Message, WebSocket, accept_hdr, client};
-
-use crate::serve::socket::is_timeout;
 
 /// How long a relay waits for one side before it polls the other.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -203,7 +202,7 @@ fn relay_messages(
     let there = TcpStream::connect(upstream)?;
     there.set_nodelay(true)?;
     shared.open.lock().unwrap().push(there.try_clone()?);
-    let (mut there, _) = client::client(format!("ws://{upstream}{path}"), there)
+    let (mut there, _) = tungstenite::client(format!("ws://{upstream}{path}"), there)
         .map_err(|error| error.to_string())?;
     here.get_ref().set_read_timeout(Some(Duration::from_millis(1)))?;
     there.get_ref().set_read_timeout(Some(POLL_INTERVAL))?;
@@ -318,8 +317,8 @@ fn relay_response(
     }
     let head = String::from_utf8_lossy(&head).into_owned();
     let path = head.split(' ').nth(1).unwrap_or("/").to_owned();
-    let (status, body) =
-        clients::http::request(&format!("http://{upstream}"), "GET", &path, &[], "")?;
+    let response = client::Rest::new(upstream).get(&path)?;
+    let (status, body) = (response.status, response.text());
     let snapshot = serde_json::from_str::<Value>(&body).ok().filter(|_| status == 200);
     let older = shared.snapshots.lock().unwrap().iter().rev().find(|it| it.0 == path).cloned();
     if let Some(snapshot) = snapshot {

@@ -9,11 +9,11 @@ use std::path::Path;
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 
+use self::client::{Client, now, value};
 use super::api::{Trader, rows};
 use super::child::{Server, Setting};
 use super::http::Http;
 use super::markets::recorded::market;
-use client::{Client, now, value};
 
 const SYMBOL: &str = "LTCUSDT";
 const TRIGGER: &str = "1100=4|1101=1|1107=2";
@@ -220,7 +220,7 @@ fn a_gateway_process_keeps_its_ports_and_ends_sessions_at_a_stop() {
     let setting = Setting::demo(folder.path()).set("demo.extras", "fix");
     let _node = setting.node().start();
     let setting = setting.gateway("gateway").with(&["--no-bots"]);
-    let server = setting.start();
+    let mut server = setting.start();
     let mut client = Client::log_on(&server, "FIX_OE", "A", "|8013=Y");
     client.send("D", &format!("11=a|55={SYMBOL}|54=1|40=2|38=1|44=90|59=1"));
     client.expect("150=0");
@@ -241,14 +241,11 @@ fn a_gateway_process_keeps_its_ports_and_ends_sessions_at_a_stop() {
     client.expect("35=B");
     client.expect("35=5");
     drop(client);
+    assert!(server.process.wait().success());
     // Keeps the system from giving the port to another test.
-    let reserved = tokio::net::TcpSocket::new_v4().unwrap();
-    reserved.set_reuseaddr(true).unwrap();
-    let mut process = server.process;
-    assert!(process.wait().success());
-    let is_reserved = reserved.bind(last.parse().unwrap()).is_ok();
+    let reserved = ::client::ReservedPort::at(last.parse().unwrap());
     let server = setting.start();
-    assert!(server.env["FIX_DC"] == last || !is_reserved);
+    assert!(server.env["FIX_DC"] == last || reserved.is_err());
     let mut client = Client::log_on(&server, "FIX_DC", "A", "|9406=Y");
     server.admin("DELETE", &format!("keys/{}", server.env["KEY_ED"]), &Value::Null).ok();
     client.expect("35=5|58=The API key is no longer valid.");

@@ -1,12 +1,10 @@
 //! Rules on user data and market streams, on sockets that were open before the rule.
 
-use std::io::{BufRead, Write};
-
 use serde_json::{Value, json};
 
 use super::support::{SYMBOL, Venue, order};
 use crate::serve::child::Setting;
-use crate::serve::http::connect;
+use crate::serve::events::Events;
 use crate::serve::socket::Socket;
 
 fn trade(venue: &mut Venue, times: usize) {
@@ -70,17 +68,12 @@ fn events_are_dropped_repeated_swapped_and_delayed_on_every_transport() {
     check_fills(&mut venue, || socket.find(|it| it["x"] == "TRADE")["t"].as_u64().unwrap());
     drop(socket);
 
-    let mut stream = connect(venue.server.http.trim_start_matches("http://")).unwrap();
-    stream
-        .get_mut()
-        .write_all(b"GET /stream/sse?streams=ltcusdt@trade HTTP/1.1\r\nHost: a\r\n\r\n")
-        .unwrap();
-    let mut lines = stream.lines().map(Result::unwrap);
-    lines.find(|it| it.starts_with("id:")).unwrap();
-    let mut events =
-        lines.filter_map(|it| serde_json::from_str::<Value>(it.strip_prefix("data: ")?).ok());
+    let mut events = Events::open(&venue.server.http, "ltcusdt@trade", None);
+    events.next();
+    let data = std::iter::repeat_with(|| events.next().data);
+    let mut messages = data.filter_map(|it| serde_json::from_str::<Value>(&it).ok());
     check_disorders(&mut venue, "stream:ltcusdt@trade", || {
-        events.next().unwrap()["data"]["t"].as_u64().unwrap()
+        messages.next().unwrap()["data"]["t"].as_u64().unwrap()
     });
 }
 

@@ -1,6 +1,6 @@
 //! Rules on requests: errors, cuts, delays, stale reads, a wrong clock and unknown fields.
 
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Read, Write};
 use std::time::Instant;
 
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use test_support::until;
 
 use super::support::{SYMBOL, Venue, order};
 use crate::serve::api::{logon_parameters, now_ms, rows};
-use crate::serve::http::Http;
+use crate::serve::raw::{connect, read_head};
 use crate::serve::socket::Socket;
 
 #[test]
@@ -126,15 +126,33 @@ fn a_late_order_enters_after_its_error_and_within_its_window() {
     assert_eq!(venue.order_count(), outcomes.len());
 }
 
+/// Sends an order over REST. Returns how the connection was cut, in the words of a rule.
+fn observed_cut(venue: &Venue, target: &str) -> &'static str {
+    let (host, key) = (venue.server.http.trim_start_matches("http://"), &venue.key.key);
+    let request = format!("POST {target} HTTP/1.1\r\nHost: {host}\r\nX-MBX-APIKEY: {key}\r\n\r\n");
+    let (mut stream, mut received) = (connect(host).unwrap(), Vec::new());
+    stream.get_mut().write_all(request.as_bytes()).unwrap();
+    match stream.read_to_end(&mut received) {
+        Err(error) => {
+            assert_eq!(error.kind(), ErrorKind::ConnectionReset);
+            "reset"
+        }
+        Ok(0) => "close",
+        Ok(_) => {
+            let mut body = &received[..];
+            let head = read_head(&mut body).unwrap();
+            let length: usize = head.header("content-length").unwrap().parse().unwrap();
+            assert!(body.len() < length, "the response is complete");
+            "half"
+        }
+    }
+}
+
 #[test]
 fn a_cut_ends_the_connection_in_the_way_that_the_rule_names() {
     let mut venue = Venue::start();
-    let cuts = [
-        ("reset", ErrorKind::ConnectionReset, 0),
-        ("close", ErrorKind::InvalidData, 1001),
-        ("half", ErrorKind::InvalidData, 0),
-    ];
-    for (executed, (how, over_rest, close_code)) in
+    let cuts = [("reset", 0), ("close", 1001), ("half", 0)];
+    for (executed, (how, close_code)) in
         [true, false].into_iter().flat_map(|it| cuts.map(|cut| (it, cut)))
     {
         venue.rule(json!({ "on": "order.place", "do": "cut", "how": how, "executed": executed }));
@@ -147,11 +165,7 @@ fn a_cut_ends_the_connection_in_the_way_that_the_rule_names() {
             ("price", "80"),
         ];
         let target = format!("/api/v3/order?{}", venue.bot.signed(&market, now_ms()));
-        let key = [("X-MBX-APIKEY", venue.key.key.as_str())];
-        let error =
-            Http::new(&venue.server.http).try_request("POST", &target, &key, "").unwrap_err();
-        assert_eq!(error.kind(), over_rest, "{how}: {error}");
-        assert_eq!(error.to_string().contains("ends early"), how == "half");
+        assert_eq!(observed_cut(&venue, &target), how);
         let mut socket = venue.server.logged_on(&venue.key);
         socket.send(json!({ "id": 1, "method": "order.place", "params": order(how) }).to_string());
         let (messages, code, _) = socket.until_closed();

@@ -7,7 +7,7 @@ use test_support::until;
 use super::support::{SYMBOL, Venue, order};
 use crate::serve::api::{logon_parameters, rows};
 use crate::serve::child::{Setting, output};
-use crate::serve::http::Http;
+use crate::serve::http::{Http, rest};
 use crate::serve::socket::Socket;
 
 #[test]
@@ -87,9 +87,7 @@ fn a_lane_has_its_own_rules_weight_and_record() {
 
     venue.server.admin("DELETE", "lanes/a", &Value::Null).ok();
     assert_eq!(socket.until_closed().1, 1001);
-    until("its port is closed", || {
-        Http::new(&http).try_request("GET", "/api/v3/ping", &[], "").is_err()
-    });
+    until("its port is closed", || rest(&http).get("/api/v3/ping").is_err());
     assert_eq!(venue.server.admin("GET", "faults", &Value::Null).ok(), json!([]));
 }
 

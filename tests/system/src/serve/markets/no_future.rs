@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::past::{MINUTE, START, write_klines};
 use crate::serve::api::{rows, units};
 use crate::serve::child::{Server, Setting};
-use crate::serve::http::Http;
+use crate::serve::http::{Http, Reply, rest};
 use crate::serve::socket::Socket;
 
 /// The index of the first candle in which the two recordings differ.
@@ -71,10 +71,10 @@ fn public_responses(server: &Server) -> BTreeMap<String, Value> {
 fn web_ui_responses(server: &Server) -> impl Iterator<Item = (String, Value)> {
     let output = server.process.output();
     let token = output.lines().find_map(|line| Some(line.split_once("/#token=")?.1)).unwrap();
-    let (mut http, bearer) = (Http::new(&server.http), format!("Bearer {token}"));
+    let web_ui = rest(&server.http).with_token(token);
     WEB_UI_ROUTES.into_iter().map(move |route| {
         let target = format!("/admin/v1/{route}");
-        let response = http.request("GET", &target, &[("Authorization", &bearer)], "").ok();
+        let response = Reply::of(web_ui.get(&target)).ok();
         (target, response)
     })
 }

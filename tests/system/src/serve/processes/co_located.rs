@@ -1,6 +1,8 @@
 //! Tests of co-located programs, which trade through shared memory, as the API's clients see them.
 
+use std::process::Command;
 use std::time::Duration;
+use std::{env, io};
 
 use colo::{Answer, NotSent, Request, Session, Update};
 use protocol::command::{CancelOrder, MassCancel, OrderRequest};
@@ -13,8 +15,11 @@ use test_support::until;
 
 use super::SYMBOL;
 use crate::serve::api::{DAY_MS, Trader, avoid_end_of_window, rows};
-use crate::serve::child::{Process, Setting, arguments};
+use crate::serve::child::{Process, Setting};
 
+/// The variables that give a child process its data folder and its key.
+const DATA: &str = "TESTED_DATA";
+const KEY: &str = "TESTED_KEY";
 const PERMISSIONS: [&str; 2] = ["TRADE", "USER_DATA"];
 
 fn bid(session: &Session, price: &str) -> OrderRequest {
@@ -50,12 +55,11 @@ fn open_orders(trader: &mut Trader) -> Vec<Value> {
 /// Does nothing except in a child process, where it keeps an open order until it is killed.
 #[test]
 fn be_a_program() {
-    let Some(arguments) = arguments() else { return };
-    let mut session = Session::open(&arguments[0], &arguments[1]).unwrap();
+    let (Ok(data), Ok(key)) = (env::var(DATA), env::var(KEY)) else { return };
+    let mut session = Session::open(data, &key).unwrap();
     buy(&mut session, "90");
-    loop {
-        std::thread::park();
-    }
+    // Its input ends if the parent dies.
+    io::copy(&mut io::stdin(), &mut io::sink()).unwrap();
 }
 
 #[test]
@@ -152,9 +156,10 @@ fn its_orders_go_when_it_dies_and_only_then() {
     let server = setting.start();
     let (data, key) = (setting.data(), server.key("demo-a", &PERMISSIONS).key);
     let start = |owner: &mut Trader| {
-        let (test, log) =
-            ("serve::processes::co_located::be_a_program", folder.path().join("program"));
-        let program = Process::of_test(test, &[data.to_str().unwrap(), &key], &log);
+        let mut command = Command::new(client::this_program());
+        command.args(["--exact", "serve::processes::co_located::be_a_program", "--nocapture"]);
+        let program =
+            Process::spawn(command.env(DATA, &data).env(KEY, &key), &folder.path().join("program"));
         until("it has an order", || open_orders(owner).len() == 1);
         program
     };

@@ -16,7 +16,7 @@ use protocol::event::{InstrumentDefined, Trade};
 use replication::{Durability, SystemClock};
 use store::segment::LogKind;
 use store::sim::Random;
-use test_support::{pause, until};
+use test_support::{TIMEOUT, pause, until};
 
 use super::postgres::Postgres;
 use super::tables::{check_equal, check_ledger, target, trades};
@@ -132,7 +132,8 @@ fn trade_and_kill(url: &str, mut database: Option<&mut Postgres>, runs: u64) -> 
 /// Writes the rows that are still missing.
 fn finish(folder: &Path, url: &str) {
     let mut report = report(folder, url);
-    let status = report.wait();
+    // A long run leaves many rows to write.
+    let status = client::Process::wait(&mut report, 10 * TIMEOUT).expect("the report still runs");
     assert!(status.success(), "{}", report.output());
 }
 

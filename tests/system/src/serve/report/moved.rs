@@ -2,14 +2,13 @@
 
 use std::path::Path;
 
-use clients::http;
 use report::tables::ORDERS;
 use test_support::until;
 
 use super::tables::{check_equal, rows, target};
-use crate::serve::api::now_ms;
 use crate::serve::child::{Process, Server, Setting};
 use crate::serve::cluster::{begin, is_ready, leader, peer_addresses, setting};
+use crate::serve::http::rest;
 
 const LEADERS: usize = 3;
 const ORDERS_EACH: usize = 20;
@@ -22,7 +21,7 @@ fn report(setting: &Setting, url: &str, log: &Path) -> Process {
 #[test]
 fn a_report_goes_on_at_another_node() {
     let folder = tempfile::tempdir().unwrap();
-    let (log, addresses) = (folder.path().join("report.log"), peer_addresses(80));
+    let (log, addresses) = (folder.path().join("report.log"), peer_addresses());
     let url = |name: &str| format!("sqlite:{}", folder.path().join(name).display());
     let settings: Vec<Setting> =
         (1..=3).map(|node| setting(folder.path(), node, &addresses)).collect();
@@ -42,8 +41,8 @@ fn a_report_goes_on_at_another_node() {
         let leader = leader(&servers[0]);
         let mut process = report(&settings[leader], &url("report.db"), &log);
         for _ in 0..ORDERS_EACH {
-            let now = now_ms();
-            http::signed(&servers[leader].http, "POST", "/api/v3/order", &credentials, &order, now)
+            rest(&servers[leader].http)
+                .signed(&credentials, "POST", "/api/v3/order", &order)
                 .unwrap();
         }
         let has_some = || {
