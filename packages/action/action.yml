@@ -1,5 +1,5 @@
 name: outcry
-description: Starts a real exchange with Binance Spot's API for the steps that follow
+description: Starts an exchange simulator with Binance's Spot and USD-M futures APIs for the steps that follow
 inputs:
   package:
     description: A wheel for pip to install, as a file or a URL. Without it, cargo builds this action's commit
