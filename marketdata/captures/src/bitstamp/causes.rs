@@ -1,4 +1,18 @@
 //! Classification of the printed trades that the engine's fills do not reproduce in order.
+//!
+//! The replay first finds a trade's two order lines: one bid and one ask within a second of it, with its
+//! quantity and a compatible price. Each line is used for only one trade. The cause is then the first of
+//! these that applies:
+//!
+//! - Made, but printed in another order: an equal fill is left over, and the trade ids of that second are not
+//!   in order either.
+//! - An order that rested before the log begins: it was never created in the log.
+//! - An order whose create comes after its outcome: market orders, lines that overtook each other.
+//! - An order whose price the exchange had changed: its lines show another price than its create.
+//! - Traded less than its amount, closed in the same moment: an order that spends a sum of money: its last
+//!   line shows the amount of before (at most 0.1 % more).
+//! - An order that one of the other causes had left different: it was in such a trade before, or in a fill of
+//!   the engine with an order that had a cause.
 
 use super::outcomes::{Outcome, Outcomes};
 use super::replay::{Fill, PrintedTrade, Replay};

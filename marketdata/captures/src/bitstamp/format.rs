@@ -1,4 +1,7 @@
 //! The log of a Bitstamp market: `<received, ms> <event> <json>` per line.
+//!
+//! Numbers are read from their text. Trades are printed as floats (235.91999999999999): their price is
+//! rounded half to even to the places of the orders' prices (at least 2), their amount to 8.
 
 use super::super::source::Lines;
 use super::super::{decimal, json};

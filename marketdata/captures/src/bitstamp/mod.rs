@@ -2,7 +2,7 @@
 //!
 //! Creates and cancels are submitted as limit orders and cancels. The engine's trades are compared, in order,
 //! with the trades that the exchange printed. Each trade that is not reproduced must have a cause from a
-//! fixed list, or the replay fails. docs/internals/captures.md has the details.
+//! fixed list, or the replay fails. docs/internals/captures.md has the results.
 
 mod causes;
 mod common;

@@ -2,6 +2,10 @@
 //!
 //! The exchange's own actions (changes, fills) are only compared with. They are inputs only for orders that
 //! the engine does not know, or still has after the exchange filled them.
+//!
+//! Orders from before the log come from the first snapshot. At each level, the quantity beyond the orders
+//! seen so far becomes one order, which has priority over them. An order that is created after its deletion
+//! is entered and canceled.
 
 use super::super::ladder::{crosses, rank};
 use super::super::venue::{LimitOrder, Venue};

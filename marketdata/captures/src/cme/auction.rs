@@ -3,6 +3,10 @@
 //!
 //! The price, the quantity and each order's filled quantity are compared. The order of the fills is not,
 //! because the exchange alternates between buyers and sellers.
+//!
+//! The resting orders are entered oldest first, in the phase `OPENING_AUCTION`. An order that never rested is
+//! entered for what was filled, and the highest price that a buyer pays is twice the highest limit price. The
+//! change to `TRADING` then uncrosses the book. The replay's own books continue with the exchange's fills.
 
 use super::super::venue::{LimitOrder, Venue};
 use super::format::quantity;

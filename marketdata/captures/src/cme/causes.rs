@@ -3,6 +3,20 @@
 //! A cause must be visible in the rows of the event, and it must be sufficient: once it is accounted for,
 //! FIFO matching gives exactly the exchange's fills. If only part of a trade came from this level, the rule
 //! applies to that part.
+//!
+//! - Self-match prevention: an order that was to be filled first is canceled by the same event, unfilled.
+//! - Filled beyond what it showed: an iceberg: several slices in one trade, reported as one fill.
+//! - Slice after slice, last: an iceberg that comes again in this event or did before: its fill is behind the
+//!   others'.
+//! - The same fills, some reported last: two runs, each in order of priority; the fills themselves are equal.
+//! - Not the trade's quantity: less was filled in this book than was traded: implied or spread trades.
+//! - No row had shown the order: it rested before the recording began, or outside the book.
+//! - An order whose arrival was not seen: a modification showed it first: its place in the queue is not
+//!   known.
+//! - Behind a better price that stayed: implied or spread trades again.
+//!
+//! For the last four causes, the other orders filled at the trade's price must still be the oldest at that
+//! level.
 
 use protocol::Price;
 use std::collections::{BTreeMap, BTreeSet, HashSet};

@@ -4,7 +4,7 @@
 //! Orders are submitted as orders, modifications as amends and replaces, and each trade as the aggressor's
 //! order. The engine's fills are compared with the exchange's. A trade that differs must have causes from a
 //! fixed list, or the replay fails. After each event the engine's book must equal the book in the rows.
-//! docs/internals/captures.md has the details.
+//! docs/internals/captures.md has the results.
 
 mod auction;
 mod causes;

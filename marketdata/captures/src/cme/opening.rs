@@ -3,6 +3,9 @@
 //! A trade without an aggressor outside continuous trading is an auction. Some of the filled orders were
 //! never in the recorded book (market orders, and stops that the opening triggered). Their sides are inferred
 //! from the printed fills. This module computes nothing that the auction itself has to determine.
+//!
+//! Each side must add up to the auction's quantity. If both fall short, an order's side follows from its
+//! place among the fills, in which buyers and sellers alternate.
 
 use super::format::{Action, Print, Row};
 use super::queues::Queues;

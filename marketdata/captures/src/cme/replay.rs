@@ -1,4 +1,18 @@
 //! The CME replay: submits the rows to the engine, and keeps its book equal to the exchange's.
+//!
+//! The actions are submitted as follows:
+//!
+//! - A (add): LIMIT GTC.
+//! - M (modify): a smaller size at the same price: amend, the order keeps its place. An order that was filled
+//!   completely (the next slice of an iceberg): LIMIT GTC. Anything else: replace, it goes behind all others.
+//! - C (cancel): cancel; of a part: amend.
+//! - T (trade): LIMIT IOC of the aggressor's side, at the trade's price, for its size.
+//! - F (fill): what the engine's fills are compared with; a fill of the aggressor's own order is left out.
+//! - R (clear): the book is emptied.
+//!
+//! If an order crosses others and rests, and the same event cancels all that it crosses, it is entered after
+//! those cancels and counted separately. Where an order crosses the book and stays, the engine's book is
+//! emptied, and entered again after the first event that leaves it uncrossed.
 
 use super::super::ladder::crosses;
 use super::super::venue::{LimitOrder, Problems, Venue};

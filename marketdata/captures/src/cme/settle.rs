@@ -1,5 +1,14 @@
 //! The check at the end of an event: the engine's book is compared with the book in the rows, and levels are
 //! re-entered where necessary.
+//!
+//! After each event three queues must be equal at every level that it touched:
+//!
+//! - the engine's;
+//! - the one that follows from the rows and the exchange's fills, in order;
+//! - a book of the rows A, M and C alone, which knows no fills (`shown.rs`).
+//!
+//! All levels are compared at the end. The first row of an order after its fill must show the remaining
+//! quantity that the engine has, unless it is an iceberg or from before the recording.
 
 use super::format::{RowLocation, quantity};
 use super::queues::RestingOrder;

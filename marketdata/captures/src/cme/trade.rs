@@ -1,4 +1,8 @@
 //! Replay of a trade as the aggressor's order. The engine's fills are compared with the exchange's.
+//!
+//! The engine's fills for a T row must match the F rows that follow it, in sequence: same order, price and
+//! quantity. If they do not, the difference needs a cause. The replay then adopts the exchange's fills and
+//! re-enters the affected levels in the exchange's sequence, so that the difference does not spread.
 
 use super::super::ladder::rank;
 use super::super::tap::Trade;

@@ -1,4 +1,12 @@
 //! Replay of simultaneous executions as the single aggressor order that must have caused them.
+//!
+//! Consecutive rows of type 4 count as one aggressor if they have the same time and side, and move away from
+//! the best price. The aggressor is entered as one LIMIT IOC on the other side, at the last row's price, for
+//! the total quantity. The engine's fills must match these rows in sequence: same order, price and quantity.
+//! After each fill, the book must equal that row's book.
+//!
+//! Where the exchange did not fill the oldest order at the best price, the row is an exception. Its fill is
+//! applied by cancel or amend, so the book still matches the exchange's.
 
 use super::super::ladder::rank;
 use super::super::venue::LimitOrder;

@@ -3,7 +3,7 @@
 //! Messages are submitted as orders, and executions as the aggressor that must have caused them. The engine's
 //! book is compared with every row, and its fills with every execution, both as its events report them. Data
 //! that the messages lack (orders that rested before the recording, levels beyond its depth) is taken from
-//! the rows, as orders of unknown arrival. docs/internals/captures.md has the details.
+//! the rows, as orders of unknown arrival. docs/internals/captures.md has the results.
 
 mod aggressor;
 pub(crate) mod days;

@@ -1,4 +1,24 @@
 //! The LOBSTER replay: submits the messages to the engine, and keeps its book equal to the exchange's.
+//!
+//! A new order (type 1) becomes LIMIT GTC, a partial cancel (2) an amend, and a deletion (3) a cancel. Hidden
+//! executions, crosses and halts (5 to 7) send nothing, but their rows are compared.
+//!
+//! What the recording lacks is treated as follows:
+//!
+//! - Orders that rested before the recording: row 1 is entered as one order per level, older than all others.
+//! - Changes below the N-th level: when a level empties, the one behind it comes into view without a message.
+//!   It is taken from the row as one order of unknown arrival, and the row counts as "equal with a level that
+//!   came into view". This is accepted only on a side that was full in the previous row, and only behind all
+//!   known levels.
+//! - Levels that leave the view: they are canceled; when they return, they come from the row.
+//! - Messages of orders whose arrival was not seen: they reduce the level's order of unknown arrival. If an
+//!   aggressor fills that order in several pieces, it is first split into those pieces, and the level is
+//!   re-entered in the same sequence.
+//! - Levels that come into view during an aggressor: they are entered before it, and shown from their row on.
+//! - Order ids that return after their deletion: ids need to be unique only within a level.
+//!
+//! After a mismatch the book is reloaded from the row. One error therefore affects one line, or the remaining
+//! lines of one aggressor.
 
 use super::super::ladder::rank;
 use super::super::venue::{LimitOrder, Problems, Venue};
