@@ -62,7 +62,7 @@ pub struct Failover {
     /// Write a drill report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
-    /// Also exit with 1 if a recovery time exceeds its target
+    /// Show the targets for recovery times, and exit with 1 if one is exceeded
     #[arg(long)]
     pub aims: bool,
 }
