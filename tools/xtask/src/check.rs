@@ -2,6 +2,7 @@
 //! changed crates, and the tests of the engine's rules.
 
 use crate::cargo::{call, cargo, output};
+use crate::files::SYSTEM_TESTS;
 use crate::{dependencies, testing, tidy};
 use anyhow::{Context, Result};
 use std::collections::BTreeSet;
@@ -10,8 +11,6 @@ use std::process::Command;
 use std::time::Instant;
 
 const RULE_TESTS: &str = "rule-tests";
-/// They take minutes, so the quick check leaves them out.
-const SYSTEM_TESTS: &str = "system-tests";
 
 /// `since`: a commit. Without it the uncommitted changes count, or the last commit if there are none.
 pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
@@ -19,13 +18,17 @@ pub(crate) fn run(root: &Path, since: Option<&str>) -> Result<()> {
     if files.is_empty() && since.is_none() {
         files = changed_files(root, "HEAD~").context("name a commit with --since")?;
     }
-    let mut packages = packages_to_test(&files);
-    if packages.remove(SYSTEM_TESTS) {
+    let packages = packages_to_test(&files);
+    if files.iter().any(|file| file.starts_with(SYSTEM_TESTS)) {
         println!(
             "the system tests changed and are not run here: `cargo xtask test FILTER` runs them"
         );
     }
-    let tests: Vec<&str> = packages.iter().flat_map(|package| ["-p", package]).collect();
+    let mut tests: Vec<&str> = packages.iter().flat_map(|package| ["-p", package]).collect();
+    if packages.contains("outcry") {
+        // Leaves out the system tests, which take minutes.
+        tests.extend(["--lib", "--bins"]);
+    }
     // Runs on the entire workspace, because cargo checks only what changed and the crates that use it.
     let clippy = ["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"];
 

@@ -37,7 +37,7 @@ const ROWS: &[Row] = &[
     row("marketdata/views", "marketdata", "protocol"),
     row("marketdata/feed", "feed", "protocol store marketdata"),
     row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
-    row("marketdata/itch", "itch", "protocol tls store bus marketdata"),
+    row("marketdata/itch", "itch", "protocol cli-support tls store bus marketdata"),
     row("marketdata/captures", "captures", "protocol cli-support engine marketdata feed"),
     row("marketdata/recordings", "recordings", "protocol cli-support feed captures"),
     row("gateway/accounts", "accounts", "protocol"),
@@ -65,30 +65,33 @@ const ROWS: &[Row] = &[
         "protocol marketdata accounts gateway-core gateway-binance gateway-futures gateway-faults gateway-fix",
     ),
     row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
-    row("clients/bots", "clients", "protocol tls fix"),
+    row("clients/client", "client", "protocol tls"),
+    row("clients/bots", "clients", "protocol tls fix client"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("tools/performance", "performance", "protocol"),
-    row("tools/report", "report", "protocol store bus marketdata accounts performance"),
+    row("tools/report", "report", "protocol cli-support store bus marketdata accounts performance"),
     row("tools/inspect", "inspect", "protocol cli-support store story engine node marketdata"),
     row("tools/random-market", "random-market", "protocol story engine"),
     row("tools/workload", "workload", "protocol cli-support engine clients"),
     row("tools/simulation", "simulation", ANY_ABOVE),
-    row("tools/certify", "certify", "protocol cli-support fix sbe clients"),
-    row("tools/backtest", "backtest", "protocol performance certify"),
+    row("tools/certify", "certify", "protocol cli-support fix sbe client"),
+    row("tools/backtest", "backtest", "protocol cli-support performance certify"),
     row("tools/drill", "drill", ANY_ABOVE),
     row("app/config", "config", ANY_ABOVE),
     row("app", "outcry", ANY_ABOVE),
-    row("tests/support", TEST_SUPPORT, ""),
+    row("tests/support", TEST_SUPPORT, "client"),
     row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
-    row("tests/system", "system-tests", ANY_ABOVE),
     row("tests/fuzz", "fuzz", ANY_ABOVE),
     row("tests/bench", "bench", ANY_ABOVE),
-    row("tests/soak", "soak", "clients drill"),
+    row("tests/soak", "soak", "protocol client clients drill test-support"),
     row("tools/xtask", "xtask", ""),
 ];
 
 /// Every crate may use this one in its tests.
 const TEST_SUPPORT: &str = "test-support";
+
+/// The dev-dependencies of this crate are those of the system tests, which may use anything.
+const APP: &str = "app";
 
 const fn row(folder: &'static str, package: &'static str, may_use: &'static str) -> Row {
     Row { folder, package, may_use }
@@ -120,7 +123,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed report clients system-tests xtask inspect captures recordings certify drill soak performance backtest sbe",
+        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed report client clients bench xtask inspect captures recordings certify drill soak performance backtest sbe",
     ),
     (
         "anyhow",
@@ -247,7 +250,8 @@ fn placement(each: &Crate) -> Option<String> {
 
 fn forbidden_uses(each: &Crate) -> Vec<String> {
     let Some(row) = row_of(each) else { return Vec::new() };
-    let is_test_helper = |it: &&Dependency| it.kind == Kind::Dev && it.name == TEST_SUPPORT;
+    let is_test_helper =
+        |it: &&Dependency| it.kind == Kind::Dev && (it.name == TEST_SUPPORT || each.path == APP);
     let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
     let wrong = used.filter(|it| is_ours(&it.name) && !row.allows(&it.name));
     wrong.map(|it| format!("{}: may not use `{}`", each.path, it.name)).collect()
@@ -264,7 +268,10 @@ fn packages_of_others(each: &Crate) -> Vec<String> {
         if users.is_some_and(|users| !users.split(' ').any(|it| it == each.package)) {
             found.push(format!("{}: may not use `{name}`", each.path));
         }
-        let for_tests = *kind == Kind::Dev && !each.path.starts_with("tests/") && !is_ours(name);
+        let for_tests = *kind == Kind::Dev
+            && !each.path.starts_with("tests/")
+            && each.path != APP
+            && !is_ours(name);
         if for_tests && !DEV_ONLY.contains(&name.as_str()) {
             found.push(format!("{}: `{name}` for tests only; use {DEV_ONLY:?}", each.path));
         }
@@ -387,7 +394,8 @@ mod tests {
             "[dev-dependencies]\nrand = \"1\"",
             &["common/store: `rand` for tests only; use [\"loom\", \"tempfile\", \"async-nats\"]"],
         );
-        check("tests/system", "[dev-dependencies]\nrand = \"1\"", &[]);
+        check("tests/fuzz", "[dev-dependencies]\nrand = \"1\"", &[]);
+        check("app", "[dev-dependencies]\nrand = \"1\"", &[]);
     }
 
     #[test]

@@ -7,6 +7,9 @@ use std::path::Path;
 use std::process::Command;
 use std::{fmt, fs};
 
+/// The folder of the system tests, which are a test target of `app`.
+pub(crate) const SYSTEM_TESTS: &str = "tests/system/";
+
 pub(crate) struct File {
     pub(crate) path: String,
     pub(crate) text: String,

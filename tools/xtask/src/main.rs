@@ -159,9 +159,9 @@ fn golden(root: &Path) -> Result<()> {
     for (package, filter) in [
         ("rule-tests", "golden"),
         ("rule-tests", "document"),
-        ("system-tests", "determinism"),
-        ("system-tests", "records_page"),
-        ("system-tests", "report_page"),
+        ("outcry", "determinism"),
+        ("outcry", "records_page"),
+        ("outcry", "report_page"),
     ] {
         Selection { package, filter }.run(root, "dev", &[("UPDATE_GOLDEN", "1")])?;
     }

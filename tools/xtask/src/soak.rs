@@ -18,7 +18,7 @@ pub(crate) struct LongRun {
 }
 
 const fn system(filter: &'static str, variable: &'static str, default_count: u64) -> LongRun {
-    LongRun { tests: Selection { package: "system-tests", filter }, variable, default_count }
+    LongRun { tests: Selection { package: "outcry", filter }, variable, default_count }
 }
 
 const MODEL: LongRun = LongRun {
@@ -65,10 +65,11 @@ pub(crate) fn certify(root: &Path, runs: Option<u64>) -> Result<()> {
     let runs = runs.unwrap_or(CERTIFY_RUNS);
     println!("── certify: OUTCRY_CERTIFY_RUNS={runs}");
     call(cargo(root).args(["build", "--quiet", "--release", "--package", "outcry"]))?;
-    let mut script = Command::new(root.join(".ci/certify"));
+    let mut script = Command::new(root.join("tests/acceptance/run"));
     call(
         script
             .arg(target_folder(root).join("release/outcry"))
+            .arg("certify")
             .env("OUTCRY_CERTIFY_RUNS", runs.to_string()),
     )
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use toml::Table;
 
-use crate::files::{File, Finding};
+use crate::files::{File, Finding, SYSTEM_TESTS};
 use crate::source::words;
 
 /// Longer files are split.
@@ -45,7 +45,11 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
         let inner = |path: &str| {
             folders.iter().any(|it| it.len() > folder.len() && path.starts_with(it.as_str()))
         };
-        let code = files.iter().filter(|it| it.path.starts_with(&folder) && !inner(&it.path));
+        let is_own = |path: &str| match path.starts_with(SYSTEM_TESTS) {
+            true => folder == "app/",
+            false => path.starts_with(&folder) && !inner(path),
+        };
+        let code = files.iter().filter(|it| is_own(&it.path));
         let mut used: BTreeSet<&str> =
             code.flat_map(|file| words(&file.code)).map(|(_, word)| word).collect();
         let written = THROUGH_MACROS.iter().filter(|(name, _)| used.contains(name));
@@ -64,7 +68,7 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
 }
 
 /// Crates that use the engine and are never released.
-const TESTS_ONLY: &[&str] = &["rule-tests", "system-tests", "fuzz"];
+const TESTS_ONLY: &[&str] = &["rule-tests", "fuzz"];
 
 /// Finds crates in whose release builds the engine's arithmetic would wrap. Generic and inlined code is
 /// compiled where it is used, and loses its overflow checks if that crate has none.

@@ -66,7 +66,7 @@ fn cargo_test(root: &Path) -> Result<Command> {
     Ok(command)
 }
 
-/// The tests of one crate whose names contain `filter`.
+/// The tests of one crate whose names contain `filter`. For `outcry` these are the system tests.
 #[derive(Clone, Copy)]
 pub(crate) struct Selection {
     pub(crate) package: &'static str,
@@ -78,7 +78,8 @@ impl Selection {
     /// alone would call that a success.
     pub(crate) fn run(self, root: &Path, profile: &str, variables: &[(&str, &str)]) -> Result<()> {
         let Selection { package, filter } = self;
-        let arguments = ["-p", package, "--lib", "--profile", profile, filter, "--"];
+        let target = if package == "outcry" { "--test=system" } else { "--lib" };
+        let arguments = ["-p", package, target, "--profile", profile, filter, "--"];
         let is_found = lists_a_test(cargo_test(root)?.args(arguments))?;
         ensure!(is_found, "no test of `{package}` has `{filter}` in its name");
         call(cargo_test(root)?.args(arguments).arg("--nocapture").envs(variables.iter().copied()))

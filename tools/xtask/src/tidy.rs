@@ -26,6 +26,11 @@ const FLOATS_ALLOWED: &[&str] = &[
 const PURE: &[&str] = &["common/protocol/src/", "engine/src/"];
 /// Words that a pure crate has no use for, tests included. `std` itself is for its tests only.
 const IMPURE_WORDS: &[&str] = &["Instant", "SystemTime", "RandomState", "rand", "thread_rng"];
+const SLEEPS: &[&str] = &["sleep", "sleep_until", "nanosleep", "park_timeout"];
+/// The only file of the tests that may sleep.
+const WAITS: &str = "tests/support/src/wait.rs";
+/// The output of released versions, which must stay as they wrote it.
+const RELEASED_DATA: &str = "tests/releases/0.";
 /// The extensions of hand-written files.
 const WRITTEN: &[&str] = &["rs", "md", "toml", "sh", "py", "ts", "js", "css", "html", "yml"];
 
@@ -57,6 +62,7 @@ fn check_file(file: &File) -> Vec<Finding> {
     findings.extend(unfinished(file));
     findings.extend(tests_off(file));
     findings.extend(sleeping_tests(file));
+    findings.extend(doc_examples(file));
     findings.extend(layout(file));
     findings.extend(unsafe_code(file));
     findings.extend(floats(file));
@@ -111,9 +117,25 @@ fn tests_off(file: &File) -> Vec<Finding> {
 
 fn sleeping_tests(file: &File) -> Vec<Finding> {
     words(&file.code)
-        .filter(|(at, word)| matches!(*word, "sleep" | "nanosleep") && file.is_test(*at))
-        .map(|(at, _)| file.finding(at, "a test sleeps: wait for the fact itself"))
+        .filter(|(at, word)| SLEEPS.contains(word) && file.is_test(*at) && file.path != WAITS)
+        .map(|(at, _)| file.finding(at, "a test sleeps: wait with `test_support::until`"))
         .collect()
+}
+
+/// The crates have `doctest = false`, so Rust code in a doc comment would never be compiled.
+fn doc_examples(file: &File) -> Vec<Finding> {
+    let (mut findings, mut is_inside, mut offset) = (Vec::new(), false, 0);
+    for line in file.text.split_inclusive('\n').filter(|_| file.extension() == "rs") {
+        let comment = ["///", "//!"].iter().find_map(|it| line.trim().strip_prefix(it));
+        if let Some(language) = comment.and_then(|it| it.trim().strip_prefix("```")) {
+            if !is_inside && !["text", "toml", "json", "sh"].contains(&language) {
+                findings.push(file.finding(offset, "this example never runs: make it a test"));
+            }
+            is_inside = !is_inside;
+        }
+        offset += line.len();
+    }
+    findings
 }
 
 fn layout(file: &File) -> Vec<Finding> {
@@ -123,7 +145,7 @@ fn layout(file: &File) -> Vec<Finding> {
     if let Some(what) = structure::long_file(lines).filter(|_| written) {
         findings.push(file.finding(file.text.len(), what));
     }
-    if file.extension() == "json" || file.text.is_empty() {
+    if file.extension() == "json" || file.is_below(&[RELEASED_DATA]) || file.text.is_empty() {
         return findings; // Captured responses of other venues stay as they came.
     }
     for (index, line) in file.text.split('\n').enumerate() {
@@ -341,6 +363,14 @@ mod tests {
         check(sleeping_tests, "tests/a.rs", text, &[1, 4]);
         check(sleeping_tests, "common/store/src/tests.rs", text, &[1, 4]);
         check(sleeping_tests, "tests/a.rs", "fn no_sleep_here() {} // sleep", &[]);
+        check(sleeping_tests, "tests/a.rs", "thread::park_timeout(a)", &[1]);
+        check(sleeping_tests, WAITS, text, &[]);
+    }
+
+    #[test]
+    fn rust_code_in_a_doc_comment_is_found() {
+        check(doc_examples, "a.rs", "/// ```\n/// a()\n/// ```\n  //! ```rust\n//! ```", &[1, 4]);
+        check(doc_examples, "a.rs", "//! ```text\n//! a\n//! ```\n// ```", &[]);
     }
 
     #[test]
