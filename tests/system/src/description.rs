@@ -164,7 +164,7 @@ fn every_futures_method_and_stream_is_described_and_no_other() {
     let there = endpoints.map(|it| format!("{} {} {}", it.method, it.rest.0, it.rest.1));
     same(described.collect(), there.collect());
 
-    // `.ci/describe` listens to each of these streams. The manual names their speeds apart from them.
+    // An acceptance test listens to each of these streams. The manual names their speeds apart from them.
     let messages = ["futuresPublic", "futuresMarket"].map(|it| object(&channels[it]["messages"]));
     let names =
         messages.iter().flat_map(|it| it.values()).flat_map(|it| it["x-streams"].as_array());
