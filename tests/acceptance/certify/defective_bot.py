@@ -1,6 +1,6 @@
 """The careful bot with one defect: `defective_bot.py CHECK` fails that check of `outcry certify`.
 
-.ci/certify names the scenario in which each defect shows.
+test_certify.py names the scenario in which each defect shows.
 """
 
 import asyncio
@@ -10,7 +10,7 @@ from pathlib import Path
 
 import ccxt.pro
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "clients/examples"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "clients/examples"))
 from careful_bot import ORDER_VALUE, REST_TIME, Bot, Exchange  # noqa: E402
 
 

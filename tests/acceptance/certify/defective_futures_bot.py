@@ -1,6 +1,6 @@
 """The careful futures bot with one defect: `defective_futures_bot.py DEFECT`.
 
-.ci/certify names the scenario in which each defect shows, and the check that it fails. The defects that are not
+test_certify.py names the scenario in which each defect shows, and the check that it fails. The defects that are not
 about positions are those of defective_bot.py.
 """
 
@@ -11,7 +11,7 @@ from pathlib import Path
 import ccxt.pro
 import defective_bot
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "clients/examples"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "clients/examples"))
 from careful_futures_bot import HOLD_TIME, Bot, Exchange  # noqa: E402
 
 

@@ -1,0 +1,24 @@
+"""Runs `outcry drill bot` on three small bots."""
+
+from pathlib import Path
+
+import pytest
+
+BOT = Path(__file__).with_name("drill_bot.py")
+
+
+@pytest.mark.parametrize(
+    ("bot", "options", "status", "verdict"),
+    [
+        ("patient", "--runs 1", 0, "passed: "),
+        # A paused leader executes an order after the bot has given up on it.
+        ("resending", "--fault pause --runs 3", 1, "failed: twice: "),
+        ("rejected", "--runs 1", 1, "no order of the bot was accepted: order.place got -1013"),
+    ],
+    ids=["patient", "resending", "rejected"],
+)
+@pytest.mark.xdist_group("one cluster at a time")
+def test_the_drill_judges_a_bot(run, bot, options, status, verdict):
+    result = run("outcry", "drill", "bot", "--every", "3", *options.split(), "--", "python3", BOT, bot)
+    assert result.returncode == status
+    assert verdict in result.stdout + result.stderr
