@@ -1,120 +1,104 @@
-#!/usr/bin/env python3
-"""Runs the examples in the manual that need a third-party package, each with the version that its page names.
-
-The examples of docs/reference/clock.md run twice, each time in a recorded market of their own, and must write the same
-log. harness.main lists the arguments.
-"""
+"""Runs the examples in the manual that need a third-party package, each with the version that its page names."""
 
 import json
-import re
 import shutil
-import subprocess
-import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
-from pathlib import Path
 
-import harness
-from harness import ROOT, say
-
-LOCKSTEP_PAGE = "docs/reference/clock.md"
-PAGES = ["docs/start/clients.md", "docs/reference/fanout.md", LOCKSTEP_PAGE]
-EXAMPLE_SECONDS = 300
+import pytest
+from support.commands import background, client_environment, run
+from support.exchange import demo
+from support.manual import blocks
+from support.packages import node_packages, python_packages
+from support.paths import CACHE
+from support.skips import skip
+from support.wait import until
 
 
 @dataclass
 class Example:
-    page: str
     language: str
     # With its version.
     package: str
     code: str
 
-    def install(self) -> Path | None:
-        install = harness.node_packages if self.language == "js" else harness.python_packages
-        return harness.installed(f"client {self.package}", lambda: install(self.package))
+    def __str__(self):
+        return self.package
 
-    def command(self, folder: Path) -> harness.Command | None:
-        """Writes the example into the folder. Returns the command that runs it there."""
-        if (packages := self.install()) is None:
-            return None
+    def install(self):
+        return node_packages(self.package) if self.language == "js" else python_packages(self.package)
+
+    def run(self, folder, variables):
+        """Runs the example in an empty folder. It must succeed."""
         if self.language == "js":
-            (folder / "node_modules").symlink_to(packages)
-            (folder / "example.mjs").write_text(self.code)
-            return ["node", "example.mjs"]
-        (folder / "example.py").write_text(self.code)
-        return [packages / "python", "example.py"]
+            (folder / "node_modules").symlink_to(self.install())
+            program, file = "node", "example.mjs"
+        else:
+            program, file = self.install() / "python", "example.py"
+        (folder / file).write_text(self.code)
+        run(program, file, cwd=folder, env=client_environment() | variables)
 
 
-def examples() -> list[Example]:
-    found = []
-    for page in PAGES:
-        blocks = re.findall(r"^```(python|js) (\S+)\n(.*?)^```$", (ROOT / page).read_text(), re.S | re.M)
-        assert blocks, f"{page} has no example that names a package"
-        found += [Example(page, *block) for block in blocks]
+def examples(page):
+    found = [Example(it, package, code) for it in ["python", "js"] for package, code in blocks(page, it) if package]
+    assert found, f"{page} has no example that names a package"
     return found
 
 
-@contextmanager
-def nats(folder: Path) -> Iterator[str | None]:
-    """Runs a NATS server with JetStream and yields its URL."""
-    program = shutil.which("nats-server") or shutil.which("nats-server", path=f"{harness.CACHE}/bin:/usr/sbin")
+CLIENTS = examples("docs/start/clients.md")
+FANOUT = examples("docs/reference/fanout.md")
+LOCKSTEP = examples("docs/reference/clock.md")
+
+
+@pytest.fixture(scope="module")
+def exchange(binary, tmp_path_factory):
+    with demo(binary, tmp_path_factory.mktemp("demo")) as exchange:
+        yield exchange
+
+
+@pytest.fixture
+def nats_url(tmp_path_factory):
+    """The URL of a NATS server with JetStream."""
+    program = shutil.which("nats-server") or shutil.which("nats-server", path=f"{CACHE}/bin:/usr/sbin")
     if program is None:
-        harness.skip("nats-server", "it is not installed; .ci/tools installs it")
-        yield None
-        return
-    ports = folder / "ports"
-    ports.mkdir()
-    options = ["-a", "127.0.0.1", "-p", "-1", "-js", "-sd", f"{folder}/jetstream", "--ports_file_dir", str(ports)]
-    server = subprocess.Popen([program, *options], stderr=subprocess.DEVNULL)
-    try:
-        harness.wait_until(lambda: any(file.read_text() for file in ports.iterdir()), server, "nats-server")
-        yield json.loads(next(ports.iterdir()).read_text())["nats"][0]
-    finally:
-        server.kill()
-        server.wait()
+        skip("nats-server", "it is not installed; .ci/tools installs it")
+    folder = tmp_path_factory.mktemp("nats")
+    with background([program, "-a", "127.0.0.1", "-p", "-1", "-js", "-sd", folder, "--ports_file_dir", folder]):
+        ports = until(lambda: "".join(file.read_text() for file in folder.glob("*.ports")), "nats-server to start")
+        yield json.loads(ports)["nats"][0]
 
 
-def repeats(binary: Path, command: harness.Command, folder: Path) -> bool:
-    """Does the example pass twice with the same hashes? Its market is an hour of prices that swing."""
-    market = folder / "BTCUSDT-1m-2024-08-08.csv"
+@pytest.fixture
+def market(tmp_path):
+    """An hour of candles whose prices swing."""
+    market = tmp_path / "BTCUSDT-1m-2024-08-08.csv"
     with market.open("w") as rows:
         for minute in range(60):
             opened = 1_723_075_200_000 + minute * 60_000
             first, last = ("55000.01", "54990.02") if minute % 2 else ("54990.02", "55000.01")
             prices = f"{first},55020.53,54970.07,{last}"
             print(f"{opened},{prices},12.34567,{opened + 59_999},678950.1,400,6.1,335469.5,0", file=rows)
-    outcomes: set[str] = set()
-    for data in [folder / "first", folder / "second"]:
-        with harness.demo(binary, data, "--market", str(market), "--lockstep") as env:
-            if not harness.passes(command, folder, env, EXAMPLE_SECONDS):
-                return False
-        replayed = subprocess.check_output([binary, "replay", data, "--quiet"], text=True)
-        outcomes.update(line for line in replayed.splitlines() if line.startswith("sequence "))
-    say(" and ".join(outcomes))
-    return len(outcomes) == 1
+    return market
 
 
-def check(binary: Path, scratch: Path) -> bool:
-    results = []
-    with nats(scratch) as url:
-        options = ["--set", f"fanout.url={url}"] if url else []
-        with harness.demo(binary, scratch / "demo", *options) as env:
-            env |= {"NATS_URL": url} if url else {}
-            for example in examples():
-                folder = Path(tempfile.mkdtemp(dir=scratch))
-                # Without a NATS server, the skip is already reported.
-                if ("NATS_URL" in example.code and not url) or not (command := example.command(folder)):
-                    continue
-                name = f"{example.package} ({example.page})"
-                say(name)
-                if example.page == LOCKSTEP_PAGE:
-                    results.append((name, repeats(binary, command, folder)))
-                else:
-                    results.append((name, harness.passes(command, folder, env, EXAMPLE_SECONDS)))
-    return harness.summarize(results)
+@pytest.mark.parametrize("example", LOCKSTEP, ids=str)
+def test_a_lockstep_example_gives_the_same_hashes_twice(example, binary, market, tmp_path):
+    hashes = []
+    for folder in [tmp_path / "first", tmp_path / "second"]:
+        folder.mkdir()
+        with demo(binary, folder / "data", "--market", market, "--lockstep") as exchange:
+            example.run(folder, exchange.env)
+        replayed = run(binary, "replay", exchange.data, "--quiet")
+        (line,) = [line for line in replayed.splitlines() if line.startswith("sequence ")]
+        hashes.append(line)
+    assert hashes[0] == hashes[1]
 
 
-if __name__ == "__main__":
-    harness.main(lambda: [example.install() for example in examples()], check)
+@pytest.mark.parametrize("example", FANOUT, ids=str)
+def test_a_nats_example_succeeds(example, binary, nats_url, tmp_path):
+    with demo(binary, tmp_path / "data", "--set", f"fanout.url={nats_url}") as exchange:
+        example.run(tmp_path, exchange.env | {"NATS_URL": nats_url})
+
+
+@pytest.mark.parametrize("example", CLIENTS, ids=str)
+def test_a_client_example_succeeds(example, exchange, tmp_path):
+    example.run(tmp_path, exchange.env)
