@@ -2,13 +2,11 @@
 
 The strategy buys when the fast moving average crosses above the slow one, with a stop loss below that close. It sells
 when the averages cross back. Both sides must fill in the same candles, and at the prices that `REASONS` gives.
-`.ci/compare` installs backtesting.py and runs this file.
 """
 
 import csv
 import json
 import random
-import tempfile
 import warnings
 from collections import Counter
 from dataclasses import dataclass
@@ -201,19 +199,15 @@ def made_up(folder: Path, seed: int) -> Market:
     return Market(f"seed {seed}", file, "ABC/USDT", "1h", Decimal("0.01"), Decimal("0.01"))
 
 
-def main() -> None:
-    with tempfile.TemporaryDirectory() as folder:
-        markets = [
-            *(made_up(Path(folder), seed) for seed in (1, 2, 3)),
-            Market("GOOG, daily", SAMPLES / "GOOG.csv", "GOOG/USD", "1d", Decimal("0.01"), Decimal("0.03")),
-            Market("EURUSD, hourly", SAMPLES / "EURUSD.csv", "EUR/USD", "1h", Decimal("0.00001"), Decimal("0.002")),
-        ]
-        kinds = sum((compare(it) for it in markets), Counter())
+def test_every_kind_of_fill_agrees_with_backtesting_py(binary, tmp_path, monkeypatch):
+    monkeypatch.setenv("OUTCRY_BINARY", str(binary))
+    markets = [
+        *(made_up(tmp_path, seed) for seed in (1, 2, 3)),
+        Market("GOOG, daily", SAMPLES / "GOOG.csv", "GOOG/USD", "1d", Decimal("0.01"), Decimal("0.03")),
+        Market("EURUSD, hourly", SAMPLES / "EURUSD.csv", "EUR/USD", "1h", Decimal("0.00001"), Decimal("0.002")),
+    ]
+    kinds = sum((compare(it) for it in markets), Counter())
     for kind, reason in REASONS.items():
         equal, different = kinds[kind, False], kinds[kind, True]
         print(f"{equal:4} equal, {different:4} one tick worse: {reason}")
         assert equal + different, f"no fill was of the kind {kind!r}"
-
-
-if __name__ == "__main__":
-    main()
