@@ -11,8 +11,7 @@ from typing import Any
 
 import requests
 import schemathesis
-
-from described_streams import close
+from schemas import close
 
 HTTP = os.environ["BASE_HTTP"]
 ADMIN = {"Authorization": f"Bearer {os.environ['ADMIN_TOKEN']}"}
@@ -20,13 +19,30 @@ ADMIN = {"Authorization": f"Bearer {os.environ['ADMIN_TOKEN']}"}
 TIMESTAMP = {"timestamp": 0}
 SYMBOL = {"symbol": "LTCUSDT"}
 SELL = SYMBOL | {"side": "SELL", "type": "LIMIT", "timeInForce": "GTC", "quantity": "1", "price": "101"}
-PAIR = {"quantity": "1", "aboveType": "LIMIT_MAKER", "abovePrice": "110", "belowType": "STOP_LOSS_LIMIT",
-        "belowPrice": "89", "belowStopPrice": "90", "belowTimeInForce": "GTC"}
-WORKING = SYMBOL | {"workingType": "LIMIT", "workingSide": "BUY", "workingQuantity": "1", "workingPrice": "95",
-                    "workingTimeInForce": "GTC"}
+PAIR = {
+    "quantity": "1",
+    "aboveType": "LIMIT_MAKER",
+    "abovePrice": "110",
+    "belowType": "STOP_LOSS_LIMIT",
+    "belowPrice": "89",
+    "belowStopPrice": "90",
+    "belowTimeInForce": "GTC",
+}
+WORKING = SYMBOL | {
+    "workingType": "LIMIT",
+    "workingSide": "BUY",
+    "workingQuantity": "1",
+    "workingPrice": "95",
+    "workingTimeInForce": "GTC",
+}
 PENDING = {"pendingSide": "SELL", "pendingType": "LIMIT", "pendingPrice": "120", "pendingTimeInForce": "GTC"}
-PENDING_PAIR = {"pendingSide": "SELL", "pendingAboveType": "LIMIT_MAKER", "pendingAbovePrice": "120",
-                "pendingBelowType": "STOP_LOSS", "pendingBelowStopPrice": "80"}
+PENDING_PAIR = {
+    "pendingSide": "SELL",
+    "pendingAboveType": "LIMIT_MAKER",
+    "pendingAbovePrice": "120",
+    "pendingBelowType": "STOP_LOSS",
+    "pendingBelowStopPrice": "80",
+}
 # It changes no response that is checked here.
 HARMLESS_FAULT = {"on": "stream:*@auction", "do": "drop"}
 
@@ -99,8 +115,10 @@ def good_queries() -> dict[str, list[dict[str, Any]]]:
         ],
         "orderTest": [SELL, SELL | {"computeCommissionRates": "true"}],
         "orderCancel": [SYMBOL | {"orderId": orders[1]}],
-        "orderCancelReplace": [SELL | {"cancelReplaceMode": "STOP_ON_FAILURE", "cancelOrderId": orders[2]},
-                               SELL | {"cancelReplaceMode": "ALLOW_FAILURE", "cancelOrderId": orders[2]}],
+        "orderCancelReplace": [
+            SELL | {"cancelReplaceMode": "STOP_ON_FAILURE", "cancelOrderId": orders[2]},
+            SELL | {"cancelReplaceMode": "ALLOW_FAILURE", "cancelOrderId": orders[2]},
+        ],
         "orderAmendKeepPriority": [SYMBOL | {"orderId": orders[3], "newQty": "0.8"}],
         "openOrdersCancelAll": [{"symbol": "BNBUSDT"}],
         "orderStatus": [SYMBOL | {"orderId": order} for order in orders],
@@ -133,15 +151,50 @@ def good_futures_queries() -> dict[str, list[dict[str, Any]]]:
     algos = [{"algoId": call("POST", "/fapi/v1/algoOrder", **stop)["algoId"]} for _ in range(2)]
     call("POST", "/fapi/v1/listenKey")
     candles, modified = {"interval": "1m"}, {"side": "SELL", "quantity": "2", "price": "102"}
-    by_symbol = ["Depth", "Trades", "HistoricalTrades", "AggTrades", "FundingRate", "OpenInterest", "OpenOrders",
-                 "AllOrders", "OpenAlgoOrders", "AllAlgoOrders", "UserTrades", "CommissionRate"]
-    one_or_all = ["PremiumIndex", "Ticker24hr", "TickerPrice", "TickerPriceV2", "TickerBook", "PositionsV2",
-                  "PositionsV3", "SymbolConfig", "Brackets", "Income", "ForceOrders"]
+    by_symbol = [
+        "Depth",
+        "Trades",
+        "HistoricalTrades",
+        "AggTrades",
+        "FundingRate",
+        "OpenInterest",
+        "OpenOrders",
+        "AllOrders",
+        "OpenAlgoOrders",
+        "AllAlgoOrders",
+        "UserTrades",
+        "CommissionRate",
+    ]
+    one_or_all = [
+        "PremiumIndex",
+        "Ticker24hr",
+        "TickerPrice",
+        "TickerPriceV2",
+        "TickerBook",
+        "PositionsV2",
+        "PositionsV3",
+        "SymbolConfig",
+        "Brackets",
+        "Income",
+        "ForceOrders",
+    ]
     queries: dict[str, list[dict[str, Any]]] = {
         **{name: [SYMBOL] for name in by_symbol},
         **{name: [{}, SYMBOL] for name in one_or_all},
-        **{name: [{}] for name in ("AccountV2", "AccountV3", "BalanceV2", "BalanceV3", "AccountConfig",
-                                   "PositionMode", "MultiAssets", "FeeBurn", "OrderLimits")},
+        **{
+            name: [{}]
+            for name in (
+                "AccountV2",
+                "AccountV3",
+                "BalanceV2",
+                "BalanceV3",
+                "AccountConfig",
+                "PositionMode",
+                "MultiAssets",
+                "FeeBurn",
+                "OrderLimits",
+            )
+        },
         "Klines": [SYMBOL | candles],
         "MarkPriceKlines": [SYMBOL | candles],
         "ContinuousKlines": [{"pair": "LTCUSDT", "contractType": "PERPETUAL"} | candles],

@@ -1,11 +1,9 @@
-"""Listens to every stream that /asyncapi.yaml names, and looks whether its messages are as described."""
+"""Listens to every stream that /asyncapi.yaml names, and checks that its messages are as described."""
 
 import contextlib
 import hashlib
 import hmac
 import json
-import os
-import sys
 import time
 import urllib.parse
 import urllib.request
@@ -13,37 +11,55 @@ from collections.abc import Iterator
 from typing import Any
 
 import jsonschema_rs
+import pytest
 import yaml
+from schemas import close
+from support.wait import TIMEOUT_SECONDS
 from websockets.sync.client import ClientConnection, connect
 
-HTTP = os.environ["BASE_HTTP"]
-WS = os.environ["BASE_WS"]
-SECONDS = 30
 # No bot trades this contract.
 CONTRACT = "LTCUSDT"
 # There is no auction, and no reference price, unless an operator wants it.
 SILENT = {"btcusdt@auction", "btcusdt@referencePrice"}
 
 
-def close(schema: Any) -> None:
-    """Objects have no fields but those that are described."""
-    if isinstance(schema, dict):
-        if "properties" in schema:
-            schema.setdefault("additionalProperties", False)
-        for part in schema.values():
-            close(part)
-    elif isinstance(schema, list):
-        for part in schema:
-            close(part)
+@pytest.fixture(scope="module")
+def description(env):
+    with urllib.request.urlopen(f"{env['BASE_HTTP']}/asyncapi.yaml") as response:
+        description = yaml.safe_load(response)
+    close(description["components"]["schemas"])
+    return description
 
 
-def messages(names: list[str]) -> Iterator[tuple[str, Any]]:
+def test_spot_streams_send_what_is_described(env, description):
+    checks = validators(description, "streams", "btcusdt")
+    assert_described("spot", checks, messages(env, list(checks)))
+
+
+def test_futures_streams_send_what_is_described(env, description):
+    trader = Trader(env, "described-trader", "100")
+    with contextlib.ExitStack() as stack:
+        channels = []
+        for path in ["public", "market", "private"]:
+            checks = validators(description, f"futures{path.title()}", CONTRACT.lower())
+            names = list(checks) if path != "private" else [trader.call("POST", "listenKey")["listenKey"]]
+            form = "stream" if path != "private" else "ws"
+            socket = stack.enter_context(connect(f"{env['BASE_WS']}/{path}/{form}", proxy=None, max_queue=None))
+            socket.send(json.dumps({"id": 1, "method": "SUBSCRIBE", "params": names}))
+            socket.recv(TIMEOUT_SECONDS)
+            channels.append((f"/{path}", checks, socket_messages(socket)))
+        liquidate(env, trader)
+        for channel in channels:
+            assert_described(*channel)
+
+
+def messages(env: dict[str, str], names: list[str]) -> Iterator[tuple[str, Any]]:
     """Name and data of each message, until the time is over."""
-    end = time.monotonic() + SECONDS
-    url = f"{HTTP}/stream/sse?streams={urllib.parse.quote('/'.join(names))}"
-    with urllib.request.urlopen(url, timeout=SECONDS) as events:
+    end = time.monotonic() + TIMEOUT_SECONDS
+    url = f"{env['BASE_HTTP']}/stream/sse?streams={urllib.parse.quote('/'.join(names))}"
+    with urllib.request.urlopen(url, timeout=TIMEOUT_SECONDS) as events:
         for line in events:
-            if line.startswith(b"data: {\"stream\""):
+            if line.startswith(b'data: {"stream"'):
                 message = json.loads(line[6:])
                 yield message["stream"], message["data"]
             if time.monotonic() > end:
@@ -60,92 +76,65 @@ def validators(description: Any, channel: str, symbol: str) -> dict[str, Any]:
     return checks
 
 
-def all_fit(title: str, checks: dict[str, Any], received: Iterator[tuple[str, Any]]) -> bool:
-    """Whether every stream sends something, and only what is described."""
-    heard: set[str] = set()
+def assert_described(title: str, checks: dict[str, Any], received: Iterator[tuple[str, Any]]) -> None:
+    """Every stream must send something, and only what is described."""
+    missing = checks.keys() - SILENT
+    assert missing, f"{title}: no stream is described"
     for name, data in received:
-        for error in checks[name].iter_errors(data):
-            print(f"describe: {title}: {name}: {error.message} in {json.dumps(data)[:500]}")
-            return False
-        heard.add(name)
-        if heard >= checks.keys() - SILENT:
+        errors = [error.message for error in checks[name].iter_errors(data)]
+        assert not errors, f"{title}: {name}: {json.dumps(data)[:500]}"
+        missing.discard(name)
+        if not missing:
             break
-    missing = checks.keys() - SILENT - heard
-    print(f"describe: {title}: {len(heard)} streams send what is described; silent: {sorted(missing) or 'none'}")
-    return not missing
+    assert not missing, f"{title}: these streams sent nothing"
 
 
-def request(verb: str, path: str, headers: dict[str, str], body: Any = None) -> Any:
+def request(env: dict[str, str], verb: str, path: str, headers: dict[str, str], body: Any = None) -> Any:
     data = None if body is None else json.dumps(body).encode()
-    with urllib.request.urlopen(urllib.request.Request(HTTP + path, data, headers, method=verb)) as answer:
+    with urllib.request.urlopen(urllib.request.Request(env["BASE_HTTP"] + path, data, headers, method=verb)) as answer:
         return json.load(answer)
 
 
-def admin(verb: str, path: str, **body: str) -> Any:
-    return request(verb, f"/admin/v1/{path}", {"Authorization": f"Bearer {os.environ['ADMIN_TOKEN']}"}, body)
+def admin(env: dict[str, str], verb: str, path: str, **body: str) -> Any:
+    return request(env, verb, f"/admin/v1/{path}", {"Authorization": f"Bearer {env['ADMIN_TOKEN']}"}, body)
 
 
 class Trader:
     """A new account with a futures wallet."""
 
-    def __init__(self, name: str, funds: str) -> None:
-        admin("POST", "accounts", name=name)
-        admin("POST", "deposits", account=name, asset="USDT.F", amount=funds)
-        self.key = admin("POST", f"accounts/{name}/keys")
+    def __init__(self, env: dict[str, str], name: str, funds: str) -> None:
+        self.env = env
+        admin(env, "POST", "accounts", name=name)
+        admin(env, "POST", "deposits", account=name, asset="USDT.F", amount=funds)
+        self.key = admin(env, "POST", f"accounts/{name}/keys")
 
     def call(self, verb: str, route: str, **params: str) -> Any:
         query = urllib.parse.urlencode({"symbol": CONTRACT, **params, "timestamp": time.time_ns() // 1_000_000})
         signature = hmac.new(self.key["secret"].encode(), query.encode(), hashlib.sha256).hexdigest()
-        return request(verb, f"/fapi/v1/{route}?{query}&signature={signature}", {"X-MBX-APIKEY": self.key["key"]})
+        return request(
+            self.env, verb, f"/fapi/v1/{route}?{query}&signature={signature}", {"X-MBX-APIKEY": self.key["key"]}
+        )
 
 
-def liquidate(trader: Trader) -> None:
+def liquidate(env: dict[str, str], trader: Trader) -> None:
     """Causes every kind of futures event: the trader opens a position with a stop, and is liquidated."""
     prices = f"instruments/{CONTRACT}.P/prices"
-    admin("PUT", prices, mark="100")
+    admin(env, "PUT", prices, mark="100")
     trader.call("POST", "leverage", leverage="25")
-    maker = Trader("described-maker", "10000")
+    maker = Trader(env, "described-maker", "10000")
     maker.call("POST", "order", side="SELL", type="LIMIT", timeInForce="GTC", quantity="12", price="100")
     trader.call("POST", "order", side="BUY", type="MARKET", quantity="10")
     stop = {"algoType": "CONDITIONAL", "type": "STOP_MARKET", "triggerPrice": "80", "quantity": "10"}
     trader.call("POST", "algoOrder", side="SELL", **stop)
-    admin("PUT", prices, mark="90")
-    admin("PUT", prices, mark="100")
+    admin(env, "PUT", prices, mark="90")
+    admin(env, "PUT", prices, mark="100")
     trader.call("DELETE", "listenKey")
 
 
 def socket_messages(socket: ClientConnection) -> Iterator[tuple[str, Any]]:
     """Name and data of each message, until the time is over. User data is named by its type."""
-    end = time.monotonic() + SECONDS
+    end = time.monotonic() + TIMEOUT_SECONDS
     with contextlib.suppress(TimeoutError):
         while (left := end - time.monotonic()) > 0:
             message = json.loads(socket.recv(left))
             yield (message["stream"], message["data"]) if "stream" in message else (message["e"], message)
-
-
-def futures_fit(description: Any) -> bool:
-    trader = Trader("described-trader", "100")
-    with contextlib.ExitStack() as stack:
-        channels = []
-        for path in ["public", "market", "private"]:
-            checks = validators(description, f"futures{path.title()}", CONTRACT.lower())
-            names = list(checks) if path != "private" else [trader.call("POST", "listenKey")["listenKey"]]
-            form = "stream" if path != "private" else "ws"
-            socket = stack.enter_context(connect(f"{WS}/{path}/{form}", proxy=None, max_queue=None))
-            socket.send(json.dumps({"id": 1, "method": "SUBSCRIBE", "params": names}))
-            socket.recv(SECONDS)
-            channels.append((f"/{path}", checks, socket_messages(socket)))
-        liquidate(trader)
-        return all(all_fit(*channel) for channel in channels)
-
-
-def main() -> int:
-    with urllib.request.urlopen(f"{HTTP}/asyncapi.yaml") as answer:
-        description = yaml.safe_load(answer)
-    close(description["components"]["schemas"])
-    spot = validators(description, "streams", "btcusdt")
-    return 0 if all_fit("spot", spot, messages(list(spot))) and futures_fit(description) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
