@@ -1,0 +1,56 @@
+"""Runs the commands of the guide on backtests as they are written."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from support.manual import block, blocks
+from support.skips import skip
+
+PAGE = "docs/guides/backtest.md"
+FIRST, LOCKSTEP, UNMODIFIED_BOT, *OTHERS = (text for _, text in blocks(PAGE, "sh"))
+
+
+@pytest.fixture(autouse=True)
+def save_bots(terminal):
+    for name, source in blocks(PAGE, "python"):
+        (terminal.examples / name).write_text(source)
+
+
+def layout(text: str) -> str:
+    """The words of an output, without its numbers and spacing."""
+    return " ".join(re.sub(r"[-+]?\d[\d,.]*", "0", text).split())
+
+
+def test_the_sample_is_what_its_generator_writes(terminal):
+    sample = terminal.run("python3 make_sample.py", terminal.examples)
+    assert sample == (terminal.examples / "BTCUSDT_1h.csv").read_text()
+
+
+def test_the_first_backtest_prints_the_summary_and_draws_a_chart(terminal):
+    assert layout(block(PAGE, "text")) in layout(terminal.run(FIRST))
+    assert "<svg" in (terminal.examples / "result.html").read_text()
+
+
+def test_two_runs_in_lockstep_have_the_same_result(terminal):
+    def backtest():
+        terminal.run(LOCKSTEP, terminal.examples)
+        return json.loads((terminal.examples / "result.json").read_text())
+
+    first, second = backtest(), backtest()
+    assert first["mode"] == "lockstep"
+    assert first["trades"] > 0
+    for field in ["profit", "equity", "fillList"]:
+        assert first[field] == second[field], field
+
+
+def test_an_unmodified_bot_trades_until_the_recording_ends(terminal):
+    if not any(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")):
+        skip("libfaketime", "it is not installed; .ci/tools installs it")
+    assert re.search(r"2024-03-20T23:5\S+ (buy|sell) ", terminal.run(UNMODIFIED_BOT, terminal.examples))
+
+
+@pytest.mark.parametrize("commands", OTHERS, ids=str.strip)
+def test_the_other_commands_succeed(terminal, commands):
+    terminal.run(commands, terminal.examples)

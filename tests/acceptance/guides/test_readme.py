@@ -1,0 +1,59 @@
+"""Runs the examples of README.md as they are written, except those that build and install the program."""
+
+import re
+
+import pytest
+from mock_bitget import mock_bitget
+from support.exchange import demo
+from support.manual import assert_printed, block, blocks
+from support.wait import until
+
+PAGE = "README.md"
+# A new example on the page fails here, until it has a name and a test.
+SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, IMBALANCE, PYTEST, BACKTEST = (
+    text for _, text in blocks(PAGE, "sh") if not re.search("^(cargo|pip) ", text, re.M)
+)
+
+
+@pytest.fixture(autouse=True)
+def virtual_environment(terminal):
+    """The terminal has the packages already, so activation has nothing to do."""
+    (terminal.folder / ".venv/bin").mkdir(parents=True)
+    (terminal.folder / ".venv/bin/activate").touch()
+    # The installed wheel registers this plugin itself.
+    terminal.env["PYTEST_PLUGINS"] = "outcry.fixture"
+
+
+def test_the_websocket_bot_prints_its_execution_reports(terminal):
+    _, shown = blocks(PAGE, "text")[0]
+    with terminal.serve(SERVE):
+        assert terminal.run(SECOND_TERMINAL + BOT) == shown
+
+
+def test_the_failover_drill_passes(terminal):
+    assert "passed" in terminal.run(DRILL)
+
+
+def test_the_imbalance_of_both_venues_is_served(binary, terminal, tmp_path):
+    def synced_response():
+        printed = terminal.run(SECOND_TERMINAL + IMBALANCE)
+        return printed if len(re.findall(r'"venue":"(binance|bitget)"[^{}]*"state":"synced"', printed)) == 2 else None
+
+    with (
+        demo(binary, tmp_path / "source") as source,
+        mock_bitget() as bitget,
+        terminal.serve(SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget),
+    ):
+        printed = until(synced_response, "the books of both venues")
+    assert_printed("".join(block(PAGE, "json").split()), printed)
+
+
+def test_the_pytest_example_passes(terminal):
+    (terminal.folder / "test_timeout.py").write_text(block(PAGE, "python"))
+    assert "1 passed" in terminal.run(PYTEST)
+
+
+def test_the_backtest_reports_profit_drawdown_and_fees(terminal):
+    printed = terminal.run(BACKTEST).lower()
+    for figure in ["profit", "drawdown", "fees"]:
+        assert figure in printed
