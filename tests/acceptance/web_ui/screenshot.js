@@ -1,4 +1,4 @@
-// Takes the screenshot of the web UI that README.md shows. `.ci/page` runs it (docs/internals/testing.md).
+// Takes the screenshot of the web UI that README.md shows. test_screenshot.py runs it.
 //
 //     node screenshot.js BINARY FILE [PORT]
 import fs from 'node:fs';
