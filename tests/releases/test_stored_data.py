@@ -1,0 +1,81 @@
+"""Data that a release has stored opens without loss."""
+
+import json
+
+import pytest
+from facts import read_facts
+from releases import FOLDER, RELEASES, read, since, unpack
+from support.exchange import launch
+from support.rest import Rest
+from support.wait import until
+
+LOGS = [
+    *((release, "sim") for release in RELEASES),
+    *((release, "market") for release in since("0.2")),
+    *((release, "candles") for release in since("0.3")),
+]
+
+
+def test_the_folders_are_those_of_the_listed_releases():
+    assert {folder.name for folder in FOLDER.glob("[0-9]*")} == set(RELEASES)
+
+
+@pytest.mark.parametrize("name", ["serve", "killed"])
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_server_has_the_stored_state(serve_archive, release, name):
+    with serve_archive(release, name) as exchange:
+        assert_stored_state(release, name, exchange.env["BASE_HTTP"], exchange.env)
+
+
+@pytest.mark.parametrize("release", since("0.2"))
+def test_each_node_of_a_cluster_has_the_stored_state(binary, tmp_path, release):
+    data = unpack(release, "cluster", tmp_path)
+    command = [binary, "cluster", "--demo", "--listen", "127.0.0.1:0", "--data", data]
+    with launch(command, data, ready_file=data / "demo.env") as cluster:
+        for node in [1, 2, 3]:
+            assert_stored_state(release, "cluster", cluster.env[f"BASE_HTTP_{node}"], cluster.env)
+
+
+@pytest.mark.parametrize(("release", "name"), LOGS)
+def test_a_log_replays_to_the_same_hashes_and_verifies(outcry, tmp_path, release, name):
+    data = unpack(release, name, tmp_path)
+    assert read(release, f"{name}.replay.txt") in outcry("replay", data, "--quiet").stdout
+    outcry("verify", data)
+
+
+@pytest.mark.parametrize("release", since("0.2"))
+def test_bundles_backups_market_files_and_history_databases_open(outcry, tmp_path, release):
+    folder = unpack(release, "files", tmp_path)
+    for command in json.loads(read(release, "commands.json")):
+        result = outcry(*command["arguments"], cwd=folder)
+        for text in command["prints"]:
+            assert text in result.stdout + result.stderr, command["arguments"]
+
+
+def assert_stored_state(release, name, base_url, env):
+    until(lambda: Rest(base_url).request("GET", "/readyz").status == 200, f"{base_url} to be ready")
+    actual = read_facts(base_url, env, with_futures=release in since("0.3"))
+    for key, expected in json.loads(read(release, f"{name}.facts.json")).items():
+        if key == "symbols" or key.startswith("account "):
+            # The demo of a later version may have more symbols and assets.
+            for row in expected:
+                assert row in actual[key], key
+        else:
+            assert_same_apart_from_new_fields(actual[key], expected, key)
+
+
+def assert_same_apart_from_new_fields(actual, expected, where):
+    # Some rows are stored as JSON text.
+    if isinstance(expected, str) and expected.startswith("{"):
+        expected = json.loads(expected)
+    if isinstance(expected, dict):
+        assert isinstance(actual, dict), where
+        for field, value in expected.items():
+            assert field in actual, where
+            assert_same_apart_from_new_fields(actual[field], value, f"{where}.{field}")
+    elif isinstance(expected, list):
+        assert isinstance(actual, list) and len(actual) == len(expected), where
+        for index, value in enumerate(expected):
+            assert_same_apart_from_new_fields(actual[index], value, f"{where}[{index}]")
+    else:
+        assert actual == expected, where
