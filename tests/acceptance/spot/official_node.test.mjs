@@ -168,6 +168,7 @@ describe('REST', () => {
 
   test('test orders, commissions and rate limits are available', async () => {
     assert.deepEqual(await data(seller.orderTest(limitOrder('SELL', QUANTITY, price))), {});
+    assert.deepEqual(await data(seller.getOpenOrders({ symbol })), []);
     assert.ok((await data(seller.accountCommission({ symbol }))).standardCommission);
     assert.ok((await data(seller.rateLimitOrder())).length > 0);
   });

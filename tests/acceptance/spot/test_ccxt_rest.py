@@ -214,6 +214,7 @@ def test_the_newest_kline_is_current(buyer, sell, price):
     place(buyer, "buy", QUANTITY, price)
     kline = buyer.fetch_ohlcv(CCXT_SYMBOL, "1m")[-1]
     assert kline[0] > before - 125_000
+    assert kline[0] % 60_000 == 0
     assert exact(kline[4]) == price
 
 

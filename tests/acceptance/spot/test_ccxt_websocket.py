@@ -156,6 +156,8 @@ async def test_both_accounts_receive_their_trade(user_streams, sell, buy, price)
     assert (order["info"]["x"], order["info"]["X"]) == ("TRADE", "PARTIALLY_FILLED")
     assert exact(order["filled"]) == 2 * QUANTITY
     assert user_streams["seller_orders"].messages[-1] is order
+    assert {it["side"] for it in user_streams["seller_trades"].messages} == {"sell"}
+    assert {it["side"] for it in user_streams["buyer_trades"].messages} == {"buy"}
 
 
 async def test_watch_balance_agrees_with_rest(user_streams, buyer, sell, price):
@@ -176,6 +178,7 @@ async def test_watch_trades_shows_a_trade(market_streams, buyer, buy, price):
     trade_id = buy["info"]["fills"][0]["tradeId"]
     trade = await market_streams["trades"].first(lambda it: it["id"] == str(trade_id))
     assert trade["side"] == "buy"
+    assert market_streams["trades"].messages[-1] is trade
     assert amounts(trade, "price", "amount") == (price, 2 * QUANTITY)
     assert (await buyer.publicGetTrades({"symbol": SYMBOL, "limit": 1}))[-1]["id"] == trade_id
 

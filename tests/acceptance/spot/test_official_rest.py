@@ -118,6 +118,7 @@ def test_commissions_rate_limits_and_a_test_order_fit_the_models(seller, price):
     assert seller.account_commission(symbol=SYMBOL).data().symbol == SYMBOL
     assert seller.rate_limit_order().data()
     assert seller.order_test(**official_parameters(limit_order("SELL", QUANTITY, price))).data() is not None
+    assert seller.get_open_orders(symbol=SYMBOL).data() == []
 
 
 @pytest.mark.parametrize("endpoint", LAST_PRICES)

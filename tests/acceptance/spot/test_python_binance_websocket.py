@@ -99,10 +99,12 @@ async def test_a_combined_stream_delivers_both_of_its_streams(streams, buy, pric
     assert await combined.first(lambda it: it["stream"] == TRADES and it["data"]["t"] == buy["fills"][0]["tradeId"])
 
 
-async def test_depth_updates_have_no_gaps(streams, buy, price):
+async def test_depth_updates_have_no_gaps(streams, seller, sell, buy, price):
     event = await streams["depth"].first(lambda it: price in dict(levels(it["a"])))
     assert (event["e"], event["s"]) == ("depthUpdate", SYMBOL)
     assert event["U"] <= event["u"]
+    await seller.cancel_order(symbol=SYMBOL, orderId=sell["orderId"])
+    await streams["depth"].first(lambda it: (price, 0) in levels(it["a"]))
     for previous, following in pairwise(streams["depth"].messages):
         assert following["U"] == previous["u"] + 1
 
