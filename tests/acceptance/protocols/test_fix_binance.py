@@ -409,7 +409,7 @@ def test_a_message_may_arrive_byte_by_byte(raw):
     raw.log_out()
 
 
-def test_a_silent_client_gets_a_test_request_and_then_a_logout(env):
+def test_a_silent_client_gets_a_test_request_and_then_a_logout(env, raw):
     with RawSession(env) as session:
         start = time.monotonic()
         session.send_logon(HeartBtInt=5)
@@ -418,6 +418,8 @@ def test_a_silent_client_gets_a_test_request_and_then_a_logout(env):
         assert time.monotonic() - start > 4.5
         assert session.take("Logout")
         session.wait_until_closed()
+    # This session has been silent for longer, but its HeartBtInt is 30.
+    assert raw.all("TestRequest") == []
 
 
 def test_a_test_request_gets_a_heartbeat(order_entry):
