@@ -249,6 +249,7 @@ def test_tshark_reads_the_same_sequence_numbers_and_counts(feed, random_orders, 
 
 
 def test_the_session_and_its_numbers_continue_after_a_crash(exchange, env, feed, lossy_receiver, random_orders):
+    # This test comes last: a crash can leave a gap in the multicast, and `line_b` requests nothing.
     exchange.restart()
     feed.market.sell(price=PRICE + 8 * TICK_SIZE)
     book = feed.verified_book()
