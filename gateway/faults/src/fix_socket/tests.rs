@@ -1,4 +1,4 @@
-//! Tests of the translation of FIX messages. `tests/certify/fault_rules.py` tests the rules with real clients.
+//! Tests of the translation of FIX messages. `tests/acceptance/certify` tests the rules with real clients.
 
 mod interceptor;
 

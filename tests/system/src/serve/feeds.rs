@@ -2,8 +2,6 @@
 //! this process while the server reads it, or by the server itself.
 
 use std::path::Path;
-use std::sync::mpsc;
-use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use feed::log::{FeedLog, FeedLogOptions};
@@ -91,25 +89,6 @@ fn state_of(http: &mut Http, venue: &str) -> String {
 
 fn is(found: &str, wanted: &str) -> Result<(), Value> {
     if found == wanted { Ok(()) } else { Err(json!(found)) }
-}
-
-/// Gives a server synced books of BTCUSDT on Binance and Bitget, until the result is dropped.
-pub(super) fn with_both_venues(server: &Server, data: &Path) -> mpsc::Sender<()> {
-    let (data, (keep, kept)) = (data.to_owned(), mpsc::channel());
-    thread::spawn(move || {
-        let mut manual = ManualFeed::begin(&data);
-        for (source, venue) in [(0, "binance"), (1, "bitget")] {
-            manual.write(&[defined(source, venue, "BTCUSDT")]);
-            manual.write(&message(source, 1, &[(Side::Buy, 100, 2), (Side::Sell, 101, 1)]));
-            manual.write(&[status(source, FeedState::Synced)]);
-        }
-        until("the test has ended", || {
-            manual.write(&[]);
-            kept.try_recv() == Err(mpsc::TryRecvError::Disconnected)
-        });
-    });
-    until("both are synced", || is(&state_of(&mut Http::new(&server.http), "bitget"), "synced"));
-    keep
 }
 
 #[test]

@@ -1,32 +1,22 @@
-//! The examples of README.md and of docs/start, typed into one shell as a reader would, on a demo of
+//! The examples of docs/start, typed into one shell as a reader would, on a demo of
 //! their own; what the page shows below an example is what comes out.
 //!
-//! Examples that need a package are left to tests/acceptance.
+//! `tests/acceptance` runs those that need a package, and those of the README.
 
-use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::Path;
 use std::process::{Command, Stdio};
 
 use test_support::{TIMEOUT, until};
 
 use super::api::rows;
 use super::child::{Server, Setting};
-use super::feeds::with_both_venues;
 use super::http::Http;
 use crate::manual::{Block, blocks, fits, read};
 
 const TOOLS: [&str; 5] = ["bash", "curl", "openssl", "python3", "timeout"];
 
-/// Words that occur only in examples that need a package.
-const NEEDS_PACKAGE: [&str; 2] = ["pytest", "websocket_bot.py"];
 /// Separates the outputs of two examples.
 const SEPARATOR: char = '\0';
-
-#[test]
-fn the_readme_shows_what_its_examples_say() {
-    run("README.md", |server, data, _| with_both_venues(server, Path::new(data)));
-}
 
 #[test]
 fn the_first_trade_shows_what_its_examples_say() {
@@ -46,9 +36,8 @@ fn the_page_for_clients_shows_what_its_examples_say() {
     run("docs/start/clients.md", |_, _, _| {});
 }
 
-/// Runs a page's examples. `prepare` gets the server, its data folder and the page's blocks. Its result is kept
-/// while they run.
-fn run<T>(page: &str, prepare: impl Fn(&Server, &str, &[Block]) -> T) {
+/// Runs a page's examples. `check` gets the server, its data folder and the page's blocks.
+fn run(page: &str, check: impl Fn(&Server, &str, &[Block])) {
     if let Some(tool) = TOOLS.into_iter().find(|tool| !is_there(tool)) {
         test_support::skip(tool, &format!("the examples of {page} need it"));
         return;
@@ -58,12 +47,9 @@ fn run<T>(page: &str, prepare: impl Fn(&Server, &str, &[Block]) -> T) {
     let setting = Setting::demo(folder.path());
     let server = setting.start();
     wait_for_prices(&server);
-    let prepared = prepare(&server, setting.data().to_str().unwrap(), &blocks);
+    check(&server, setting.data().to_str().unwrap(), &blocks);
     symlink(setting.data(), folder.path().join("outcry-data")).unwrap();
 
-    // The examples that run here need nothing from the virtual environment.
-    fs::create_dir_all(folder.path().join(".venv/bin")).unwrap();
-    fs::write(folder.path().join(".venv/bin/activate"), "").unwrap();
     let examples: Vec<usize> = (0..blocks.len()).filter(|&at| is_run(page, &blocks[at])).collect();
     assert!(!examples.is_empty(), "{page} has no example");
     let mut script = "set -e\n".to_owned();
@@ -93,7 +79,6 @@ fn run<T>(page: &str, prepare: impl Fn(&Server, &str, &[Block]) -> T) {
         assert!(fits(printed, &shown.text, is_about), "{page}:{line}: it says {printed}\n{errors}");
     }
     assert!(output.status.success(), "{page}: {}: {printed:?}\n{errors}", output.status);
-    drop(prepared);
     server.stop();
 }
 
@@ -120,7 +105,6 @@ fn is_there(tool: &str) -> bool {
 fn is_run(page: &str, block: &Block) -> bool {
     let builds = |line: &str| ["cargo ", "outcry "].iter().any(|it| line.starts_with(it));
     match block.info.as_str() {
-        "sh" | "python" if NEEDS_PACKAGE.iter().any(|it| block.text.contains(it)) => false,
         // Skip commands that build, test or start the program, which already runs here.
         "sh" => !block.text.lines().any(builds),
         "python" => true,
