@@ -94,19 +94,12 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["golden"] => golden(root),
         ["sbe", schemas] => sbe::run(root, Path::new(schemas)),
         ["bench", "engine", ..] => bench_engine(root, &arguments[2..]),
-        ["bench", "pipeline" | "cluster" | "feed" | "operations", ..] => {
-            run_bench(root, &arguments[1..])
-        }
         [
             "bench",
-            "gateway" | "peak" | "measuring" | "report" | "restart" | "mirror" | "backtest"
-            | "wires",
+            "pipeline" | "cluster" | "gateway" | "peak" | "feed" | "measuring" | "report"
+            | "restart" | "mirror" | "backtest" | "wires" | "operations",
             ..,
-        ] => {
-            // These run the `outcry` that is beside the benchmark's executable.
-            build_release(root)?;
-            run_bench(root, &arguments[1..])
-        }
+        ] => run_bench(root, &arguments[1..]),
         ["crash"] => {
             soak::SIMULATOR_KILLS.run(root, None)?;
             soak::SERVER_KILLS.run(root, None)
@@ -134,8 +127,11 @@ fn build_release(root: &Path) -> Result<PathBuf> {
     Ok(target_folder(root).join("release/outcry"))
 }
 
+/// The benchmarks run the `outcry` beside their executable. Built separately, the two would enable different
+/// features, and most crates would be compiled twice.
 fn run_bench(root: &Path, arguments: &[&str]) -> Result<()> {
-    call(bench(&root.join("tests/bench/Cargo.toml")).arg("--").args(arguments))
+    call(cargo(root).args(["build", "--release", "-p", "outcry", "-p", "bench"]))?;
+    call(Command::new(target_folder(root).join("release/bench")).args(arguments))
 }
 
 /// Runs the engine benchmark, which is a separate workspace. It uses this workspace's profiles (a manifest is
