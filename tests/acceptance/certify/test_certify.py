@@ -129,7 +129,7 @@ def test_the_fix_and_sbe_bots_pass(certify, protocol):
 
 
 def test_the_scenario_file_of_the_manual_runs(certify, tmp_path):
-    (tmp_path / "second.toml").write_text(block("docs/reference/scenarios.md", "toml", "scenario"))
+    (tmp_path / "second.toml").write_text(block("docs/reference/scenario-files.md", "toml", "scenario"))
     scenarios = certify("--scenario", "second.toml", "--only", "second", "--", "python3", CAREFUL)
     assert [it["verdict"] for it in scenarios] == ["passed", "passed"]
 
