@@ -80,8 +80,10 @@ fn a_stop_ends_the_sending_and_the_responses_are_still_read() {
 #[test]
 fn what_does_not_fit_in_flight_waits_and_is_not_forgotten() {
     let venue = FakeVenue::start();
-    let report =
-        run(LoadOptions { in_flight_max: 1, ..options(&venue) }, |_| {}, &never()).unwrap();
+    // Without a warm-up every order is measured, however few a busy machine gets to send.
+    let (warm_up, duration) = (Duration::ZERO, Duration::from_millis(500));
+    let options = LoadOptions { in_flight_max: 1, warm_up, duration, ..options(&venue) };
+    let report = run(options, |_| {}, &never()).unwrap();
     assert_eq!(report.sent + report.never_sent, 1_000, "{report}");
     assert_eq!(report.missing_responses, 0);
     // Latency is never below service time, and it is higher for orders that had to wait.
