@@ -67,10 +67,10 @@ pub fn places_an_order(command: &Command) -> bool {
     )
 }
 
-/// The producer's end of a slot.
-pub struct Slot {
+/// The producer's end of a slot. A `Slot<()>` only sends.
+pub struct Slot<R = EventReader> {
     ring: Producer,
-    reader: EventReader,
+    reader: R,
     waker: Waker,
     origin: Origin,
     buffer: Vec<u8>,
@@ -116,6 +116,12 @@ impl Slot {
     /// Replaces the reader with one that starts earlier, for views that need the complete history.
     pub fn read_with(&mut self, reader: EventReader) {
         self.reader = reader;
+    }
+
+    /// Drops the reader, for a producer whose threads have their own.
+    pub fn without_reader(self) -> Slot<()> {
+        let Slot { ring, waker, origin, buffer, undelivered, timeout, join_retry_delay, .. } = self;
+        Slot { ring, reader: (), waker, origin, buffer, undelivered, timeout, join_retry_delay }
     }
 
     /// Whether the last poll ended at a command boundary.
@@ -186,6 +192,28 @@ impl Slot {
         let _ = first.iter().chain([&join]).try_for_each(|command| self.push(command));
     }
 
+    /// Whether this gateway's current incarnation sent the command that `seen` belongs to.
+    pub fn is_own(origin: &Origin, seen: &LoggedEvent<'_>) -> bool {
+        let Origin { node, slot, incarnation, .. } = seen.command.origin;
+        (node, slot, incarnation) == (origin.node, origin.slot, origin.incarnation)
+    }
+
+    /// As [`EventReader::poll_some`].
+    pub fn poll_some(
+        &mut self,
+        events_max: usize,
+        on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>,
+    ) -> Result<bool> {
+        self.reader.poll_some(events_max, on_event)
+    }
+
+    /// Calls `on_event` for every newly published event, of any producer. Returns true if there were any.
+    pub fn poll(&mut self, on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>) -> Result<bool> {
+        self.reader.poll(on_event)
+    }
+}
+
+impl<R> Slot<R> {
     /// Numbers a command, sends it and wakes the node. `Full`: nothing was sent, try again later.
     #[inline]
     pub fn send(&mut self, command: Command, deadline: Stamp) -> Result<(), Full> {
@@ -252,27 +280,7 @@ impl Slot {
         self.origin.number
     }
 
-    /// Whether this gateway's current incarnation sent the command that `seen` belongs to.
-    pub fn is_own(origin: &Origin, seen: &LoggedEvent<'_>) -> bool {
-        let Origin { node, slot, incarnation, .. } = seen.command.origin;
-        (node, slot, incarnation) == (origin.node, origin.slot, origin.incarnation)
-    }
-
     pub fn origin(&self) -> Origin {
         self.origin
-    }
-
-    /// As [`EventReader::poll_some`].
-    pub fn poll_some(
-        &mut self,
-        events_max: usize,
-        on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>,
-    ) -> Result<bool> {
-        self.reader.poll_some(events_max, on_event)
-    }
-
-    /// Calls `on_event` for every newly published event, of any producer. Returns true if there were any.
-    pub fn poll(&mut self, on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>) -> Result<bool> {
-        self.reader.poll(on_event)
     }
 }

@@ -18,7 +18,8 @@ use protocol::{
     AccountId, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus, Price, Side,
     Stamp,
 };
-use std::collections::{BTreeMap, HashMap};
+use rustc_hash::FxHashMap;
+use std::collections::BTreeMap;
 
 /// The public market data of all instruments.
 ///
@@ -30,11 +31,11 @@ use std::collections::{BTreeMap, HashMap};
 pub struct Market {
     history: History,
     assets: Vec<AssetName>,
-    asset_ids: HashMap<String, AssetId>,
+    asset_ids: FxHashMap<String, AssetId>,
     instruments: Vec<Instrument>,
-    by_symbol: HashMap<String, InstrumentId>,
+    by_symbol: FxHashMap<String, InstrumentId>,
     /// The contracts, by the symbols that the futures API shows.
-    by_contract_symbol: HashMap<String, InstrumentId>,
+    by_contract_symbol: FxHashMap<String, InstrumentId>,
     /// The contract whose `InstrumentDefined` comes next.
     next_contract: Option<Box<Contract>>,
     /// The assets that instruments use, and whether a spot symbol is among those.
@@ -69,12 +70,48 @@ impl Market {
         Market {
             history,
             assets: Vec::new(),
-            asset_ids: HashMap::new(),
+            asset_ids: FxHashMap::default(),
             instruments: Vec::new(),
-            by_symbol: HashMap::new(),
-            by_contract_symbol: HashMap::new(),
+            by_symbol: FxHashMap::default(),
+            by_contract_symbol: FxHashMap::default(),
             next_contract: None,
             is_spot_asset: BTreeMap::new(),
+        }
+    }
+
+    /// Returns a copy for order entry: the definitions, without books and candles. Its last price shows only that an
+    /// instrument has traded. [`Market::apply_to_definitions`] keeps it up to date.
+    pub fn definitions(&self) -> Market {
+        let history = History { trades: 1, aggregate_trades: 1, candles: 1 };
+        let copy = |it: &Instrument| Instrument {
+            depth: Depth::default(),
+            trades: it.trades.only_last(),
+            candles: Candles::new(history.candles),
+            reference: it.reference.clone(),
+            contract: it.contract.clone(),
+            ..*it
+        };
+        Market {
+            history,
+            assets: self.assets.clone(),
+            asset_ids: self.asset_ids.clone(),
+            instruments: self.instruments.iter().map(copy).collect(),
+            by_symbol: self.by_symbol.clone(),
+            by_contract_symbol: self.by_contract_symbol.clone(),
+            next_contract: None,
+            is_spot_asset: self.is_spot_asset.clone(),
+        }
+    }
+
+    /// Like [`Market::apply`], for a copy that [`Market::definitions`] has made.
+    #[inline]
+    pub fn apply_to_definitions(&mut self, event: &Event, stamp: Stamp) {
+        let has_traded = |id| self.any_instrument(id).is_some_and(|it| it.last_trade().is_some());
+        match event {
+            Event::BookChanged(_) | Event::SyntheticBookSet(_) => {}
+            Event::Trade(it) if has_traded(it.instrument) => {}
+            Event::SourceTraded(it) if has_traded(it.instrument) => {}
+            _ => self.apply(event, stamp),
         }
     }
 
@@ -179,11 +216,13 @@ impl Market {
     }
 
     /// Returns a spot symbol.
+    #[inline]
     pub fn instrument(&self, id: InstrumentId) -> Option<&Instrument> {
         self.any_instrument(id).filter(|it| it.contract.is_none())
     }
 
     /// Returns a spot symbol or a contract.
+    #[inline]
     pub fn any_instrument(&self, id: InstrumentId) -> Option<&Instrument> {
         self.instruments.get(index_of(id.0)?)
     }
@@ -239,11 +278,13 @@ impl Market {
     }
 
     /// Returns `false` for an asset that only contracts use.
+    #[inline]
     pub fn is_spot_asset(&self, asset: AssetId) -> bool {
-        self.is_spot_asset.get(&asset) != Some(&false)
+        self.by_contract_symbol.is_empty() || self.is_spot_asset.get(&asset) != Some(&false)
     }
 
     /// Returns the name of any asset.
+    #[inline]
     pub fn asset(&self, id: AssetId) -> Option<&AssetName> {
         self.assets.get(index_of(id.0)?)
     }

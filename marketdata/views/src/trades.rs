@@ -52,6 +52,10 @@ impl Trades {
         }
     }
 
+    pub(crate) fn only_last(&self) -> Trades {
+        Trades { rows: self.last().copied().into_iter().collect(), ..Trades::new(1, 1) }
+    }
+
     /// The newest trade.
     pub fn last(&self) -> Option<&TradeRow> {
         self.rows.back()
