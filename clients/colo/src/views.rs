@@ -60,7 +60,8 @@ impl Views {
                 EventReader::from_position(&bus.readers, kept.facts.events_position)?,
             )));
         }
-        let (market, accounts) = (Market::new(History::default()), Accounts::new(KEPT, seed));
+        let (market, accounts) =
+            (Market::new(History::default()), Accounts::new(KEPT, seed).unpacked());
         let views = Views { market, accounts, rules: Rules::new(), counts: OrderCounts::new() };
         let reader = EventReader::from_start(&bus.readers)?;
         Ok((reader.position() == 0).then_some((views, reader)))
@@ -75,7 +76,7 @@ impl Views {
         }
         Some(Views {
             market: Market::load(parts.market?, History::default()).ok()?,
-            accounts: Accounts::load(parts.accounts?, KEPT, seed).ok()?,
+            accounts: Accounts::load(parts.accounts?, KEPT, seed).ok()?.unpacked(),
             counts: OrderCounts::load(parts.order_counts?, &rules).ok()?,
             rules,
         })

@@ -96,8 +96,10 @@ impl Accounts {
         side: PositionSide,
     ) -> impl Iterator<Item = &Order> {
         let activity = self.account(account).and_then(|it| it.on(instrument));
-        let open =
-            activity.into_iter().flat_map(Activity::open).filter_map(|id| self.orders.get(id));
+        let open = activity
+            .into_iter()
+            .flat_map(|it| it.open.keys())
+            .filter_map(|id| self.orders.get(*id));
         open.filter(move |it| it.contract.is_some_and(|terms| terms.position_side == side))
     }
 
@@ -109,7 +111,6 @@ impl Accounts {
     pub(crate) fn apply_futures(&mut self, event: &Event, stamp: Stamp) -> Option<()> {
         let kept = self.retention;
         match event {
-            Event::CommandBegan(it) => self.sequence = it.sequence,
             Event::ContractDefined(it) => self.contracts.define(it),
             Event::ContractPricesSet(it) => {
                 self.contracts.set_mark(it.instrument, it.mark).then_some(())?;

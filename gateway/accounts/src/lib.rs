@@ -9,20 +9,22 @@
 #[macro_use]
 extern crate protocol;
 
+mod activity;
 mod futures;
 mod futures_events;
-mod id_set;
 pub mod ids;
 mod index;
 pub mod limits;
 mod lists;
 mod order;
+mod packed;
 mod retention;
 mod set_back;
 mod snapshot;
 #[cfg(test)]
 mod tests;
 
+pub use activity::{Activity, Amendment, Fill, Gone, Prevented};
 pub use futures::account::{FillOutcome, FuturesAccount, Income, IncomeKind, Settings, Wallet};
 pub use futures::algos::AlgoOrder;
 pub use futures::margin::{MarginSummary, OpenNotionals, PositionFigures};
@@ -31,6 +33,7 @@ pub use order::Order;
 pub use retention::Kept;
 pub use set_back::set_time_back;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use protocol::command::{
@@ -43,144 +46,19 @@ use protocol::event::{
 use protocol::futures::{ContractTerms, ContractTermsSet};
 use protocol::{
     AccountId, Amount, ApiKey, AssetId, Bytes, Event, FeeScope, InstrumentId, KeyKind, OrderId,
-    OrderListId, Price, Quantity, Sequence, Side, Stamp, TradeId,
+    OrderListId, Price, Quantity, Sequence, Side, Stamp,
 };
 use rustc_hash::{FxHashMap, FxSeededState};
 
+use activity::NameHash;
 use futures::contracts::Contracts;
-use id_set::IdSet;
-use index::{ClientOrderIdIndex, Orders};
+use index::Orders;
 use retention::push_bounded;
-
-part! {
-    /// One side's view of a trade, for its owner.
-    pub struct Fill {
-        pub trade: TradeId,
-        pub order: OrderId,
-        /// The order's list; `NONE` if it is in no list.
-        pub list: OrderListId,
-        pub price: Price,
-        pub quantity: Quantity,
-        pub quote: Amount,
-        pub commission: Amount,
-        pub commission_asset: AssetId,
-        pub side: Side,
-        pub is_maker: bool,
-        pub stamp: Stamp,
-    }
-}
-
-part! {
-    pub struct Prevented {
-        pub event: MatchPrevented,
-        pub stamp: Stamp,
-    }
-}
-
-part! {
-    pub struct Amendment {
-        pub event: OrderAmended,
-        pub stamp: Stamp,
-    }
-}
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Balance {
     pub free: Amount,
     pub locked: Amount,
-}
-
-/// The extent of the evicted history of an account on an instrument. 0 means that nothing was evicted.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Gone {
-    /// When the newest evicted order was placed.
-    pub placed: Stamp,
-    /// When the last evicted order was closed.
-    pub closed: Stamp,
-    /// The time of the newest evicted fill.
-    pub filled: Stamp,
-}
-
-impl Gone {
-    /// Marks everything before `stamp` as evicted.
-    const fn before(stamp: Stamp) -> Gone {
-        Gone { placed: stamp, closed: stamp, filled: stamp }
-    }
-
-    fn order(&mut self, order: &Order) {
-        self.placed = self.placed.max(order.created);
-        self.closed = self.closed.max(order.updated);
-    }
-}
-
-/// The orders and fills of an account on one instrument.
-#[derive(Debug, Clone)]
-pub struct Activity {
-    /// The ids of all kept orders.
-    orders: IdSet,
-    open: IdSet,
-    /// Closed orders in the order of closing, with the hashes of their client order ids.
-    closed: VecDeque<(OrderId, u64)>,
-    names: ClientOrderIdIndex,
-    pub fills: VecDeque<Fill>,
-    /// On a contract, one for each of `fills`.
-    outcomes: VecDeque<FillOutcome>,
-    /// Set by the first order on a contract.
-    is_contract: bool,
-    pub prevented: VecDeque<Prevented>,
-    pub amendments: VecDeque<Amendment>,
-    evicted: Gone,
-}
-
-impl Activity {
-    fn new(seed: usize, evicted: Gone) -> Activity {
-        Activity {
-            orders: IdSet::default(),
-            open: IdSet::default(),
-            closed: VecDeque::new(),
-            names: ClientOrderIdIndex::new(seed),
-            fills: VecDeque::new(),
-            outcomes: VecDeque::new(),
-            is_contract: false,
-            prevented: VecDeque::new(),
-            amendments: VecDeque::new(),
-            evicted,
-        }
-    }
-
-    pub fn open(&self) -> impl Iterator<Item = OrderId> + '_ {
-        self.open.iter()
-    }
-
-    /// Returns the ids of all kept orders, ascending.
-    pub fn orders(&self) -> impl DoubleEndedIterator<Item = OrderId> + '_ {
-        self.orders.iter()
-    }
-
-    /// Returns the fills on a contract, oldest first.
-    pub fn contract_fills(&self) -> impl DoubleEndedIterator<Item = (&Fill, FillOutcome)> {
-        self.fills.iter().zip(self.outcomes.iter().copied())
-    }
-
-    pub fn open_count(&self) -> usize {
-        self.open.len()
-    }
-
-    /// Evicts the order that was closed first.
-    fn evict_oldest(&mut self, orders: &mut Orders) {
-        let Some((id, name)) = self.closed.pop_front() else { return };
-        if let Some(evicted) = orders.remove(id) {
-            self.evicted.order(&evicted);
-        }
-        self.names.forget((name, id), orders);
-        self.orders.remove(id);
-    }
-
-    fn add_fill(&mut self, fill: Fill, fills_max: usize) {
-        if let Some(oldest) = push_bounded(&mut self.fills, fill, fills_max) {
-            self.evicted.filled = oldest.stamp;
-        }
-    }
 }
 
 #[derive(Debug, Clone)]
@@ -210,8 +88,8 @@ impl Account {
         self.activity.get(&instrument)
     }
 
-    fn activity(&mut self, instrument: InstrumentId, seed: usize) -> &mut Activity {
-        let begin = || Activity::new(seed, Gone::before(self.known_from));
+    fn activity(&mut self, instrument: InstrumentId) -> &mut Activity {
+        let begin = || Activity::new((self.id, instrument), Gone::before(self.known_from));
         self.activity.entry(instrument).or_insert_with(begin)
     }
 
@@ -232,7 +110,7 @@ impl Account {
 
     fn open_orders(&self, with_contracts: bool) -> Vec<OrderId> {
         let activities = self.activity.values().filter(|it| with_contracts || !it.is_contract);
-        let mut open: Vec<OrderId> = activities.flat_map(Activity::open).collect();
+        let mut open: Vec<OrderId> = activities.flat_map(|it| it.open.keys().copied()).collect();
         open.sort_unstable();
         open
     }
@@ -300,6 +178,15 @@ impl Fees {
     }
 }
 
+/// How closed orders are kept once their command has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum ClosedOrders {
+    Packed,
+    Unpacked,
+    /// They are dropped, and no account has an [`Activity`].
+    Dropped,
+}
+
 /// All accounts.
 #[derive(Debug, Clone)]
 pub struct Accounts {
@@ -311,9 +198,9 @@ pub struct Accounts {
     orders: Orders,
     fees: Fees,
     pub limits: VenueLimits,
-    /// The accounts and instruments with more closed orders than the limit. They are trimmed when the command
-    /// ends.
-    overfull: Vec<(AccountId, InstrumentId)>,
+    closed_orders: ClosedOrders,
+    /// The orders that the current command has closed.
+    just_closed: Vec<OrderId>,
     /// The accounts with more closed order lists than the limit.
     overfull_lists: Vec<AccountId>,
     contracts: Contracts,
@@ -335,7 +222,8 @@ impl Accounts {
             orders: Orders::default(),
             fees: Fees::default(),
             limits: VenueLimits::default(),
-            overfull: Vec::new(),
+            closed_orders: ClosedOrders::Packed,
+            just_closed: Vec::new(),
             overfull_lists: Vec::new(),
             contracts: Contracts::default(),
             next_terms: None,
@@ -343,6 +231,46 @@ impl Accounts {
         }
     }
 
+    /// Keeps all closed orders unpacked, so that [`Accounts::order`] finds them.
+    pub fn unpacked(mut self) -> Accounts {
+        self.closed_orders = ClosedOrders::Unpacked;
+        let activities = self.accounts.values_mut().flat_map(|it| it.activity.values_mut());
+        activities.for_each(|it| it.unpack_all(&mut self.orders));
+        self
+    }
+
+    /// Returns a copy that has only what responses and execution reports need. It keeps no fills, finds orders only
+    /// by id, and drops an order when its command has closed it and its list is done.
+    pub fn without_history(&self) -> Accounts {
+        let copy = |it: &Account| Account {
+            balances: it.balances.clone(),
+            futures: it.futures.clone(),
+            lists: it.lists.clone(),
+            activity: FxHashMap::default(),
+            ..*it
+        };
+        let mut orders = Orders::default();
+        let needed = self.orders.iter().filter(|it| it.is_open() || self.has_open_list(it));
+        needed.for_each(|order| orders.insert(order.clone()));
+        Accounts {
+            accounts: self.accounts.iter().map(|(id, account)| (*id, copy(account))).collect(),
+            names: self.names.clone(),
+            keys: self.keys.clone(),
+            orders,
+            fees: self.fees.clone(),
+            closed_orders: ClosedOrders::Dropped,
+            just_closed: Vec::new(),
+            overfull_lists: Vec::new(),
+            contracts: self.contracts.clone(),
+            ..*self
+        }
+    }
+
+    fn has_open_list(&self, order: &Order) -> bool {
+        self.list_of(order).is_some_and(|list| !list.is_done)
+    }
+
+    #[inline]
     pub fn account(&self, id: AccountId) -> Option<&Account> {
         self.accounts.get(&id)
     }
@@ -356,12 +284,14 @@ impl Accounts {
         self.accounts.values()
     }
 
-    /// Returns a spot order.
+    /// Returns a spot order that is open, in a list, or closed by the current command. For others use
+    /// [`Accounts::find`].
+    #[inline]
     pub fn order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id).filter(|order| order.contract.is_none())
     }
 
-    /// Returns a spot order or an order on a contract.
+    /// Like [`Accounts::order`], and returns any kept order on a contract too.
     pub fn any_order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id)
     }
@@ -372,9 +302,28 @@ impl Accounts {
         account: AccountId,
         instrument: InstrumentId,
         id: OrderId,
-    ) -> Option<&Order> {
-        let order = self.any_order(id)?;
-        (order.account == account && order.instrument == instrument).then_some(order)
+    ) -> Option<Cow<'_, Order>> {
+        let Some(order) = self.any_order(id) else {
+            return self.account(account)?.on(instrument)?.find_closed(id, &self.orders);
+        };
+        (order.account == account && order.instrument == instrument).then_some(Cow::Borrowed(order))
+    }
+
+    /// Returns an order whose owner is unknown. It may search the whole history.
+    pub fn search(&self, id: OrderId) -> Option<Cow<'_, Order>> {
+        let mut activities = self.accounts.values().flat_map(|it| it.activity.values());
+        let closed = || activities.find_map(|it| it.find_closed(id, &self.orders));
+        self.any_order(id).map(Cow::Borrowed).or_else(closed)
+    }
+
+    /// Returns an account's kept orders on an instrument, by ascending id.
+    pub fn orders_on(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+    ) -> impl DoubleEndedIterator<Item = Cow<'_, Order>> {
+        let activity = self.account(account).and_then(|it| it.on(instrument));
+        activity.into_iter().flat_map(|it| it.all(&self.orders))
     }
 
     /// Returns the latest order with this client order id.
@@ -383,14 +332,14 @@ impl Accounts {
         account: AccountId,
         instrument: InstrumentId,
         name: &ClientOrderId,
-    ) -> Option<&Order> {
+    ) -> Option<Cow<'_, Order>> {
         let activity = self.accounts.get(&account)?.on(instrument)?;
-        self.any_order(activity.names.find(name, &self.orders)?)
+        activity.find_named(name, NameHash::of(name, self.seed), &self.orders)
     }
 
     /// Returns the list that an order belongs to, if it is kept.
     pub fn list_of(&self, order: &Order) -> Option<&OrderList> {
-        self.list(order.account, order.list)
+        order.is_of_list().then(|| self.list(order.account, order.list))?
     }
 
     pub fn list(&self, account: AccountId, id: OrderListId) -> Option<&OrderList> {
@@ -489,6 +438,8 @@ impl Accounts {
                 };
             }
             Event::VenueLimitsSet(event) => self.limits = event.limits,
+            Event::CommandBegan(event) => self.sequence = event.sequence,
+            Event::CommandAnswered(_) | Event::BookChanged(_) | Event::Trade(_) => {}
             _ => _ = self.apply_futures(event, stamp),
         }
     }
@@ -501,12 +452,12 @@ impl Accounts {
         if order.is_of_list() {
             account.lists.set_leg_name(order.list, id, name, order.updated);
         }
-        let activity = account.activity(order.instrument, self.seed);
-        activity.is_contract = order.contract.is_some();
-        activity.orders.insert(id);
-        activity.open.insert(id);
+        if self.closed_orders != ClosedOrders::Dropped {
+            let activity = account.activity(order.instrument);
+            activity.is_contract = order.contract.is_some();
+            activity.open.insert(id, NameHash::of(&name, self.seed));
+        }
         self.orders.insert(order);
-        activity.names.insert(&name, id, &self.orders);
     }
 
     /// Restores an open order list. Its orders are restored afterwards.
@@ -560,7 +511,10 @@ impl Accounts {
     }
 
     fn activity(&mut self, account: AccountId, instrument: InstrumentId) -> Option<&mut Activity> {
-        Some(self.accounts.get_mut(&account)?.activity(instrument, self.seed))
+        if self.closed_orders == ClosedOrders::Dropped {
+            return None;
+        }
+        Some(self.accounts.get_mut(&account)?.activity(instrument))
     }
 
     fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Order)) {
@@ -571,6 +525,11 @@ impl Accounts {
 
     fn order_list_done(&mut self, event: &OrderListDone, stamp: Stamp) {
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
+        if self.closed_orders == ClosedOrders::Dropped
+            && let Some(list) = account.lists.get(event.list)
+        {
+            self.just_closed.extend(list.legs().map(|leg| leg.order));
+        }
         if account.lists.done(event.list, stamp, self.retention.closed_orders_max) {
             self.overfull_lists.push(event.account);
         }
@@ -582,7 +541,6 @@ impl Accounts {
         order.fill(event, stamp);
         let (is_open, list, contract) = (order.is_open(), order.list, order.contract);
         let fills_max = self.retention.fills_max;
-        let Some(activity) = self.activity(event.account, event.instrument) else { return };
         let fill = Fill {
             trade: event.trade,
             order: event.order,
@@ -596,7 +554,9 @@ impl Accounts {
             is_maker: event.is_maker,
             stamp,
         };
-        activity.add_fill(fill, fills_max);
+        if let Some(activity) = self.activity(event.account, event.instrument) {
+            activity.add_fill(fill, fills_max);
+        }
         if let Some(terms) = contract {
             self.contract_filled(event, terms.position_side, stamp);
         }
@@ -614,6 +574,7 @@ impl Accounts {
     /// Removes an order from the open orders. It is kept at least until its command ends, because the
     /// command's response and execution reports need it.
     fn closed(&mut self, account: AccountId, instrument: InstrumentId, order: OrderId) {
+        self.just_closed.push(order);
         let Some(of) = self.accounts.get_mut(&account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
         let Some(closed) = self.orders.get(order) else { return };
@@ -621,11 +582,7 @@ impl Accounts {
             let kept = self.retention.closed_orders_max;
             push_bounded(&mut of.futures.liquidations, closed.clone(), kept);
         }
-        activity.open.remove(order);
-        activity.closed.push_back((order, activity.names.hash(&closed.client_order_id)));
-        if activity.closed.len() > self.retention.closed_orders_max {
-            self.overfull.push((account, instrument));
-        }
+        activity.close(order);
     }
 
     /// Called when a command ends. Evicts the closed orders and lists above the limit, oldest first.
@@ -636,12 +593,15 @@ impl Accounts {
                 account.lists.settle(retention);
             }
         }
-        for (account, instrument) in self.overfull.drain(..) {
-            let activity =
-                self.accounts.get_mut(&account).and_then(|it| it.activity.get_mut(&instrument));
-            let Some(activity) = activity else { continue };
-            while activity.closed.len() > retention {
-                activity.evict_oldest(&mut self.orders);
+        while let Some(id) = self.just_closed.pop() {
+            let Some(order) = self.orders.get(id) else { continue };
+            if self.closed_orders == ClosedOrders::Dropped {
+                if !order.is_open() && !self.has_open_list(order) {
+                    self.orders.remove(id);
+                }
+            } else if let Some(account) = self.accounts.get_mut(&order.account) {
+                let packs = self.closed_orders == ClosedOrders::Packed;
+                account.activity(order.instrument).settle(&mut self.orders, retention, packs);
             }
         }
     }
@@ -652,9 +612,10 @@ impl Accounts {
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
         account.lists.set_leg_name(list, event.order, event.client_order_id, stamp);
         let retention = self.retention.fills_max;
-        let activity = account.activity(event.instrument, self.seed);
-        self.orders.get_mut(event.order).into_iter().for_each(|order| order.amend(event, stamp));
-        push_bounded(&mut activity.amendments, Amendment { event: *event, stamp }, retention);
+        self.change(event.order, |order| order.amend(event, stamp));
+        if let Some(activity) = self.activity(event.account, event.instrument) {
+            push_bounded(&mut activity.amendments, Amendment { event: *event, stamp }, retention);
+        }
     }
 
     /// Gives an order a new client order id, by which it is found from now on.
@@ -663,10 +624,12 @@ impl Accounts {
             return;
         };
         let Some(account) = self.accounts.get_mut(&order.account) else { return };
-        let names = &mut account.activity(order.instrument, self.seed).names;
-        names.remove_for_rename(&order.client_order_id, id, &self.orders);
-        self.orders.get_mut(id).into_iter().for_each(|order| order.client_order_id = *name);
-        names.insert(name, id, &self.orders);
+        if let Some(activity) = account.activity.get_mut(&order.instrument) {
+            let before = &order.client_order_id;
+            activity.forget_name(before, NameHash::of(before, self.seed), &self.orders);
+            activity.open.entry(id).and_modify(|hash| *hash = NameHash::of(name, self.seed));
+        }
+        self.change(id, |order| order.client_order_id = *name);
     }
 
     fn match_prevented(&mut self, event: &MatchPrevented, stamp: Stamp) {

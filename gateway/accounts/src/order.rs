@@ -11,7 +11,7 @@ use protocol::{
     PegPrice, Price, Quantity, QuantityUnit, RejectReason, Side, Stamp, StpMode, TimeInForce,
 };
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
     pub id: OrderId,
     pub account: AccountId,

@@ -1,6 +1,8 @@
 //! Serialization of the private views ([`protocol::saved`]): the venue's limits and rates, the keys, then the
 //! accounts, each followed by its balances, lists, orders and fills.
 
+use std::collections::HashSet;
+
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, OrderTerms};
 use protocol::event::{
     AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
@@ -143,8 +145,8 @@ record! { 0x039e, length 212,
     }
 }
 
-/// Loaded orders that are the latest with their client order id, with the hashes of those ids.
-type NameEntries = FxHashMap<(AccountId, InstrumentId), Vec<(u64, OrderId)>>;
+/// The ids of the loaded orders, as a bitmap in words of 64 ids.
+type LoadedIds = FxHashMap<u64, u64>;
 
 impl Accounts {
     /// Serializes all views; [`Accounts::load`] reads them.
@@ -176,14 +178,8 @@ impl Accounts {
     /// is as in [`Accounts::new`].
     pub fn load(bytes: &[u8], kept: Kept, seed: usize) -> Result<Accounts, LoadError> {
         let mut accounts = Accounts::new(kept, seed);
-        let mut named = NameEntries::default();
-        load(bytes, FORMAT, |view| accounts.load_record(view, &mut named))?;
-        for ((account, instrument), named) in named {
-            let Some(account) = accounts.accounts.get_mut(&account) else { continue };
-            account.activity(instrument, seed).names.insert_all(&named, &accounts.orders);
-        }
-        let activities = accounts.accounts.values_mut().flat_map(|it| it.activity.values_mut());
-        activities.for_each(list_orders);
+        let mut loaded = LoadedIds::default();
+        load(bytes, FORMAT, |view| accounts.load_record(view, &mut loaded))?;
         accounts.settle();
         Ok(accounts)
     }
@@ -208,11 +204,8 @@ impl Accounts {
             let Gone { placed, closed, filled } = activity.evicted;
             let instrument = *instrument;
             writer.write(&GoneState { account, instrument, placed, closed, filled });
-            let closed = activity.closed.iter().map(|(id, _)| *id);
-            for order in activity.open().chain(closed).filter_map(|id| self.any_order(id)) {
-                let is_named =
-                    activity.names.find(&order.client_order_id, &self.orders) == Some(order.id);
-                writer.write(&order_state(order, is_named));
+            for (order, is_named) in self.orders_to_save(activity) {
+                writer.write(&order_state(&order, is_named));
                 if let Some(terms) = order.contract.filter(|it| *it != ContractTerms::PLAIN) {
                     writer.write(&ContractTermsSet { order: order.id, account, instrument, terms });
                 }
@@ -235,11 +228,28 @@ impl Accounts {
         }
     }
 
+    /// Returns the open orders and then the closed ones, each with whether its client order id finds it.
+    fn orders_to_save<'a>(&'a self, activity: &'a Activity) -> Vec<(Cow<'a, Order>, bool)> {
+        let open =
+            activity.open().filter_map(|id| Some((Cow::Borrowed(self.any_order(id)?), true)));
+        let mut orders = Vec::from_iter(open);
+        let open_count = orders.len();
+        let closed = activity.closed_orders(&self.orders);
+        orders.extend(closed.map(|(order, name)| (order, name != NameHash::NONE)));
+        let mut names =
+            HashSet::with_capacity_and_hasher(orders.len(), FxSeededState::with_seed(self.seed));
+        let (open, closed) = orders.split_at_mut(open_count);
+        for (order, is_named) in closed.iter_mut().chain(open).rev() {
+            *is_named = *is_named && names.insert(order.client_order_id);
+        }
+        orders
+    }
+
     /// Loads one record. Returns `false` if it contradicts earlier records.
     fn load_record(
         &mut self,
         view: &RecordView<'_>,
-        named: &mut NameEntries,
+        loaded: &mut LoadedIds,
     ) -> Result<bool, RecordError> {
         Ok(match view.kind {
             VenueLimitsSet::KIND => self.apply_saved(view.decode::<VenueLimitsSet>()?),
@@ -270,7 +280,7 @@ impl Accounts {
                 self.keys.get_mut(&key).map(|it| it.added = added).is_some()
             }
             ListState::KIND => self.load_list(&view.decode()?),
-            OrderState::KIND => self.load_order(&view.decode()?, named),
+            OrderState::KIND => self.load_order(&view.decode()?, loaded),
             PreventionState::KIND => {
                 let PreventionState { order, event } = view.decode()?;
                 let order = self.orders.get_mut(order);
@@ -375,27 +385,27 @@ impl Accounts {
         true
     }
 
-    fn load_order(&mut self, state: &OrderState, named: &mut NameEntries) -> bool {
+    fn load_order(&mut self, state: &OrderState, loaded: &mut LoadedIds) -> bool {
+        // The order before this one is complete, and can be packed.
+        self.settle();
         let (mut order, id) = (order_of(state), state.order);
         order.contract = self.take_terms(&order);
-        if self.orders.get(id).is_some() {
+        let (word, bit) = (loaded.entry(id.0 / 64).or_default(), 1 << (id.0 % 64));
+        if *word & bit != 0 {
             return false;
         }
-        let closed_max = self.retention.closed_orders_max;
+        *word |= bit;
         let Some(account) = self.accounts.get_mut(&state.account) else { return false };
-        let activity = account.activity(state.instrument, self.seed);
+        let activity = account.activity(state.instrument);
         activity.is_contract = order.contract.is_some();
-        let hash = activity.names.hash(&state.client_order_id);
-        if state.is_named {
-            named.entry((state.account, state.instrument)).or_default().push((hash, id));
-        }
-        if order.is_open() {
-            activity.open.insert(id);
-        } else {
-            activity.closed.push_back((id, hash));
-            if activity.closed.len() > closed_max {
-                self.overfull.push((state.account, state.instrument));
-            }
+        let name = match state.is_named || order.is_open() {
+            true => NameHash::of(&state.client_order_id, self.seed),
+            false => NameHash::NONE,
+        };
+        activity.open.insert(id, name);
+        if !order.is_open() {
+            activity.close(id);
+            self.just_closed.push(id);
         }
         self.orders.insert(order);
         true
@@ -413,15 +423,6 @@ impl Accounts {
         let activity = self.activity(account, instrument);
         activity.map(|it| drop(push_bounded(rows(it), row, kept))).is_some()
     }
-}
-
-/// Builds the set of all loaded orders. The closed ones were not saved in id order.
-fn list_orders(activity: &mut Activity) {
-    let closed = activity.closed.iter().map(|(id, _)| *id);
-    let mut ids: Vec<OrderId> = activity.open().chain(closed).collect();
-    // This sort takes advantage of the open orders being sorted already.
-    ids.sort();
-    ids.into_iter().for_each(|id| activity.orders.insert(id));
 }
 
 /// The accounts need only the mark price of a contract.

@@ -165,7 +165,8 @@ fn a_name_means_its_latest_order_while_names_come_change_and_go() {
                 }
             }
             for name in (0..names).map(|number| format!("name-{number}")) {
-                let expected = latest.get(&name).and_then(|id| accounts.order(OrderId(*id)));
+                let expected =
+                    latest.get(&name).and_then(|id| accounts.find(ALICE, INSTRUMENT, OrderId(*id)));
                 let found = accounts.find_named(ALICE, INSTRUMENT, &text(&name));
                 assert_eq!(found.map(|it| it.id), expected.map(|it| it.id), "{name}, step {step}");
             }
@@ -208,4 +209,19 @@ fn the_transfers_of_a_snapshot_are_not_new_income() {
     assert_eq!(accounts.account(ALICE).unwrap().futures.income.len(), 1);
     accounts.begin_after(Stamp(2), OrderListId::NONE);
     assert!(accounts.account(ALICE).unwrap().futures.income.is_empty());
+}
+
+#[test]
+fn a_copy_without_history_keeps_a_closed_order_only_while_its_list_is_open() {
+    let mut accounts = accounts(100);
+    apply(&mut accounts, [order(1, 0, "single", false), order(2, 0, "open", false), closed(1)]);
+    apply(
+        &mut accounts,
+        [list(2, 20), order(20, 2, "working", false), order(21, 2, "pending", true), closed(20)],
+    );
+    let mut copy = accounts.without_history();
+    let ids = |it: &Accounts| BTreeSet::from_iter(it.orders.iter().map(|order| order.id.0));
+    assert_eq!(ids(&copy), [2, 20, 21].into());
+    apply(&mut copy, [closed(2), closed(21), done(2)]);
+    assert_eq!(ids(&copy), [].into());
 }

@@ -193,7 +193,7 @@ impl Reporter<'_> {
             }
         };
         let mut body = Vec::new();
-        self.status(find(), request, "Unknown order.", &mut Fields(&mut body));
+        self.status(find().as_deref(), request, "Unknown order.", &mut Fields(&mut body));
         Fields(&mut body).text(tag::ORD_STATUS_REQ_ID, text(tag::ORD_STATUS_REQ_ID).unwrap_or(""));
         send(&body);
     }

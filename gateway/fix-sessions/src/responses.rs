@@ -1,6 +1,8 @@
 //! Responses that the events alone cannot give, because they repeat fields of the request: rejections, and the report
 //! of a mass cancel.
 
+use std::borrow::Cow;
+
 use accounts::{Accounts, Order};
 use fix::time::Precision;
 use fix::{Fields, msg_type, tag};
@@ -27,7 +29,7 @@ impl RequestIds {
         account: AccountId,
         accounts: &'a Accounts,
         market: &Market,
-    ) -> Option<&'a Order> {
+    ) -> Option<Cow<'a, Order>> {
         let instrument = market.by_symbol(self.symbol.as_str())?.id;
         let named =
             |id: &str| accounts.find_named(account, instrument, &ClientOrderId::new(id).ok()?);

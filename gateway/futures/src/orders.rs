@@ -1,5 +1,7 @@
 //! Queries of an account's orders, algo orders and trades.
 
+use std::borrow::Cow;
+
 use accounts::{Account, Order};
 use gateway_binance::endpoint::Call;
 use gateway_binance::history_query::bounded;
@@ -16,7 +18,7 @@ use crate::read;
 type QueryResult = Result<String, ApiError>;
 
 /// Returns the order that the request names. If it sends both ids, they must belong to the same order.
-fn named_order<'a>(core: &'a GatewayCore, call: &Call<'_>) -> Result<&'a Order, ApiError> {
+fn named_order<'a>(core: &'a GatewayCore, call: &Call<'_>) -> Result<Cow<'a, Order>, ApiError> {
     let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
     let (id, name) = read::identifiers(call.params, "orderId", "origClientOrderId")?;
     let found = match id {
@@ -29,7 +31,7 @@ fn named_order<'a>(core: &'a GatewayCore, call: &Call<'_>) -> Result<&'a Order, 
 
 pub(crate) fn order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
     let order = named_order(core, call)?;
-    Ok(Json::of(call.unit, |json| queried_order(json, &core.views, order)))
+    Ok(Json::of(call.unit, |json| queried_order(json, &core.views, &order)))
 }
 
 pub(crate) fn open_order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {

@@ -98,13 +98,10 @@ impl HistoryStore for Tables {
 
     fn orders(&mut self, of: &Owner, page: &Page) -> Result<Vec<Order>, HistoryError> {
         let accounts = &self.written.views.accounts;
-        let Some(activity) = accounts.account(of.account).unwrap().on(of.instrument) else {
-            return Ok(Vec::new());
-        };
-        let orders = activity.orders().filter_map(|id| accounts.order(id));
+        let orders = accounts.orders_on(of.account, of.instrument);
         Ok(cut(orders.filter(|it| page.holds(it.id.0, it.created)), page)
             .into_iter()
-            .cloned()
+            .map(|it| it.into_owned())
             .collect())
     }
 

@@ -1,5 +1,6 @@
 //! Paged queries of an account's history: orders, order lists and trades.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use accounts::{Fill, Order, OrderList};
@@ -95,7 +96,7 @@ pub(super) fn order(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     let evicted =
         accounts.account(owner.account).map(|account| account.gone(owner.instrument).closed);
     let evicted = evicted.filter(|evicted| *evicted > Stamp(0) && core.history.is_some());
-    match (found, id, evicted) {
+    match (&found, id, evicted) {
         (None, Some(OrderId(from)), Some(evicted)) => {
             let (start, end) = (Stamp(0), Stamp::NEVER);
             let page = Page { from, start, end, is_from_start: true, limit: 1 };
@@ -106,7 +107,7 @@ pub(super) fn order(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
                 respond(found.first().filter(|order| order.id.0 == from))
             })))
         }
-        _ => Ok(HistoryResponse::Complete(respond(found)?)),
+        _ => Ok(HistoryResponse::Complete(respond(found.as_deref())?)),
     }
 }
 
@@ -118,16 +119,14 @@ pub(super) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     let page = page(call.params, limit, from.map(|it| it.0))?;
     let accounts = &core.views.accounts;
     let account = accounts.account(owner.account).ok_or_else(ApiError::key)?;
-    let all = || account.on(owner.instrument).into_iter().flat_map(|activity| activity.orders());
-    let orders = all().filter_map(|id| accounts.order(id));
-    let orders = orders.filter(|order| page.holds(order.id.0, order.created));
+    let all = || accounts.orders_on(owner.account, owner.instrument);
+    let orders = all().filter(|order| page.holds(order.id.0, order.created));
     let kept = bounded(orders, page.is_from_start, page.limit);
 
     let evicted = account.gone(owner.instrument);
     let is_younger = |order: &Order| order.created > evicted.placed;
     let is_after_evicted = |from: OrderId| {
-        let before = all().rev().find(|id| *id <= from);
-        before.and_then(|id| accounts.order(id)).is_some_and(is_younger)
+        all().rfind(|order| order.id <= from).is_some_and(|order| is_younger(&order))
     };
     let is_complete = evicted.placed == Stamp(0)
         || page.start > evicted.placed
@@ -140,9 +139,9 @@ pub(super) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
         executions::order(json, symbol.as_str(), order);
     };
     if is_complete || core.history.is_none() {
-        return Ok(HistoryResponse::Complete(list(unit, kept, write)));
+        return Ok(HistoryResponse::Complete(list(unit, kept.iter().map(Cow::as_ref), write)));
     }
-    let kept: Vec<Order> = kept.into_iter().cloned().collect();
+    let kept: Vec<Order> = kept.into_iter().map(Cow::into_owned).collect();
     let moment = point_after(core, evicted.closed);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
@@ -218,7 +217,8 @@ pub(super) fn my_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
 
     let evicted = account.gone(owner.instrument).filled;
     let is_younger = |order: OrderId| {
-        core.views.accounts.order(order).is_some_and(|order| order.created > evicted)
+        let order = core.views.accounts.find(owner.account, owner.instrument, order);
+        order.is_some_and(|order| order.created > evicted)
     };
     let is_complete = evicted == Stamp(0)
         || page.start > evicted

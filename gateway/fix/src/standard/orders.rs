@@ -84,7 +84,7 @@ pub(super) fn run(
     };
     let rejection = outcome.err()?;
     let order = ids.order(account, &core.views.accounts, &core.views.market);
-    connection.handle_result(&ids, Err(&rejection), order, core.now());
+    connection.handle_result(&ids, Err(&rejection), order.as_deref(), core.now());
     shared.admitted.counts.rejects.increment();
     Fault::of(&ApiError::new(rejection.code, ""))
 }
@@ -122,7 +122,7 @@ fn endpoint_of<'a>(
         RequestKind::New(parameters) => (of_method("order.place"), parameters),
         RequestKind::Cancel(parameters) => (of_method("order.cancel"), parameters),
         RequestKind::Modify(parameters, modification) => {
-            modification.check(ids.order(account, &views.accounts, &views.market))?;
+            modification.check(ids.order(account, &views.accounts, &views.market).as_deref())?;
             (Some(&MODIFY), parameters)
         }
         RequestKind::MassCancel(parameters, side) => {
@@ -187,7 +187,9 @@ fn modify(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
         OrderId::NONE => accounts.find_named(account, definition.id, &client_order_id),
         _ => accounts.find(account, definition.id, order),
     };
-    if known.map_or(client_order_id, |it| it.client_order_id) == command.new_client_order_id {
+    if known.as_ref().map_or(client_order_id, |it| it.client_order_id)
+        == command.new_client_order_id
+    {
         return Err(ApiError::new(-2010, "Duplicate order sent. ClOrdID (11) must be new."));
     }
     // A reduction is an amend. Anything else counts toward the order limits, as a cancel-replace does.
@@ -240,7 +242,7 @@ impl Responder for PendingOrder {
                 state.connection.handle_result(
                     &ids,
                     Err(&Rejection { reason, ..rejection(error) }),
-                    order,
+                    order.as_deref(),
                     now,
                 );
                 shared.admitted.counts.rejects.increment();

@@ -48,7 +48,7 @@ impl Admin<'_> {
         let (command, symbol) = {
             let core = self.core()?;
             let order =
-                core.views.accounts.any_order(id).ok_or_else(|| rejection(404, "no such order"))?;
+                core.views.accounts.search(id).ok_or_else(|| rejection(404, "no such order"))?;
             let (account, instrument) = (order.account, order.instrument);
             let symbol =
                 core.views.market.any_instrument(instrument).map(|it| it.definition.symbol);

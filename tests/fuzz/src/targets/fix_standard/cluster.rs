@@ -288,7 +288,7 @@ impl Cluster {
             connection.handle_result(
                 &ids,
                 result,
-                ids.order(ACCOUNT, accounts, market),
+                ids.order(ACCOUNT, accounts, market).as_deref(),
                 command.stamp,
             );
         }
