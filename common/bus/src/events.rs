@@ -10,6 +10,9 @@ use store::{CursorKind, Reader, ReaderSlot};
 
 use crate::Readers;
 
+/// The size of a batch, which should fit the fastest CPU cache.
+const BATCH_EVENTS: usize = 128;
+
 /// An event read from the log, with its command and its position.
 #[derive(Debug)]
 pub struct LoggedEvent<'a> {
@@ -67,6 +70,8 @@ pub struct EventReader {
     is_drained: bool,
     /// Events up to this cursor are not delivered; only their hash is checked.
     seen_before: Option<Cursor>,
+    /// A reused buffer.
+    batch: Vec<Event>,
 }
 
 impl EventReader {
@@ -113,6 +118,7 @@ impl EventReader {
             published: 0,
             is_drained: true,
             seen_before: None,
+            batch: Vec::new(),
         })
     }
 
@@ -139,6 +145,11 @@ impl EventReader {
         self.readers.cursors.position(CursorKind::Published) != self.published
     }
 
+    /// The position up to which events are published.
+    pub fn published(&self) -> u64 {
+        self.readers.cursors.position(CursorKind::Published)
+    }
+
     /// Where the next frame begins.
     pub fn position(&self) -> u64 {
         self.reader.position()
@@ -160,6 +171,31 @@ impl EventReader {
     ) -> Result<bool> {
         let published = self.readers.cursors.position(CursorKind::Published);
         self.poll_below(published, events_max, on_event)
+    }
+
+    /// As [`EventReader::poll_below`], for a reader that looks ahead. It passes the events in batches, each with the
+    /// command of its first event.
+    pub fn poll_batches(
+        &mut self,
+        published: u64,
+        events_max: usize,
+        on_batch: &mut dyn FnMut(&[Event], &CommandBegan),
+    ) -> Result<bool> {
+        let (mut batch, mut first) = (std::mem::take(&mut self.batch), None);
+        let has_events = self.poll_below(published, events_max, |seen| {
+            let command = first.get_or_insert(*seen.command);
+            batch.push(seen.event.clone());
+            if batch.len() == BATCH_EVENTS {
+                on_batch(&batch, command);
+                batch.clear();
+                first = None;
+            }
+            Ok(())
+        })?;
+        first.iter().for_each(|command| on_batch(&batch, command));
+        batch.clear();
+        self.batch = batch;
+        Ok(has_events)
     }
 
     /// As [`EventReader::poll_some`], but reads only up to `published`, an earlier value of that cursor.

@@ -19,6 +19,7 @@ use crate::futures::account::FillOutcome;
 use crate::index::Orders;
 use crate::order::Order;
 use crate::packed::PackedOrder;
+use crate::prefetch::prefetch;
 use crate::retention::push_bounded;
 
 part! {
@@ -142,6 +143,19 @@ impl Activity {
         self.open.len()
     }
 
+    /// Loads the rows that closing an order writes and evicts, and with `is_fill` those of a fill.
+    #[inline]
+    pub(crate) fn prefetch_history(&self, is_fill: bool) {
+        prefetch_next_row(&self.closed);
+        prefetch_next_row(&self.packed);
+        if self.evicted.closed > Stamp(0) {
+            self.packed.front().into_iter().for_each(|it| prefetch(it));
+        }
+        if is_fill {
+            prefetch_next_row(&self.fills);
+        }
+    }
+
     pub(crate) fn add_fill(&mut self, fill: Fill, fills_max: usize) {
         if let Some(oldest) = push_bounded(&mut self.fills, fill, fills_max) {
             self.evicted.filled = oldest.stamp;
@@ -167,7 +181,11 @@ impl Activity {
         {
             let (placed, closed) = match packed {
                 Some(it) => (it.created, it.updated),
-                None => orders.remove(id).map(|it| (it.created, it.updated)).unwrap_or_default(),
+                None => {
+                    let times = orders.get(id).map(|it| (it.created, it.updated));
+                    orders.remove(id);
+                    times.unwrap_or_default()
+                }
             };
             self.evicted.placed = self.evicted.placed.max(placed);
             self.evicted.closed = self.evicted.closed.max(closed);
@@ -257,4 +275,9 @@ fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> std::vec::IntoIter<T> {
     let mut items = Vec::from_iter(items);
     items.sort_unstable();
     items.into_iter()
+}
+
+#[inline]
+fn prefetch_next_row<T>(rows: &VecDeque<T>) {
+    rows.back().into_iter().for_each(|last| prefetch(std::ptr::from_ref(last).wrapping_add(1)));
 }

@@ -5,51 +5,56 @@ use rustc_hash::FxHashMap;
 
 use crate::order::Order;
 
-/// Consecutive ids per page. Orders are added in id order, and mostly removed in that order too.
-const PAGE: u64 = 16;
+/// The table has this many parts, so that growing one of them takes little time.
+const SHARDS: usize = 32;
+/// The most allocations of removed orders that are kept for new ones.
+const SPARE_MAX: usize = 1_024;
 
-type Page = [Option<Box<Order>>; PAGE as usize];
-
-/// **Invariants:** no page is empty.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Orders {
-    pages: FxHashMap<u64, Box<Page>>,
+    shards: [FxHashMap<OrderId, Box<Order>>; SHARDS],
+    /// The last one is the most likely to be in the cache.
+    #[expect(clippy::vec_box, reason = "the allocations are what is kept")]
+    spare: Vec<Box<Order>>,
 }
 
-const fn page_and_index(id: OrderId) -> (u64, usize) {
-    (id.0 / PAGE, (id.0 % PAGE) as usize)
+/// Consecutive orders share a part, which then stays in the cache.
+const fn shard(id: OrderId) -> usize {
+    (id.0 / 256) as usize % SHARDS
 }
 
 impl Orders {
     #[inline]
     pub(crate) fn get(&self, id: OrderId) -> Option<&Order> {
-        let (page, at) = page_and_index(id);
-        self.pages.get(&page)?[at].as_deref()
+        self.shards[shard(id)].get(&id).map(Box::as_ref)
     }
 
     #[inline]
     pub(crate) fn get_mut(&mut self, id: OrderId) -> Option<&mut Order> {
-        let (page, at) = page_and_index(id);
-        self.pages.get_mut(&page)?[at].as_deref_mut()
+        self.shards[shard(id)].get_mut(&id).map(Box::as_mut)
     }
 
     #[inline]
     pub(crate) fn insert(&mut self, order: Order) {
-        let (page, at) = page_and_index(order.id);
-        self.pages.entry(page).or_default()[at] = Some(Box::new(order));
+        let (id, order) = (
+            order.id,
+            match self.spare.pop() {
+                Some(mut spare) => {
+                    *spare = order;
+                    spare
+                }
+                None => Box::new(order),
+            },
+        );
+        self.shards[shard(id)].insert(id, order);
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Order> {
-        self.pages.values().flat_map(|page| page.iter().filter_map(Option::as_deref))
+        self.shards.iter().flat_map(|it| it.values().map(Box::as_ref))
     }
 
-    pub(crate) fn remove(&mut self, id: OrderId) -> Option<Box<Order>> {
-        let (number, at) = page_and_index(id);
-        let page = self.pages.get_mut(&number)?;
-        let order = page[at].take();
-        if page.iter().all(Option::is_none) {
-            self.pages.remove(&number);
-        }
-        order
+    pub(crate) fn remove(&mut self, id: OrderId) {
+        let removed = self.shards[shard(id)].remove(&id);
+        self.spare.extend(removed.filter(|_| self.spare.len() < SPARE_MAX));
     }
 }

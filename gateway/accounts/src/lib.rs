@@ -16,8 +16,10 @@ pub mod ids;
 mod index;
 pub mod limits;
 mod lists;
+mod lookahead;
 mod order;
 mod packed;
+mod prefetch;
 mod retention;
 mod set_back;
 mod snapshot;
@@ -192,7 +194,9 @@ enum ClosedOrders {
 pub struct Accounts {
     retention: Kept,
     seed: usize,
-    accounts: BTreeMap<AccountId, Account>,
+    accounts: FxHashMap<AccountId, Account>,
+    /// Without history the spot balances are here, where one is found faster, and not in the accounts.
+    balances: FxHashMap<(AccountId, AssetId), Balance>,
     names: HashMap<AccountName, AccountId>,
     pub keys: HashMap<ApiKey, Key, FxSeededState>,
     orders: Orders,
@@ -216,7 +220,8 @@ impl Accounts {
         Accounts {
             retention,
             seed,
-            accounts: BTreeMap::new(),
+            accounts: FxHashMap::default(),
+            balances: FxHashMap::default(),
             names: HashMap::new(),
             keys: HashMap::with_hasher(FxSeededState::with_seed(seed)),
             orders: Orders::default(),
@@ -243,7 +248,7 @@ impl Accounts {
     /// by id, and drops an order when its command has closed it and its list is done.
     pub fn without_history(&self) -> Accounts {
         let copy = |it: &Account| Account {
-            balances: it.balances.clone(),
+            balances: BTreeMap::new(),
             futures: it.futures.clone(),
             lists: it.lists.clone(),
             activity: FxHashMap::default(),
@@ -254,6 +259,12 @@ impl Accounts {
         needed.for_each(|order| orders.insert(order.clone()));
         Accounts {
             accounts: self.accounts.iter().map(|(id, account)| (*id, copy(account))).collect(),
+            balances: self
+                .iter()
+                .flat_map(|it| {
+                    it.balances.iter().map(|(asset, balance)| ((it.id, *asset), *balance))
+                })
+                .collect(),
             names: self.names.clone(),
             keys: self.keys.clone(),
             orders,
@@ -280,8 +291,19 @@ impl Accounts {
         self.accounts.get(self.names.get(&name)?)
     }
 
+    /// Returns the accounts by ascending id.
     pub fn iter(&self) -> impl Iterator<Item = &Account> {
-        self.accounts.values()
+        BTreeMap::from_iter(&self.accounts).into_values()
+    }
+
+    /// Returns a spot balance, also in a copy without history.
+    #[inline]
+    pub fn balance(&self, account: &Account, asset: AssetId) -> Balance {
+        self.balances
+            .get(&(account.id, asset))
+            .or_else(|| account.balances.get(&asset))
+            .copied()
+            .unwrap_or_default()
     }
 
     /// Returns a spot order that is open, in a list, or closed by the current command. For others use
@@ -507,7 +529,10 @@ impl Accounts {
         }
         account.updated = stamp;
         let balance = Balance { free: event.free, locked: event.locked };
-        account.balances.insert(event.asset, balance);
+        match self.closed_orders {
+            ClosedOrders::Dropped => self.balances.insert((event.account, event.asset), balance),
+            _ => account.balances.insert(event.asset, balance),
+        };
     }
 
     fn activity(&mut self, account: AccountId, instrument: InstrumentId) -> Option<&mut Activity> {

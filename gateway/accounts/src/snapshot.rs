@@ -161,7 +161,7 @@ impl Accounts {
             writer.write(&contract.defined);
             writer.write(&mark_event(contract.defined.instrument, contract.mark));
         }
-        for account in self.accounts.values() {
+        for account in self.iter() {
             self.save_account(&mut writer, account);
         }
         let mut keys: Vec<_> = self.keys.iter().collect();

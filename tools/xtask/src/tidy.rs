@@ -8,10 +8,14 @@ use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The modules that may use `unsafe`: the one that maps memory, the one that prefetches cache lines, and the
+/// The modules that may use `unsafe`: the one that maps memory, the two that prefetch cache lines, and the
 /// one that configures the C library's name lookup.
-const UNSAFE_ALLOWED: &[&str] =
-    &["common/store/src/map.rs", "engine/src/prefetch.rs", "app/src/nss.rs"];
+const UNSAFE_ALLOWED: &[&str] = &[
+    "common/store/src/map.rs",
+    "engine/src/prefetch.rs",
+    "gateway/accounts/src/prefetch.rs",
+    "app/src/nss.rs",
+];
 /// The paths where floats show progress or statistics, and never a price, a quantity or money.
 const FLOATS_ALLOWED: &[&str] = &[
     "tools/xtask/",
