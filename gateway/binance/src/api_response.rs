@@ -38,10 +38,12 @@ fn add_limit(headers: &mut HeaderMap, limit: &RateLimitStatus) {
         RateLimitKind::Orders => "x-mbx-order-count-",
         RateLimitKind::RawRequests => return,
     };
-    let name = format!("{prefix}{}", limit.header_suffix()).to_ascii_lowercase();
+    let name = format!("{prefix}{}", limit.header_suffix());
     let count = HeaderValue::from(limit.count);
     if limit.kind == RateLimitKind::RequestWeight {
-        headers.entry("x-mbx-used-weight").or_insert_with(|| count.clone());
+        headers
+            .entry(const { HeaderName::from_static("x-mbx-used-weight") })
+            .or_insert_with(|| count.clone());
     }
     if let Ok(name) = HeaderName::try_from(name) {
         headers.insert(name, count);

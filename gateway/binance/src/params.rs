@@ -47,12 +47,46 @@ fn name_bit(name: &str) -> u64 {
     1 << ((5 * name.len() + 3 * usize::from(first) + usize::from(last)) % 64)
 }
 
+/// Compares two names. Nearly all have 4 to 16 bytes, and for those a call to `memcmp` costs more than comparing.
+#[inline(always)]
+fn is_same(name: &str, other: &str) -> bool {
+    let (a, b) = (name.as_bytes(), other.as_bytes());
+    a.len() == b.len()
+        && match a.len() {
+            4..=8 => {
+                a.first_chunk::<4>() == b.first_chunk() && a.last_chunk::<4>() == b.last_chunk()
+            }
+            9..=16 => {
+                a.first_chunk::<8>() == b.first_chunk() && a.last_chunk::<8>() == b.last_chunk()
+            }
+            _ => a == b,
+        }
+}
+
+/// Parses up to 19 digits, which cannot overflow.
+#[inline]
+fn short_integer(digits: &[u8]) -> Option<u64> {
+    let add = |sum: u64, it: &u8| it.is_ascii_digit().then(|| 10 * sum + u64::from(it - b'0'));
+    (1..=19).contains(&digits.len()).then(|| digits.iter().try_fold(0, add))?
+}
+
+/// Parses a decimal with a point that needs no 128-bit arithmetic: up to 10 digits before it, and 8 after it.
+#[inline]
+fn short_decimal(text: &[u8]) -> Option<u64> {
+    let point = text.iter().take(11).position(|it| *it == b'.')?;
+    let unit = 10u64.pow(8usize.checked_sub(text.len() - point - 1)? as u32);
+    Some(
+        short_integer(&text[..point])? * protocol::SCALE
+            + short_integer(&text[point + 1..])? * unit,
+    )
+}
+
 impl<'a> Params<'a> {
     /// Parses a REST request: the query, then the body. For duplicates the query wins, as Binance documents.
     ///
     /// Errors: invalid percent-encoding, a name twice in the query or in the body, or too many parameters.
     pub fn of_rest(query: &'a str, body: &'a str) -> Result<Params<'a>, ApiError> {
-        let mut params = Params::default();
+        let mut params = Params::with_capacity(16);
         for (index, part) in [query, body].into_iter().enumerate() {
             let from = params.entries.len();
             for pair in part.split('&').filter(|pair| !pair.is_empty()) {
@@ -160,7 +194,8 @@ impl<'a> Params<'a> {
 
     /// How many of the parameters sent have a name in one of these lists.
     pub fn count_of(&self, lists: &[&[&str]]) -> usize {
-        let is_known = |name: &str| lists.iter().any(|names| names.contains(&name));
+        let is_known =
+            |name: &str| lists.iter().any(|names| names.iter().any(|it| is_same(it, name)));
         self.entries.iter().filter(|it| is_known(&it.name)).count()
     }
 
@@ -171,7 +206,7 @@ impl<'a> Params<'a> {
     }
 
     fn find(&self, name: &str) -> Option<&str> {
-        let found = self.entries.iter().find(|it| it.name == name && !it.is_null)?;
+        let found = self.entries.iter().find(|it| is_same(&it.name, name) && !it.is_null)?;
         Some(&*found.value).filter(|value| !value.is_empty())
     }
 
@@ -186,6 +221,9 @@ impl<'a> Params<'a> {
     /// An unsigned integer.
     pub fn integer(&self, name: &str) -> Result<Option<u64>, ApiError> {
         let Some(text) = self.get(name) else { return Ok(None) };
+        if let Some(number) = short_integer(text.as_bytes()) {
+            return Ok(Some(number));
+        }
         if !text.bytes().all(|byte| byte.is_ascii_digit()) || text.len() > 20 {
             return Err(ApiError::illegal(name, INTEGER_RANGE));
         }
@@ -223,7 +261,8 @@ impl<'a> Params<'a> {
     /// A decimal in units of 10^-8, at most 2^63 − 1.
     fn units(&self, name: &str) -> Result<Option<u64>, ApiError> {
         let Some(text) = self.get(name) else { return Ok(None) };
-        match parse_decimal(text) {
+        match short_decimal(text.as_bytes()).map_or_else(|| parse_decimal(text), |it| Ok(it.into()))
+        {
             Ok(units) if units <= i64::MAX as u128 => Ok(Some(units as u64)),
             Ok(_) | Err(DecimalError::TooLarge) => Err(ApiError::overflow(name)),
             Err(DecimalError::TooPrecise) => Err(ApiError::too_precise(name)),
@@ -327,6 +366,29 @@ fn unquote(json: &str) -> Result<Cow<'_, str>, serde_json::Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_short_decimal_has_the_value_that_the_general_parser_gives() {
+        let parts = [
+            "",
+            "0",
+            "7",
+            "05",
+            "x",
+            "-1",
+            "1.",
+            "12345678",
+            "123456789",
+            "9999999999",
+            "99999999999",
+        ];
+        let texts =
+            parts.iter().flat_map(|integer| parts.map(|decimals| format!("{integer}.{decimals}")));
+        let short =
+            Vec::from_iter(texts.filter_map(|text| Some((short_decimal(text.as_bytes())?, text))));
+        assert_eq!(short.len(), 24);
+        short.iter().for_each(|(units, text)| assert_eq!(parse_decimal(text), Ok((*units).into())));
+    }
 
     #[test]
     fn query_and_body_are_one_request_and_the_query_wins() {

@@ -55,7 +55,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads a string without escapes.
-    #[inline]
+    #[inline(always)]
     pub fn text(&mut self) -> Option<&'a str> {
         if self.peek() != Some(b'"') && !self.is_at(b'"') {
             return None;
@@ -71,14 +71,14 @@ impl<'a> Scanner<'a> {
     }
 
     /// A name and its colon.
-    #[inline]
+    #[inline(always)]
     pub fn name(&mut self) -> Option<&'a str> {
         let name = self.text()?;
         self.consume(b':').then_some(name)
     }
 
     /// Reads a value. Returns its raw text, and the same without quotation marks.
-    #[inline]
+    #[inline(always)]
     pub fn value(&mut self) -> Option<(&'a str, &'a str)> {
         self.skip_whitespace();
         let start = self.at;
@@ -146,7 +146,7 @@ const fn special(word: u64) -> u64 {
 }
 
 /// Returns the position of the first byte that ends a string or needs an escape.
-#[inline]
+#[inline(always)]
 pub(crate) fn first_special(bytes: &[u8]) -> Option<usize> {
     let (words, rest) = bytes.as_chunks::<8>();
     for (at, word) in words.iter().enumerate() {

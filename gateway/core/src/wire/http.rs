@@ -128,22 +128,26 @@ pub fn empty(status: StatusCode) -> Response {
 
 /// Allows every origin, which is safe because nothing here relies on cookies.
 pub fn with_cors(mut response: Response) -> Response {
-    let headers = response.headers_mut();
-    let allowed = [
-        ("access-control-allow-origin", "*"),
-        ("access-control-allow-methods", "GET, POST, PUT, DELETE, OPTIONS"),
-        (
+    static ALLOWED: [(HeaderName, HeaderValue); 5] = [
+        fixed_header("access-control-allow-origin", "*"),
+        fixed_header("access-control-allow-methods", "GET, POST, PUT, DELETE, OPTIONS"),
+        fixed_header(
             "access-control-allow-headers",
             "authorization, content-type, x-mbx-apikey, x-mbx-time-unit, x-mbx-sbe, last-event-id",
         ),
-        (
+        fixed_header(
             "access-control-expose-headers",
             "retry-after, x-mbx-used-weight, x-mbx-used-weight-1m, x-mbx-order-count-10s, x-mbx-order-count-1d, x-mbx-sbe-deprecated",
         ),
-        ("access-control-max-age", "600"),
+        fixed_header("access-control-max-age", "600"),
     ];
-    for (name, value) in allowed {
-        headers.insert(HeaderName::from_static(name), HeaderValue::from_static(value));
+    response.headers_mut().reserve(ALLOWED.len());
+    for (name, value) in &ALLOWED {
+        response.headers_mut().insert(name.clone(), value.clone());
     }
     response
+}
+
+const fn fixed_header(name: &'static str, value: &'static str) -> (HeaderName, HeaderValue) {
+    (HeaderName::from_static(name), HeaderValue::from_static(value))
 }

@@ -19,6 +19,10 @@ impl RequestLine {
         if !self.is_open && !read.starts_with(b"GET /") {
             return;
         }
+        if read.ends_with(b"\n") && !read.contains(&b'"') {
+            self.is_open = false;
+            return;
+        }
         let end = read.iter().position(|byte| matches!(byte, b'\r' | b'\n'));
         self.is_open = end.is_none();
         let line = read.iter_mut().take(end.unwrap_or(usize::MAX));

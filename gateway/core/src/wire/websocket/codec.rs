@@ -281,10 +281,12 @@ fn unmask(payload: &mut [u8], mask: [u8; 4]) {
 }
 
 /// Appends a frame whose payload is made of these parts.
-#[inline]
+#[inline(always)]
 fn push_frame(out: &mut Vec<u8>, code: u8, parts: &[&[u8]]) {
     push_header(out, code, parts.iter().map(|part| part.len()).sum());
-    parts.iter().for_each(|part| out.extend_from_slice(part));
+    for part in parts {
+        out.extend_from_slice(part);
+    }
 }
 
 #[inline]
@@ -303,7 +305,7 @@ pub(crate) fn push_header(out: &mut Vec<u8>, code: u8, length: usize) {
 }
 
 /// Appends a text message made of these parts.
-#[inline]
+#[inline(always)]
 pub fn push_text(out: &mut Vec<u8>, parts: &[&[u8]]) {
     push_frame(out, opcode::TEXT, parts);
 }
