@@ -9,6 +9,11 @@ const COMMANDS_MAX: u64 = 500_000;
 /// The minimum pause before such an early snapshot, because a large state takes a while to write.
 const PAUSE: Duration = Duration::from_secs(30);
 
+/// A snapshot executes every command again. So above this many commands a second, an early one waits for the end of the
+/// peak, but no longer than `PEAK_WAIT_MAX`.
+const PEAK_RATE: u64 = 20_000;
+const PEAK_WAIT_MAX: Duration = Duration::from_secs(60);
+
 /// Decides when a snapshot is due.
 pub(super) struct SnapshotSchedule {
     interval: Duration,
@@ -17,12 +22,23 @@ pub(super) struct SnapshotSchedule {
     requested_at: Option<Instant>,
     /// The last command in the newest snapshot.
     sequence: u64,
+    /// When the rate was last measured, and at which command.
+    measured: (Instant, u64),
+    /// Since when the rate has been that of a peak without a snapshot.
+    peak_since: Option<Instant>,
 }
 
 impl SnapshotSchedule {
     /// An `interval` of zero disables snapshots. `sequence` is the last command in the newest existing snapshot.
     pub(super) fn new(interval: Duration, sequence: u64, now: Instant) -> SnapshotSchedule {
-        SnapshotSchedule { interval, checked_at: now, requested_at: None, sequence }
+        SnapshotSchedule {
+            interval,
+            checked_at: now,
+            requested_at: None,
+            sequence,
+            measured: (now, sequence),
+            peak_since: None,
+        }
     }
 
     /// Whether a snapshot up to this command is due. If so, it counts as requested.
@@ -33,12 +49,24 @@ impl SnapshotSchedule {
             self.checked_at = now;
         }
         let has_paused = self.requested_at.is_none_or(|requested_at| now - requested_at >= PAUSE);
+        let has_paused = !self.waits_for_end_of_peak(sequence, now) && has_paused;
         let is_due = !self.interval.is_zero()
             && (is_over && commands >= COMMANDS_MIN || has_paused && commands >= COMMANDS_MAX);
         if is_due {
             (self.requested_at, self.sequence) = (Some(now), sequence);
+            self.peak_since = self.peak_since.map(|_| now);
         }
         is_due
+    }
+
+    fn waits_for_end_of_peak(&mut self, sequence: u64, now: Instant) -> bool {
+        let (seconds, commands) =
+            ((now - self.measured.0).as_secs(), sequence.saturating_sub(self.measured.1));
+        if let Some(rate) = commands.checked_div(seconds) {
+            self.peak_since = (rate > PEAK_RATE).then(|| self.peak_since.unwrap_or(now));
+            self.measured = (now, sequence);
+        }
+        self.peak_since.is_some_and(|since| now - since < PEAK_WAIT_MAX)
     }
 }
 
@@ -55,9 +83,19 @@ mod tests {
         assert!(snapshots.is_due(400_000, at(300)));
         assert!(!snapshots.is_due(400_000 + COMMANDS_MIN - 1, at(600)));
         let many = 400_000 + COMMANDS_MAX;
-        assert!(snapshots.is_due(many, at(601)));
-        assert!(!snapshots.is_due(many + COMMANDS_MAX, at(602)));
-        assert!(snapshots.is_due(many + COMMANDS_MAX, at(631)));
+        assert!(snapshots.is_due(many, at(630)));
+        assert!(!snapshots.is_due(many + COMMANDS_MAX, at(659)));
+        assert!(snapshots.is_due(many + COMMANDS_MAX, at(660)));
+    }
+
+    #[test]
+    fn an_early_one_waits_for_the_end_of_a_peak_but_not_for_ever() {
+        let start = Instant::now();
+        let mut snapshots = SnapshotSchedule::new(Duration::from_secs(300), 0, start);
+        let due = (1..200).filter(|it| {
+            snapshots.is_due(100_000 * it.min(&100), start + Duration::from_secs(*it))
+        });
+        assert_eq!(Vec::from_iter(due), [61, 101]);
     }
 
     #[test]
