@@ -30,9 +30,9 @@ pub(super) struct Results {
 impl Results {
     pub(super) fn new(exchange: &Handles, quote: &str) -> Result<Results> {
         let clock = exchange.player.clock().context("the recording is not played")?;
-        exchange.gateway.core().views.rejections.counted_until = clock.to;
+        exchange.gateway.shared.console.rejections.lock().counted_until = clock.to;
         let tracker = Tracker::new(quote, Some(History::new(clock.candle_ns)));
-        let account = exchange.gateway.core().views.accounts.by_name(ACCOUNT).map(|it| it.id);
+        let account = exchange.gateway.views().views.accounts.by_name(ACCOUNT).map(|it| it.id);
         Ok(Results {
             account: account.context("the bot has no account")?,
             liquidations: Vec::new(),
@@ -70,11 +70,11 @@ impl Results {
         warnings: &mut Vec<String>,
     ) -> Result<(Summary, History, Liquidations)> {
         while self.poll()? {}
-        let views = &exchange.gateway.core().views;
+        let rejections = exchange.gateway.shared.console.rejections.lock();
         let account = self.account;
-        let summary = self.tracker.summary(rejected_orders(views.rejections.orders_of(account)))?;
-        let mut late = views.rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
-        let wrong_key = views.rejections.orders_of(AccountId::NONE);
+        let summary = self.tracker.summary(rejected_orders(rejections.orders_of(account)))?;
+        let mut late = rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
+        let wrong_key = rejections.orders_of(AccountId::NONE);
         let all = [
             (
                 self.has_jumped,

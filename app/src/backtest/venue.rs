@@ -169,7 +169,7 @@ fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Resu
 
 /// The settings that decide the result, as the reports show them. Call it before the bot starts.
 pub(super) fn settings(options: &Backtest, exchange: &Handles) -> Vec<(&'static str, String)> {
-    let views = &exchange.gateway.core().views;
+    let views = &exchange.gateway.views().views;
     let Some(account) = views.accounts.by_name(ACCOUNT) else { return Vec::new() };
     let rate = |it: u32| format!("{} %", exact(Amount(i128::from(it) * 100)));
     let fees = views.market.all_instruments().map(|it| views.accounts.rates(account.id, it.id));

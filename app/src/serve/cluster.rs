@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use bus::{EventReader, Slot};
 use config::{Material, plan};
-use gateway_core::Views;
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{ClusterView, Links, NodeFile, NodeHandle, NodeOptions, venue};
@@ -19,6 +18,7 @@ use tracing::{info, warn};
 
 use super::start::Startup;
 use super::views;
+use super::views::ReadModels;
 
 /// A clean shutdown waits this long for another node to lead, or for an election timeout if that is longer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
@@ -70,7 +70,7 @@ pub(super) fn hand_over_leadership(node: &NodeHandle) {
 /// The views of a node that is starting, and the reader that fills them.
 pub(super) struct ViewLoader<'a> {
     pub(super) reader: EventReader,
-    pub(super) views: &'a mut Views,
+    pub(super) models: &'a mut ReadModels,
     pub(super) state: &'a mut VenueState,
     /// Set when start-up is to be abandoned.
     pub(super) stop: &'a AtomicBool,
@@ -78,7 +78,7 @@ pub(super) struct ViewLoader<'a> {
 
 impl ViewLoader<'_> {
     pub(super) fn catch_up(&mut self) -> Result<()> {
-        views::catch_up(&mut self.reader, self.views, self.state, self.stop)
+        views::catch_up(&mut self.reader, self.models, self.state, self.stop)
     }
 
     /// Reads until this node has every command that any other node has responded to.
@@ -141,7 +141,7 @@ impl ViewLoader<'_> {
                 return Ok(());
             }
             self.catch_up()?;
-            let deadline = Stamp(self.views.stamp.0 + CHANGES_TIMEOUT_NS);
+            let deadline = Stamp(self.models.views.stamp.0 + CHANGES_TIMEOUT_NS);
             missing.iter_mut().for_each(|it| it.envelope_mut().deadline = deadline);
         }
         if !missing.is_empty() {

@@ -9,7 +9,6 @@ use std::thread::JoinHandle;
 
 use anyhow::Result;
 use bus::{EventReader, Readers};
-use gateway_core::Views;
 use node::seal::Sealer;
 use node::venue::VenueState;
 
@@ -17,11 +16,12 @@ use super::gateway_thread::gateway_options;
 use super::host;
 use super::start::Startup;
 use super::threads::{joined, spawn};
+use super::views::ReadModels;
 use super::views::{Rebuild, catch_up};
 
 /// A thread that rebuilds views; it is stopped when this is dropped.
 pub(super) struct EarlyViews {
-    thread: Option<JoinHandle<Result<(Views, VenueState, EventReader)>>>,
+    thread: Option<JoinHandle<Result<(ReadModels, VenueState, EventReader)>>>,
     stop: Arc<AtomicBool>,
 }
 
@@ -32,7 +32,7 @@ impl EarlyViews {
             return None;
         }
         let host = host::without_node(Sealer::open(start.data()).ok()??);
-        let mut views = Views::new(&gateway_options(start), host);
+        let mut models = ReadModels::new(&gateway_options(start), host);
         let Rebuild { data, replay_bytes_max, prefers_saved: prefers_kept, .. } =
             start.rebuild(&readers);
         let (data, stop) = (data.to_owned(), Arc::<AtomicBool>::default());
@@ -45,9 +45,9 @@ impl EarlyViews {
                 prefers_saved: prefers_kept,
             };
             let mut state = VenueState::default();
-            let mut reader = rebuild.begin(&mut views, &mut state)?;
-            catch_up(&mut reader, &mut views, &mut state, &stopped)?;
-            Ok((views, state, reader))
+            let mut reader = rebuild.begin(&mut models, &mut state)?;
+            catch_up(&mut reader, &mut models, &mut state, &stopped)?;
+            Ok((models, state, reader))
         });
         Some(EarlyViews { thread: Some(thread.ok()?), stop })
     }
@@ -57,7 +57,7 @@ impl EarlyViews {
     pub(super) fn finish(
         mut self,
         readers: &Readers,
-        views: &mut Views,
+        models: &mut ReadModels,
         state: &mut VenueState,
         mut may_wait: impl FnMut() -> Result<()>,
     ) -> Result<Option<EventReader>> {
@@ -70,8 +70,8 @@ impl EarlyViews {
         let reader = EventReader::from_position(readers, read.position()).ok();
         let reader = reader.filter(|it| it.cursor() == read.cursor() && it.hash() == read.hash());
         if reader.is_some() {
-            early.host = Arc::clone(&views.host);
-            (*views, *state) = (early, venue);
+            early.views.host = Arc::clone(&models.views.host);
+            (*models, *state) = (early, venue);
         }
         Ok(reader)
     }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use bus::{Bus, ExternalProducer};
 use cli_support::Signals;
-use gateway_core::{Role, Views, WakeSignal};
+use gateway_core::{Role, WakeSignal};
 use node::StageTimes;
 use node::seal::Sealer;
 use node::venue::VenueState;
@@ -18,11 +18,12 @@ use store::runtime::StatusWord;
 use tracing::{info, warn};
 
 use super::gateway_thread::{GatewayThread, JoinedGateway, gateway_options};
-use super::link::{NodeLink, SlotLink};
+use super::link::NodeLink;
 use super::port::Port;
 use super::ready_file::{remove_ready_file, write_ready_file};
 use super::start::Startup;
 use super::supervisor::DURABILITIES;
+use super::views::ReadModels;
 use super::{demo, host, views};
 use crate::cli;
 use crate::logging::banner;
@@ -123,25 +124,31 @@ fn join(
 ) -> Result<JoinedGateway> {
     let local = &start.config.local;
     let times = local.measures_latency.then(|| StageTimes::open(&bus.runtime)).transpose()?;
-    let mut slot = producer.join(bus, usize::try_from(local.ring_bytes)?, || {
+    let slot = producer.join(bus, usize::try_from(local.ring_bytes)?, || {
         ensure!(!stop.load(Ordering::Acquire), "stopped while it was starting");
         Ok(())
     })?;
     let host = host::with_node(start, sealer, (node.clone(), &bus.readers), times, None);
-    let (mut views, mut state) = (Views::new(&gateway_options(start), host), VenueState::default());
+    let (mut models, mut state) =
+        (ReadModels::new(&gateway_options(start), host), VenueState::default());
     let readers = bus.readers.named(&format!("gateway in slot {}", producer.number));
-    let mut reader = start.rebuild(&readers).begin(&mut views, &mut state)?;
-    views::catch_up(&mut reader, &mut views, &mut state, stop)?;
-    slot.read_with(reader);
-    let (sleeper, wake_pipe) =
-        (Arc::clone(producer), producer.wake_pipe.as_fd().try_clone_to_owned()?);
-    let alarm = Arc::new(WakeSignal::with_wake_request(move || sleeper.wake_pipe.arm()));
+    let mut reader = start.rebuild(&readers).begin(&mut models, &mut state)?;
+    views::catch_up(&mut reader, &mut models, &mut state, stop)?;
+    let wake_pipe = Some(producer.wake_pipe.as_fd().try_clone_to_owned()?);
+    let signal = |_| {
+        let sleeper = Arc::clone(producer);
+        Arc::new(WakeSignal::with_wake_request(move || sleeper.wake_pipe.arm()))
+    };
+    let wake_signals = (0..local.gateway.order_threads).map(signal).collect();
     Ok(JoinedGateway {
-        link: SlotLink::new(slot, node, views.stamp),
-        views,
+        slot: slot.without_reader(),
+        node,
+        readers,
+        reader,
+        models,
         state,
-        alarm,
-        wake_pipe: Some(wake_pipe),
+        wake_signals,
+        wake_pipe,
     })
 }
 

@@ -1,22 +1,27 @@
-//! The gateway's thread, in the node's process or in a separate one. In the demo it also starts the bots.
+//! The gateway's threads, in the node's process or in a separate one. In the demo it also starts the bots.
 
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
+use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
+use bus::{EventReader, Readers, Slot};
 use clients::Credentials;
 use config::Durability;
 use feed::log::FeedReader;
-use gateway_binance::Binance;
-use gateway_core::state::GatewayCore;
-use gateway_core::{Gateway, Options, Role, SocketCounter, Views, WakeSignal};
+use gateway::Apis;
+use gateway_core::options::Time;
+use gateway_core::state::link::OrderBookSource;
+use gateway_core::state::{EventLogError, SharedState, ViewCore};
+use gateway_core::{Gateway, Options, Role, SocketCounter, WakeSignal};
 use gateway_faults::{Faults, OrderLatency, VenueNames};
 use inspect::fault_hits;
 use marketdata::Past;
 use node::seal::Sealer;
 use node::venue::VenueState;
+use parking_lot::Mutex;
 use store::Lock;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpListener;
@@ -26,11 +31,12 @@ use tokio::sync::watch;
 use super::bots::Bots;
 use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
-use super::link::{FeedLog, SlotLink};
+use super::link::{self, EventLog, FeedLog, NodeLink, SlotLink};
 use super::port::{Port, StandbyThread};
 use super::sources::is_mirrored;
 use super::start::Startup;
-use super::threads::{joined, runtime, spawn};
+use super::threads::{joined, spawn};
+use super::views::{ReadModels, stored_order_books};
 use super::{certificate, demo, history_pool, web_ui};
 use crate::contact::reachable;
 use crate::logging::banner;
@@ -41,17 +47,59 @@ const DEMO_FOLDER: &str = "slots/demo";
 
 /// A gateway that has joined the node and caught up with the log.
 pub(super) struct JoinedGateway {
-    pub(super) link: SlotLink,
-    pub(super) views: Views,
+    pub(super) slot: Slot<()>,
+    pub(super) node: NodeLink,
+    pub(super) readers: Readers,
+    /// At the end of the events that `models` has applied.
+    pub(super) reader: EventReader,
+    pub(super) models: ReadModels,
     pub(super) state: VenueState,
-    pub(super) alarm: Arc<WakeSignal>,
+    /// One for each order thread.
+    pub(super) wake_signals: Vec<Arc<WakeSignal>>,
     /// Becomes readable when a node in another process wakes the gateway.
     pub(super) wake_pipe: Option<OwnedFd>,
 }
 
+impl JoinedGateway {
+    /// Divides the read models among the gateway's threads, and gives each its link to the node.
+    fn into_apis(self, start: &Startup<'_>, stopping: watch::Receiver<bool>) -> Result<Apis> {
+        let JoinedGateway { slot, node, readers, reader, models, wake_signals, .. } = self;
+        let ReadModels { views, limits, fix_sessions, .. } = models;
+        let (slot, position) = (Arc::new(Mutex::new(slot)), reader.position());
+        // Only the view thread's reader is registered. It is the last, so it holds the log for the others too.
+        let (unregistered, mut links) = (Readers { slots: None, ..readers.clone() }, Vec::new());
+        for signal in wake_signals {
+            let events = EventLog(EventReader::from_position(&unregistered, position)?);
+            let mut link = SlotLink::new(Arc::clone(&slot), events, node.clone(), views.stamp);
+            link.reports_hashes = links.is_empty();
+            links.push((Box::new(link) as _, signal));
+        }
+        let shared =
+            SharedState::new(gateway_options(start), Arc::clone(&views.host), limits, link::now);
+        let mut shared = shared.map_err(|it| anyhow!(it))?;
+        shared.history = history_pool::link(start.data(), &start.config.local.report)?;
+        // A recorded market must send the same messages in every run, and a `lag` fault rule copies the books.
+        let may_drop_books =
+            shared.options.time == Time::Machine && !start.config.local.injects_faults;
+        let mut core = ViewCore::new(Arc::new(shared), views, Box::new(EventLog(reader)), position);
+        core.feed_link = Some(Box::new(FeedLog(FeedReader::new(start.data()))));
+        core.order_book_source =
+            may_drop_books.then(|| order_book_source(start.data().to_owned(), readers));
+        Apis::register(Arc::new(Gateway::new(core, links, stopping)), fix_sessions)
+            .map_err(|it| anyhow!(it))
+    }
+}
+
+fn order_book_source(data: PathBuf, readers: Readers) -> Arc<OrderBookSource> {
+    Arc::new(move || match stored_order_books(&data, &readers) {
+        Ok((books, sequence, reader)) => Ok((books, sequence, Box::new(EventLog(reader)) as _)),
+        Err(error) => Err(EventLogError(format!("{error:#}"))),
+    })
+}
+
 /// A running gateway.
 pub(super) struct GatewayThread {
-    thread: JoinHandle<Result<Arc<Gateway>>>,
+    thread: JoinHandle<Result<Apis>>,
     standby: StandbyThread,
     stop: watch::Sender<bool>,
     connections: Arc<SocketCounter>,
@@ -71,10 +119,11 @@ impl GatewayThread {
     pub(super) fn open(
         start: &Startup<'_>,
         mut port: Port,
-        joined: JoinedGateway,
+        mut joined: JoinedGateway,
         sealer: &Sealer,
     ) -> Result<GatewayThread> {
-        let JoinedGateway { link, views, state, alarm, wake_pipe } = joined;
+        let (state, wake_pipe) = (std::mem::take(&mut joined.state), joined.wake_pipe.take());
+        let views = &joined.models.views;
         let (options, host) = (gateway_options(start), Arc::clone(&views.host));
         let may_run_demo = start.demo.is_some() && options.role != Role::Streams;
         let demo = match may_run_demo.then(|| Lock::acquire(&start.data().join(DEMO_FOLDER))) {
@@ -87,35 +136,26 @@ impl GatewayThread {
             (_, true) => Some("API keys"),
             _ => None,
         };
-        let binance = Binance::new(&options, host.as_ref()).map_err(|it| anyhow!(it))?;
-        let mut core = GatewayCore::new(Box::new(link), views, options);
-        core.register(binance);
-        gateway_futures::streams::register(&mut core);
         let fix = std::mem::take(&mut port.fix);
-        if !fix.is_empty() {
-            gateway_fix::register(&mut core).map_err(|it| anyhow!(it))?;
-        }
         let mut fix_addresses = FixAddresses::new();
         for (role, listener) in &fix {
             let address = listener.local_addr()?;
             fix_addresses
                 .push((*role, if start.demo.is_some() { reachable(address) } else { address }));
         }
-        core.follow_feed(Box::new(FeedLog(FeedReader::new(start.data()))));
-        core.history = history_pool::link(start.data(), &start.config.local.report)?;
         let (stop, stopping) = watch::channel(false);
         port.set_host(gateway_options(start), &host);
-        let gateway = Arc::new(Gateway::new(core, host, alarm, stopping));
-        let faults = start.config.local.injects_faults.then(|| fault_injection(start, &gateway));
+        let apis = joined.into_apis(start, stopping)?;
+        let faults = start.config.local.injects_faults.then(|| fault_injection(start, &apis));
         let faults = faults.transpose()?;
-        let connections = Arc::clone(&gateway.scheduler.sockets);
+        let connections = Arc::clone(&apis.gateway.scheduler.sockets);
         let (listener, standby) = port.open()?;
         let mut address = listener.local_addr()?;
         if start.demo.is_some() {
             address = reachable(address);
         }
-        let (served, gateway) = (Arc::clone(&gateway), Arc::downgrade(&gateway));
-        let thread = spawn("gateway", move || run(served, faults, listener, fix, wake_pipe))?;
+        let gateway = Arc::downgrade(&apis.gateway);
+        let thread = spawn("orders", move || run(apis, faults, listener, fix, wake_pipe))?;
         let bots = match (&start.demo, &demo) {
             (Some(venue), Some((keys, _))) if !start.args.no_bots && !start.is_lockstep() => {
                 let mut venue = venue.clone();
@@ -258,7 +298,7 @@ impl GatewayThread {
     /// Replaces the history of a mirrored symbol.
     pub(super) fn set_past(&self, symbol: &str, past: Past) {
         if let Some(gateway) = self.gateway.upgrade() {
-            gateway.core().views.market.set_past(symbol, past);
+            gateway.views().views.market.set_past(symbol, past);
         }
     }
 
@@ -267,7 +307,7 @@ impl GatewayThread {
     }
 
     /// Stops accepting requests and completes those in flight. Returns the gateway, whose views are still valid.
-    pub(super) fn stop(self) -> Result<Arc<Gateway>> {
+    pub(super) fn stop(self) -> Result<Apis> {
         drop(self.standby);
         self.stop.send_replace(true);
         joined(self.thread)
@@ -285,7 +325,7 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
     options
 }
 
-fn fault_injection(start: &Startup<'_>, gateway: &Arc<Gateway>) -> Result<Arc<Faults>> {
+fn fault_injection(start: &Startup<'_>, apis: &Apis) -> Result<Arc<Faults>> {
     let venue = &start.config.venue;
     let spot = venue.instruments.iter().filter(|it| it.contract.is_none());
     let names_of_contract = |it: &config::Instrument| {
@@ -306,33 +346,35 @@ fn fault_injection(start: &Startup<'_>, gateway: &Arc<Gateway>) -> Result<Arc<Fa
         is_lockstep: start.is_lockstep() && may_move_clock,
         latency: latency.map(|it| OrderLatency::new(it, may_move_clock)),
     };
-    Faults::new(Arc::clone(gateway), settings).map_err(|it| anyhow!(it))
+    Faults::new(Arc::clone(&apis.spot), Arc::clone(&apis.futures), settings)
+        .map_err(|it| anyhow!(it))
 }
 
 fn run(
-    gateway: Arc<Gateway>,
+    apis: Apis,
     faults: Option<Arc<Faults>>,
     listener: std::net::TcpListener,
     fix: Vec<(gateway_fix::Role, std::net::TcpListener)>,
     wake_pipe: Option<OwnedFd>,
-) -> Result<Arc<Gateway>> {
-    runtime()?.block_on(async {
+) -> Result<Apis> {
+    gateway::server::with_threads(&apis.gateway.options, async |threads| {
         if let Some(wake_pipe) = wake_pipe {
             tokio::spawn(forward_wake_ups(
                 pipe::Receiver::from_owned_fd(wake_pipe)?,
-                Arc::clone(&gateway.wake_signal),
+                Arc::clone(&apis.gateway),
             ));
         }
         let fix = fix.into_iter().map(|(role, it)| anyhow::Ok((role, TcpListener::from_std(it)?)));
         let (listener, fix) = (TcpListener::from_std(listener)?, fix.collect::<Result<_>>()?);
-        gateway::server::serve(Arc::clone(&gateway), faults, listener, fix).await?;
+        gateway::server::serve(&apis, faults, threads, listener, fix).await?;
         anyhow::Ok(())
-    })?;
-    Ok(gateway)
+    })
+    .context("cannot start the gateway's threads")??;
+    Ok(apis)
 }
 
-async fn forward_wake_ups(mut wake_pipe: pipe::Receiver, alarm: Arc<WakeSignal>) {
+async fn forward_wake_ups(mut wake_pipe: pipe::Receiver, gateway: Arc<Gateway>) {
     while let Ok(1..) = wake_pipe.read(&mut [0; 256]).await {
-        alarm.wake();
+        gateway.order_threads.iter().for_each(|thread| thread.wake_signal.wake());
     }
 }

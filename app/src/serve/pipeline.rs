@@ -33,8 +33,8 @@ pub(super) struct Pipeline {
     pub(super) runtime_folder: PathBuf,
     /// The files that are shared with attached processes. `None` in a cluster, which accepts none.
     pub(super) shared_files: Option<Watch>,
-    /// Wakes the gateway when events are published.
-    pub(super) gateway_signal: Arc<WakeSignal>,
+    /// Wake the order threads when events are published.
+    pub(super) gateway_signals: Vec<Arc<WakeSignal>>,
     pub(super) fanout_metrics: Option<Arc<FanoutMetrics>>,
     view_snapshots: Arc<OnceLock<ViewSnapshots>>,
 }
@@ -54,13 +54,14 @@ impl Pipeline {
             start.is_single_node().then(|| node.accept_external_producers()).transpose()?;
         let wake_pipes =
             shared_files.clone().map(|it| WakePipes::of(&runtime_folder, it)).transpose()?;
-        let gateway_signal = Arc::<WakeSignal>::default();
+        let gateway_signals =
+            Vec::from_iter((0..local.gateway.order_threads).map(|_| Arc::default()));
         let view_snapshots = Arc::<OnceLock<ViewSnapshots>>::default();
 
         let mut threads = threads(local);
         threads.times =
             local.measures_latency.then(|| StageTimes::open(&runtime_folder)).transpose()?;
-        threads.on_published = Some(wake_readers(start, Arc::clone(&gateway_signal), wake_pipes));
+        threads.on_published = Some(wake_readers(start, gateway_signals.clone(), wake_pipes));
         views::hold_log(start.data())?;
         let (itch, saved_views) = (start.itch.clone(), Arc::clone(&view_snapshots));
         threads.on_snapshot = Some(Arc::new(move |facts, engine, stop| {
@@ -80,7 +81,7 @@ impl Pipeline {
             sealer,
             runtime_folder,
             shared_files,
-            gateway_signal,
+            gateway_signals,
             fanout_metrics,
             view_snapshots,
         })
@@ -112,14 +113,14 @@ impl Pipeline {
 /// Returns the callback that wakes the readers of the event log.
 fn wake_readers(
     start: &Startup<'_>,
-    gateway: Arc<WakeSignal>,
+    gateway: Vec<Arc<WakeSignal>>,
     attached_processes: Option<WakePipes>,
 ) -> Arc<dyn Fn() + Send + Sync> {
     let mirrors = start.sources.as_ref().map(|sources| Arc::clone(&sources.mirror_status));
     let itch = start.itch.clone();
     Arc::new(move || {
         mirrors.iter().for_each(|mirrors| mirrors.notify());
-        gateway.wake();
+        gateway.iter().for_each(|thread| thread.wake());
         attached_processes.iter().for_each(WakePipes::wake_all);
         itch.iter().for_each(|(itch, _)| itch.wake());
     })

@@ -6,7 +6,6 @@ use anyhow::Result;
 use bus::{Slot, Waker};
 use cli_support::Signals;
 use config::START_SLOT;
-use gateway_core::Views;
 use node::Node;
 use node::venue::{self, VenueState};
 use protocol::Command;
@@ -14,13 +13,14 @@ use protocol::Command;
 use super::cluster::ViewLoader;
 use super::early::EarlyViews;
 use super::gateway_thread::{JoinedGateway, gateway_options};
-use super::link::{NodeLink, SlotLink};
+use super::link::NodeLink;
 use super::mirroring::{JoinedMirrors, MirrorSlot};
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
 use super::sources::Sources;
 use super::start::Startup;
 use super::supervisor::Supervisor;
+use super::views::ReadModels;
 
 const GATEWAY_SLOT: u8 = 1;
 
@@ -116,16 +116,16 @@ impl GatewaySlot {
         let GatewaySlot { mut slot, early_views } = self;
         let Pipeline { running, readers, host, sealer, .. } = pipeline;
         let mut pause = || pipeline.pause(signals);
-        let mut views = Views::new(&gateway_options(start), Arc::clone(host));
+        let mut models = ReadModels::new(&gateway_options(start), Arc::clone(host));
         let mut state = VenueState::default();
         slot.set_waker(running.waker());
-        let early = early_views.map(|it| it.finish(readers, &mut views, &mut state, pause));
+        let early = early_views.map(|it| it.finish(readers, &mut models, &mut state, pause));
         let reader = match early.transpose()?.flatten() {
             Some(reader) => reader,
-            None => start.rebuild(readers).begin(&mut views, &mut state)?,
+            None => start.rebuild(readers).begin(&mut models, &mut state)?,
         };
         let mut loader =
-            ViewLoader { reader, views: &mut views, state: &mut state, stop: &signals.stop };
+            ViewLoader { reader, models: &mut models, state: &mut state, stop: &signals.stop };
         if let Some(set_up) = cluster_set_up {
             during(port, "starting: it catches up with the other nodes", || {
                 loader.set_up_venue(start, sealer, &running.handle(), set_up, &mut pause)
@@ -133,13 +133,20 @@ impl GatewaySlot {
         }
         slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
         loader.catch_up()?;
-        slot.read_with(loader.reader);
+        let reader = loader.reader;
         for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
-            views.market.set_past(symbol, past);
+            models.views.market.set_past(symbol, past);
         }
-        host.served(views.sequence);
-        let link = SlotLink::new(slot, NodeLink::InProcess(running.handle()), views.stamp);
-        let alarm = Arc::clone(&pipeline.gateway_signal);
-        Ok(JoinedGateway { link, views, state, alarm, wake_pipe: None })
+        host.served(models.views.sequence);
+        Ok(JoinedGateway {
+            slot: slot.without_reader(),
+            node: NodeLink::InProcess(running.handle()),
+            readers: readers.clone(),
+            reader,
+            models,
+            state,
+            wake_signals: pipeline.gateway_signals.clone(),
+            wake_pipe: None,
+        })
     }
 }

@@ -13,7 +13,7 @@ use feed::escaped::Escaped;
 use feed::shell::net::{NetOptions, tls_config};
 use gateway_binance::streams::Relay;
 use gateway_core::state::host::FanoutState;
-use gateway_core::{Host, Options, Views};
+use gateway_core::{Host, Options};
 use marketdata::{History, Market};
 use node::NodeHandle;
 use node::offline::{Folder, load};
@@ -24,6 +24,7 @@ use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
 use super::views;
+use super::views::ReadModels;
 
 /// The minimum warm-up before publishing. A snapshot has the books, but neither their recent changes nor
 /// trades. Streams send changes at least this often, and some of them remember trades for longer.
@@ -153,11 +154,11 @@ impl FanoutSource {
             return Ok(StartPoint { market, sequence: Sequence::NONE, stamp: Stamp(0), reader });
         };
         let (facts, bytes) = folder.snapshots.read(facts.sequence)?;
-        let mut views = Views::new(&self.options, Arc::clone(&self.host));
-        views::restore(&load(&facts, &bytes)?, &mut views, &mut VenueState::default());
+        let mut models = ReadModels::new(&self.options, Arc::clone(&self.host));
+        views::restore(&load(&facts, &bytes)?, &mut models, &mut VenueState::default());
         let reader = EventReader::from_position(&self.readers, facts.events_position)?;
         let (sequence, stamp) = (Sequence(facts.sequence), Stamp(facts.stamp));
-        Ok(StartPoint { market: views.market, sequence, stamp, reader })
+        Ok(StartPoint { market: models.views.market, sequence, stamp, reader })
     }
 }
 

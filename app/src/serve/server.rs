@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
 use fanout::Fanout;
+use gateway::Apis;
 use node::RunningNode;
 use node::offline::Folder;
 use store::CursorKind;
@@ -185,12 +186,23 @@ impl Server {
         if let Some(itch) = self.itch_publisher.filter(|_| drained.is_ok()) {
             itch.finish();
         }
-        gateway.iter().try_for_each(|gateway| gateway.core().catch_up())?;
+        gateway.iter().try_for_each(|apis| apis.gateway.final_views().map(drop))?;
         // Without disk space for a snapshot, the next start replays more and has less history.
         let engine = node.apply.engine();
         let saved = match drained {
             Ok(facts) => match &gateway {
-                Some(gateway) => views::save(start.data(), &facts, engine, &gateway.core().views),
+                Some(Apis { gateway, fix, .. }) => {
+                    let views = &mut gateway.views().views;
+                    if views.order_books.is_none() {
+                        views.order_books = self
+                            .view_snapshots
+                            .rebuild_order_books()
+                            .inspect_err(|error| warn!("{error:#}"))
+                            .ok();
+                    }
+                    let models = (&*views, &*gateway.shared.limits(), fix.save_sessions());
+                    views::save(start.data(), &facts, engine, models)
+                }
                 None => self.view_snapshots.update(&facts, engine, &false.into()),
             },
             Err(error) if is_no_space(&error) => Err(error),

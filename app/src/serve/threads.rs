@@ -12,10 +12,7 @@ pub(super) fn spawn<T: Send + 'static>(
 }
 
 pub(super) fn runtime() -> Result<tokio::runtime::Runtime> {
-    // Sockets are polled after this many tasks. Each task yields by itself.
-    let mut builder = tokio::runtime::Builder::new_current_thread();
-    let runtime = builder.event_interval(8).enable_all().build();
-    runtime.context("cannot start a runtime")
+    gateway::server::runtime().context("cannot start a runtime")
 }
 
 pub(super) fn joined<T>(thread: JoinHandle<Result<T>>) -> Result<T> {

@@ -9,7 +9,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result, ensure};
 use bus::{EventReader, LoggedEvent, Readers, SavedViews, ViewParts};
 use engine::Engine;
+use gateway_core::state::limits::Limits;
+use gateway_core::state::link::with_commands;
 use gateway_core::{Host, Options, Views};
+use gateway_fix::SessionStore;
 use marketdata::orders::OrderBooks;
 use marketdata::{Bucket, Market};
 use protocol::event::{BookChanged, CommandBegan};
@@ -23,6 +26,44 @@ use node::venue::VenueState;
 
 use crate::snapshot_state::{OpenOrderSet, balances, open_orders, order_books, snapshot};
 
+/// A rebuild checks for a stop signal after this many events.
+const EVENTS_PER_POLL: usize = 65_536;
+
+/// Everything that a gateway derives from the event log, before its threads divide it among them.
+pub(super) struct ReadModels {
+    pub(super) views: Views,
+    pub(super) limits: Limits,
+    pub(super) fix_sessions: SessionStore,
+    /// The FIX sessions were loaded from a file that includes the commands up to this one.
+    fix_sessions_loaded_to: Sequence,
+}
+
+impl ReadModels {
+    pub(super) fn new(options: &Options, host: Arc<Host>) -> ReadModels {
+        ReadModels {
+            views: Views::new(options, host),
+            limits: Limits::new(options),
+            fix_sessions: SessionStore::new(options.fix.resend_messages),
+            fix_sessions_loaded_to: Sequence(0),
+        }
+    }
+
+    fn apply_all(&mut self, events: &[Event], first: &CommandBegan) {
+        self.views.accounts.look_ahead(events);
+        with_commands(events, first).for_each(|(event, command)| self.apply(event, command));
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan) {
+        if Limits::needs(event, &self.views.accounts) {
+            self.limits.apply(event, command.stamp);
+        }
+        self.views.apply(event, command);
+        if command.sequence > self.fix_sessions_loaded_to {
+            self.fix_sessions.apply(event, command, &self.views.accounts, &self.views.market);
+        }
+    }
+}
+
 /// The inputs that decide where rebuilding begins.
 pub(super) struct Rebuild<'a> {
     pub(super) data: &'a Path,
@@ -35,7 +76,11 @@ pub(super) struct Rebuild<'a> {
 
 impl Rebuild<'_> {
     /// Returns a reader at the first event to read, and sets the views to their state before it.
-    pub(super) fn begin(&self, views: &mut Views, state: &mut VenueState) -> Result<EventReader> {
+    pub(super) fn begin(
+        &self,
+        models: &mut ReadModels,
+        state: &mut VenueState,
+    ) -> Result<EventReader> {
         let folder = Folder::open(self.data)?;
         let begins_at = begins_at(&folder)?;
         let ends_at = self.readers.cursors.position(CursorKind::Published);
@@ -45,10 +90,10 @@ impl Rebuild<'_> {
         }
         let saved = SavedViews::newest(self.data, self.readers);
         if let Some(saved) = &saved
-            && load_complete(saved, views, state).is_some()
+            && load_complete(saved, models, state).is_some()
         {
-            if load_order_books(saved, views).is_none() {
-                self.derive_order_books(&folder, begins_at, &saved.facts, views)?;
+            if load_order_books(saved, models).is_none() {
+                self.derive_order_books(&folder, begins_at, &saved.facts, models)?;
             }
             return EventReader::from_position(self.readers, saved.facts.events_position);
         }
@@ -64,9 +109,9 @@ impl Rebuild<'_> {
             ensure!(begins_at == 0, no_snapshot_reaches(begins_at));
             return EventReader::from_start(self.readers);
         };
-        restore(&engine, views, state);
+        restore(&engine, models, state);
         if let Some(saved) = saved.filter(|it| it.facts.events_position >= facts.events_position) {
-            load_parts(&saved, views);
+            load_parts(&saved, models);
         }
         EventReader::from_position(self.readers, facts.events_position)
     }
@@ -78,7 +123,7 @@ impl Rebuild<'_> {
         folder: &Folder,
         begins_at: u64,
         saved: &SnapshotFacts,
-        views: &mut Views,
+        models: &mut ReadModels,
     ) -> Result<()> {
         let (mut books, sequence, position) =
             match snapshot(folder, saved.events_position, begins_at)? {
@@ -102,8 +147,8 @@ impl Rebuild<'_> {
                 })?;
             }
         }
-        views.order_books = books;
-        views.order_books_loaded_to = Sequence(sequence.max(saved.sequence));
+        models.views.order_books = Some(books);
+        models.views.order_books_loaded_to = Sequence(sequence.max(saved.sequence));
         Ok(())
     }
 }
@@ -117,65 +162,98 @@ fn no_snapshot_reaches(begins_at: u64) -> String {
 
 /// Loads the saved parts into empty views, except for the order-by-order books. Returns `None`, and loads
 /// nothing, if a part is missing.
-fn load_complete(saved: &SavedViews, views: &mut Views, state: &mut VenueState) -> Option<()> {
+fn load_complete(
+    saved: &SavedViews,
+    models: &mut ReadModels,
+    state: &mut VenueState,
+) -> Option<()> {
     let parts = saved.parts();
     let venue = parts.venue()?;
-    let market = Market::load(parts.market?, views.history).ok()?;
-    let accounts = views.load_accounts(parts.accounts?).ok()?;
+    let market = Market::load(parts.market?, models.views.history).ok()?;
+    let accounts = models.views.load_accounts(parts.accounts?).ok()?;
     venue.iter().for_each(|event| state.apply(event));
-    begin_with(&venue, Sequence(saved.facts.sequence), Stamp(saved.facts.stamp), views);
-    (views.market, views.accounts) = (market, accounts);
-    load_order_counts(&parts, views);
-    load_fix_sessions(saved, views);
+    begin_with(&venue, Sequence(saved.facts.sequence), Stamp(saved.facts.stamp), models);
+    (models.views.market, models.views.accounts) = (market, accounts);
+    load_order_counts(&parts, models);
+    load_fix_sessions(saved, models);
     Some(())
 }
 
 /// Loads the saved parts into views that were restored from a snapshot of the same or an earlier command.
-fn load_parts(saved: &SavedViews, views: &mut Views) {
+fn load_parts(saved: &SavedViews, models: &mut ReadModels) {
     let (parts, sequence) = (saved.parts(), Sequence(saved.facts.sequence));
-    if let Some(Ok(market)) = parts.market.map(|it| Market::load(it, views.history)) {
-        (views.market, views.market_loaded_to) = (market, sequence);
+    if let Some(Ok(market)) = parts.market.map(|it| Market::load(it, models.views.history)) {
+        (models.views.market, models.views.market_loaded_to) = (market, sequence);
     }
-    if let Some(Ok(accounts)) = parts.accounts.map(|it| views.load_accounts(it)) {
-        (views.accounts, views.accounts_loaded_to) = (accounts, sequence);
+    if let Some(Ok(accounts)) = parts.accounts.map(|it| models.views.load_accounts(it)) {
+        (models.views.accounts, models.views.accounts_loaded_to) = (accounts, sequence);
     }
-    if sequence == views.sequence {
-        load_order_counts(&parts, views);
+    if sequence == models.views.sequence {
+        load_order_counts(&parts, models);
     }
-    load_order_books(saved, views);
-    load_fix_sessions(saved, views);
+    load_order_books(saved, models);
+    load_fix_sessions(saved, models);
 }
 
-fn load_fix_sessions(saved: &SavedViews, views: &mut Views) {
-    match views.fix_sessions.load(saved.parts().fix_sessions.unwrap_or_default()) {
-        Ok(()) => views.fix_sessions_loaded_to = Sequence(saved.facts.sequence),
-        Err(_) => views.fix_sessions.is_incomplete = true,
+fn load_fix_sessions(saved: &SavedViews, models: &mut ReadModels) {
+    match models.fix_sessions.load(saved.parts().fix_sessions.unwrap_or_default()) {
+        Ok(()) => models.fix_sessions_loaded_to = Sequence(saved.facts.sequence),
+        Err(_) => models.fix_sessions.is_incomplete = true,
     }
 }
 
-/// Returns `None`, and loads nothing, if the file has no order-by-order books.
-fn load_order_books(saved: &SavedViews, views: &mut Views) -> Option<()> {
-    let books = OrderBooks::load(saved.parts().order_books?).ok()?;
-    // A wrong book would stay wrong, also in a version without the bug.
-    let mut each = (1..).map_while(|id| books.book(InstrumentId(id)));
-    if each.any(|book| book.is_wrong()) {
-        return None;
-    }
-    (views.order_books, views.order_books_loaded_to) = (books, Sequence(saved.facts.sequence));
+/// Returns `None`, and loads nothing, if the file has no usable order-by-order books.
+fn load_order_books(saved: &SavedViews, models: &mut ReadModels) -> Option<()> {
+    models.views.order_books = Some(saved_order_books(saved)?);
+    models.views.order_books_loaded_to = Sequence(saved.facts.sequence);
     Some(())
 }
 
-fn load_order_counts(parts: &ViewParts<'_>, views: &mut Views) {
+fn saved_order_books(saved: &SavedViews) -> Option<OrderBooks> {
+    let books = OrderBooks::load(saved.parts().order_books?).ok()?;
+    // A wrong book would stay wrong, also in a version without the bug.
+    let is_wrong = (1..).map_while(|id| books.book(InstrumentId(id))).any(|book| book.is_wrong());
+    (!is_wrong).then_some(books)
+}
+
+/// Returns the newest stored order-by-order books, their last command, and a reader of the later events.
+pub(super) fn stored_order_books(
+    data: &Path,
+    readers: &Readers,
+) -> Result<(OrderBooks, Sequence, EventReader)> {
+    let saved =
+        SavedViews::newest(data, readers).and_then(|it| Some((saved_order_books(&it)?, it.facts)));
+    let folder = Folder::open(data)?;
+    let (books, facts) = match (saved, begins_at(&folder)?) {
+        (Some(saved), _) => saved,
+        (None, 0) => {
+            return Ok((OrderBooks::default(), Sequence(0), EventReader::from_start(readers)?));
+        }
+        (None, first) => {
+            let (facts, engine) =
+                snapshot(&folder, first, first)?.with_context(|| no_snapshot_reaches(first))?;
+            (order_books(&engine), facts)
+        }
+    };
+    Ok((
+        books,
+        Sequence(facts.sequence),
+        EventReader::from_position(readers, facts.events_position)?,
+    ))
+}
+
+fn load_order_counts(parts: &ViewParts<'_>, models: &mut ReadModels) {
     // Without the counts, accounts start with no orders in the current window.
-    let _ = parts.order_counts.map(|counts| views.limits.load_orders(counts));
+    let _ = parts.order_counts.map(|counts| models.limits.load_orders(counts));
 }
 
 /// Initializes empty views from these events, as of the command `sequence`.
-fn begin_with(events: &[Event], sequence: Sequence, stamp: Stamp, views: &mut Views) {
+fn begin_with(events: &[Event], sequence: Sequence, stamp: Stamp, models: &mut ReadModels) {
     let origin = Origin::default();
     let command = CommandBegan { sequence, stamp, origin, session: 0, request: 0, kind: 0 };
-    events.iter().for_each(|event| views.apply(event, &command));
-    (views.sequence, views.stamp, views.last_history_command) = (sequence, stamp, sequence);
+    events.iter().for_each(|event| models.apply(event, &command));
+    (models.views.sequence, models.views.stamp, models.views.last_history_command) =
+        (sequence, stamp, sequence);
 }
 
 /// The position of the oldest retained event.
@@ -193,23 +271,21 @@ pub(super) fn hold_log(data: &Path) -> Result<()> {
     made.with_context(|| format!("cannot make {}", data_dir.views.display()))
 }
 
-/// Saves the views for the next start. They and `engine` must be as of the command in `facts`.
+/// Saves the read models for the next start. They and `engine` must be as of the command in `facts`.
 pub(super) fn save(
     data: &Path,
     facts: &SnapshotFacts,
     engine: &Engine,
-    views: &Views,
+    (views, limits, fix_sessions): (&Views, &Limits, Vec<u8>),
 ) -> Result<()> {
     let mut venue = Vec::new();
     engine.describe(&mut venue);
-    let views = [
-        views.market.save(),
-        views.accounts.save(),
-        views.limits.save_orders(),
-        views.order_books.save(),
-        views.fix_sessions.save(),
-    ];
-    SavedViews::write(data, facts, views, &venue)
+    // Books that could not be rebuilt continue from the engine's orders.
+    let books =
+        views.order_books.as_ref().map_or_else(|| order_books(engine).save(), OrderBooks::save);
+    let parts =
+        [views.market.save(), views.accounts.save(), limits.save_orders(), books, fix_sessions];
+    SavedViews::write(data, facts, parts, &venue)
 }
 
 /// Takes snapshots of the views in the background, by rebuilding them with the gateway's options.
@@ -222,6 +298,16 @@ pub(super) struct ViewSnapshots {
 }
 
 impl ViewSnapshots {
+    /// Returns the order-by-order books at the end of the log. Unlike the engine's orders, they have the ids that
+    /// clients and other nodes know.
+    pub(super) fn rebuild_order_books(&self) -> Result<OrderBooks> {
+        let (mut books, _, mut reader) = stored_order_books(&self.data, &self.readers)?;
+        reader.poll_batches(reader.published(), usize::MAX, &mut |events, _| {
+            events.iter().for_each(|event| books.apply(event))
+        })?;
+        Ok(books)
+    }
+
     /// Brings the saved views up to an engine snapshot that was just written, unless `stop` is set.
     pub(super) fn update(
         &self,
@@ -230,26 +316,26 @@ impl ViewSnapshots {
         stop: &AtomicBool,
     ) -> Result<()> {
         let ViewSnapshots { data, readers, options, host } = self;
-        let mut views = Views::new(options, Arc::clone(host));
+        let mut models = ReadModels::new(options, Arc::clone(host));
         let rebuild = Rebuild { data, readers, replay_bytes_max: u64::MAX, prefers_saved: true };
-        let mut reader = rebuild.begin(&mut views, &mut VenueState::default())?;
+        let mut reader = rebuild.begin(&mut models, &mut VenueState::default())?;
         while reader.position() < facts.events_position {
-            let on_event = |seen: LoggedEvent<'_>| {
-                ensure!(!stop.load(Ordering::Relaxed), "no history is kept: the exchange stops");
-                views.apply(seen.event, seen.command);
-                Ok(())
-            };
-            let seen = reader.poll_below(facts.events_position, usize::MAX, on_event);
+            ensure!(!stop.load(Ordering::Relaxed), "no history is kept: the exchange stops");
+            let seen = reader.poll_batches(
+                facts.events_position,
+                EVENTS_PER_POLL,
+                &mut |events, first| models.apply_all(events, first),
+            );
             seen.context("history that is kept for the next start")?;
         }
-        views.settle();
-        save(data, facts, engine, &views)
+        models.views.settle();
+        save(data, facts, engine, (&models.views, &models.limits, models.fix_sessions.save()))
     }
 }
 
 /// Restores the views from an engine's state: the venue, balances, open orders and books. That state has no
 /// trade history.
-pub(super) fn restore(engine: &Engine, views: &mut Views, state: &mut VenueState) {
+pub(super) fn restore(engine: &Engine, models: &mut ReadModels, state: &mut VenueState) {
     let mut events = Vec::new();
     engine.describe(&mut events);
     *state = VenueState::of(engine);
@@ -257,14 +343,14 @@ pub(super) fn restore(engine: &Engine, views: &mut Views, state: &mut VenueState
     engine.describe_positions(&mut events);
     books(engine, state, &mut events);
     let stamp = engine.now();
-    begin_with(&events, engine.last_sequence(), stamp, views);
+    begin_with(&events, engine.last_sequence(), stamp, models);
     let OpenOrderSet { orders, lists } = open_orders(engine);
-    lists.into_iter().for_each(|list| views.accounts.restore_list(list));
-    orders.into_iter().for_each(|order| views.accounts.restore(order));
-    views.accounts.begin_after(stamp, engine.last_order_list());
-    references(engine, state, &mut views.market);
-    views.order_books = order_books(engine);
-    views.fix_sessions.is_incomplete = views.controls.rules_version >= RULES_FIX;
+    lists.into_iter().for_each(|list| models.views.accounts.restore_list(list));
+    orders.into_iter().for_each(|order| models.views.accounts.restore(order));
+    models.views.accounts.begin_after(stamp, engine.last_order_list());
+    references(engine, state, &mut models.views.market);
+    models.views.order_books = Some(order_books(engine));
+    models.fix_sessions.is_incomplete = models.views.controls.rules_version >= RULES_FIX;
 }
 
 fn references(engine: &Engine, state: &VenueState, market: &mut Market) {
@@ -294,17 +380,20 @@ fn books(engine: &Engine, state: &VenueState, events: &mut Vec<Event>) {
 /// Reads everything that is published into the views, unless `stop` is set.
 pub(super) fn catch_up(
     reader: &mut EventReader,
-    views: &mut Views,
+    models: &mut ReadModels,
     state: &mut VenueState,
     stop: &AtomicBool,
 ) -> Result<()> {
-    let mut on_event = |seen: LoggedEvent<'_>| {
-        ensure!(!stop.load(Ordering::Relaxed), "stopped while it was starting");
-        views.apply(seen.event, seen.command);
-        state.apply(seen.event);
-        Ok(())
+    let mut on_batch = |events: &[Event], first: &CommandBegan| {
+        models.apply_all(events, first);
+        events.iter().for_each(|event| state.apply(event));
     };
-    while reader.poll(&mut on_event).context("rebuilding the views")? {}
-    views.settle();
+    while reader
+        .poll_batches(reader.published(), EVENTS_PER_POLL, &mut on_batch)
+        .context("rebuilding the views")?
+    {
+        ensure!(!stop.load(Ordering::Relaxed), "stopped while it was starting");
+    }
+    models.views.settle();
     Ok(())
 }

@@ -9,7 +9,7 @@ use gateway_core::latency::RequestTiming;
 use gateway_core::state::limits::{LimitScope, RateLimitUsage, TooManyOrders};
 use gateway_core::state::rejections::RequestSummary;
 use gateway_core::state::{
-    CommandSender, ExecutedCommand, Failure, GatewayCore, PendingRequest, Views,
+    CommandSender, ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest,
 };
 use protocol::{AccountId, RateLimitInterval};
 
@@ -34,7 +34,7 @@ impl ActionRequest<'_> {
     /// Errors: nothing was sent.
     pub(crate) fn send(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderCore,
         actions: Actions,
         used: &mut RateLimitUsage,
         reply: impl FnOnce() -> Reply,
@@ -46,8 +46,9 @@ impl ActionRequest<'_> {
         };
         let orders = items.iter().flatten().filter(|it| it.counts_as_order).count() as u32;
         if orders > 0 && self.is_limited {
-            let counted = core.count_futures_orders(account, orders, now);
-            used.orders = core.views.order_counts_in(LimitScope::Futures, account, now);
+            let counted = core.state.shared.limits().count_futures_orders(account, orders, now);
+            used.orders =
+                core.state.shared.limits().order_counts(LimitScope::Futures, account, now);
             counted.map_err(too_many_futures_orders)?;
         }
         let results = vec![None; items.len()];
@@ -58,12 +59,13 @@ impl ActionRequest<'_> {
 
     fn send_each(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderCore,
         account: AccountId,
         items: Vec<Result<Action, ApiError>>,
         response: &Arc<Mutex<Response>>,
     ) {
-        let sender = CommandSender { account, orders: 0, received_at: Some(self.received_at) };
+        let sender =
+            CommandSender { received_at: Some(self.received_at), ..CommandSender::of(account) };
         for (index, item) in items.into_iter().enumerate() {
             let slot = ResultSlot { response: Arc::clone(response), index };
             match item {
@@ -77,7 +79,13 @@ impl ActionRequest<'_> {
                 }
                 Err(error) => {
                     let sender = (None, Some(account));
-                    console::record_rejection(core, self.method, self.call.params, sender, &error);
+                    console::record_rejection(
+                        &core.state,
+                        self.method,
+                        self.call.params,
+                        sender,
+                        &error,
+                    );
                     slot.fill(Err(error), None);
                 }
             }
@@ -142,11 +150,11 @@ struct PendingAction {
 }
 
 impl PendingRequest for PendingAction {
-    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, views: &mut Views) {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, state: &OrderState) {
         let PendingAction { slot, build_result, summary, account, unit } = *self;
-        let result = build_result(&executed, views, unit);
+        let result = build_result(&executed, state, unit);
         if let Err(error) = &result {
-            record_failed_command(&summary, account, &executed, error, views);
+            record_failed_command(&summary, account, &executed, error, state);
         }
         slot.fill(result, executed.measured);
     }

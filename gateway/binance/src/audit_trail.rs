@@ -4,10 +4,9 @@
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
-use gateway_core::state::{ExplainError, GatewayCore};
+use gateway_core::state::{ExplainError, Views};
 use serde_json::Value;
 
-use super::Binance;
 use super::console::name_of;
 use super::endpoint::{Blocking, Call};
 
@@ -17,19 +16,17 @@ pub(crate) const AUDIT_TRAIL_WEIGHT: u32 = 20;
 /// Returns a job that reads the order's audit trail from the log.
 ///
 /// Errors: no order is named, or the log is being read for another request.
-pub(crate) fn read(core: &GatewayCore, call: &Call<'_>) -> Result<Blocking, ApiError> {
+pub(crate) fn read(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiError> {
     let id = call.params.integer("orderId")?.map(|id| id.to_string());
     let name = super::trading::client_order_id(call.params, "origClientOrderId")?;
     let order = id.or(name.map(|name| format!("id:{name}")));
     let order = order.ok_or_else(|| ApiError::either("orderId", "origClientOrderId"))?;
-    let owner = name_of(&core.views.accounts, call.account()?).to_owned();
-    let permit = Arc::clone(&core.apis.get::<Binance>().audit_trail_permit.0)
-        .try_acquire_owned()
-        .map_err(|_| {
+    let owner = name_of(&views.accounts, call.account()?).to_owned();
+    let permit = Arc::clone(&call.shared.audit_trail_permit).try_acquire_owned().map_err(|_| {
         let text = "The log is being read for another order.life: try again.";
         ApiError::new(-1008, text)
     })?;
-    let host = Arc::clone(&core.views.host);
+    let host = Arc::clone(&views.host);
     Ok(Box::new(move || {
         let trail = host.store.explain(&order);
         drop(permit);

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use gateway_core::error::ApiError;
 use gateway_core::mirror;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_core::state::access::AccessLevel;
 use gateway_core::state::limits::RateLimitUsage;
 use marketdata::mirror::ClockRequest;
@@ -18,19 +18,19 @@ use super::request::check_session_names;
 ///
 /// Errors: the caller is not authorized, or the request is invalid.
 pub(super) fn move_clock(
-    core: &GatewayCore,
+    state: &OrderState,
     is_operator_allowed: bool,
     from: IpAddr,
     params: &Params<'_>,
     reply: impl FnOnce() -> Reply,
 ) -> Result<(), ApiError> {
     check_session_names("clock.move", params)?;
-    let host = core.views.host.as_ref();
+    let host = state.shared.host.as_ref();
     if !is_operator_allowed {
         let text = "the clock is moved from this machine only, unless admin.remote is on";
         return Err(ApiError::new(-1000, text).with_status(403));
     }
-    if host.tokens.access_level(&core.options, from, params.required("token")?)?
+    if host.tokens.access_level(&state.shared.options, from, params.required("token")?)?
         != Some(AccessLevel::Admin)
     {
         return Err(ApiError::new(-1000, "send the admin token as `token`").with_status(401));

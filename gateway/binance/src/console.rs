@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use accounts::{Accounts, Key};
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::state::OrderState;
 use gateway_core::state::rejections::Rejection;
 use gateway_core::wire::outbox::Outbox;
+use protocol::Stamp;
 use protocol::command::key_permission;
 use protocol::{AccountId, ApiKey, Bytes, KeyKind};
 
-use super::Binance;
 use super::endpoint::Caller;
 use super::params::Params;
 
@@ -41,7 +42,7 @@ const VALUE_LENGTH_MAX: usize = 64;
 ///
 /// Errors: the caller's address is not allowed, the token is wrong, or there is no such account.
 pub(crate) fn log_on(
-    core: &mut GatewayCore,
+    state: &mut OrderState,
     connection: u64,
     is_operator_allowed: bool,
     from: IpAddr,
@@ -53,25 +54,42 @@ pub(crate) fn log_on(
         return Err(ApiError::new(-1000, text).with_status(403));
     }
     let token = params.required("token")?;
-    if core.views.host.tokens.access_level(&core.options, from, token)?.is_none() {
+    if state.shared.host.tokens.access_level(&state.shared.options, from, token)?.is_none() {
         let text = "the token is wrong or of an earlier start: take the link that was printed last";
         return Err(ApiError::new(-1000, text).with_status(401));
     }
     let name = params.required("account")?;
-    let account = core.views.accounts.by_name(name).map(|it| it.id);
+    let account = state.accounts.by_name(name).map(|it| it.id);
     let account =
         account.ok_or_else(|| ApiError::new(-1000, "no such account").with_status(404))?;
-    let added = core.now();
+    let added = state.now();
     let name = ApiKey::new(&format!("console {connection}")).map_err(|_| ApiError::key())?;
     let permissions = key_permission::TRADE | key_permission::USER_DATA | key_permission::UNLIMITED;
     let key = Key { account, kind: KeyKind::Hmac, permissions, material: Bytes::EMPTY, added };
-    core.apis.get_mut::<Binance>().console.add(connection, name, key, Arc::clone(outbox));
+    state.operator_keys.insert(connection, (name, key));
+    let outbox = Arc::clone(outbox);
+    state.shared.console.add(
+        connection,
+        Box::new(move |rejection, accounts| {
+            let event = Json::of(TimeUnit::Millisecond, |json| {
+                gateway_core::error::rejection(json, rejection, accounts)
+            });
+            outbox.push(&[b"{\"event\":", event.as_bytes(), b"}"]);
+        }),
+    );
     Ok(Caller { account, key: name, since: added })
+}
+
+/// Ends the operator session of a connection, if it has one.
+pub(crate) fn log_off(state: &mut OrderState, connection: u64) {
+    if state.operator_keys.remove(&connection).is_some() {
+        state.shared.console.remove(connection);
+    }
 }
 
 /// Records that a request was rejected before it became a command, and notifies the operators.
 pub(crate) fn record_rejection(
-    core: &mut GatewayCore,
+    state: &OrderState,
     method: &'static str,
     params: &Params<'_>,
     (key, session): (Option<&str>, Option<AccountId>),
@@ -79,25 +97,41 @@ pub(crate) fn record_rejection(
 ) {
     // A request that names a key is attributed to the key's owner, because nobody else knows the key.
     let key = key.and_then(|key| ApiKey::new(key).ok());
-    let owner = key.and_then(|key| core.views.accounts.keys.get(&key)).map(|key| key.account);
+    let owner = key.and_then(|key| state.accounts.keys.get(&key)).map(|key| key.account);
+    let account = owner.or(session).unwrap_or(AccountId::NONE);
+    state.shared.console.rejections.lock().record(rejection(
+        state.now(),
+        account,
+        method,
+        params,
+        error,
+    ));
+    state.shared.console.publish(&state.accounts);
+}
+
+pub(crate) fn rejection(
+    stamp: Stamp,
+    account: AccountId,
+    method: &'static str,
+    params: &Params<'_>,
+    error: &ApiError,
+) -> Rejection {
     let cut = |value: &str| value.chars().take(VALUE_LENGTH_MAX).collect();
     let names = REPORTED_PARAMS
         .map(|it| (it, it))
         .into_iter()
         .chain(CLIENT_ORDER_ID_PARAMS.map(|it| (it, "clientOrderId")));
     let reported = names.filter_map(|(sent, name)| Some((name, cut(params.get(sent)?))));
-    let rejection = Rejection {
+    Rejection {
         number: 0,
-        stamp: core.now(),
-        account: owner.or(session).unwrap_or(AccountId::NONE),
+        stamp,
+        account,
         method,
         params: reported.collect(),
         code: error.code,
         text: error.message.to_string(),
         check: None,
-    };
-    core.views.rejections.record(rejection);
-    core.apis.get_mut::<Binance>().console.publish(&core.views);
+    }
 }
 
 /// The name of a session's account.

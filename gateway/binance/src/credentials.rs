@@ -4,12 +4,11 @@ use std::cell::OnceCell;
 
 use accounts::Key;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_core::state::signature::Verifiers;
 use protocol::AccountId;
 use protocol::command::{ApiKey, key_permission};
 
-use crate::Binance;
 use crate::endpoint::Caller;
 
 /// The proof of who sent a request.
@@ -47,14 +46,15 @@ impl Credentials<'_> {
 }
 
 /// Returns the key that a session logged on with, unless it has been deleted or replaced.
-pub fn session_key(core: &GatewayCore, session: Caller) -> Result<&Key, ApiError> {
-    let key = core.views.accounts.keys.get(&session.key);
-    let key = key.or_else(|| core.apis.get::<Binance>().console.key(&session.key));
+pub fn session_key(state: &OrderState, session: Caller) -> Result<&Key, ApiError> {
+    let key = state.accounts.keys.get(&session.key);
+    let key =
+        key.or_else(|| state.operator_keys.values().find(|it| it.0 == session.key).map(|it| &it.1));
     key.filter(|it| it.added == session.since).ok_or_else(ApiError::key)
 }
 
 /// Returns the account whose user data the caller may subscribe to.
-pub(crate) fn may_listen(core: &GatewayCore, caller: Caller) -> Result<AccountId, ApiError> {
-    let key = session_key(core, caller)?;
+pub(crate) fn may_listen(state: &OrderState, caller: Caller) -> Result<AccountId, ApiError> {
+    let key = session_key(state, caller)?;
     if key.may(key_permission::USER_DATA) { Ok(key.account) } else { Err(ApiError::key()) }
 }

@@ -3,14 +3,12 @@
 use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::limits::RateLimitUsage;
-use gateway_core::state::{ExecutedCommand, GatewayCore, Reader, Views};
+use gateway_core::state::{ExecutedCommand, OrderState, SharedState, Views};
 use protocol::{AccountId, ApiKey, Command, Stamp};
 
 use super::expect::Expect;
 use super::history_query::HistoryResponse;
 use super::params::Params;
-use super::reply::{ApiResponse, Reply};
 use super::rows::Rows;
 
 /// The sender of a request: an API key and its account.
@@ -24,8 +22,9 @@ pub struct Caller {
 }
 
 /// A request whose parameters are known and whose signature was checked.
-#[derive(Debug)]
+#[derive(Clone, Copy)]
 pub struct Call<'a> {
+    pub shared: &'a SharedState,
     pub params: &'a Params<'a>,
     pub unit: TimeUnit,
     /// The exchange's time when it arrived.
@@ -42,25 +41,6 @@ impl Call<'_> {
     /// Returns the account that signed. An endpoint that requires a signature always has one.
     pub fn account(&self) -> Result<AccountId, ApiError> {
         self.caller.map(|caller| caller.account).ok_or_else(ApiError::key)
-    }
-
-    /// Returns a callback that responds once the core has caught up.
-    pub fn later(
-        &self,
-        reply: Reply,
-        used: RateLimitUsage,
-        respond: impl FnOnce(&GatewayCore, &Call<'_>, Reply) + Send + 'static,
-    ) -> Reader {
-        let (params, call) = (self.params.to_owned(), (self.unit, self.now, self.deadline));
-        let (caller, is_socket) = (self.caller, self.is_socket);
-        Box::new(move |core| {
-            let (unit, now, deadline) = call;
-            let call = Call { params: &params, unit, now, deadline, caller, is_socket };
-            match core {
-                Ok(core) => respond(core, &call, reply),
-                Err(why) => reply.send(ApiResponse { result: Err(why.into()), used }),
-            }
-        })
     }
 }
 
@@ -79,17 +59,17 @@ pub enum Security {
 pub type CommandResult = Result<(Command, Expect), ApiError>;
 
 /// A handler that returns the JSON result from the views.
-pub type Query = fn(&GatewayCore, &Call<'_>) -> Result<String, ApiError>;
+pub type Query = fn(&Views, &Call<'_>) -> Result<String, ApiError>;
 
 /// A handler of a history query.
-pub type HistoryQuery = fn(&GatewayCore, &Call<'_>) -> Result<HistoryResponse, ApiError>;
+pub type HistoryQuery = fn(&Views, &Call<'_>) -> Result<HistoryResponse, ApiError>;
 
 /// A job that builds a response on a thread that may block.
 pub type Blocking = Box<dyn FnOnce() -> Result<String, ApiError> + Send>;
 
-/// Builds the JSON result of a command from its events and the views, which have applied them.
+/// Builds the JSON result of a command from its events and the state, which has applied them.
 pub type BuildResult =
-    Box<dyn FnOnce(&ExecutedCommand<'_>, &Views, TimeUnit) -> Result<String, ApiError> + Send>;
+    Box<dyn FnOnce(&ExecutedCommand<'_>, &OrderState, TimeUnit) -> Result<String, ApiError> + Send>;
 
 /// A command of a futures request.
 pub struct Action {
@@ -106,28 +86,35 @@ pub enum Actions {
     Batch(Vec<Result<Action, ApiError>>),
 }
 
-/// A handler that gets the API key which the request names, or that of its session.
-pub type KeyedHandler = fn(&mut GatewayCore, Option<&str>, &Call<'_>) -> Result<String, ApiError>;
+/// What a request does with a listen key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ListenKeyAction {
+    Start,
+    Keep,
+    Close,
+}
 
-/// The handler of an endpoint.
+/// The handler of an endpoint. Those that take the views run on the view thread.
 #[derive(Clone, Copy)]
 pub enum Handler {
-    /// Responds from the views, at once.
+    /// Responds on the order thread, without any state.
+    Immediate(fn(&Call<'_>) -> String),
+    /// Responds from the views.
     Query(Query),
     /// Responds from the views, and reads older rows from the history store.
     History(HistoryQuery),
     /// Responds from the views, for so many symbols that the response is written in pieces.
-    Rows(fn(&GatewayCore, &Call<'_>) -> Result<Rows, ApiError>),
+    Rows(fn(&Views, &Call<'_>) -> Result<Rows, ApiError>),
     /// Responds on a blocking thread, because the work would delay other requests.
-    Blocking(fn(&GatewayCore, &Call<'_>) -> Result<Blocking, ApiError>),
-    /// Copies from the views, and encodes the copy on a blocking thread.
-    Snapshot(fn(&GatewayCore, &Call<'_>) -> Result<Blocking, ApiError>),
+    Blocking(fn(&Views, &Call<'_>) -> Result<Blocking, ApiError>),
+    /// Copies from the order-by-order books, and encodes the copy on a blocking thread.
+    Snapshot(fn(&Views, &Call<'_>) -> Result<Blocking, ApiError>),
     /// Sends a command and responds from its events.
-    Command(fn(&GatewayCore, &Call<'_>) -> CommandResult),
+    Command(fn(&OrderState, &Call<'_>) -> CommandResult),
     /// Sends the commands of a futures request, and responds when all are executed.
-    Actions(fn(&GatewayCore, &Call<'_>) -> Result<Actions, ApiError>),
-    /// Needs an API key but no signature, and checks the key itself.
-    Keyed(KeyedHandler),
+    Actions(fn(&OrderState, &Call<'_>) -> Result<Actions, ApiError>),
+    /// Needs an API key but no signature.
+    ListenKey(ListenKeyAction),
 }
 
 /// One endpoint of the API.
@@ -154,13 +141,29 @@ impl Endpoint {
         }
     }
 
+    /// Defines a public endpoint without parameters, of weight 1.
+    pub const fn immediate(
+        method: &'static str,
+        path: &'static str,
+        handler: fn(&Call<'_>) -> String,
+    ) -> Endpoint {
+        let (rest, handler) = ((Method::GET, path), Handler::Immediate(handler));
+        let (security, weight) = (Security::None, weight::<1>);
+        Endpoint { method, rest, security, mandatory: &[], optional: &[], weight, handler }
+    }
+
+    /// Whether it sends commands.
+    pub const fn is_command(&self) -> bool {
+        matches!(self.handler, Handler::Command(_) | Handler::Actions(_))
+    }
+
     /// Defines an endpoint of another API that sends a command. Its weight is 1, and `method` names it in the
     /// list of rejected requests.
     pub const fn command(
         method: &'static str,
         mandatory: &'static [&'static str],
         optional: &'static [&'static str],
-        handler: fn(&GatewayCore, &Call<'_>) -> CommandResult,
+        handler: fn(&OrderState, &Call<'_>) -> CommandResult,
     ) -> Endpoint {
         let (rest, handler) = ((Method::POST, ""), Handler::Command(handler));
         let (security, weight) = (Security::Trade, weight::<1>);

@@ -6,7 +6,7 @@ mod lists;
 pub use lists::ListStatus;
 pub(crate) use lists::{amended_list, list_status, order_list};
 
-use gateway_core::facts::{BalanceFacts, FillFacts, OrderFacts};
+use gateway_core::facts::{BalanceFacts, FillFacts};
 use gateway_core::json::Json;
 use protocol::command::ClientOrderId;
 use protocol::event::MatchPrevented;
@@ -36,14 +36,6 @@ pub enum ResponseKind {
     Ack,
     Result,
     Full,
-}
-
-/// The result of a request for one order.
-#[derive(Debug)]
-pub(crate) enum OrderResult {
-    Placed(OrderFacts, ResponseKind, Vec<FillFacts>),
-    /// With the client order id of the cancel.
-    Canceled(OrderFacts, ClientOrderId),
 }
 
 /// Why an order expired (user-data-stream.md, "Order Expiry Reason").

@@ -4,12 +4,9 @@
 use std::collections::BTreeMap;
 
 use gateway_core::error::ApiError;
-use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::link::{HistoryPoint, Page};
-use gateway_core::state::{GatewayCore, HistoryStore};
+use gateway_core::state::{HistoryStore, Views};
 use protocol::Stamp;
-
-use super::reply::{ApiResponse, Reply};
 
 /// The outcome of a history query's handler.
 pub enum HistoryResponse {
@@ -22,35 +19,9 @@ pub enum HistoryResponse {
 /// Builds the response from the history store and the rows that it has captured from the views.
 pub type Older = Box<dyn FnOnce(&mut dyn HistoryStore) -> Result<String, ApiError> + Send>;
 
-/// Sends the response through `reply`, now or after the older rows are read.
-pub(super) fn respond(
-    core: &GatewayCore,
-    outcome: Result<HistoryResponse, ApiError>,
-    reply: Reply,
-    used: RateLimitUsage,
-) {
-    let older = match outcome {
-        Ok(HistoryResponse::Older(older)) => older,
-        Ok(HistoryResponse::Complete(text)) => {
-            return reply.send(ApiResponse { result: Ok(text), used });
-        }
-        Err(error) => return reply.send(ApiResponse { result: Err(error), used }),
-    };
-    let Some(link) = &core.history else {
-        return reply.send(ApiResponse { result: Err(ApiError::busy()), used });
-    };
-    link.read(Box::new(move |store| {
-        let result = store.map_err(ApiError::from).and_then(older);
-        reply.send(ApiResponse { result, used });
-    }));
-}
-
 /// Returns the point in the log that covers everything up to `stamp`, or everything so far.
-pub(super) fn point_after(core: &GatewayCore, stamp: Stamp) -> HistoryPoint {
-    HistoryPoint {
-        before: Stamp(stamp.0.saturating_add(1)),
-        sequence: core.views.last_history_command,
-    }
+pub(super) fn point_after(views: &Views, stamp: Stamp) -> HistoryPoint {
+    HistoryPoint { before: Stamp(stamp.0.saturating_add(1)), sequence: views.last_history_command }
 }
 
 /// Returns the first or the last `limit` items, in their order.

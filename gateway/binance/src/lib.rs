@@ -15,7 +15,6 @@ mod binary;
 mod clock;
 mod console;
 mod credentials;
-mod deferred;
 #[cfg(test)]
 mod document;
 pub mod endpoint;
@@ -24,9 +23,11 @@ mod expect;
 mod feeds;
 pub mod history_query;
 mod ids;
-mod listen_keys;
 mod market;
-mod operators;
+mod query;
+mod sessions;
+mod spot_streams;
+
 pub mod params;
 pub mod payload;
 mod rate_limit_key;
@@ -42,7 +43,7 @@ mod sent_command;
 pub mod session_request;
 mod shutdown;
 pub mod socket_api;
-mod stale_query;
+
 pub mod streams;
 pub mod table;
 #[cfg(test)]
@@ -53,13 +54,13 @@ mod waiting;
 pub mod window;
 
 pub use actions::too_many_futures_orders;
-pub use api::Binance;
+pub use api::Api;
 pub use binary::Sbe;
 pub use credentials::session_key;
 pub use executions::ResponseKind;
 pub use expect::Expect;
-pub use listen_keys::{generate_listen_key, owner_of_listen_key};
 pub use market::parts as market_parts;
 pub use rate_limit_key::over_the_limit;
 pub use reply::{ApiResponse, socket_response};
+pub use spot_streams::{SpotStreams, generate_listen_key};
 pub use trading::readers;

@@ -2,7 +2,7 @@
 //! request that merely names an API key does not use up the limits of the key's owner.
 
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitExceeded};
 use protocol::MILLISECOND_NS;
 use protocol::command::{ApiKey, key_permission};
@@ -29,21 +29,21 @@ pub fn over_the_limit(scope: LimitScope, exceeded: RateLimitExceeded) -> ApiErro
 
 /// Returns the rate-limit key of a request, and whether it is exempt from limits.
 pub(crate) fn rate_limit_key(
-    core: &GatewayCore,
+    state: &OrderState,
     peer: PeerId,
     credentials: &Credentials<'_>,
 ) -> (ClientId, bool) {
     let named = credentials.key.filter(|text| !text.is_empty());
     let named = named.and_then(|text| ApiKey::new(text).ok());
-    let known = named.and_then(|key| core.views.accounts.keys.get(&key));
+    let known = named.and_then(|key| state.accounts.keys.get(&key));
     let owner = match (named, known) {
-        (Some(key), Some(known)) if credentials.is_signed_with(&key, &core.views.verifiers) => {
+        (Some(key), Some(known)) if credentials.is_signed_with(&key, &state.verifiers) => {
             Some((key, known))
         }
         (Some(key), _) => return (ClientId::unproven(peer, Some(key)), false),
         (None, _) => {
             let session = credentials.session;
-            session.and_then(|caller| Some((caller.key, session_key(core, caller).ok()?)))
+            session.and_then(|caller| Some((caller.key, session_key(state, caller).ok()?)))
         }
     };
     let is_unlimited = owner.is_some_and(|(_, key)| key.may(key_permission::UNLIMITED));

@@ -1,12 +1,11 @@
 //! Responses, and their delivery over REST or the WebSocket API.
 
-use std::sync::Arc;
-
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::RequestTiming;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
+use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::PendingResponse;
-use gateway_core::wire::websocket::codec::push_binary;
+use gateway_core::wire::websocket::codec::{push_binary, push_text};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
@@ -42,21 +41,17 @@ pub struct SbeReply {
 }
 
 impl SbeReply {
-    /// Translates the response and queues it; a long one on a thread that may block. `guard` is dropped before the
-    /// connection sees the response.
-    pub(crate) fn send(
-        self,
-        response: ApiResponse,
-        measured: Option<RequestTiming>,
-        guard: Option<Arc<()>>,
-    ) {
+    /// Translates the response and queues it; a long one on a thread that may block.
+    pub(crate) fn send(mut self, response: ApiResponse, measured: Option<RequestTiming>) {
         let runtime = Sbe::is_slow(&response).then(Handle::try_current);
+        if runtime.is_some() {
+            // Later requests wait, so that the responses keep their order.
+            self.outbox.pause_reading(true);
+            self.outbox.release_place();
+        }
         let send = move || {
             let message = self.sbe.socket_response(self.id.as_str(), &response, self.with_limits);
-            self.outbox.respond_framed(measured, |out| {
-                push_binary(out, &[&message]);
-                drop(guard);
-            });
+            self.outbox.respond_framed(measured, |out| push_binary(out, &[&message]));
         };
         match runtime {
             Some(Ok(runtime)) => drop(runtime.spawn_blocking(send)),
@@ -95,8 +90,44 @@ impl Reply {
         matches!(self, Reply::Rest { is_sbe: true, .. } | Reply::SbeSocket(_))
     }
 
-    pub fn send(self, response: ApiResponse) {
+    /// Returns `None` over REST, where a connection has one request at a time.
+    pub(crate) fn on_socket(&mut self) -> Option<&mut PendingResponse> {
+        match self {
+            Reply::Rest { .. } => None,
+            Reply::Socket { outbox, .. } | Reply::SbeSocket(SbeReply { outbox, .. }) => {
+                Some(outbox)
+            }
+        }
+    }
+
+    pub fn send(mut self, response: ApiResponse) {
+        if let Some(socket) = self.on_socket() {
+            socket.report_fault(response.result.as_ref().err().and_then(Fault::of));
+        }
         self.send_measured(response, None);
+    }
+
+    /// Like `send_measured`, for a result that is in a reused buffer.
+    pub(crate) fn send_result(
+        self,
+        result: &[u8],
+        used: &RateLimitUsage,
+        measured: Option<RequestTiming>,
+    ) {
+        let Reply::Socket { outbox, id, with_limits } = self else {
+            let result = Ok(String::from_utf8(result.to_vec()).unwrap_or_default());
+            return self.send_measured(ApiResponse { result, used: *used }, measured);
+        };
+        let list = with_limits
+            .then(|| Json::list(TimeUnit::Millisecond, |json| limits(json, used.iter())));
+        let (start, id, status) = (b"{\"id\":", id.as_bytes(), b",\"status\":200,\"result\":");
+        outbox.respond_framed(measured, |out| match &list {
+            Some(list) => push_text(
+                out,
+                &[start, id, status, result, b",\"rateLimits\":", list.as_bytes(), b"}"],
+            ),
+            None => push_text(out, &[start, id, status, result, b"}"]),
+        });
     }
 
     /// Like `send`, and ends the request's latency trace when the response is written.
@@ -106,10 +137,10 @@ impl Reply {
             Reply::Rest { sender, .. } => {
                 drop(sender.send((RestResponse::Json(response), measured)))
             }
-            Reply::SbeSocket(reply) => reply.send(response, measured, None),
+            Reply::SbeSocket(reply) => reply.send(response, measured),
             Reply::Socket { outbox, id, with_limits } => {
                 outbox.respond(
-                    socket_response(id.as_str(), &response, with_limits).bytes(),
+                    &[socket_response(id.as_str(), &response, with_limits).bytes()],
                     measured,
                 );
             }

@@ -9,26 +9,24 @@ use std::time::Instant;
 use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderCore;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage, Statuses};
-use gateway_core::wire::fairness::TIME_SLICE;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 
 use super::actions::ActionRequest;
+use super::api::Api;
 use super::console;
 use super::credentials::{Credentials, session_key};
-use super::endpoint::{Blocking, COMMON, Call, Caller, Endpoint, Handler, SIGNED, Security};
-use super::history_query::{self, HistoryResponse};
+use super::endpoint::{COMMON, Call, Caller, Endpoint, Handler, SIGNED, Security};
 use super::params::Params;
 use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply};
-use super::rows::Rows;
 use super::sent_command::SentCommand;
 use super::table::EndpointTable;
 use super::waiting::PendingOrderRequest;
 use super::window::{Clocks, Window};
-use super::{feeds, market, stale_query, trading};
+use super::{feeds, market, query, trading};
 use accounts::Key;
 
 /// The maximum length of an API key.
@@ -65,49 +63,47 @@ pub struct Request<'a> {
 }
 
 /// The outcome of running a request.
+#[expect(clippy::large_enum_variant, reason = "it is only returned, never stored")]
 pub enum Dispatch {
     /// The response is ready.
     Now(ApiResponse),
-    /// The response is partly written. It continues after other connections have had their time slice.
-    Partial(Rows, RateLimitUsage),
     /// A command is in flight; the response will be sent through the `Reply`.
     AwaitsCommand,
-    /// A read is in progress, without a command; the response will be sent through the `Reply`.
-    AwaitsRead,
+    /// The view thread has the query; the response will be sent through the `Reply`.
+    AwaitsQuery,
 }
 
 impl Request<'_> {
     /// Runs the request. `reply` is called only if the response has to wait.
-    pub fn run(&self, core: &mut GatewayCore, reply: impl FnOnce() -> Reply) -> Dispatch {
+    pub fn run(&self, core: &mut OrderCore, api: &Api, reply: impl FnOnce() -> Reply) -> Dispatch {
         // Another gateway may have just confirmed that the key was created or deleted.
-        if self.credentials.key.is_some() && core.link.has_new_events() && core.catch_up().is_err()
-        {
+        if self.credentials.key.is_some() && core.catch_up().is_err() {
             return Dispatch::Now(ApiResponse {
                 result: Err(ApiError::shutting_down()),
                 used: RateLimitUsage::NOTHING,
             });
         }
-        let now = core.now();
+        let now = core.state.now();
         let (client, is_unlimited) = self.client(core);
         let weight = (self.endpoint.weight)(self.params);
         let charged = match is_unlimited {
             true => Ok(Statuses::EMPTY),
-            false => core.charge_in(self.scope, &client, weight, now),
+            false => core.state.shared.limits().charge(self.scope, &client, weight, now),
         };
         let mut used = match charged {
             Ok(weights) => RateLimitUsage { weights, ..RateLimitUsage::NOTHING },
             Err(error) => {
-                let weights = core.weights_used_in(self.scope, &client, now);
+                let weights = core.state.shared.limits().weights_used(self.scope, &client, now);
                 let used = RateLimitUsage { weights, ..RateLimitUsage::NOTHING };
                 let error = over_the_limit(self.scope, error);
-                if matches!(self.endpoint.handler, Handler::Command(_) | Handler::Actions(_)) {
+                if self.endpoint.is_command() {
                     record_rejection(core, self, &error);
                 }
                 return Dispatch::Now(ApiResponse { result: Err(error), used });
             }
         };
         let client = (!is_unlimited).then_some(client);
-        match self.check_and_run(core, now, client, &mut used, reply) {
+        match self.check_and_run(core, api, now, client, &mut used, reply) {
             Ok(dispatch) => dispatch,
             Err(error) => {
                 record_rejection(core, self, &error);
@@ -118,19 +114,24 @@ impl Request<'_> {
 
     /// Returns the rate-limit key, and whether it is exempt from limits. An API key is ignored on an endpoint
     /// that needs no signature, because it proves nothing there.
-    fn client(&self, core: &GatewayCore) -> (ClientId, bool) {
+    fn client(&self, core: &OrderCore) -> (ClientId, bool) {
         match self.endpoint.security {
             Security::None => {
                 let session = self.credentials.session;
-                rate_limit_key(core, self.peer, &Credentials { session, ..Credentials::none() })
+                rate_limit_key(
+                    &core.state,
+                    self.peer,
+                    &Credentials { session, ..Credentials::none() },
+                )
             }
-            _ => rate_limit_key(core, self.peer, &self.credentials),
+            _ => rate_limit_key(&core.state, self.peer, &self.credentials),
         }
     }
 
     fn check_and_run(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderCore,
+        api: &Api,
         now: Stamp,
         client: Option<ClientId>,
         used: &mut RateLimitUsage,
@@ -151,68 +152,24 @@ impl Request<'_> {
             }
         };
         let Request { params, unit, is_socket, .. } = *self;
-        let call = Call { params, unit, now, deadline, caller, is_socket };
-        if let Some(copy) = core.request_faults.stale
-            && let Some(result) = stale_query::respond(core, copy, self.endpoint.handler, &call)
-        {
-            return Ok(Dispatch::Now(ApiResponse { result, used: *used }));
-        }
+        let call =
+            Call { shared: &api.gateway.shared, params, unit, now, deadline, caller, is_socket };
         match self.endpoint.handler {
-            Handler::Query(query) => {
-                let Some(read_id) = prepare_read(core, &call)? else {
-                    return Ok(Dispatch::Now(ApiResponse {
-                        result: query(core, &call),
-                        used: *used,
-                    }));
-                };
-                let used = *used;
-                let respond = move |core: &GatewayCore, call: &Call<'_>, reply: Reply| {
-                    let result = still_allowed(core, call).and_then(|()| query(core, call));
-                    reply.send(ApiResponse { result, used });
-                };
-                core.read_later(read_id, call.later(reply(), used, respond));
-                Ok(Dispatch::AwaitsRead)
-            }
-            Handler::History(query) => {
-                let (read_id, used) = (prepare_read(core, &call)?, *used);
-                let Some(read_id) = read_id else {
-                    return Ok(match query(core, &call)? {
-                        HistoryResponse::Complete(body) => {
-                            Dispatch::Now(ApiResponse { result: Ok(body), used })
-                        }
-                        older => {
-                            history_query::respond(core, Ok(older), reply(), used);
-                            Dispatch::AwaitsRead
-                        }
-                    });
-                };
-                let respond = move |core: &GatewayCore, call: &Call<'_>, reply: Reply| {
-                    let outcome = still_allowed(core, call).and_then(|()| query(core, call));
-                    history_query::respond(core, outcome, reply, used);
-                };
-                core.read_later(read_id, call.later(reply(), used, respond));
-                Ok(Dispatch::AwaitsRead)
-            }
-            Handler::Rows(query) => {
+            Handler::Immediate(handler) => {
+                // A client may take the response as a sign that it has all earlier user data.
                 core.catch_up().map_err(|_| ApiError::shutting_down())?;
-                let mut rows = query(core, &call)?;
-                Ok(match rows.write(&core.views.market, TIME_SLICE) {
-                    Some(body) => Dispatch::Now(ApiResponse { result: Ok(body), used: *used }),
-                    None => Dispatch::Partial(rows, *used),
-                })
-            }
-            Handler::Blocking(handler) => Ok(spawn(handler(core, &call)?, reply(), *used)),
-            Handler::Snapshot(handler) => {
-                core.catch_up().map_err(|_| ApiError::shutting_down())?;
-                let copy = |core: &GatewayCore| handler(core, &call);
-                let stale = core.request_faults.stale;
-                let stale = stale.and_then(|id| stale_query::read(core, id, now, copy));
-                Ok(spawn(stale.unwrap_or_else(|| copy(core))?, reply(), *used))
+                Ok(Dispatch::Now(ApiResponse { result: Ok(handler(&call)), used: *used }))
             }
             Handler::Command(handler) => {
                 let method = self.endpoint.method;
-                let (command, sent) =
-                    SentCommand::build(core, method, handler, &call, client, used)?;
+                let (command, sent) = SentCommand::build(
+                    core,
+                    method,
+                    handler(&core.state, &call)?,
+                    &call,
+                    client,
+                    used,
+                )?;
                 let sender = sent.sender(self.received_at);
                 let waiting = PendingOrderRequest { reply: reply(), unit, sent };
                 if let Err((why, waiting)) = core.send(command, sender, waiting) {
@@ -221,18 +178,26 @@ impl Request<'_> {
                 Ok(Dispatch::AwaitsCommand)
             }
             Handler::Actions(handler) => {
-                let actions = handler(core, &call)?;
+                let actions = handler(&core.state, &call)?;
                 let (method, received_at) = (self.endpoint.name(), self.received_at);
                 let is_limited = client.is_some();
                 let request = ActionRequest { call: &call, method, is_limited, received_at };
                 request.send(core, actions, used, reply).map(|()| Dispatch::AwaitsCommand)
             }
-            Handler::Keyed(handler) => {
-                let session = self.credentials.session;
-                let key = self.credentials.key.or(session.as_ref().map(|it| it.key.as_str()));
-                let call = Call { caller: session, ..call };
-                Ok(Dispatch::Now(ApiResponse { result: handler(core, key, &call), used: *used }))
-            }
+            Handler::ListenKey(action) => query::submit_listen_key(
+                core,
+                api,
+                (action, &self.credentials, params),
+                *used,
+                reply,
+            )
+            .map(|()| Dispatch::AwaitsQuery),
+            Handler::Query(_)
+            | Handler::History(_)
+            | Handler::Rows(_)
+            | Handler::Blocking(_)
+            | Handler::Snapshot(_) => query::submit(core, api, self.endpoint, &call, *used, reply)
+                .map(|()| Dispatch::AwaitsQuery),
         }
     }
 
@@ -254,7 +219,7 @@ impl Request<'_> {
 
     fn authenticate(
         &self,
-        core: &GatewayCore,
+        core: &OrderCore,
         security: Security,
         now: Stamp,
     ) -> Result<(Caller, Stamp), ApiError> {
@@ -262,8 +227,8 @@ impl Request<'_> {
         if let (None, None, Some(session)) =
             (credentials.key, credentials.signature, credentials.session)
         {
-            let deadline = self.deadline(core, || session_key(core, session).ok(), now)?;
-            let key = session_key(core, session)?;
+            let deadline = self.deadline(core, || session_key(&core.state, session).ok(), now)?;
+            let key = session_key(&core.state, session)?;
             permitted(key, security)?;
             return Ok((session, deadline));
         }
@@ -271,9 +236,9 @@ impl Request<'_> {
         let signature = credentials.signature.filter(|it| !it.is_empty());
         signature.ok_or_else(|| ApiError::mandatory("signature"))?;
         let key = ApiKey::new(credentials.key.unwrap_or("")).map_err(|_| key_format())?;
-        let deadline = self.deadline(core, || core.views.accounts.keys.get(&key), now)?;
-        let known = core.views.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
-        if !credentials.is_signed_with(&key, &core.views.verifiers) {
+        let deadline = self.deadline(core, || core.state.accounts.keys.get(&key), now)?;
+        let known = core.state.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
+        if !credentials.is_signed_with(&key, &core.state.verifiers) {
             return Err(ApiError::new(-1022, "Signature for this request is not valid."));
         }
         permitted(known, security)?;
@@ -282,7 +247,7 @@ impl Request<'_> {
 
     fn deadline<'d>(
         &self,
-        core: &'d GatewayCore,
+        core: &'d OrderCore,
         key: impl Fn() -> Option<&'d Key>,
         now: Stamp,
     ) -> Result<Stamp, ApiError> {
@@ -298,45 +263,19 @@ impl Request<'_> {
     }
 }
 
-/// Builds the response on a thread that may block.
-fn spawn(respond: Blocking, reply: Reply, used: RateLimitUsage) -> Dispatch {
-    tokio::task::spawn_blocking(move || reply.send(ApiResponse { result: respond(), used }));
-    Dispatch::AwaitsRead
-}
-
 /// Records that a signed request was rejected before it became a command, and notifies the operators.
-fn record_rejection(core: &mut GatewayCore, request: &Request<'_>, error: &ApiError) {
+fn record_rejection(core: &OrderCore, request: &Request<'_>, error: &ApiError) {
     if request.endpoint.security == Security::None {
         return;
     }
     let session = request.credentials.session.map(|caller| caller.account);
     console::record_rejection(
-        core,
+        &core.state,
         request.endpoint.name(),
         request.params,
         (request.credentials.key, session),
         error,
     );
-}
-
-/// Applies all events published before the query arrived, so that the response includes them. In a cluster, a
-/// query for account data must also wait for the other nodes; then this returns the id of its read index
-/// request.
-fn prepare_read(core: &mut GatewayCore, call: &Call<'_>) -> Result<Option<u64>, ApiError> {
-    core.catch_up().map_err(|_| ApiError::shutting_down())?;
-    if call.caller.is_none() {
-        // Market data may be slightly stale.
-        return Ok(None);
-    }
-    match core.views.host.node.is_leaderless() {
-        true => Err(ApiError::busy()),
-        false => Ok(core.views.host.cluster.as_ref().map(|cluster| cluster.request_read_index())),
-    }
-}
-
-/// Checks the key again: another node may have deleted it before this request arrived.
-fn still_allowed(core: &GatewayCore, call: &Call<'_>) -> Result<(), ApiError> {
-    call.caller.map_or(Ok(()), |caller| session_key(core, caller).map(drop))
 }
 
 fn check_mandatory(endpoint: &Endpoint, params: &Params<'_>) -> Result<(), ApiError> {
@@ -352,7 +291,7 @@ pub(crate) fn check_names(
 ) -> Result<(), ApiError> {
     let Endpoint { mandatory, optional, security, .. } = endpoint;
     check_mandatory(endpoint, params)?;
-    let (read, sent) = (params.count_of(&[mandatory, optional, SIGNED, COMMON]), params.len());
+    let (read, sent) = (params.count_of(&[mandatory, SIGNED, optional, COMMON]), params.len());
     if read == sent {
         return Ok(());
     }
@@ -455,7 +394,7 @@ pub fn check_session_names(method: &str, params: &Params<'_>) -> Result<(), ApiE
 
 /// Authenticates a session method (log on, subscribe), which must be signed by a key that may read user data.
 pub fn sign_in(
-    core: &GatewayCore,
+    core: &OrderCore,
     endpoint: &'static Endpoint,
     params: &Params<'_>,
     credentials: Credentials<'_>,
@@ -472,12 +411,12 @@ pub fn sign_in(
         received_at: Instant::now(),
     };
     check_names(endpoint, params, true)?;
-    let security = match core.views.accounts.keys.get(&key_of(params)?) {
+    let security = match core.state.accounts.keys.get(&key_of(params)?) {
         // A key that may only trade may log on, too.
         Some(key) if !key.may(key_permission::USER_DATA) => Security::Trade,
         _ => Security::UserData,
     };
-    request.authenticate(core, security, core.now()).map(|(caller, _)| caller)
+    request.authenticate(core, security, core.state.now()).map(|(caller, _)| caller)
 }
 
 fn key_of(params: &Params<'_>) -> Result<ApiKey, ApiError> {

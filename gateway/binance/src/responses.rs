@@ -7,7 +7,7 @@ mod tests;
 pub(crate) use in_sbe::sbe_result;
 
 use gateway_core::error::ApiError;
-use gateway_core::facts::{FillFacts, OrderFacts};
+use gateway_core::facts::FillFacts;
 use gateway_core::json::{Json, TimeUnit};
 use protocol::event::{MatchPrevented, OrderAmended, OrderClosed, OrderFilled};
 use protocol::instrument::Symbol;
@@ -16,7 +16,7 @@ use protocol::{
     AccountId, CommandPart, Event, InstrumentId, OrderId, OrderKind, RejectReason, Sequence,
 };
 
-use super::executions::{self, OrderResult, ResponseKind};
+use super::executions::{self, ResponseKind};
 use super::expect::Expect;
 use super::ids::cancel_id;
 use super::rejection::{RequestKind, rejection};
@@ -33,73 +33,53 @@ pub(crate) struct ResponseBuilder<'a> {
 }
 
 impl ResponseBuilder<'_> {
-    /// Builds the response that the request expects.
-    pub(crate) fn build(&self, expect: &Expect) -> Result<String, ApiError> {
+    /// Writes the result that the request expects, in place of the text in `json`.
+    pub(crate) fn write(&self, expect: &Expect, json: &mut Json) -> Result<(), ApiError> {
+        json.reset(self.unit);
         match *expect {
             Expect::Place { kind, response } => {
                 self.check(CommandPart::Whole, RequestKind::Place(kind))?;
-                self.placed(response)
+                let order = self.placed()?;
+                json.object(|json| self.new_order(json, order, response));
             }
             Expect::PlaceList { kind, response, .. } => {
                 self.check(CommandPart::Whole, RequestKind::Place(kind))?;
-                self.placed_list(response)
+                json.raw(&self.placed_list(response)?);
             }
             Expect::Test { kind, instrument, account, with_rates } => {
                 self.check(CommandPart::Whole, RequestKind::Place(kind))?;
-                Ok(match with_rates {
-                    true => self.test_rates(account, instrument),
-                    false => "{}".to_owned(),
-                })
+                match with_rates {
+                    true => json.raw(&self.test_rates(account, instrument)),
+                    false => json.raw("{}"),
+                }
             }
             Expect::Cancel => {
                 self.check(CommandPart::Whole, RequestKind::Cancel)?;
-                self.canceled().next().ok_or_else(ApiError::timeout)
+                let cancel = self.cancels().next().ok_or_else(ApiError::timeout)?;
+                json.object(|json| self.canceled(json, cancel));
             }
             Expect::CancelAll => {
                 self.check(CommandPart::Whole, RequestKind::Cancel)?;
-                let canceled: Vec<String> = self.canceled().collect();
-                Ok(Json::list(self.unit, |json| canceled.iter().for_each(|it| json.raw(it))))
+                json.array(|json| {
+                    self.cancels().for_each(|it| json.object(|json| self.canceled(json, it)))
+                });
             }
-            Expect::CancelReplace { kind, response, .. } => self.replaced(kind, response),
+            Expect::CancelReplace { kind, response, .. } => {
+                json.raw(&self.replaced(kind, response)?)
+            }
             Expect::CancelInstead { ref rejected, stops } => {
-                Err(self.canceled_instead(rejected, stops))
+                return Err(self.canceled_instead(rejected, stops));
             }
             Expect::Amend => {
                 self.check(CommandPart::Whole, RequestKind::Amend)?;
-                self.amended()
+                json.raw(&self.amended()?);
             }
             Expect::BnbBurn { is_enabled } => match self.rejected(CommandPart::Whole) {
-                None | Some(RejectReason::NoChange) => Ok(bnb_burn_status(is_enabled)),
-                Some(reason) => Err(ApiError::plain(reason)),
+                None | Some(RejectReason::NoChange) => json.raw(&bnb_burn_status(is_enabled)),
+                Some(reason) => return Err(ApiError::plain(reason)),
             },
         }
-    }
-
-    /// Returns the same result unencoded, if the request placed or canceled one order and nothing unusual
-    /// happened.
-    pub(crate) fn order_result(&self, expect: &Expect) -> Option<OrderResult> {
-        let is_unusual = |event: &Event| {
-            matches!(
-                event,
-                Event::CommandRefused(_) | Event::MatchPrevented(_) | Event::OrderListDone(_)
-            )
-        };
-        let facts = |order: &Order| OrderFacts {
-            symbol: *self.inline_symbol(order.instrument),
-            order: order.clone(),
-        };
-        match *expect {
-            _ if self.events.iter().any(is_unusual) => None,
-            Expect::Place { response, .. } => {
-                let order = self.accounts.order(self.accepted().next()?)?;
-                Some(OrderResult::Placed(facts(order), response, self.shown_fills(order, response)))
-            }
-            Expect::Cancel => {
-                let (closed, order) = self.closed().next()?;
-                Some(OrderResult::Canceled(facts(order), cancel_id(closed, self.sequence)))
-            }
-            _ => None,
-        }
+        Ok(())
     }
 
     fn rejected(&self, part: CommandPart) -> Option<RejectReason> {
@@ -133,11 +113,9 @@ impl ResponseBuilder<'_> {
         })
     }
 
-    /// Builds the response for the order that the command placed.
-    fn placed(&self, response: ResponseKind) -> Result<String, ApiError> {
-        let placed = self.accepted().next().and_then(|id| self.accounts.order(id));
-        let order = placed.ok_or_else(ApiError::timeout)?;
-        Ok(Json::of(self.unit, |json| self.new_order(json, order, response)))
+    /// Returns the order that the command placed.
+    fn placed(&self) -> Result<&Order, ApiError> {
+        self.accepted().next().and_then(|id| self.accounts.order(id)).ok_or_else(ApiError::timeout)
     }
 
     fn new_order(&self, json: &mut Json, order: &Order, response: ResponseKind) {
@@ -216,12 +194,19 @@ impl ResponseBuilder<'_> {
         }
     }
 
-    /// Builds one response for each canceled order, or for each canceled list with all its orders.
-    fn canceled(&self) -> impl Iterator<Item = String> + '_ {
-        self.cancels().map(|(closed, order, list)| match list {
-            None => Json::of(self.unit, |json| self.canceled_order(json, closed, order)),
-            Some(list) => self.canceled_list(list),
-        })
+    /// Writes a canceled order, or a canceled list with all its orders.
+    fn canceled(
+        &self,
+        json: &mut Json,
+        (closed, order, list): (&OrderClosed, &Order, Option<&OrderList>),
+    ) {
+        let Some(list) = list else { return self.canceled_order(json, closed, order) };
+        executions::order_list(json, self.symbol(list.instrument), list);
+        json.array_field("orderReports", |json| {
+            for (closed, order) in self.closed_of(list) {
+                json.object(|json| self.canceled_order(json, closed, order));
+            }
+        });
     }
 
     /// The canceled orders. A list that ended appears once, with the first of its orders.
@@ -264,18 +249,6 @@ impl ResponseBuilder<'_> {
         executions::canceled(json, symbol, order, &name);
     }
 
-    fn canceled_list(&self, list: &OrderList) -> String {
-        let closed = self.closed_of(list);
-        Json::of(self.unit, |json| {
-            executions::order_list(json, self.symbol(list.instrument), list);
-            json.array_field("orderReports", |json| {
-                for (closed, order) in closed {
-                    json.object(|json| self.canceled_order(json, closed, order));
-                }
-            });
-        })
-    }
-
     /// Cancel-replace: two responses in one (rest-api.md; both codes are in errors.md).
     fn replaced(&self, kind: OrderKind, response: ResponseKind) -> Result<String, ApiError> {
         self.check(CommandPart::Whole, RequestKind::Place(kind))?;
@@ -290,7 +263,10 @@ impl ResponseBuilder<'_> {
         };
         let placed = match (&new_rejected, was_placed) {
             (Some(error), _) => error.body(),
-            (None, true) => self.placed(response)?,
+            (None, true) => {
+                let order = self.placed()?;
+                Json::of(self.unit, |json| self.new_order(json, order, response))
+            }
             (None, false) => "null".to_owned(),
         };
         let new_result = match (&new_rejected, was_placed) {
@@ -350,7 +326,7 @@ impl ResponseBuilder<'_> {
 
     /// The cancel comes before anything that the new order does.
     fn first_canceled(&self) -> Option<String> {
-        self.canceled().next()
+        self.cancels().next().map(|it| Json::of(self.unit, |json| self.canceled(json, it)))
     }
 
     fn amendment(&self) -> Option<(&OrderAmended, &Order)> {

@@ -10,30 +10,30 @@ use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::GatewayCore;
 use gateway_core::state::host::Cluster;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
-use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
+use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::http::{empty, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
 use protocol::ApiKey;
+use protocol::Stamp;
 use tokio::sync::oneshot;
 use tokio::time::{Duration, Instant};
 
+use super::api::Api;
 pub use super::api_response::to_http;
 use super::binary::{Sbe, accepts_json};
 use super::credentials::Credentials;
+use super::endpoint::ListenKeyAction;
 use super::endpoint::Security;
-use super::listen_keys;
 use super::market::other_apis;
 use super::params::Params;
 use super::payload::payload_of_rest;
+use super::query;
 use super::rate_limit_key::over_the_limit;
 use super::reply::{ApiResponse, Reply, RestResponse};
-use super::request::{Dispatch, Request, SPOT};
-use super::rows::Rows;
-use super::table::EndpointTable;
+use super::request::{Dispatch, Request};
 
 pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
@@ -42,22 +42,9 @@ const KEY_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The maximum number of characters of an unknown path that are echoed.
 const PATH_SHOWN_MAX: usize = 200;
 
-/// Handles one request to spot, or to a path that no API has.
-pub fn handle(
-    gateway: Arc<Gateway>,
-    peer: &Peer,
-    request: HttpRequest,
-) -> impl Future<Output = Response> {
-    handle_with(&SPOT, gateway, peer, request)
-}
-
-/// Handles one request to the endpoints of this table.
-pub async fn handle_with(
-    table: &'static EndpointTable,
-    gateway: Arc<Gateway>,
-    peer: &Peer,
-    request: HttpRequest,
-) -> Response {
+/// Handles one request to the endpoints of this API. Spot also gets the paths that no API has.
+pub async fn handle(api: &Api, peer: &Peer, request: HttpRequest) -> Response {
+    let Api { gateway, table, .. } = api;
     if request.method() == Method::OPTIONS {
         let mut response = empty(StatusCode::NO_CONTENT);
         // A browser sends one CORS preflight before a real request.
@@ -67,7 +54,7 @@ pub async fn handle_with(
     let (parts, body) = request.into_parts();
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or(""));
     let peer_id = peer.id();
-    let (method, headers, fairness) = (&parts.method, &parts.headers, &*peer.fairness);
+    let (method, headers, thread) = (&parts.method, &parts.headers, peer.placement.order_thread);
     let faults = parts.extensions.get().cloned().unwrap_or_default();
     let format = match table.scope {
         LimitScope::Spot => Sbe::of_headers(headers),
@@ -75,23 +62,24 @@ pub async fn handle_with(
     };
     let sbe = *format.as_ref().unwrap_or(&Some(Sbe::CURRENT));
     let rest_request =
-        RestRequest { table, method, path, query, headers, peer: peer_id, fairness, faults, sbe };
+        RestRequest { api, method, path, query, headers, peer: peer_id, thread, faults, sbe };
     let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;
     with_cors(match format.and(body) {
-        Ok(body) => rest_request.handle(&gateway, &body).await,
-        Err(error) => rest_request.reject_early(&gateway, error),
+        Ok(body) => rest_request.handle(gateway, &body).await,
+        Err(error) => rest_request.reject_early(gateway, error),
     })
 }
 
 /// The parts of an HTTP request, without its body.
 struct RestRequest<'a> {
-    table: &'static EndpointTable,
+    api: &'a Api,
     method: &'a Method,
     path: &'a str,
     query: &'a str,
     headers: &'a HeaderMap,
     peer: PeerId,
-    fairness: &'a Fairness,
+    /// The index of its order thread.
+    thread: usize,
     faults: RequestFaults,
     /// `None` for JSON.
     sbe: Option<Sbe>,
@@ -109,13 +97,13 @@ impl RestRequest<'_> {
             let error = ApiError::new(-1100, "The request is too large.");
             return self.reject_early(gateway, error.with_status(414));
         }
-        match self.table.of_rest(self.method, self.path) {
+        match self.api.table.of_rest(self.method, self.path) {
             Some(Ok(endpoint)) => match Params::of_rest(self.query, body) {
                 Ok(params) => self.run(gateway, endpoint, &params, body).await,
                 Err(error) => self.reject_early(gateway, error),
             },
             Some(Err(())) => self.reject_early(gateway, not_supported()),
-            None => self.handle_other_path(gateway, body),
+            None => self.handle_other_path(gateway, body).await,
         }
     }
 
@@ -166,10 +154,13 @@ impl RestRequest<'_> {
         {
             self.wait_for_key(gateway, cluster.as_ref(), key).await;
         }
+        if endpoint.is_command() {
+            self.wait_for_views(gateway).await;
+        }
         let (sender, receiver) = oneshot::channel();
         let dispatch = {
             let request = Request {
-                scope: self.table.scope,
+                scope: self.api.table.scope,
                 endpoint,
                 params,
                 credentials: Credentials {
@@ -183,20 +174,20 @@ impl RestRequest<'_> {
                 is_socket: false,
                 received_at,
             };
-            let mut core = gateway.core();
+            let mut core = gateway.orders(self.thread);
             core.request_faults = self.faults.clone();
-            let dispatch = request.run(&mut core, || Reply::Rest { sender, is_sbe: sbe.is_some() });
+            let dispatch =
+                request.run(&mut core, self.api, || Reply::Rest { sender, is_sbe: sbe.is_some() });
             core.request_faults = RequestFaults::default();
+            if matches!(dispatch, Dispatch::AwaitsCommand) {
+                core.execute();
+            }
             dispatch
         };
         let mut measured = None;
         let response = match dispatch {
             Dispatch::Now(response) => RestResponse::Json(response),
-            Dispatch::Partial(rows, used) => {
-                let result = Ok(self.finish_rows(gateway, rows).await);
-                RestResponse::Json(ApiResponse { result, used })
-            }
-            Dispatch::AwaitsCommand | Dispatch::AwaitsRead => match receiver.await {
+            Dispatch::AwaitsCommand | Dispatch::AwaitsQuery => match receiver.await {
                 Ok((response, timing)) => {
                     measured = timing;
                     response
@@ -216,20 +207,23 @@ impl RestRequest<'_> {
         response
     }
 
-    /// Writes the rest of a long response, and yields to other connections in between.
-    async fn finish_rows(&self, gateway: &Gateway, mut rows: Rows) -> String {
-        loop {
-            self.fairness.yield_now().await;
-            if let Some(body) = rows.write(&gateway.core().views.market, TIME_SLICE) {
-                return body;
-            }
+    /// Waits while the views are too far behind.
+    async fn wait_for_views(&self, gateway: &Gateway) {
+        let mut released = None;
+        gateway.orders(self.thread).hold_back(|| {
+            let (guard, dropped) = oneshot::channel::<()>();
+            released = Some(dropped);
+            guard
+        });
+        if let Some(released) = released {
+            let _ = released.await;
         }
     }
 
     /// Waits for this node to catch up if the key is unknown, because another node may have just added it.
     async fn wait_for_key(&self, gateway: &Gateway, cluster: &dyn Cluster, key: Option<&str>) {
         let Some(key) = key.and_then(|key| ApiKey::new(key).ok()) else { return };
-        if gateway.core().views.accounts.keys.contains_key(&key) {
+        if gateway.orders(self.thread).state.accounts.keys.contains_key(&key) {
             return;
         }
         let read_id = cluster.request_read_index();
@@ -238,30 +232,29 @@ impl RestRequest<'_> {
             tokio::time::sleep(KEY_WAIT_MAX / 1_000).await;
         }
         // If this fails, the request itself gets the same error.
-        let _ = gateway.core().catch_up();
+        let _ = gateway.orders(self.thread).catch_up();
     }
 
-    /// Charges the minimum weight of 1 to an unauthenticated client, and responds unless that is over its limit.
+    /// Charges the minimum weight of 1 to an unauthenticated client. Returns the exchange's time, or an error if that is
+    /// over the client's limit.
+    fn charge_minimum(&self, gateway: &Gateway) -> (Result<Stamp, ApiError>, RateLimitUsage) {
+        let (now, scope) = (gateway.orders(self.thread).state.now(), self.api.table.scope);
+        let client =
+            ClientId::unproven(self.peer, self.key().and_then(|key| ApiKey::new(key).ok()));
+        let mut limits = gateway.shared.limits();
+        let charged = limits.charge(scope, &client, 1, now).map_err(|it| over_the_limit(scope, it));
+        let weights = limits.weights_used(scope, &client, now);
+        (charged.map(|_| now), RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
+    }
+
     fn charge_and_respond(
         &self,
         gateway: &Gateway,
         sbe: Option<Sbe>,
-        respond: impl FnOnce(&mut GatewayCore) -> Result<String, ApiError>,
+        respond: impl FnOnce(Stamp) -> Result<String, ApiError>,
     ) -> Response {
-        let mut core = gateway.core();
-        let (now, named) = (core.now(), self.key().and_then(|key| ApiKey::new(key).ok()));
-        let client = ClientId::unproven(self.peer, named);
-        let scope = self.table.scope;
-        let charged = core.charge_in(scope, &client, 1, now);
-        let result =
-            charged.map_err(|it| over_the_limit(scope, it)).and_then(|_| respond(&mut core));
-        let weights = core.weights_used_in(scope, &client, now);
-        let used = RateLimitUsage { weights, ..RateLimitUsage::NOTHING };
-        drop(core);
-        match sbe {
-            Some(sbe) => sbe.to_http(ApiResponse { result, used }),
-            None => to_http(ApiResponse { result, used }),
-        }
+        let (charged, used) = self.charge_minimum(gateway);
+        encode(ApiResponse { result: charged.and_then(respond), used }, sbe)
     }
 
     /// Rejects a request whose weight is not known yet.
@@ -270,13 +263,13 @@ impl RestRequest<'_> {
     }
 
     /// Handles paths that have no endpoint: stubs of Binance's other APIs, and retired paths.
-    fn handle_other_path(&self, gateway: &Gateway, body: &str) -> Response {
+    async fn handle_other_path(&self, gateway: &Gateway, body: &str) -> Response {
         if self.path == "/api/v3/userDataStream" || self.path == "/api/v1/userDataStream" {
-            return self.listen_key(gateway, body);
+            return self.listen_key(gateway, body).await;
         }
         let format = self.format("", &Params::default());
-        self.charge_and_respond(gateway, self.sbe.filter(|_| format.is_err()), |core| {
-            let stub = other_apis::stub_response(self.method, self.path, core.now());
+        self.charge_and_respond(gateway, self.sbe.filter(|_| format.is_err()), |now| {
+            let stub = other_apis::stub_response(self.method, self.path, now);
             let stub = stub.ok_or_else(|| {
                 let path: String = self.path.chars().take(PATH_SHOWN_MAX).collect();
                 ApiError::new(-1000, format!("Path {path} does not exist.")).with_status(404)
@@ -286,23 +279,45 @@ impl RestRequest<'_> {
     }
 
     /// `userDataStream`: retired by Binance; served if `server.listen_keys` is on.
-    fn listen_key(&self, gateway: &Gateway, body: &str) -> Response {
+    async fn listen_key(&self, gateway: &Gateway, body: &str) -> Response {
         if !gateway.options.listen_keys {
             let text = "listenKey was retired on 2026-02-20: use userDataStream.subscribe.signature \
                         of the WebSocket API, or start with the setting server.listen_keys on";
             return self.reject_early(gateway, ApiError::new(-1020, text).with_status(410));
         }
-        let method = match *self.method {
-            Method::POST => "userDataStream.start",
-            Method::PUT => "userDataStream.ping",
-            Method::DELETE => "userDataStream.stop",
+        let (method, action) = match *self.method {
+            Method::POST => ("userDataStream.start", ListenKeyAction::Start),
+            Method::PUT => ("userDataStream.ping", ListenKeyAction::Keep),
+            Method::DELETE => ("userDataStream.stop", ListenKeyAction::Close),
             _ => return self.reject_early(gateway, not_supported()),
         };
-        let sbe = self.sbe.map(|sbe| sbe.for_method(method, &Params::default()));
-        self.charge_and_respond(gateway, sbe, |core| {
-            let params = Params::of_rest(self.query, body)?;
-            listen_keys::listen_key(core, self.method, self.key(), params.get("listenKey"))
-        })
+        let ((charged, used), (sender, receiver)) =
+            (self.charge_minimum(gateway), oneshot::channel());
+        let submitted =
+            charged.and_then(|_| Params::of_rest(self.query, body)).and_then(|params| {
+                let request =
+                    (action, &Credentials { key: self.key(), ..Credentials::none() }, &params);
+                let reply = || Reply::Rest { sender, is_sbe: false };
+                query::submit_listen_key(
+                    &mut gateway.orders(self.thread),
+                    self.api,
+                    request,
+                    used,
+                    reply,
+                )
+            });
+        let response = match receiver.await {
+            Ok((RestResponse::Json(response), _)) => response,
+            _ => ApiResponse { result: submitted.and(Err(ApiError::shutting_down())), used },
+        };
+        encode(response, self.sbe.map(|sbe| sbe.for_method(method, &Params::default())))
+    }
+}
+
+fn encode(response: ApiResponse, sbe: Option<Sbe>) -> Response {
+    match sbe {
+        Some(sbe) => sbe.to_http(response),
+        None => to_http(response),
     }
 }
 

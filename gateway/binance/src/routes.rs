@@ -22,12 +22,10 @@ use gateway_core::wire::websocket::codec::Codec;
 use protocol::{ApiKey, KeyKind};
 
 use super::binary::Sbe;
-use super::listen_keys::ListenKeyStreams;
-use super::request::SPOT;
 use super::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
 use super::streams::{Encoding, Route, Start};
-use super::table::EndpointTable;
 use super::{rest, streams};
+use crate::api::Api;
 
 /// Bytes read from a socket at once, before other connections get their time slice. API requests come in
 /// bursts; control messages of streams do not.
@@ -39,10 +37,10 @@ const SBE_PATH: &str = "/sbe";
 const SBE_HOST: &[u8] = b"stream-sbe.";
 
 type FromPeer = ConnectInfo<Peer>;
-type Shared = State<Arc<Gateway>>;
+type Shared = State<Arc<Api>>;
 
 /// Returns the WebSocket and stream routes. All other paths go to REST.
-pub fn routes() -> Router<Arc<Gateway>> {
+pub fn routes() -> Router<Arc<Api>> {
     Router::new()
         .route("/ws-api/v3", any(socket_api_route))
         .route("/ws", any(streams_route))
@@ -58,12 +56,12 @@ pub fn routes() -> Router<Arc<Gateway>> {
         .fallback(rest_route)
 }
 
-async fn rest_route(
-    State(gateway): Shared,
+pub async fn rest_route(
+    State(api): Shared,
     ConnectInfo(peer): FromPeer,
     request: Request,
 ) -> Response {
-    rest::handle(gateway, &peer, request).await
+    rest::handle(&api, &peer, request).await
 }
 
 /// Returns the decoded value of a query parameter.
@@ -115,9 +113,7 @@ fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<(), ApiError>
     };
     let key = headers.get(rest::KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
     let key = key.ok_or_else(|| rejection(ApiError::new(-2014, "API-key format invalid.")))?;
-    let mut core = gateway.core();
-    // Another gateway may have just confirmed that the key was created or deleted.
-    core.catch_up().map_err(|_| ApiError::shutting_down())?;
+    let core = gateway.current_views().map_err(|_| ApiError::shutting_down())?;
     match core.views.accounts.keys.get(&key) {
         Some(key) if key.kind == KeyKind::Ed25519 => Ok(()),
         _ => Err(rejection(ApiError::key())),
@@ -141,15 +137,14 @@ fn reject(error: ApiError) -> Box<Response> {
 
 /// Counts a connection attempt, or returns the rejection.
 fn count_connect(gateway: &Gateway, peer: &Peer) -> Result<(), Box<Response>> {
-    let mut core = gateway.core();
-    if core.is_draining {
+    if gateway.shared.is_draining() {
         return Err(reject(ApiError::shutting_down()));
     }
     if !gateway.options.rate_limits {
         return Ok(());
     }
-    let now = core.now();
-    core.views.limits.connects.attempt(peer.address.ip(), now).map_err(|too_many| {
+    let now = gateway.orders(peer.placement.order_thread).state.now();
+    gateway.shared.limits().connects.attempt(peer.address.ip(), now).map_err(|too_many| {
         let mut error = ApiError::new(-1034, too_many.to_string()).with_status(429);
         error.retry_after = Some(too_many.retry_after_seconds);
         reject(error)
@@ -176,9 +171,12 @@ fn admit_in(
     let client = ClientId::of(peer.id(), None);
     // A local client is counted per connection by default, so a new one has no counter to charge.
     if weight > 0 && matches!(client, ClientId::Address(_)) && gateway.options.rate_limits {
-        let mut core = gateway.core();
-        let now = core.now();
-        core.charge_in(scope, &client, weight, now).map_err(|it| reject(it.into()))?;
+        let now = gateway.orders(peer.placement.order_thread).state.now();
+        gateway
+            .shared
+            .limits()
+            .charge(scope, &client, weight, now)
+            .map_err(|it| reject(it.into()))?;
     }
     gateway.admit().ok_or_else(|| {
         let max = gateway.options.connections_max;
@@ -187,25 +185,15 @@ fn admit_in(
     })
 }
 
-async fn socket_api_route(
-    State(gateway): Shared,
+/// Accepts a connection to the WebSocket API.
+pub async fn socket_api_route(
+    State(api): Shared,
     ConnectInfo(peer): FromPeer,
     headers: HeaderMap,
     upgrade: UpgradeRequest,
     uri: Uri,
 ) -> Response {
-    open_socket_api(&SPOT, gateway, peer, &headers, upgrade, &uri)
-}
-
-/// Accepts a connection to the WebSocket API that has the methods of this table.
-pub fn open_socket_api(
-    table: &'static EndpointTable,
-    gateway: Arc<Gateway>,
-    peer: Peer,
-    headers: &HeaderMap,
-    upgrade: UpgradeRequest,
-    uri: &Uri,
-) -> Response {
+    let (gateway, table, headers) = (&api.gateway, api.table, &headers);
     if let Err(error) = check_client_origin(&gateway.options, &peer, headers) {
         return *reject(error);
     }
@@ -231,14 +219,14 @@ pub fn open_socket_api(
         }
     };
     let return_rate_limits = query_value(query, "returnRateLimits").as_deref() != Some("false");
-    let admitted = match admit_in(table.scope, &gateway, &peer, CONNECT_WEIGHT) {
+    let admitted = match admit_in(table.scope, gateway, &peer, CONNECT_WEIGHT) {
         Ok(admitted) => admitted,
         Err(response) => return *response,
     };
     let connection = gateway.next_connection();
     let is_operator_allowed = check_operator(&gateway.options, &peer, headers).is_ok();
     let opened = ConnectParams {
-        table,
+        thread: peer.placement.order_thread,
         peer: peer.id(),
         unit: if sbe.is_some() { TimeUnit::Microsecond } else { unit },
         sbe,
@@ -250,12 +238,12 @@ pub fn open_socket_api(
     let codec = Codec::new(gateway.options.request_bytes_max, REQUESTS_READ_BYTES);
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
-        socket_api::serve(gateway, socket, opened, &peer.fairness, admitted).await;
+        socket_api::serve(&api, socket, opened, &peer.fairness, admitted).await;
     })
 }
 
 async fn streams_route(
-    State(gateway): Shared,
+    State(api): Shared,
     ConnectInfo(peer): FromPeer,
     headers: HeaderMap,
     upgrade: UpgradeRequest,
@@ -268,57 +256,56 @@ async fn streams_route(
     };
     let is_combined = stream_path(&uri).starts_with("/stream");
     let names = stream_names(&uri);
-    let admitted = match admit(&gateway, &peer, 0) {
+    let admitted = match admit(&api.gateway, &peer, 0) {
         Ok(admitted) => admitted,
         Err(response) => return *response,
     };
     let encoding = stream_encoding(&uri, &headers);
     if encoding == Encoding::Sbe
-        && let Err(error) = check_sbe_key(&gateway, &headers)
+        && let Err(error) = check_sbe_key(&api.gateway, &headers)
     {
         return *reject(error);
     }
     let start = streams::socket::Start { is_combined, names, unit, encoding };
-    let has_listen_keys = gateway.options.listen_keys && encoding == Encoding::Json;
+    let has_listen_keys = api.gateway.options.listen_keys && encoding == Encoding::Json;
     let route = Route {
-        streams: streams::spot_streams,
         stream_of: |name| name.stream.clone(),
-        user_data: has_listen_keys.then(|| Box::new(ListenKeyStreams) as _),
-        messages_per_second: gateway.options.stream_messages_per_second,
+        user_data: has_listen_keys.then(Vec::new),
+        messages_per_second: api.gateway.options.stream_messages_per_second,
     };
-    serve_streams(gateway, peer, upgrade, (start, route), admitted)
+    serve_streams(api, peer, upgrade, (start, route), admitted)
 }
 
 /// Accepts a connection to the streams of another API.
 pub fn open_streams(
-    gateway: Arc<Gateway>,
+    api: Arc<Api>,
     peer: Peer,
     upgrade: UpgradeRequest,
     start: Start,
     route: Route,
 ) -> Response {
-    match admit(&gateway, &peer, 0) {
-        Ok(admitted) => serve_streams(gateway, peer, upgrade, (start, route), admitted),
+    match admit(&api.gateway, &peer, 0) {
+        Ok(admitted) => serve_streams(api, peer, upgrade, (start, route), admitted),
         Err(response) => *response,
     }
 }
 
 fn serve_streams(
-    gateway: Arc<Gateway>,
+    api: Arc<Api>,
     peer: Peer,
     upgrade: UpgradeRequest,
     (start, route): (Start, Route),
     admitted: ConnectionPermit,
 ) -> Response {
-    let codec = Codec::new(gateway.options.request_bytes_max, SUBSCRIPTION_READ_BYTES);
+    let codec = Codec::new(api.gateway.options.request_bytes_max, SUBSCRIPTION_READ_BYTES);
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
-        streams::socket::serve(gateway, socket, start, route, &peer.fairness, admitted).await;
+        streams::socket::serve(api, socket, start, route, &peer.fairness, admitted).await;
     })
 }
 
 async fn sse_route(
-    State(gateway): Shared,
+    State(api): Shared,
     ConnectInfo(peer): FromPeer,
     headers: HeaderMap,
     uri: Uri,
@@ -328,12 +315,12 @@ async fn sse_route(
         Ok(unit) => unit,
         Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
     };
-    if let Err(rejected) = count_connect(&gateway, &peer) {
+    if let Err(rejected) = count_connect(&api.gateway, &peer) {
         return *rejected;
     }
     let names = stream_names(&uri);
     let header = headers.get("last-event-id").and_then(|it| it.to_str().ok()).map(str::to_owned);
     let last = header.or_else(|| query_value(query, "lastEventId"));
-    let response = streams::events::handle(gateway, names, last, unit, peer.fairness).await;
+    let response = streams::events::handle(api, names, last, unit, peer.fairness).await;
     with_cors(response.into_response())
 }

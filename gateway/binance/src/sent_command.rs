@@ -4,12 +4,13 @@
 use std::time::Instant;
 
 use gateway_core::error::ApiError;
-use gateway_core::state::limits::{ClientId, RateLimitUsage};
+use gateway_core::state::limits::{ClientId, LimitScope, RateLimitUsage};
 use gateway_core::state::rejections::{Rejection, RequestSummary};
-use gateway_core::state::{CommandSender, ExecutedCommand, GatewayCore, Views};
+use gateway_core::state::request_ids::RequestId;
+use gateway_core::state::{CommandSender, ExecutedCommand, OrderCore, OrderState};
 use protocol::{AccountId, Command, Event, Stamp};
 
-use crate::endpoint::{Call, CommandResult};
+use crate::endpoint::Call;
 use crate::expect::Expect;
 use crate::trading;
 
@@ -23,36 +24,37 @@ pub(crate) struct SentCommand {
     /// The rate-limit key that was charged, and that gets any refund.
     pub client: Option<ClientId>,
     since: Stamp,
+    reservation: Option<RequestId>,
 }
 
 impl SentCommand {
-    /// Runs an endpoint's handler, and checks the account's unfilled order count. `client` is `None` for an
-    /// unlimited key.
+    /// Reserves the command's orders in the account's unfilled order count, so it must be sent. `client` is
+    /// `None` for an unlimited key.
     pub(crate) fn build(
-        core: &GatewayCore,
+        core: &OrderCore,
         method: &'static str,
-        handler: fn(&GatewayCore, &Call<'_>) -> CommandResult,
+        (mut command, mut expect): (Command, Expect),
         call: &Call<'_>,
         client: Option<ClientId>,
         used: &mut RateLimitUsage,
     ) -> Result<(Command, SentCommand), ApiError> {
         let (account, since) = (call.account()?, call.now);
-        let (mut command, mut expect) = handler(core, call)?;
+
         let orders = expect.orders_placed();
-        if orders > 0
-            && client.is_some()
-            && let Err(rejected) = core.may_place(account, orders, since)
-        {
-            used.orders = core.views.order_counts(account, since);
+        let reserved =
+            (orders > 0 && client.is_some()).then(|| core.reserve_orders(account, orders, since));
+        if let Some(Err(rejected)) = reserved {
+            used.orders = core.state.shared.limits().order_counts(LimitScope::Spot, account, since);
             (command, expect) = trading::over_the_limit(&command, &expect, rejected.into())?;
         }
         let summary = RequestSummary::of(method, &command);
-        Ok((command, SentCommand { expect, summary, account, client, since }))
+        let reservation = reserved.and_then(Result::ok);
+        Ok((command, SentCommand { reservation, expect, summary, account, client, since }))
     }
 
     pub(crate) const fn sender(&self, received_at: Instant) -> CommandSender {
-        let orders = self.expect.orders_placed();
-        CommandSender { account: self.account, orders, received_at: Some(received_at) }
+        let SentCommand { account, reservation, .. } = *self;
+        CommandSender { account, reservation, numbers: None, received_at: Some(received_at) }
     }
 
     /// Records the result. `error` is that of the response, if the request failed.
@@ -60,19 +62,21 @@ impl SentCommand {
         &self,
         executed: ExecutedCommand<'_>,
         error: Option<&ApiError>,
-        views: &mut Views,
+        state: &OrderState,
     ) {
         let (events, now) = (executed.events, executed.command.stamp);
-        let SentCommand { ref expect, ref summary, account, ref client, since } = *self;
+        let SentCommand { ref expect, ref summary, account, ref client, since, .. } = *self;
         if let Some(error) = error {
-            record_failed_command(summary, account, &executed, error, views);
+            record_failed_command(summary, account, &executed, error, state);
         }
-        let limits = &mut views.limits;
+
         if expect.is_not_attempted(events) {
+            let limits = &mut *state.shared.limits();
             limits.orders.accepted(&limits.rules, account, now);
         }
         let refund = if error.is_none() { expect.refund(events) } else { 0 };
         if let Some(client) = client.as_ref().filter(|_| refund > 0) {
+            let limits = &mut *state.shared.limits();
             limits.usage.refund(&limits.rules, client, refund, since);
         }
     }
@@ -84,14 +88,14 @@ pub(crate) fn record_failed_command(
     account: AccountId,
     executed: &ExecutedCommand<'_>,
     error: &ApiError,
-    views: &mut Views,
+    state: &OrderState,
 ) {
-    let symbol = views.market.any_instrument(summary.instrument()).map(|it| it.symbol());
+    let symbol = state.market.any_instrument(summary.instrument()).map(|it| it.symbol());
     let check = executed.events.iter().find_map(|event| match event {
         Event::CommandRefused(it) => Some(it.reason),
         _ => None,
     });
-    views.rejections.record(Rejection {
+    state.shared.console.rejections.lock().record(Rejection {
         number: 0,
         stamp: executed.command.stamp,
         account,

@@ -5,13 +5,15 @@ use std::time::Instant;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
-use gateway_core::state::{ExecutedCommand, Failure, GatewayCore, PendingRequest, Views};
+use gateway_core::state::CommandSender;
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
 use protocol::command::key_permission;
 use protocol::{Command, CommandPart, Event, Stamp};
 
 use crate::console;
 use crate::credentials::session_key;
+use crate::endpoint::CommandResult;
 use crate::endpoint::{Call, Caller, Endpoint, Handler};
 use crate::expect::Expect;
 use crate::params::Params;
@@ -31,6 +33,10 @@ pub struct SessionRequest<'a> {
     /// Whether its request weight is charged. The unfilled order count applies in any case.
     pub has_weight: bool,
     pub timing: Timing,
+    /// As in [`CommandSender`].
+    pub numbers: Option<CommandId>,
+    /// The API's own last check of the command.
+    pub check: &'a dyn Fn((Command, Expect)) -> CommandResult,
     /// When it was completely received.
     pub received_at: Instant,
 }
@@ -46,8 +52,8 @@ pub enum Timing {
 
 /// The receiver of a request's result. Exactly one of its methods is called, under the core's lock.
 pub trait Responder: Send + 'static {
-    /// The command was executed, and the views have applied all its events.
-    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, views: &Views);
+    /// The command was executed, and `state` has applied all its events.
+    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, state: &OrderState);
 
     /// The command was sent, and its outcome is unknown.
     fn failed(self, why: Failure);
@@ -73,34 +79,44 @@ impl SessionRequest<'_> {
     /// Errors: nothing was sent, and `responder` is dropped.
     pub fn send(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderCore,
         responder: impl Responder,
     ) -> Result<CommandId, ApiError> {
         let (command, sent) = self.prepare(core)?;
-        let (id, sender) = (core.pending.next(), sent.sender(self.received_at));
-        let outcome = core.send(command, sender, Pending { sent, responder });
-        outcome.map(|()| id).map_err(|(why, _)| why.into())
+        let sender = CommandSender { numbers: self.numbers, ..sent.sender(self.received_at) };
+        core.send(command, sender, Pending { sent, responder }).map_err(|(why, _)| why.into())
     }
 
-    fn prepare(&self, core: &mut GatewayCore) -> Result<(Command, SentCommand), ApiError> {
+    fn prepare(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
         self.check_and_build(core).inspect_err(|error| {
             let sender = (None, Some(self.caller.account));
-            console::record_rejection(core, self.endpoint.method, self.params, sender, error);
+            console::record_rejection(
+                &core.state,
+                self.endpoint.method,
+                self.params,
+                sender,
+                error,
+            );
         })
     }
 
-    fn check_and_build(&self, core: &mut GatewayCore) -> Result<(Command, SentCommand), ApiError> {
+    fn check_and_build(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
         core.request_faults.rejection.take().map_or(Ok(()), |injected| Err(*injected))?;
         let SessionRequest { endpoint, params, caller, .. } = *self;
         let Handler::Command(handler) = endpoint.handler else {
             return Err(ApiError::new(-1020, "This operation is not supported."));
         };
-        let (now, key) = (core.now(), session_key(core, caller)?);
+        let (now, key) = (core.state.now(), session_key(&core.state, caller)?);
         permitted(key, endpoint.security)?;
         let is_limited = !key.may(key_permission::UNLIMITED);
         let client = is_limited.then(|| ClientId::of(self.peer, Some(caller.key)));
         if let Some(client) = client.as_ref().filter(|_| self.has_weight) {
-            core.charge(client, (endpoint.weight)(params), now)?;
+            core.state.shared.limits().charge(
+                LimitScope::Spot,
+                client,
+                (endpoint.weight)(params),
+                now,
+            )?;
         }
         check_names(endpoint, params, false)?;
         let deadline = match self.timing {
@@ -108,10 +124,19 @@ impl SessionRequest<'_> {
             Timing::Window(window) => window.deadline(core, now, || Clocks::ExchangeOrMachine)?,
         };
         let (unit, caller) = (TimeUnit::Microsecond, Some(caller));
-        let call = Call { params, unit, now, deadline, caller, is_socket: false };
+        let call = Call {
+            shared: &core.state.shared,
+            params,
+            unit,
+            now,
+            deadline,
+            caller,
+            is_socket: false,
+        };
         let mut used = RateLimitUsage::NOTHING;
+        let command = handler(&core.state, &call).and_then(self.check)?;
         let (command, mut sent) =
-            SentCommand::build(core, endpoint.method, handler, &call, client, &mut used)?;
+            SentCommand::build(core, endpoint.method, command, &call, client, &mut used)?;
         sent.client = sent.client.filter(|_| self.has_weight);
         Ok((command, sent))
     }
@@ -123,10 +148,10 @@ struct Pending<R> {
 }
 
 impl<R: Responder> PendingRequest for Pending<R> {
-    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, views: &mut Views) {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, state: &OrderState) {
         let errors = CommandErrors::of(&self.sent.expect, executed.events);
-        self.sent.record(executed, errors.first(), views);
-        self.responder.executed(executed, &errors, views);
+        self.sent.record(executed, errors.first(), state);
+        self.responder.executed(executed, &errors, state);
     }
 
     fn fail(self: Box<Self>, why: Failure) {

@@ -8,14 +8,14 @@ use std::sync::Arc;
 
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
-use gateway_core::gateway::ConnectionPermit;
+use gateway_core::gateway::{ConnectionPermit, is_slice_over};
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::scan::Scanner;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
-use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
+use gateway_core::wire::fairness::{Fairness, Fault};
 use gateway_core::wire::intercept::Interceptor;
 use gateway_core::wire::outbox::{Close, Outbox, PendingResponse};
 use gateway_core::wire::socket::{
@@ -23,33 +23,26 @@ use gateway_core::wire::socket::{
 };
 use gateway_core::wire::websocket::ClientSocket;
 use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
-use gateway_core::wire::writers::Traffic;
+use parking_lot::Mutex;
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
-use super::Binance;
+use super::api::Api;
 use super::binary::Sbe;
 use super::credentials::{Credentials, may_listen, session_key};
-use super::endpoint::Caller;
+use super::endpoint::{Caller, ListenKeyAction};
 use super::params::Params;
 use super::payload::payload_of_ws;
 use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
 use super::request::{Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, sign_in};
-use super::rows::Rows;
-use super::table::EndpointTable;
+use super::sessions::Sessions;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrapper};
-use super::{clock, console, listen_keys};
+use super::{clock, console, query};
 
-/// A time slice ends when this many bytes are queued for writing.
-const BATCH_BYTES: usize = 1 << 20;
-/// Under load, fewer requests than these wait for those of the other connections that are ready.
-const OWN_BATCH_MIN: usize = 4;
-/// A connection may always have this many pending requests, however many the others have.
-const PENDING_PER_CONNECTION: usize = 8;
 /// The request weight of opening a connection (web-socket-api.md).
 pub const CONNECT_WEIGHT: u32 = 2;
 /// The request weight of a session method.
@@ -62,7 +55,8 @@ const REQUEST_ID_BYTES_MAX: usize = 4 * ID_LENGTH_MAX + 2;
 /// The parameters with which a connection was opened.
 #[derive(Clone, Copy)]
 pub struct ConnectParams {
-    pub table: &'static EndpointTable,
+    /// The index of its order thread.
+    pub thread: usize,
     pub peer: PeerId,
     pub unit: TimeUnit,
     /// `None` for JSON.
@@ -78,48 +72,43 @@ pub struct ConnectParams {
 
 /// Serves one connection until it ends.
 pub async fn serve(
-    gateway: Arc<Gateway>,
+    api: &Api,
     mut socket: ClientSocket,
     connect_params: ConnectParams,
     fairness: &Fairness,
     admitted: ConnectionPermit,
 ) {
-    let outbox = Arc::new(gateway.outbox());
-    let connected = gateway.core().now();
+    let (gateway, ConnectParams { thread, connection, sbe, .. }) = (&api.gateway, connect_params);
+    let (outbox, sessions) = (Arc::new(gateway.outbox()), &*api.sessions[thread]);
+    let connected = gateway.orders(thread).state.now();
     let mut session = Session {
+        api,
+        sessions,
         connect_params,
         outbox: Arc::clone(&outbox),
         fairness,
         has_fault: true,
+        has_queried: false,
         is_unidentified: fairness.interceptor().is_some(),
         end: None,
-        partial: None,
-        sbe: connect_params.sbe,
-        translating: Arc::default(),
+        sbe,
         connected,
         logged_on: None,
         next_subscription: 0,
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
-    gateway
-        .core()
-        .apis
-        .get_mut::<Binance>()
-        .sessions
-        .insert(connect_params.connection, (Arc::clone(&outbox), connect_params.sbe));
+    sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe.is_some()));
     let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
-        read(&gateway, codec, &mut session, liveness, now)
+        read(gateway, codec, &mut session, liveness, now)
     };
-    let ended =
-        run_connection(&mut socket, &outbox, &gateway.options, fairness, Traffic::Requests, read)
-            .await;
+    let ended = run_connection(&mut socket, &outbox, &gateway.options, fairness, read).await;
     // Clean up first, because the close handshake takes time.
     {
-        let mut core = gateway.core();
+        let mut core = gateway.orders(thread);
         core.cancel_on_disconnect(&mut session.protection);
-        core.apis.get_mut::<Binance>().users.disconnected(connect_params.connection);
-        core.apis.get_mut::<Binance>().sessions.remove(&connect_params.connection);
-        core.apis.get_mut::<Binance>().console.remove(connect_params.connection);
+        console::log_off(&mut core.state, connection);
+        sessions.lock().users.disconnected(connection);
+        sessions.lock().connections.remove(&connection);
     }
     close_handshake(&mut socket, &outbox, ended).await;
     drop(admitted);
@@ -135,16 +124,19 @@ fn read(
     liveness: &mut Liveness,
     began: Instant,
 ) -> Result<ReadProgress, EndReason> {
-    let mut core = gateway.core();
+    let mut core = gateway.orders(session.connect_params.thread);
     let (mut progress, mut requests) = (ReadProgress::Some, 0);
     let interceptor = session.fairness.engaged_interceptor();
     while progress == ReadProgress::Some {
-        if !session.continue_partial(&core) {
-            break;
-        }
-        if session.has_too_many_pending(&core) {
+        if core.must_pause(&session.outbox) {
             progress = ReadProgress::Paused;
             break;
+        }
+        if std::mem::take(&mut session.has_queried) {
+            session.record_validity(session.outbox.take_query_fault());
+            if session.end.is_some() {
+                return Err(session.end);
+            }
         }
         if let Some((text, faults)) = interceptor.and_then(Interceptor::next_request) {
             core.request_faults = faults;
@@ -160,7 +152,7 @@ fn read(
                 requests += 1;
                 match interceptor {
                     None => session.run(&mut core, text, liveness.received_at),
-                    Some(it) => it.request(&mut core, text, session.logged_on.map(|it| it.0.key)),
+                    Some(it) => it.request(&core.state, text, session.logged_on.map(|it| it.0.key)),
                 }
             }
             Ok(Some(Message::Pong(payload))) => {
@@ -179,22 +171,16 @@ fn read(
         if session.end.is_some() {
             return Err(session.end);
         }
-        if began.elapsed() > TIME_SLICE || session.outbox.waiting_bytes() > BATCH_BYTES {
+        // The valid requests of a session are quick, so the clock is not read after each.
+        let is_quick = session.logged_on.is_some() && !session.has_fault && requests % 8 != 0;
+        if !is_quick && is_slice_over(began, &session.outbox) {
             break;
         }
     }
-    let is_under_load =
-        session.fairness.record_requests(session.connect_params.connection, requests, began);
-    if is_under_load && progress == ReadProgress::All && requests < OWN_BATCH_MIN {
-        gateway.unlock_for_batch(core);
-        return Ok(progress);
-    }
-    core.link.deliver();
-    // Respond in this time slice to commands whose events are already published.
-    let _ = core.pump();
+    core.end_slice(session.fairness, session.connect_params.connection, requests, began);
     // After that there may be no pending request left to wait for.
-    let waits = progress != ReadProgress::Paused || session.has_too_many_pending(&core);
-    Ok(if waits { progress } else { ReadProgress::Some })
+    let may_go_on = progress == ReadProgress::Paused && !core.must_pause(&session.outbox);
+    Ok(if may_go_on { ReadProgress::Some } else { progress })
 }
 
 /// A request as it is on the wire.
@@ -310,47 +296,39 @@ pub fn parse(text: &str) -> Result<(), ApiError> {
 
 /// Charges the rate-limit key, unless it is exempt.
 fn charge(
-    core: &mut GatewayCore,
+    core: &mut OrderCore,
     scope: LimitScope,
     limit_key: (ClientId, bool),
     weight: u32,
 ) -> Result<RateLimitUsage, ApiError> {
-    let now = core.now();
+    let now = core.state.now();
     match limit_key {
         (_, true) => Ok(RateLimitUsage::NOTHING),
         (client, false) => {
-            let charged = core.charge_in(scope, &client, weight, now);
+            let charged = core.state.shared.limits().charge(scope, &client, weight, now);
             let weights = charged.map_err(|it| over_the_limit(scope, it))?;
             Ok(RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
         }
     }
 }
 
-/// A response that is partly written.
-struct PartialResponse {
-    id: RequestId,
-    with_limits: bool,
-    rows: Rows,
-    used: RateLimitUsage,
-}
-
 /// One connection's state.
 struct Session<'a> {
+    api: &'a Api,
+    sessions: &'a Mutex<Sessions>,
     connect_params: ConnectParams,
     outbox: Arc<Outbox>,
     fairness: &'a Fairness,
     /// Whether the last request was invalid. It starts as `true`, because the upgrade request may have been.
     has_fault: bool,
+    /// The last request went to the view thread, which reports whether it was valid.
+    has_queried: bool,
     /// It has an interceptor that does not know any of its keys yet.
     is_unidentified: bool,
     /// The reason to close the connection after the queued responses.
     end: Option<Close>,
-    /// A long response in progress. Later requests are not read until it is complete.
-    partial: Option<PartialResponse>,
     /// The format for the result of the current request; `None` for JSON.
     sbe: Option<Sbe>,
-    /// Shared with a thread while it translates a long response to SBE. Later requests wait for that.
-    translating: Arc<()>,
     connected: Stamp,
     /// The key it is logged on with, and since when.
     logged_on: Option<(Caller, Stamp)>,
@@ -359,13 +337,6 @@ struct Session<'a> {
 }
 
 impl Session<'_> {
-    /// Whether this connection has so many pending requests that reading from it must pause.
-    fn has_too_many_pending(&self, core: &GatewayCore) -> bool {
-        core.pending.len() >= core.options.in_flight_max
-            && self.outbox.pending_count() >= PENDING_PER_CONNECTION
-            || Arc::strong_count(&self.translating) > 1
-    }
-
     /// Records whether a request was valid. A valid request after a valid one changes nothing.
     fn record_validity(&mut self, fault: Option<Fault>) {
         let had_fault = std::mem::replace(&mut self.has_fault, fault.is_some());
@@ -375,27 +346,11 @@ impl Session<'_> {
         self.end = self.end.or(self.fairness.record_validity(fault, Instant::now()));
     }
 
-    /// Continues a long response. Returns `false` if the time slice ended before it was complete.
-    fn continue_partial(&mut self, core: &GatewayCore) -> bool {
-        let Some(mut partial) = self.partial.take() else { return true };
-        match partial.rows.write(&core.views.market, TIME_SLICE) {
-            Some(body) => {
-                let response = ApiResponse { result: Ok(body), used: partial.used };
-                self.respond(partial.id.as_str(), response, partial.with_limits);
-            }
-            None => self.partial = Some(partial),
-        }
-        self.partial.is_none()
-    }
-
     fn respond(&mut self, id: &str, response: ApiResponse, with_limits: bool) {
         self.record_validity(response.result.as_ref().err().and_then(Fault::of));
         match self.sbe {
             None => self.outbox.push(&[socket_response(id, &response, with_limits).bytes()]),
-            Some(sbe) => {
-                let guard = Some(Arc::clone(&self.translating));
-                self.sbe_reply(id, with_limits, sbe).send(response, None, guard);
-            }
+            Some(sbe) => self.sbe_reply(id, with_limits, sbe).send(response, None),
         }
     }
 
@@ -415,12 +370,14 @@ impl Session<'_> {
     }
 
     /// Rejects a request that cannot be parsed, and charges the minimum weight.
-    fn reject(&mut self, core: &mut GatewayCore, id: &str, error: ApiError) {
+    fn reject(&mut self, core: &mut OrderCore, id: &str, error: ApiError) {
         let limit_key = match self.logged_on {
-            Some(_) => rate_limit_key(core, self.connect_params.peer, &self.session_credentials()),
+            Some(_) => {
+                rate_limit_key(&core.state, self.connect_params.peer, &self.session_credentials())
+            }
             None => (ClientId::unproven(self.connect_params.peer, None), false),
         };
-        let scope = self.connect_params.table.scope;
+        let scope = self.api.table.scope;
         let error = charge(core, scope, limit_key, 1).err().unwrap_or(error);
         self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
     }
@@ -431,7 +388,7 @@ impl Session<'_> {
         Credentials { session, ..Credentials::none() }
     }
 
-    fn run(&mut self, core: &mut GatewayCore, text: &str, received_at: Instant) {
+    fn run(&mut self, core: &mut OrderCore, text: &str, received_at: Instant) {
         let frame = match parse_frame(text) {
             Ok(frame) => frame,
             Err(error) => return self.reject(core, "null", error),
@@ -451,7 +408,7 @@ impl Session<'_> {
         let Some(method) = frame.method.as_deref() else {
             return self.reject(core, id, ApiError::mandatory("method"));
         };
-        let table = self.connect_params.table;
+        let table = self.api.table;
         let method = table.without_version(method);
         self.sbe = self.sbe.map(|sbe| sbe.for_method(method, &params));
         if method == "clock.move" {
@@ -468,7 +425,10 @@ impl Session<'_> {
             && let Some(key) = credentials.key.and_then(|key| ApiKey::new(key).ok())
         {
             self.is_unidentified = false;
-            self.fairness.interceptor().into_iter().for_each(|it| it.identify(core, key, None));
+            self.fairness
+                .interceptor()
+                .into_iter()
+                .for_each(|it| it.identify(&core.state.accounts, key, None));
         }
         let is_allowed = !table.is_console_method(method) || self.is_console(core);
         if let Some(endpoint) = table.of_method(method).filter(|_| is_allowed) {
@@ -482,27 +442,24 @@ impl Session<'_> {
                 is_socket: true,
                 received_at: received_at.into_std(),
             };
-            match request.run(core, || self.reply(id, with_limits)) {
+            match request.run(core, self.api, || self.reply(id, with_limits)) {
                 Dispatch::Now(response) => {
                     self.log_off_if_key_revoked(core, &response);
                     self.respond(id, response, with_limits);
-                }
-                Dispatch::Partial(rows, used) => {
-                    self.partial =
-                        Some(PartialResponse { id: request_id(id), with_limits, rows, used });
                 }
                 Dispatch::AwaitsCommand if self.protection.covers_all() => {
                     self.record_validity(None);
                     self.protect(core, &params);
                 }
-                Dispatch::AwaitsCommand | Dispatch::AwaitsRead => self.record_validity(None),
+                Dispatch::AwaitsCommand => self.record_validity(None),
+                Dispatch::AwaitsQuery => self.has_queried = true,
             }
             return;
         }
         let used = match charge(
             core,
             table.scope,
-            rate_limit_key(core, self.connect_params.peer, &credentials),
+            rate_limit_key(&core.state, self.connect_params.peer, &credentials),
             SESSION_WEIGHT,
         ) {
             Ok(used) => used,
@@ -511,23 +468,46 @@ impl Session<'_> {
                 return self.respond(id, response, with_limits);
             }
         };
+        if let Some(action) =
+            listen_key_action(method).filter(|_| core.state.shared.options.listen_keys)
+        {
+            let request =
+                (action, &Credentials { key: credentials.key, ..Credentials::none() }, &params);
+            let submit = |()| {
+                query::submit_listen_key(core, self.api, request, used, || {
+                    self.reply(id, with_limits)
+                })
+            };
+            return match check_session_names(method, &params).and_then(submit) {
+                Ok(()) => self.has_queried = true,
+                Err(error) => {
+                    self.respond(id, ApiResponse { result: Err(error), used }, with_limits)
+                }
+            };
+        }
         let result = self.session_method(core, method, &params, credentials);
         if let (Err(error), Some(signed)) = (&result, signed_method(method)) {
-            console::record_rejection(core, signed, &params, (params.get("apiKey"), None), error);
+            console::record_rejection(
+                &core.state,
+                signed,
+                &params,
+                (params.get("apiKey"), None),
+                error,
+            );
         }
         self.respond(id, ApiResponse { result, used }, with_limits);
     }
 
     /// Whether the session is that of the web UI or of another tool with an unlimited key.
-    fn is_console(&self, core: &GatewayCore) -> bool {
-        let key = self.logged_on.and_then(|(caller, _)| session_key(core, caller).ok());
+    fn is_console(&self, core: &OrderCore) -> bool {
+        let key = self.logged_on.and_then(|(caller, _)| session_key(&core.state, caller).ok());
         key.is_some_and(|key| key.may(key_permission::UNLIMITED))
     }
 
-    fn move_clock(&mut self, core: &mut GatewayCore, id: &str, params: &Params<'_>) {
+    fn move_clock(&mut self, core: &mut OrderCore, id: &str, params: &Params<'_>) {
         let reply = || self.reply(id, false);
         match clock::move_clock(
-            core,
+            &core.state,
             self.connect_params.is_operator_allowed,
             self.connect_params.peer.address,
             params,
@@ -539,19 +519,19 @@ impl Session<'_> {
     }
 
     /// Enables cancel on disconnect for the request's account. A command was sent, so the signer is verified.
-    fn protect(&mut self, core: &GatewayCore, params: &Params<'_>) {
+    fn protect(&mut self, core: &OrderCore, params: &Params<'_>) {
         let named = params.get("apiKey").and_then(|key| ApiKey::new(key).ok());
         let signed =
-            named.and_then(|key| core.views.accounts.keys.get(&key)).map(|key| key.account);
+            named.and_then(|key| core.state.accounts.keys.get(&key)).map(|key| key.account);
         let account = signed.or(self.logged_on.map(|(caller, _)| caller.account));
         account.into_iter().for_each(|account| self.protection.sent(account));
     }
 
     /// Logs the session off if its key was deleted or replaced.
-    fn log_off_if_key_revoked(&mut self, core: &GatewayCore, response: &ApiResponse) {
+    fn log_off_if_key_revoked(&mut self, core: &OrderCore, response: &ApiResponse) {
         let is_rejected = response.result.as_ref().is_err_and(|error| error.code == -2015);
         if is_rejected
-            && self.logged_on.is_some_and(|(caller, _)| session_key(core, caller).is_err())
+            && self.logged_on.is_some_and(|(caller, _)| session_key(&core.state, caller).is_err())
         {
             self.logged_on = None;
         }
@@ -560,23 +540,22 @@ impl Session<'_> {
     /// Runs a session method.
     fn session_method(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderCore,
         method: &str,
         params: &Params<'_>,
         credentials: Credentials<'_>,
     ) -> Result<String, ApiError> {
         // Futures send user data only to listen keys.
-        if self.connect_params.table.scope == LimitScope::Futures && method.contains("subscri") {
+        if self.api.table.scope == LimitScope::Futures && method.contains("subscri") {
             return Err(ApiError::new(-1020, "This operation is not supported."));
         }
         check_session_names(method, params)?;
         core.catch_up().map_err(|_| ApiError::shutting_down())?;
-        let now = core.now();
+        let now = core.state.now();
         match method {
             "session.logon" => {
                 let requested = params.boolean("cancelOnDisconnect")?;
-                if requested == Some(true) && self.connect_params.table.scope == LimitScope::Futures
-                {
+                if requested == Some(true) && self.api.table.scope == LimitScope::Futures {
                     return Err(no_cancel_on_disconnect());
                 }
                 let caller = sign_in(core, &LOGON, params, credentials, self.connect_params.peer)?;
@@ -589,7 +568,7 @@ impl Session<'_> {
                 let ConnectParams { connection, is_operator_allowed, peer, .. } =
                     self.connect_params;
                 let caller = console::log_on(
-                    core,
+                    &mut core.state,
                     connection,
                     is_operator_allowed,
                     peer.address,
@@ -599,20 +578,16 @@ impl Session<'_> {
                 self.logged_on = Some((caller, now));
                 Ok(self.status(core))
             }
-            "clock.status" => gateway_core::mirror::clock(core.views.host.as_ref()),
+            "clock.status" => gateway_core::mirror::clock(core.state.shared.host.as_ref()),
             "session.status" => Ok(self.status(core)),
             "session.logout" => {
                 self.logged_on = None;
-                core.apis
-                    .get_mut::<Binance>()
-                    .users
-                    .logged_out(self.connect_params.connection, now);
-                core.apis.get_mut::<Binance>().console.remove(self.connect_params.connection);
+                self.sessions.lock().users.logged_out(self.connect_params.connection, now);
+                console::log_off(&mut core.state, self.connect_params.connection);
                 Ok(self.status(core))
             }
             "session.subscriptions" => {
-                let ids =
-                    core.apis.get::<Binance>().users.of_connection(self.connect_params.connection);
+                let ids = self.sessions.lock().users.of_connection(self.connect_params.connection);
                 Ok(Json::list(self.connect_params.unit, |json| {
                     for id in ids {
                         json.object(|json| json.number_field("subscriptionId", id));
@@ -625,34 +600,20 @@ impl Session<'_> {
                     ApiError::new(-1002, "You are not authorized to execute this request.")
                         .with_status(401)
                 })?;
-                let filter = Filter::read(params, &core.views.market)?;
+                let filter = Filter::read(params, &core.state.market)?;
                 self.subscribe(core, caller, filter, true)
             }
             "userDataStream.subscribe.signature" => {
                 let caller =
                     sign_in(core, &SUBSCRIBE, params, credentials, self.connect_params.peer)?;
-                let filter = Filter::read(params, &core.views.market)?;
+                let filter = Filter::read(params, &core.state.market)?;
                 self.subscribe(core, caller, filter, false)
             }
             "userDataStream.unsubscribe" => {
                 let id = params.integer("subscriptionId")?;
                 let id = id.map(|id| u32::try_from(id).unwrap_or(u32::MAX));
-                core.apis.get_mut::<Binance>().users.unsubscribe(
-                    self.connect_params.connection,
-                    id,
-                    now,
-                )?;
+                self.sessions.lock().users.unsubscribe(self.connect_params.connection, id, now)?;
                 Ok("{}".to_owned())
-            }
-            "userDataStream.start" | "userDataStream.ping" | "userDataStream.stop"
-                if core.options.listen_keys =>
-            {
-                let verb = match method {
-                    "userDataStream.start" => axum::http::Method::POST,
-                    "userDataStream.ping" => axum::http::Method::PUT,
-                    _ => axum::http::Method::DELETE,
-                };
-                listen_keys::listen_key(core, &verb, credentials.key, params.get("listenKey"))
             }
             _ => Err(ApiError::new(-1020, "This operation is not supported.")),
         }
@@ -660,13 +621,13 @@ impl Session<'_> {
 
     fn subscribe(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderCore,
         caller: Caller,
         filter: Filter,
         is_of_logon: bool,
     ) -> Result<String, ApiError> {
-        let account = may_listen(core, caller)?;
-        if core.is_cut_off() {
+        let account = may_listen(&core.state, caller)?;
+        if core.state.shared.is_cut_off() {
             return Err(ApiError::cut_off());
         }
         if self.next_subscription >= SUBSCRIPTION_ID_MAX {
@@ -684,15 +645,15 @@ impl Session<'_> {
             is_of_logon,
             filter,
         };
-        core.apis.get_mut::<Binance>().users.subscribe(account, listener)?;
+        self.sessions.lock().users.subscribe(account, listener)?;
         self.next_subscription += 1;
         if let Some(interceptor) = self.fairness.interceptor() {
-            interceptor.identify(core, caller.key, Some(id));
+            interceptor.identify(&core.state.accounts, caller.key, Some(id));
         }
         Ok(Json::of(self.connect_params.unit, |json| json.number_field("subscriptionId", id)))
     }
 
-    fn status(&self, core: &GatewayCore) -> String {
+    fn status(&self, core: &OrderCore) -> String {
         Json::of(self.connect_params.unit, |json| {
             match &self.logged_on {
                 Some((caller, since)) => {
@@ -711,10 +672,10 @@ impl Session<'_> {
             if caller.is_some_and(|account| self.protection.covers(account)) {
                 json.flag_field("cancelOnDisconnect", true);
             }
-            json.time_field("serverTime", core.now());
-            let is_listening = !core
-                .apis
-                .get::<Binance>()
+            json.time_field("serverTime", core.state.now());
+            let is_listening = !self
+                .sessions
+                .lock()
                 .users
                 .of_connection(self.connect_params.connection)
                 .is_empty();
@@ -726,4 +687,13 @@ impl Session<'_> {
 /// Returns the method's name if it is a session method that needs a signature.
 fn signed_method(method: &str) -> Option<&'static str> {
     [LOGON.method, SUBSCRIBE.method].into_iter().find(|it| *it == method)
+}
+
+fn listen_key_action(method: &str) -> Option<ListenKeyAction> {
+    match method {
+        "userDataStream.start" => Some(ListenKeyAction::Start),
+        "userDataStream.ping" => Some(ListenKeyAction::Keep),
+        "userDataStream.stop" => Some(ListenKeyAction::Close),
+        _ => None,
+    }
 }

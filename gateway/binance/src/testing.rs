@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
+use gateway_core::json::Json;
 use gateway_core::json::TimeUnit;
 use gateway_core::options::{Options, OutboxLimits};
-use gateway_core::state::{Apis, GatewayCore, Views, publish_event};
+use gateway_core::state::{Apis, ViewCore, Views, publish_event};
 use gateway_core::testing::wire::drain;
 pub(crate) use gateway_core::testing::{ALICE, INSTRUMENT, NOW};
-use gateway_core::testing::{FakeLink, host};
+use gateway_core::testing::{FakeLink, host, shared};
 use gateway_core::wire::outbox::Outbox;
 use protocol::command::{AccountName, OrderRequest, OrderTerms, account_permission};
 use protocol::event::*;
@@ -16,7 +17,7 @@ use protocol::instrument::{AssetName, Symbol};
 use protocol::*;
 use serde_json::Value;
 
-use crate::Binance;
+use crate::SpotStreams;
 use crate::expect::Expect;
 use crate::responses::ResponseBuilder;
 use crate::users::{Filter, Listener, Wrapper};
@@ -56,7 +57,7 @@ impl Venue {
             result_events: Vec::new(),
             outbox: Arc::new(Outbox::new(outbox)),
         };
-        venue.apis.register(Binance::new(&options, &host()).unwrap(), &venue.views);
+        let spot = venue.apis.register(SpotStreams::new(&options), &venue.views);
         let (base, quote) = (AssetName::new("LTC").unwrap(), AssetName::new("BTC").unwrap());
         let definition = InstrumentDefinition::open(Symbol::new("LTCBTC").unwrap(), base, quote);
         let (instrument, name) = (INSTRUMENT, AccountName::new("alice").unwrap());
@@ -83,7 +84,7 @@ impl Venue {
             is_of_logon: false,
             filter: Filter::default(),
         };
-        venue.apis.get_mut::<Binance>().users.subscribe(ALICE, listener).unwrap();
+        spot.lock().users.subscribe(ALICE, listener).unwrap();
         venue
     }
 
@@ -122,7 +123,7 @@ impl Venue {
     }
 
     fn publish(&mut self, event: &Event, began: &CommandBegan) {
-        publish_event(&mut self.views, &mut self.apis, event, began);
+        publish_event(&mut self.views, &mut self.apis.lock(), event, began);
     }
 
     /// Advances the time of later commands.
@@ -136,23 +137,26 @@ impl Venue {
         let (unit, sequence) = (TimeUnit::Millisecond, *sequence);
         let facts =
             ResponseBuilder { events: &self.result_events, accounts, market, unit, sequence };
-        facts.build(expect).map(|text| serde_json::from_str(&text).unwrap())
+        let mut json = Json::default();
+        facts.write(expect, &mut json).map(|()| serde_json::from_slice(json.bytes()).unwrap())
     }
 
     /// Returns the user data events that Alice got since the last call.
     pub(crate) fn user_events(&mut self) -> Vec<Value> {
-        self.apis.end_command(&self.views);
+        self.apis.lock().end_command(&self.views);
         self.views.settle();
         let mut messages = Vec::new();
         drain(&self.outbox, &mut messages);
         messages.iter().map(|it| serde_json::from_str(it).unwrap()).collect()
     }
 
-    pub(crate) fn core(self) -> GatewayCore {
-        let mut core =
-            GatewayCore::new(Box::new(FakeLink::default()), self.views, Options::default());
-        core.apis = self.apis;
-        core
+    pub(crate) fn core(self) -> ViewCore {
+        ViewCore::new(
+            Arc::new(shared(&Options::default())),
+            self.views,
+            Box::new(FakeLink::default()),
+            0,
+        )
     }
 }
 

@@ -11,10 +11,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
-use gateway_core::facts::{BalanceFacts, Encode};
+use gateway_core::facts::BalanceFacts;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{LatencyStats, report};
 use gateway_core::wire::outbox::{Close, Outbox};
+use gateway_core::wire::websocket::codec::push_text;
 use marketdata::Market;
 use protocol::command::key_permission;
 use protocol::{
@@ -24,7 +25,6 @@ use rustc_hash::FxHashMap;
 use sbe::Writer;
 
 use super::binary;
-use super::deferred::{AccountPosition, ExecutionReport, Subscription};
 use super::executions::{self, Execution, ListStatus};
 use super::reports::{Report, Reporter};
 use super::streams::combined_parts;
@@ -80,8 +80,9 @@ impl Listener {
             Wrapper::Subscription(id) => {
                 let mut digits = itoa::Buffer::new();
                 let id = digits.format(*id).as_bytes();
-                let parts: [&[u8]; 5] = [b"{\"subscriptionId\":", id, b",\"event\":", event, b"}"];
-                self.outbox.push_event(&parts);
+                self.outbox.push_framed(false, None, |out| {
+                    push_text(out, &[b"{\"subscriptionId\":", id, b",\"event\":", event, b"}"])
+                });
             }
         }
     }
@@ -118,6 +119,10 @@ pub(crate) struct Users {
 }
 
 impl Users {
+    pub(crate) fn is_idle(&self) -> bool {
+        self.listeners.is_empty() && self.listen_keys.is_empty()
+    }
+
     /// Ids of a connection's subscriptions, ascending.
     pub(crate) fn of_connection(&self, connection: u64) -> Vec<u32> {
         let mut ids: Vec<u32> = self
@@ -270,18 +275,16 @@ impl Users {
     /// Sends an event to each listener of the account whose filter accepts it. It is encoded once per time
     /// unit.
     fn send(&self, account: AccountId, about: EventAttributes<'_>, write: impl Fn(&mut Json)) {
-        self.send_or_defer(account, about, write, None, |_| None);
+        self.send_encoded(account, about, write, None);
     }
 
-    /// Like `send`, but a connection that has a writer thread gets the unencoded `facts` instead, if there
-    /// are any. `write_sbe` writes the event for a subscription id directly, so that it is not translated from JSON.
-    fn send_or_defer(
+    /// Like `send`. `write_sbe` writes the event for a subscription id directly, so that it is not translated from JSON.
+    fn send_encoded(
         &self,
         account: AccountId,
         about: EventAttributes<'_>,
         write: impl Fn(&mut Json),
         write_sbe: Option<WriteSbe<'_>>,
-        facts: impl Fn(Subscription) -> Option<Box<dyn Encode>>,
     ) {
         let Some(listeners) = self.listeners.get(&account) else { return };
         for unit in [TimeUnit::Millisecond, TimeUnit::Microsecond] {
@@ -289,20 +292,13 @@ impl Users {
             for listener in
                 listeners.iter().filter(|it| it.unit == unit && it.filter.accepts(&about))
             {
-                if let Wrapper::Subscription(id) = listener.wrap {
-                    let outbox = &listener.outbox;
-                    if listener.is_sbe {
-                        if let Some(write) = write_sbe {
-                            let frame = |out: &mut _| binary::push_frame(out, |it| write(it, id));
-                            outbox.push_framed(false, None, frame);
-                            continue;
-                        }
-                    } else if outbox.prefers_deferred()
-                        && let Some(event) = facts(Subscription { id, unit })
-                    {
-                        outbox.defer_event(event);
-                        continue;
-                    }
+                if let (&Wrapper::Subscription(id), true, Some(write)) =
+                    (&listener.wrap, listener.is_sbe, write_sbe)
+                {
+                    listener.outbox.push_framed(false, None, |out| {
+                        binary::push_frame(out, |it| write(it, id))
+                    });
+                    continue;
                 }
                 let json = encoded.get_or_insert_with(|| {
                     let mut json = self.scratch.borrow_mut();
@@ -324,15 +320,24 @@ impl Users {
         accounts: &Accounts,
         market: &Market,
     ) {
-        if self.listeners.is_empty() && self.listen_keys.is_empty() {
+        if self.is_idle() {
             return;
         }
-        let mut reporter = self.reporter;
-        reporter.apply(event, (sequence, stamp), accounts, market, &mut |report| match report {
-            Report::Execution(execution) => self.publish_execution(execution, market),
-            Report::List(list, status) => self.publish_list(list, status, stamp, market),
-        });
-        self.reporter = reporter;
+        // The most frequent event causes no report.
+        if !matches!(event, Event::BalanceChanged(_)) {
+            let mut reporter = self.reporter;
+            reporter.apply(
+                event,
+                (sequence, stamp),
+                accounts,
+                market,
+                &mut |report| match report {
+                    Report::Execution(execution) => self.publish_execution(execution, market),
+                    Report::List(list, status) => self.publish_list(list, status, stamp, market),
+                },
+            );
+            self.reporter = reporter;
+        }
         match event {
             Event::OrderAccepted(it) => {
                 self.touch(it.request.account, it.request.instrument, market);
@@ -346,7 +351,14 @@ impl Users {
             Event::OrderReplaced(it) => self.touch(it.account, it.instrument, market),
             Event::OrderClosed(it) => self.touch(it.account, it.instrument, market),
             Event::BalanceChanged(it)
-                if self.listeners.contains_key(&it.account) && market.is_spot_asset(it.asset) =>
+                if !self
+                    .touched
+                    .iter()
+                    .rev()
+                    .take(4)
+                    .any(|known| *known == (it.account, it.asset))
+                    && self.listeners.contains_key(&it.account)
+                    && market.is_spot_asset(it.asset) =>
             {
                 self.touched.push((it.account, it.asset));
             }
@@ -408,9 +420,7 @@ impl Users {
         let write = |json: &mut Json| executions::execution(json, execution, symbol);
         let write_sbe =
             |writer: &mut Writer<'_>, id| binary::orders::execution(writer, execution, symbol, id);
-        self.send_or_defer(order.account, about, write, Some(&write_sbe), |to| {
-            ExecutionReport::of(to, execution, *symbol)
-        });
+        self.send_encoded(order.account, about, write, Some(&write_sbe));
     }
 
     fn publish_list(&self, list: &OrderList, status: ListStatus, stamp: Stamp, market: &Market) {
@@ -430,8 +440,8 @@ impl Users {
             return;
         }
         if let Some(instrument) = market.instrument(instrument) {
-            self.touched.push((account, instrument.base));
-            self.touched.push((account, instrument.quote));
+            let (base, quote) = (instrument.base, instrument.quote);
+            self.touched.extend([(account, base.min(quote)), (account, base.max(quote))]);
         }
     }
 
@@ -452,7 +462,7 @@ impl Users {
             assets.extend(of_account.iter().map(|it| it.1));
             let event = "outboundAccountPosition";
             let about = EventAttributes { event, assets: &assets, ..EventAttributes::default() };
-            let balance = |asset: &AssetId| BalanceFacts::of(account, *asset, market);
+            let balance = |asset: &AssetId| BalanceFacts::of(accounts, account, *asset, market);
             let updated = account.updated;
             let write = |json: &mut Json| {
                 executions::account_position(json, stamp, updated, assets.iter().map(balance))
@@ -461,10 +471,7 @@ impl Users {
                 let balances = assets.iter().map(balance);
                 binary::orders::account_position(writer, (stamp, updated), balances, id);
             };
-            self.send_or_defer(account.id, about, write, Some(&write_sbe), |to| {
-                let balances = assets.as_array()?.each_ref().map(balance);
-                Some(Box::new(AccountPosition { to, stamp, updated, balances }))
-            });
+            self.send_encoded(account.id, about, write, Some(&write_sbe));
         }
         touched.clear();
         (self.touched, self.assets) = (touched, assets);

@@ -2,7 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::options::Time;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderCore;
 use protocol::ids::{MILLISECOND_NS, SECOND_NS};
 use protocol::{Stamp, number::parse_decimal};
 
@@ -48,7 +48,7 @@ impl Window {
     /// while a command is in flight, so there it has no deadline.
     pub fn deadline(
         self,
-        core: &GatewayCore,
+        core: &OrderCore,
         now: Stamp,
         clocks: impl FnOnce() -> Clocks,
     ) -> Result<Stamp, ApiError> {
@@ -56,13 +56,13 @@ impl Window {
         let shifted = |stamp: Stamp, ns: i64| Stamp(stamp.0.saturating_add_signed(ns));
         let by_clock = |now| self.check(shifted(now, ahead_ns)).map(|it| shifted(it, -ahead_ns));
         let checked = by_clock(now);
-        let Time::Recorded { own_clock } = core.options.time else { return checked };
+        let Time::Recorded { own_clock } = core.state.shared.options.time else { return checked };
         let Err(error) = checked else { return Ok(Stamp::NEVER) };
         let clocks = clocks();
-        if core.options.ignores_timestamps || clocks == Clocks::Any {
+        if core.state.shared.options.ignores_timestamps || clocks == Clocks::Any {
             return Ok(Stamp::NEVER);
         }
-        if let Err(by_machine) = by_clock(core.link.now()) {
+        if let Err(by_machine) = by_clock(core.state.shared.system_time()) {
             return Err(if own_clock { by_machine } else { error });
         }
         if own_clock || clocks == Clocks::ExchangeOrMachine {

@@ -1,30 +1,12 @@
-//! Copies of an order, a fill or a balance, taken from the views at one moment.
-//!
-//! They need no views and no lock, so a [writer thread](crate::wire::writers) can encode them later. They are
-//! independent of the API: each API puts them into its own message type that implements [`Encode`].
+//! A fill or a balance together with the name of its asset, as the encoders of all APIs take them.
 
 use std::fmt::Debug;
 
-use accounts::{Account, Balance, Order};
+use accounts::{Account, Accounts, Balance};
 use marketdata::Market;
 use protocol::AssetId;
 use protocol::event::OrderFilled;
-use protocol::instrument::{AssetName, Symbol};
-
-use crate::json::Json;
-
-/// A message that is encoded when it is written.
-pub trait Encode: Debug + Send {
-    /// Appends the message to `out`, framed for the wire. `scratch` is a buffer that is reused between
-    /// messages.
-    fn encode(&self, scratch: &mut Json, out: &mut Vec<u8>);
-}
-
-#[derive(Debug)]
-pub struct OrderFacts {
-    pub symbol: Symbol,
-    pub order: Order,
-}
+use protocol::instrument::AssetName;
 
 #[derive(Debug, Clone, Copy)]
 pub struct FillFacts {
@@ -47,8 +29,13 @@ pub struct BalanceFacts {
 
 impl BalanceFacts {
     #[inline]
-    pub fn of(account: &Account, asset: AssetId, market: &Market) -> BalanceFacts {
-        let balance = account.balances.get(&asset).copied().unwrap_or_default();
+    pub fn of(
+        accounts: &Accounts,
+        account: &Account,
+        asset: AssetId,
+        market: &Market,
+    ) -> BalanceFacts {
+        let balance = accounts.balance(account, asset);
         BalanceFacts { asset: name_of(asset, market), balance }
     }
 }

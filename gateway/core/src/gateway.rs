@@ -1,24 +1,50 @@
 //! The state that all connections share.
+//!
+//! **Lock order:** one order core, then the views, then an API's subscribers. Order threads never wait for the views.
 
 use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
-use crate::options::Options;
-use crate::state::{GatewayCore, Host, WakeSignal};
-use crate::wire::fairness::Scheduler;
-use crate::wire::outbox::{Outbox, UNSENT_BYTES_EACH, UNSENT_BYTES_MAX};
+use crate::options::{Options, Time};
+use crate::state::{
+    EventLogError, Host, Link, OrderCore, SharedState, ViewCore, ViewQueue, WakeSignal,
+};
+use crate::wire::fairness::{Fairness, Scheduler, TIME_SLICE};
+use crate::wire::outbox::{Outbox, ReadPause, UNSENT_BYTES_EACH, UNSENT_BYTES_MAX};
 use crate::wire::pool::Pool;
-use crate::wire::writers::Writers;
 
-/// A gateway: its core behind one lock, and the state that needs no lock.
+/// A time slice ends when this many bytes are queued for writing.
+const BATCH_BYTES: usize = 1 << 20;
+/// A connection may always have this many pending requests, however many the others have.
+const PENDING_PER_CONNECTION: usize = 8;
+
+/// The core of an order thread, and the signal that wakes it when events are published.
+pub struct OrderThread {
+    core: Mutex<OrderCore>,
+    pub wake_signal: Arc<WakeSignal>,
+}
+
+impl OrderThread {
+    /// Work under the lock must be short and must not block.
+    #[inline]
+    pub fn lock(&self) -> OrderGuard<'_> {
+        OrderGuard { guard: self.core.lock(), wake_signal: &self.wake_signal, delivers: true }
+    }
+}
+
+/// A gateway: the cores of its threads, each behind a lock that other threads seldom take.
 pub struct Gateway {
-    core: Mutex<GatewayCore>,
+    pub order_threads: Vec<OrderThread>,
+    views: Mutex<ViewCore>,
+    pub view_queue: Arc<ViewQueue>,
+    pub shared: Arc<SharedState>,
     pub options: Options,
     pub host: Arc<Host>,
-    pub wake_signal: Arc<WakeSignal>,
     /// Becomes true when the exchange stops.
     pub stopping: watch::Receiver<bool>,
     /// Schedules all connections.
@@ -34,19 +60,26 @@ pub struct Gateway {
 }
 
 impl Gateway {
+    /// `links` has one entry for each order thread, at the position of the views.
     pub fn new(
-        core: GatewayCore,
-        host: Arc<Host>,
-        wake_signal: Arc<WakeSignal>,
+        views: ViewCore,
+        links: Vec<(Box<dyn Link>, Arc<WakeSignal>)>,
         stopping: watch::Receiver<bool>,
     ) -> Gateway {
-        let options = core.options.clone();
-        let scheduler = Scheduler::new(Arc::clone(&core.latency), &options);
-        Gateway {
-            core: Mutex::new(core),
-            options,
-            host,
+        let shared = Arc::clone(&views.shared);
+        assert_eq!(links.len(), shared.options.order_threads);
+        let scheduler = Scheduler::new(Arc::clone(&shared.latency), &shared.options);
+        let thread = |(index, (link, wake_signal))| OrderThread {
+            core: Mutex::new(OrderCore::new(index, link, &views)),
             wake_signal,
+        };
+        Gateway {
+            order_threads: links.into_iter().enumerate().map(thread).collect(),
+            view_queue: Arc::clone(&views.queue),
+            views: Mutex::new(views),
+            options: shared.options.clone(),
+            host: Arc::clone(&shared.host),
+            shared,
             stopping,
             scheduler: Arc::new(scheduler),
             unsent: Pool::new(UNSENT_BYTES_MAX, UNSENT_BYTES_EACH),
@@ -57,22 +90,64 @@ impl Gateway {
         }
     }
 
-    /// Locks the core. Work under the lock must be short and must not block.
+    /// Locks an order thread's core for a request. It knows everything that any thread has told a client.
     #[inline]
-    pub fn core(&self) -> CoreGuard<'_> {
-        let guard = self.core.lock().unwrap_or_else(PoisonError::into_inner);
-        let writers = self.scheduler.writers.as_deref();
-        writers.into_iter().for_each(Writers::begin_batch);
-        CoreGuard { guard, delivers: true, writers }
+    pub fn orders(&self, thread: usize) -> OrderGuard<'_> {
+        let mut core = self.order_threads[thread].lock();
+        if self.order_threads.len() > 1 {
+            // If the log cannot be read, the gateway stops.
+            let _ = core.catch_up();
+        }
+        core
     }
 
-    /// Releases the lock without delivering the commands that were sent under it. The task that reads the event
-    /// log delivers them, after all connections that are ready now have added theirs.
-    #[inline]
-    pub fn unlock_for_batch(&self, mut core: CoreGuard<'_>) {
-        core.delivers = false;
-        drop(core);
-        self.wake_signal.wake();
+    /// Locks the views as they are.
+    pub fn views(&self) -> ViewGuard<'_> {
+        ViewGuard(self.views.lock())
+    }
+
+    /// Locks the views for an order thread, if they are free and at its position. It can then run a small query inline,
+    /// which saves two thread switches.
+    pub fn idle_views(&self, core: &OrderCore) -> Option<ViewGuard<'_>> {
+        let mut views = self.views.try_lock()?;
+        views.reach_quickly(core.position, core.state.sequence).then(|| ViewGuard(views))
+    }
+
+    /// Locks the views, with all events that are published now. The caller must hold no lock.
+    pub fn current_views(&self) -> Result<ViewGuard<'_>, EventLogError> {
+        self.order_threads.iter().try_for_each(|thread| thread.lock().catch_up())?;
+        let mut views = self.views();
+        views.catch_up()?;
+        Ok(views)
+    }
+
+    /// Returns the number of requests that wait for their command. The caller must hold no lock.
+    pub fn pending_count(&self) -> usize {
+        self.order_threads.iter().map(|thread| thread.lock().pending.len()).sum()
+    }
+
+    /// Returns how far stored time is ahead of the exchange's time, in milliseconds. The caller must hold no lock.
+    pub fn clock_apart_ms(&self) -> i64 {
+        if self.options.time == Time::Machine { self.orders(0).link.clock_apart_ms() } else { 0 }
+    }
+
+    /// Stops sending commands, and notifies every client that the exchange stops.
+    pub fn shut_down(&self) {
+        self.shared.begin_draining();
+        let views = self.current_views().unwrap_or_else(|_| self.views());
+        let now = views.now();
+        views.apis.each().for_each(|mut api| api.shut_down(now));
+        drop(views);
+        for thread in &self.order_threads {
+            thread.lock().apis.each().for_each(|mut api| api.shut_down(now));
+        }
+    }
+
+    /// Like [`Gateway::current_views`], after the gateway's threads have ended. Waiting queries are dropped.
+    pub fn final_views(&self) -> Result<ViewGuard<'_>, EventLogError> {
+        self.order_threads.iter().try_for_each(|thread| thread.lock().catch_up())?;
+        while self.view_queue.pop_due(u64::MAX).is_some() {}
+        self.current_views()
     }
 
     /// Creates the send queue of one connection.
@@ -97,37 +172,109 @@ impl Gateway {
     }
 }
 
-/// The lock guard of the core. Commands sent under it are delivered as one batch when it is dropped.
-pub struct CoreGuard<'a> {
-    guard: MutexGuard<'a, GatewayCore>,
+/// The lock guard of an order core. Commands sent under it are delivered as one batch when it is dropped.
+pub struct OrderGuard<'a> {
+    guard: MutexGuard<'a, OrderCore>,
+    wake_signal: &'a WakeSignal,
     delivers: bool,
-    writers: Option<&'a Writers>,
 }
 
-impl Deref for CoreGuard<'_> {
-    type Target = GatewayCore;
+impl OrderGuard<'_> {
+    /// Whether a connection must wait before its next request: for responses, for a query, or for the views to catch
+    /// up. Its outbox wakes it afterwards.
+    #[inline]
+    pub fn must_pause(&self, outbox: &Arc<Outbox>) -> bool {
+        let has_too_many_pending = self.pending.len() >= self.state.shared.options.in_flight_max
+            && outbox.pending_count() >= PENDING_PER_CONNECTION;
+        has_too_many_pending
+            || outbox.is_reading_paused()
+            || self.hold_back(|| ReadPause::of(outbox))
+    }
+
+    /// Ends the time slice in which a connection has run this many requests, and has their commands executed.
+    pub fn end_slice(
+        &mut self,
+        fairness: &Fairness,
+        connection: u64,
+        requests: usize,
+        began: Instant,
+    ) {
+        if fairness.record_requests(connection, requests, began) {
+            // Under load, the task that reads the event log delivers them, together with those of all other connections
+            // that are ready now.
+            self.delivers = false;
+            return self.wake_signal.wake();
+        }
+        self.execute();
+    }
+
+    /// Delivers the commands now, and responds to those that were executed inline.
+    pub fn execute(&mut self) {
+        self.link.deliver();
+        // If the log cannot be read, the gateway stops.
+        let _ = self.pump();
+    }
+
+    /// Lets the order thread go on during work that does not need its core.
+    pub fn unlocked<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        let faults = std::mem::take(&mut self.request_faults);
+        let outcome = MutexGuard::unlocked(&mut self.guard, work);
+        self.request_faults = faults;
+        outcome
+    }
+}
+
+/// Whether a connection must stop running requests, to write and to let others run.
+#[inline]
+pub fn is_slice_over(began: Instant, outbox: &Outbox) -> bool {
+    began.elapsed() > TIME_SLICE || outbox.waiting_bytes() > BATCH_BYTES
+}
+
+impl Deref for OrderGuard<'_> {
+    type Target = OrderCore;
 
     #[inline]
-    fn deref(&self) -> &GatewayCore {
+    fn deref(&self) -> &OrderCore {
         &self.guard
     }
 }
 
-impl DerefMut for CoreGuard<'_> {
+impl DerefMut for OrderGuard<'_> {
     #[inline]
-    fn deref_mut(&mut self) -> &mut GatewayCore {
+    fn deref_mut(&mut self) -> &mut OrderCore {
         &mut self.guard
     }
 }
 
-impl Drop for CoreGuard<'_> {
+impl Drop for OrderGuard<'_> {
     #[inline]
     fn drop(&mut self) {
-        self.guard.apis.wake_subscribers();
-        self.writers.into_iter().for_each(Writers::end_batch);
         if self.delivers {
             self.guard.link.deliver();
         }
+    }
+}
+
+/// The lock guard of the views. Subscribers that got a message under it are woken when it is dropped.
+pub struct ViewGuard<'a>(MutexGuard<'a, ViewCore>);
+
+impl Deref for ViewGuard<'_> {
+    type Target = ViewCore;
+
+    fn deref(&self) -> &ViewCore {
+        &self.0
+    }
+}
+
+impl DerefMut for ViewGuard<'_> {
+    fn deref_mut(&mut self) -> &mut ViewCore {
+        &mut self.0
+    }
+}
+
+impl Drop for ViewGuard<'_> {
+    fn drop(&mut self) {
+        self.apis.each().for_each(|mut api| api.wake_subscribers());
     }
 }
 

@@ -25,7 +25,7 @@ pub mod wire;
 pub use gateway::Gateway;
 pub use options::{Options, Role};
 pub use state::{
-    EventLogError, ExplainError, FeedLink, FeedPollResult, Host, Link, NodeState, PollProgress,
+    EventLink, EventLogError, ExplainError, FeedLink, FeedPollResult, Host, Link, NodeState,
     RingFull, Views, WakeSignal, host::ReportState,
 };
 pub use wire::fairness::SocketCounter;

@@ -80,7 +80,9 @@ pub struct Options {
     pub idle_timeout: Duration,
     /// Under load, a user data event waits at most this long for the next response; zero switches it off.
     pub event_hold: Duration,
-    /// Threads that encode and write messages; 0: the core thread does.
+    /// Threads that serve requests; at least 1.
+    pub order_threads: usize,
+    /// Threads that serve the connections of streams; 0: the view thread does.
     pub writers: usize,
     /// The gateway always behaves as it does under load.
     pub assumes_load: bool,
@@ -151,9 +153,10 @@ impl Default for Options {
             stream_messages_per_second: 5,
             request_bytes_max: 64 * 1024,
             pending_max: 65_536,
-            in_flight_max: 128,
+            in_flight_max: 1_024,
             idle_timeout: Duration::from_secs(75),
             event_hold: Duration::from_millis(1),
+            order_threads: 1,
             writers: 0,
             assumes_load: false,
             ping_interval: Duration::from_secs(20),

@@ -55,7 +55,7 @@ pub async fn handle_admin(
         ("GET", ["faults"]) => faults.state.rules().entries.iter().map(rule_json).collect(),
         ("PUT", ["faults", name]) => {
             let rule = Rule::parse(object()?).map_err(invalid)?;
-            faults.state.gateway.core().catch_up().map_err(|_| ApiError::shutting_down())?;
+            faults.state.gateway.current_views().map_err(|_| ApiError::shutting_down())?;
             faults.put_rule(name, rule, VenueNames::default()).map_err(invalid)?;
             faults.state.rules().get(name).map(rule_json).unwrap_or_default()
         }

@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
-use gateway_core::state::GatewayCore;
+use accounts::Accounts;
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::outbox::Close;
-use gateway_futures::streams::{is_like_listen_key, owner_of_listen_key};
+use gateway_futures::streams::is_like_listen_key;
 use protocol::ApiKey;
 use tokio::time::Instant;
 
@@ -177,11 +177,11 @@ impl Connection {
     /// Notes a key that it uses, and with `subscription` that this key receives user data.
     pub(crate) fn identify(
         &self,
-        core: &GatewayCore,
+        accounts: &Accounts,
         key: ApiKey,
         subscription: Option<Option<u32>>,
     ) {
-        let (owner, mut inner) = (Owner::of(core, Some(key)), self.inner());
+        let (owner, mut inner) = (Owner::of(accounts, Some(key)), self.inner());
         inner.uses_exempt_key |= owner.is_exempt;
         let is_new =
             |it: &String| inner.accounts.len() < ACCOUNTS_MAX && !inner.accounts.contains(it);
@@ -190,20 +190,21 @@ impl Connection {
         inner.subscriptions.extend(subscription.map(|id| (id, owner)));
     }
 
-    pub(crate) fn subscribe(&self, core: &GatewayCore, names: impl IntoIterator<Item = String>) {
+    pub(crate) fn subscribe(&self, names: impl IntoIterator<Item = String>) {
         for name in names {
-            let owner = match self.client.is_of_futures() {
-                true => owner_of_listen_key(core, &name),
-                false => gateway_binance::owner_of_listen_key(core, &name),
-            };
-            owner.into_iter().for_each(|key| self.identify(core, key, Some(None)));
+            let State { gateway, spot, futures, .. } = &*self.state;
+            let api = if self.client.is_of_futures() { futures } else { spot };
+            let owner = api.streams.lock().owner_of_listen_key(&name);
+            owner
+                .into_iter()
+                .for_each(|key| self.identify(&gateway.orders(0).state.accounts, key, Some(None)));
             let mut inner = self.inner();
             let names = match owner {
                 Some(_) if self.client.is_of_futures() => &mut inner.listen_keys,
                 Some(_) => continue,
                 None => &mut inner.streams,
             };
-            if names.len() < core.options.streams_max && !names.contains(&name) {
+            if names.len() < gateway.options.streams_max && !names.contains(&name) {
                 names.push(name);
             }
         }
@@ -266,10 +267,8 @@ impl Connection {
     pub(crate) fn apply_expire_rule(&self, id: u64, at: LogPosition) -> Vec<String> {
         let mut keys = self.inner().listen_keys.clone();
         keys.retain(|key| {
-            let owner = {
-                let core = self.state.gateway.core();
-                Owner::of(&core, owner_of_listen_key(&core, key))
-            };
+            let api_key = self.state.futures.streams.lock().owner_of_listen_key(key);
+            let owner = Owner::of(&self.state.gateway.orders(0).state.accounts, api_key);
             let Owner { account: Some(account), is_exempt: false } = owner else { return false };
             let plan = self.decide_for(&[account], Kind::OpenSocket, Some(id), at, "listen key");
             !plan.hits.is_empty()
@@ -466,8 +465,11 @@ fn effect(plan: &Plan) -> &'static str {
 }
 
 /// Returns the name of a stream for the record, in which a listen key must not appear.
-pub(crate) fn without_listen_key<'a>(core: &GatewayCore, name: &'a str) -> &'a str {
-    match gateway_binance::owner_of_listen_key(core, name).or(owner_of_listen_key(core, name)) {
+pub(crate) fn without_listen_key<'a>(state: &State, name: &'a str) -> &'a str {
+    match [&state.spot, &state.futures]
+        .iter()
+        .find_map(|api| api.streams.lock().owner_of_listen_key(name))
+    {
         Some(_) => USER,
         None if is_like_listen_key(name) => EXPIRED_KEY,
         None => name,

@@ -5,10 +5,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
-use gateway_core::Gateway;
-use gateway_core::state::stale::StaleViews;
 use gateway_core::wire::listener::Peer;
-use gateway_futures::streams::expire_listen_key;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -81,12 +78,16 @@ async fn listen(port: u16) -> Result<(TcpListener, u16), String> {
 
 impl Faults {
     /// Errors: a rule of the configuration is invalid, or no thread can be started.
-    pub fn new(gateway: Arc<Gateway>, settings: Settings) -> Result<Arc<Faults>, String> {
+    pub fn new(
+        spot: Arc<gateway_binance::Api>,
+        futures: Arc<gateway_binance::Api>,
+        settings: Settings,
+    ) -> Result<Arc<Faults>, String> {
         let Settings { seed, rules, configured, hit_files, is_lockstep, latency } = settings;
         let file =
             HitFile::start(hit_files).map_err(|error| format!("cannot start a thread: {error}"))?;
         let faults = Faults {
-            state: Arc::new(State::new(gateway, seed, is_lockstep, latency, file)),
+            state: Arc::new(State::new((spot, futures), seed, is_lockstep, latency, file)),
             lanes: Mutex::default(),
             lanes_opened: AtomicU32::new(0),
             serve_lane: OnceLock::new(),
@@ -120,7 +121,7 @@ impl Faults {
     ) -> Result<(), String> {
         check_name(name)?;
         {
-            let core = self.state.gateway.core();
+            let core = self.state.gateway.views();
             names.accounts.extend(core.views.accounts.iter().map(|it| it.name.to_string()));
             names.symbols.extend(core.views.market.instruments().map(|it| it.symbol().to_owned()));
             let contracts = core.views.market.contracts();
@@ -170,13 +171,10 @@ impl Faults {
     }
 
     fn add_stale_views(&self, id: u64, lag_ns: u64) {
-        let core = &mut *self.state.gateway.core();
         // The copy must not begin inside a command. If the log cannot be read, the gateway stops.
-        let _ = core.catch_up();
-        if core.apis.find_mut::<StaleViews>().is_none() {
-            core.register(StaleViews::default());
+        if let Ok(core) = self.state.gateway.current_views() {
+            core.stale_views.lock().add(id, lag_ns, &core.views);
         }
-        core.apis.get_mut::<StaleViews>().add(id, lag_ns, &core.views);
     }
 
     /// Applies a `cut` rule to the open sockets. With `is_all`, the rule has nothing else to do.
@@ -194,7 +192,8 @@ impl Faults {
         let connections = self.open_connections();
         let keys: Vec<String> =
             connections.iter().flat_map(|it| it.apply_expire_rule(id, at)).collect();
-        keys.iter().for_each(|key| expire_listen_key(&mut self.state.gateway.core(), key));
+        keys.iter()
+            .for_each(|key| self.state.futures.streams.lock().expire_listen_key(key, at.time));
         let mut rules = self.state.rules();
         rules.entries.iter_mut().filter(|it| it.id == id).for_each(|it| it.is_spent = true);
     }
@@ -203,13 +202,7 @@ impl Faults {
     pub(crate) fn remove_rules(&self, is_meant: impl Fn(&Entry) -> bool) -> Vec<Entry> {
         let removed: Vec<Entry> =
             self.state.rules().entries.extract_if(.., |it| is_meant(it)).collect();
-        let mut core = self.state.gateway.core();
-        for entry in &removed {
-            if core.apis.find_mut::<StaleViews>().is_some_and(|views| views.remove(entry.id)) {
-                core.apis.unregister::<StaleViews>();
-            }
-        }
-        drop(core);
+        removed.iter().for_each(|it| self.state.gateway.views().stale_views.lock().remove(it.id));
         self.rules_changed();
         removed
     }
@@ -218,7 +211,7 @@ impl Faults {
         let covers = self.state.latency.is_some()
             || self.state.rules().entries.iter().any(|it| it.rule.lane.is_none());
         if !self.state.covers_main_port.swap(covers, Ordering::Relaxed) && covers {
-            // Writer threads must stop sending for these connections.
+            // These connections must notice the change, even if they are idle.
             self.open_connections().iter().for_each(|it| it.wake());
         }
         self.state.changed.notify_waiters();

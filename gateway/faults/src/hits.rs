@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_futures::streams::is_like_listen_key;
 use protocol::Stamp;
 use tracing::warn;
@@ -29,12 +29,12 @@ const BODY_BYTES_MAX: usize = 4_096;
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct LogPosition {
     sequence: u64,
-    time: Stamp,
+    pub(crate) time: Stamp,
 }
 
 impl LogPosition {
-    pub(crate) fn of(core: &GatewayCore) -> LogPosition {
-        LogPosition { sequence: core.views.sequence.0, time: core.now() }
+    pub(crate) fn of(orders: &OrderState) -> LogPosition {
+        LogPosition { sequence: orders.sequence.0, time: orders.now() }
     }
 }
 

@@ -16,7 +16,6 @@ use gateway_binance::rest::{KEY_HEADER, to_http};
 use gateway_binance::routes::{query_value, stream_names};
 use gateway_binance::{ApiResponse, Sbe};
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::wire::http::{error_response, json, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
@@ -164,7 +163,6 @@ fn decide(
 ) -> Request {
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or_default());
     let body = std::str::from_utf8(body).ok().filter(|_| parts.method != Method::GET);
-    let mut core = faults.state.gateway.core();
     let endpoint =
         gateway_futures::table_of(path).of_rest(&parts.method, path).and_then(Result::ok);
     let (mut params, mut shown_path) = (Params::default(), path.to_owned());
@@ -177,15 +175,16 @@ fn decide(
         _ => path,
     };
     match method {
-        CONNECT => shown_path = shown_address(&core, &parts.uri),
+        CONNECT => shown_path = shown_address(faults, &parts.uri),
         // The API rejects parameters that cannot be parsed.
         _ => params = Params::of_rest(query, body.unwrap_or_default()).unwrap_or_default(),
     }
     let key = parts.headers.get(KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
     let route = Some((parts.method.as_str(), shown_path.as_str()));
+    let core = faults.state.gateway.orders(peer.placement.order_thread);
     let (peer, allows) = (peer.id(), ALL_ACTIONS);
     Incoming { client, peer, method, route, endpoint, params: &params, key, allows }
-        .decide(&faults.state, &mut core)
+        .decide(&faults.state, &core.state)
 }
 
 /// Returns the streams and listen keys that an address subscribes to.
@@ -194,11 +193,11 @@ fn subscribed_names(uri: &Uri) -> Vec<String> {
 }
 
 /// Returns the address of a handshake without its listen keys.
-fn shown_address(core: &GatewayCore, uri: &Uri) -> String {
+fn shown_address(faults: &Faults, uri: &Uri) -> String {
     let address = uri.path_and_query().map_or("", |it| it.as_str()).to_owned();
-    subscribed_names(uri)
-        .iter()
-        .fold(address, |address, name| address.replace(name, without_listen_key(core, name)))
+    subscribed_names(uri).iter().fold(address, |address, name| {
+        address.replace(name, without_listen_key(&faults.state, name))
+    })
 }
 
 /// Reads the body, unless it is that of an accepted handshake. Then it stays in the envelope.
@@ -231,10 +230,8 @@ fn open(faults: &Faults, client: Client, peer: &Peer, uri: &Uri, response: Respo
     let query = uri.query().unwrap_or_default();
     let sbe = Sbe::of_query(query).ok().flatten().filter(|_| !client.is_of_futures());
     let connection = faults.add_connection(Client { is_sbe: sbe.is_some(), ..client });
-    let core = faults.state.gateway.core();
-    let path = shown_address(&core, uri);
-    connection.subscribe(&core, subscribed_names(uri));
-    drop(core);
+    let path = shown_address(faults, uri);
+    connection.subscribe(subscribed_names(uri));
     if uri.path() == SSE_PATH {
         return response
             .map(|body| sse::intercept(body, connection, &path, Arc::clone(&peer.fairness)));

@@ -8,7 +8,7 @@ use gateway_binance::params::Params;
 use gateway_binance::request::deadline;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use marketdata::mirror::ClockRequest;
@@ -102,7 +102,7 @@ impl<E> Outcome<E> {
 
 impl Incoming<'_> {
     /// Records the request, and applies the rules to it.
-    pub(crate) fn decide(self, state: &State, core: &mut GatewayCore) -> Request {
+    pub(crate) fn decide(self, state: &State, orders: &OrderState) -> Request {
         let Incoming { client, peer, method, route, endpoint, params, key, allows } = self;
         let entry = client.record("request", |json| {
             json.text_field("via", client.via.as_str());
@@ -114,7 +114,7 @@ impl Incoming<'_> {
             let shown: Value = shown.collect();
             json.raw_field("params", &shown.to_string());
         });
-        let mut owner = Owner::of(core, key);
+        let mut owner = Owner::of(&orders.accounts, key);
         if endpoint.is_some_and(is_public) {
             owner.account = None;
         }
@@ -129,10 +129,11 @@ impl Incoming<'_> {
         let subject =
             Subject { symbols: &symbols, allows, ..client.subject(kind, owner.account.as_slice()) };
         let plan = if owner.is_exempt { Plan::default() } else { state.decide(&subject) };
-        let now = core.now();
+        let now = orders.now();
         let shifted = Stamp(now.0.saturating_add_signed(plan.clock_ms * MILLISECOND_NS as i64));
         let window = deadline(params, shifted).map_or(0, |it| it.0.saturating_sub(shifted.0));
-        let weights = core.weights_used_in(client.api, &ClientId::of(peer, key), now);
+        let weights =
+            orders.shared.limits().weights_used(client.api, &ClientId::of(peer, key), now);
         let order_id =
             ["orderId", "cancelOrderId"].iter().find_map(|it| params.get(it)?.parse().ok());
         Request {
@@ -148,7 +149,7 @@ impl Incoming<'_> {
             order_id: order_id.filter(|_| changes_orders || method == "order.status"),
             is_about_orders: changes_orders || method == "order.status",
             entry,
-            at: LogPosition::of(core),
+            at: LogPosition::of(orders),
             now: shifted,
             window_ends: Instant::now() + Duration::from_nanos(window),
             arrival: (state.latency.is_some() && changes_orders && !owner.is_exempt)

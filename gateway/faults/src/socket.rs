@@ -8,13 +8,14 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
+use accounts::Accounts;
 use futures_util::FutureExt;
 use gateway_binance::params::Params;
 use gateway_binance::request::SPOT;
 use gateway_binance::socket_api::is_valid_id;
 use gateway_binance::{ApiResponse, Sbe, socket_response};
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_core::state::limits::PeerId;
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::intercept::{Forwarded, Interceptor};
@@ -145,7 +146,7 @@ impl SocketInterceptor {
     }
 
     /// Returns `None` if the request is malformed. The session then rejects it as usual.
-    fn take_over(&self, core: &mut GatewayCore, text: &str, session: Option<ApiKey>) -> Option<()> {
+    fn take_over(&self, orders: &OrderState, text: &str, session: Option<ApiKey>) -> Option<()> {
         let is_object = text.trim_ascii_start().starts_with('{');
         let frame: RequestFrame<'_> = serde_json::from_str(text).ok().filter(|_| is_object)?;
         let id = Some(frame.id.map_or("null", RawValue::get)).filter(|it| is_valid_id(it))?;
@@ -155,7 +156,7 @@ impl SocketInterceptor {
             false => (&SPOT, frame.method.strip_prefix("v3/").unwrap_or(&frame.method)),
         };
         let key = params.get("apiKey").map_or(session, |key| ApiKey::new(key).ok());
-        key.into_iter().for_each(|key| self.connection.identify(core, key, None));
+        key.into_iter().for_each(|key| self.connection.identify(&orders.accounts, key, None));
         let (client, peer) = (self.connection.client.clone(), self.handshake.peer);
         let incoming = Incoming {
             client,
@@ -167,10 +168,10 @@ impl SocketInterceptor {
             key,
             allows: ALL_ACTIONS,
         };
-        let request = Arc::new(incoming.decide(&self.connection.state, core));
+        let request = Arc::new(incoming.decide(&self.connection.state, orders));
         let wants_limits = params.boolean("returnRateLimits").ok().flatten();
         let wants_limits = wants_limits.unwrap_or(self.handshake.returns_limits);
-        let caller = Caller { id: id.to_owned(), wants_limits, at: LogPosition::of(core) };
+        let caller = Caller { id: id.to_owned(), wants_limits, at: LogPosition::of(orders) };
         let params = frame.params.map_or("null", RawValue::get);
         let rest = format!("\"method\":{},\"params\":{params}}}", json!(frame.method));
         if request.is_plain() {
@@ -372,12 +373,12 @@ impl Interceptor for SocketInterceptor {
         self.connection.is_engaged() || self.has_requests.load(Ordering::Relaxed)
     }
 
-    fn identify(&self, core: &GatewayCore, key: ApiKey, subscription: Option<u32>) {
-        self.connection.identify(core, key, subscription.map(Some));
+    fn identify(&self, accounts: &Accounts, key: ApiKey, subscription: Option<u32>) {
+        self.connection.identify(accounts, key, subscription.map(Some));
     }
 
-    fn request(&self, core: &mut GatewayCore, text: &str, session: Option<ApiKey>) {
-        if self.take_over(core, text, session).is_none() {
+    fn request(&self, orders: &OrderState, text: &str, session: Option<ApiKey>) {
+        if self.take_over(orders, text, session).is_none() {
             self.requests().ready.push_back((text.to_owned(), RequestFaults::default()));
         }
     }
@@ -386,7 +387,7 @@ impl Interceptor for SocketInterceptor {
         self.requests().ready.pop_front()
     }
 
-    fn control(&self, core: &GatewayCore, text: &str) {
+    fn control(&self, text: &str) {
         let control: Value = serde_json::from_str(text).unwrap_or_default();
         let names = control["params"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let names: Vec<String> = names.map(str::to_owned).collect();
@@ -394,14 +395,14 @@ impl Interceptor for SocketInterceptor {
         let entry = self.connection.client.record("request", |json| {
             json.text_field("via", "socket");
             json.text_field("method", method);
-            let streams = names.iter().map(|name| without_listen_key(core, name));
+            let streams = names.iter().map(|name| without_listen_key(&self.connection.state, name));
             json.object_field("params", |json| {
                 json.text_field("streams", &streams.collect::<Vec<_>>().join("/"))
             });
         });
         self.requests().controls.extend(entry);
         match method {
-            "SUBSCRIBE" => self.connection.subscribe(core, names),
+            "SUBSCRIBE" => self.connection.subscribe(names),
             "UNSUBSCRIBE" => self.connection.unsubscribe(&names),
             _ => {}
         }

@@ -3,9 +3,9 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use accounts::Accounts;
 use gateway_core::Gateway;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
 use protocol::ApiKey;
 use protocol::command::key_permission;
 use tokio::sync::{Notify, Semaphore};
@@ -25,6 +25,8 @@ const WAITING_MAX: usize = 10_000;
 
 pub(crate) struct State {
     pub(crate) gateway: Arc<Gateway>,
+    pub(crate) spot: Arc<gateway_binance::Api>,
+    pub(crate) futures: Arc<gateway_binance::Api>,
     /// A delay before a request moves the clock of the recorded market.
     pub(crate) is_lockstep: bool,
     pub(crate) latency: Option<OrderLatency>,
@@ -97,8 +99,7 @@ pub(crate) struct Owner {
 }
 
 impl Owner {
-    pub(crate) fn of(core: &GatewayCore, key: Option<ApiKey>) -> Owner {
-        let accounts = &core.views.accounts;
+    pub(crate) fn of(accounts: &Accounts, key: Option<ApiKey>) -> Owner {
         let Some(key) = key.and_then(|key| accounts.keys.get(&key)) else {
             return Owner::default();
         };
@@ -109,14 +110,16 @@ impl Owner {
 
 impl State {
     pub(crate) fn new(
-        gateway: Arc<Gateway>,
+        (spot, futures): (Arc<gateway_binance::Api>, Arc<gateway_binance::Api>),
         seed: u64,
         is_lockstep: bool,
         latency: Option<OrderLatency>,
         file: HitFile,
     ) -> State {
         State {
-            gateway,
+            gateway: Arc::clone(&spot.gateway),
+            spot,
+            futures,
             is_lockstep,
             covers_main_port: AtomicBool::new(latency.is_some()),
             latency,
@@ -138,7 +141,7 @@ impl State {
 
     /// The core must not be locked.
     pub(crate) fn position(&self) -> LogPosition {
-        LogPosition::of(&self.gateway.core())
+        LogPosition::of(&self.gateway.orders(0).state)
     }
 
     /// Adds the plan's hits to their rules and to the file.

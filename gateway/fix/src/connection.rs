@@ -13,31 +13,26 @@ use fix::Message;
 use fix::frame::FrameError;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::gateway::{OrderGuard, is_slice_over};
 use gateway_core::state::limits::PeerId;
 use gateway_core::state::stale::RequestFaults;
-use gateway_core::wire::fairness::{Fairness, Fault, TIME_SLICE};
+use gateway_core::wire::fairness::{Fairness, Fault};
 use gateway_core::wire::intercept::{Forwarded, forward_with};
 use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::outbox::Close;
 use gateway_core::wire::socket::{CLOSE_TIMEOUT, EndReason, ReadProgress};
-use gateway_core::wire::writers::{Delegation, Traffic};
+use gateway_core::wire::threads::{Placement, Thread};
 use gateway_faults::{Faults, FixInterceptor};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::dialect::Fix;
 use crate::framing::FRAMING;
 use crate::input::Input;
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
 use crate::{Role, dialect};
 
-/// A time slice ends when this many bytes are queued for writing.
-const BATCH_BYTES: usize = 1 << 20;
-/// Under load, fewer messages than these wait for those of the other connections that are ready.
-const OWN_BATCH_MIN: usize = 4;
-/// A connection may always have this many pending requests, however many the others have.
-const PENDING_PER_CONNECTION: usize = 8;
 /// The maximum number of reads while waiting for a client to close, in case it keeps sending.
 const CLOSE_READS_MAX: usize = 64;
 /// The timer of a connection that has no deadline.
@@ -45,30 +40,26 @@ const LONG_WAIT: Duration = Duration::from_secs(3_600);
 
 /// Accepts connections and serves each in its own task, until the gateway stops. `faults` is `None` unless fault
 /// injection is enabled.
-pub async fn accept(
-    gateway: Arc<Gateway>,
-    faults: Option<Arc<Faults>>,
-    role: Role,
-    mut port: Port,
-) {
+pub async fn accept(fix: Arc<Fix>, faults: Option<Arc<Faults>>, role: Role, mut port: Port) {
     loop {
         tokio::select! {
-            accepted = port.accept() => {
-                tokio::spawn(open(Arc::clone(&gateway), faults.clone(), role, accepted));
-            }
-            () = stopped(&gateway) => return,
-        }
+                    accepted = port.accept() => {
+                        // The Logon decides which thread serves the connection, and a standard one needs the views.
+        accepted.placement().spawn(Thread::Views, Box::pin(open(Arc::clone(&fix), faults.clone(), role, accepted)));
+                    }
+                    () = stopped(&fix.gateway) => return,
+                }
     }
 }
 
-async fn open(gateway: Arc<Gateway>, faults: Option<Arc<Faults>>, role: Role, accepted: Accepted) {
+async fn open(fix: Arc<Fix>, faults: Option<Arc<Faults>>, role: Role, accepted: Accepted) {
     let opened = tokio::select! {
         opened = accepted.open_for(Some(FRAMING)) => opened,
-        () = stopped(&gateway) => None,
+        () = stopped(&fix.gateway) => None,
     };
     if let Some((socket, peer)) = opened {
         // Boxed here, so that connections that send nothing use no memory for it.
-        Box::pin(Task::new(&gateway, faults.as_deref(), role, socket, &peer).serve()).await;
+        Box::pin(Task::new(&fix, faults.as_deref(), role, socket, &peer).serve()).await;
     }
 }
 
@@ -79,7 +70,9 @@ async fn stopped(gateway: &Gateway) {
 
 /// The state of one connection.
 struct Task<'a> {
+    fix: &'a Fix,
     gateway: &'a Gateway,
+    placement: &'a Placement,
     fairness: &'a Fairness,
     client: Client,
     socket: Connection,
@@ -87,8 +80,6 @@ struct Task<'a> {
     /// The bytes that were taken from the outbox, and how many of them are written.
     output: Vec<u8>,
     written: usize,
-    /// `None` if there is no writer thread.
-    delegation: Option<Delegation>,
     /// `None` unless fault injection is enabled.
     interceptor: Option<FixInterceptor>,
     /// When the next message that fault rules hold back is due.
@@ -108,16 +99,16 @@ struct Task<'a> {
 
 impl<'a> Task<'a> {
     fn new(
-        gateway: &'a Gateway,
+        fix: &'a Fix,
         faults: Option<&Faults>,
         role: Role,
         socket: Connection,
         peer: &'a Peer,
     ) -> Task<'a> {
+        let gateway = &*fix.gateway;
         let (fairness, outbox, now) = (&*peer.fairness, Arc::new(gateway.outbox()), Instant::now());
         fairness.on_upgrade();
         fairness.set_outbox(&outbox);
-        let traffic = if role == Role::MarketData { Traffic::Streams } else { Traffic::Requests };
         let rejection = match peer.security {
             Security::Forbidden => Some(ApiError::new(-1000, "This server requires TLS.")),
             _ if peer.is_spare => {
@@ -126,9 +117,10 @@ impl<'a> Task<'a> {
             _ => None,
         };
         Task {
+            fix,
             gateway,
+            placement: &peer.placement,
             fairness,
-            delegation: fairness.delegation(traffic, &outbox),
             interceptor: faults.map(|it| FixInterceptor::new(it, peer, role.port(), &outbox)),
             held_until: None,
             client: Client {
@@ -153,9 +145,8 @@ impl<'a> Task<'a> {
 
     async fn serve(mut self) {
         let Err(reason) = self.run().await;
-        self.take_back_writing();
         if let Some((mut session, counts)) = self.session.take() {
-            let mut core = self.gateway.core();
+            let mut core = self.gateway.orders(self.placement.order_thread);
             session.closed(&mut core, reason);
             counts.closed.increment();
         }
@@ -174,6 +165,7 @@ impl<'a> Task<'a> {
         // One timer serves the connection's lifetime, to avoid setting and dropping one in each iteration.
         let mut timer = pin!(sleep_until(self.received_at + self.fairness.receive_timeout()));
         loop {
+            self.placement.move_to(self.thread()).await;
             let has_input = self.wait(timer.as_mut()).await?;
             if has_input && self.session.is_none() {
                 // Checking a Logon's signature is slow, so it waits its turn among the busy connections.
@@ -201,6 +193,10 @@ impl<'a> Task<'a> {
                 ReadProgress::All | ReadProgress::Paused => self.fairness.yield_if_due().await,
             }
         }
+    }
+
+    fn thread(&self) -> Thread {
+        self.session.as_ref().map_or(Thread::Views, |(session, _)| session.thread())
     }
 
     /// Waits for something to do. Returns `true` if input has arrived.
@@ -231,7 +227,11 @@ impl<'a> Task<'a> {
     /// Runs the received messages until the time slice ends or the session takes no more.
     fn read(&mut self, began: Instant) -> Result<(), EndReason> {
         let (gateway, mut messages) = (self.gateway, 0);
-        let mut core = gateway.core();
+        if self.thread() == Thread::Views {
+            // If the log cannot be read, the gateway stops.
+            drop(gateway.current_views());
+        }
+        let mut core = gateway.orders(self.placement.order_thread);
         while self.progress == ReadProgress::Some {
             if !self.is_reading(&core) {
                 self.progress = ReadProgress::Paused;
@@ -239,8 +239,7 @@ impl<'a> Task<'a> {
                 self.progress = ReadProgress::All;
             } else {
                 messages += 1;
-                if began.elapsed() > TIME_SLICE || self.client.outbox.waiting_bytes() > BATCH_BYTES
-                {
+                if is_slice_over(began, &self.client.outbox) {
                     break;
                 }
             }
@@ -249,33 +248,23 @@ impl<'a> Task<'a> {
             return Err(Some(Close::NoRoom));
         }
         self.track_incomplete(messages, began);
-        let is_under_load =
-            self.fairness.record_requests(self.client.peer.connection, messages, began);
-        if is_under_load && self.progress == ReadProgress::All && messages < OWN_BATCH_MIN {
-            gateway.unlock_for_batch(core);
-            return Ok(());
-        }
-        core.link.deliver();
-        // Respond in this time slice to commands whose events are already published.
-        let _ = core.pump();
+        core.end_slice(self.fairness, self.client.peer.connection, messages, began);
         if self.progress == ReadProgress::Paused && self.is_reading(&core) {
             self.progress = ReadProgress::Some;
         }
         Ok(())
     }
 
-    fn is_reading(&self, core: &GatewayCore) -> bool {
+    fn is_reading(&self, core: &OrderGuard<'_>) -> bool {
         let outbox = &self.client.outbox;
-        let has_too_many_pending = core.pending.len() >= core.options.in_flight_max
-            && outbox.pending_count() >= PENDING_PER_CONNECTION;
-        !has_too_many_pending
+        !core.must_pause(outbox)
             && !outbox.is_closed()
             && !self.interceptor.as_ref().is_some_and(FixInterceptor::is_full)
             && self.session.as_ref().is_none_or(|(session, _)| session.is_reading())
     }
 
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
-    fn handle_next_frame(&mut self, core: &mut GatewayCore) -> Result<bool, EndReason> {
+    fn handle_next_frame(&mut self, core: &mut OrderGuard<'_>) -> Result<bool, EndReason> {
         let is_sbe = self.input.is_sbe();
         let held = self.interceptor.as_mut().and_then(|it| it.next_message(core));
         let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
@@ -289,7 +278,8 @@ impl<'a> Task<'a> {
         let message = frame.ok().filter(|_| !is_sbe).map(Message::parse);
         if self.session.is_none() {
             let first = message.as_ref();
-            self.session = dialect::open(core, &self.client, first, self.rejection.take());
+            self.session =
+                dialect::open(self.fix, core, &self.client, first, self.rejection.take());
             self.session.iter().for_each(|(_, counts)| counts.opened.increment());
         }
         let (session, counts) = self.session.as_mut().ok_or(Some(Close::LoggedOut))?;
@@ -340,7 +330,7 @@ impl<'a> Task<'a> {
         let mut next = self.incomplete_until.unwrap_or(now + LONG_WAIT);
         if let Some((session, _)) = &mut self.session {
             if session.next_timeout().is_some_and(|due| due <= now) {
-                session.handle_timer(&mut self.gateway.core(), now);
+                session.handle_timer(&mut self.gateway.orders(self.placement.order_thread), now);
                 if self.progress == ReadProgress::Paused && session.is_reading() {
                     self.progress = ReadProgress::Some;
                 }
@@ -354,16 +344,10 @@ impl<'a> Task<'a> {
         self.session.as_ref().is_some_and(|(session, _)| session.has_more_to_send())
     }
 
-    /// Writes the queued output, unless a writer thread does that or it is held for the next response.
+    /// Writes the queued output, unless it is held for the next response.
     async fn write(&mut self, now: Instant) -> Result<(), EndReason> {
         let (load_ends, has_more) = (self.fairness.load_ends(now), self.has_more_to_send());
-        let (outbox, is_paused) = (&self.client.outbox, self.progress == ReadProgress::Paused);
         let must_write = has_more || self.is_intercepted();
-        let writer = self.delegation.as_mut().filter(|_| !must_write);
-        if writer.is_some_and(|it| it.delegate(outbox, load_ends, is_paused)) {
-            return Ok(());
-        }
-        self.take_back_writing();
         let may_hold = load_ends.is_some() && !must_write && self.output.is_empty();
         if may_hold && self.fairness.hold(&self.client.outbox, now) {
             return Ok(());
@@ -386,19 +370,12 @@ impl<'a> Task<'a> {
         if let Some((session, _)) = self.session.as_mut().filter(|_| has_more)
             && self.client.outbox.waiting_bytes() == 0
         {
-            session.handle_written(&mut self.gateway.core());
+            session.handle_written(&mut self.gateway.orders(self.placement.order_thread));
         }
         Ok(())
     }
 
-    /// Ends the delegation to a writer thread. What that could not write goes first.
-    fn take_back_writing(&mut self) {
-        if let Some(delegation) = &mut self.delegation {
-            self.output.append(&mut delegation.take_back(&self.client.outbox));
-        }
-    }
-
-    /// Moves the queued messages to `output`. All output that no writer thread takes passes here. With `is_last`,
+    /// Moves the queued messages to `output`. All output passes here. With `is_last`,
     /// fault rules hold nothing back.
     fn take_output(&mut self, is_last: bool) -> Forwarded {
         let (outbox, output) = (&self.client.outbox, &mut self.output);

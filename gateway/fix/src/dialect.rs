@@ -1,30 +1,72 @@
-//! The choice of a connection's dialect, by the TargetCompID of its first message.
+//! The state of both dialects, and the choice of a connection's dialect by the TargetCompID of its first message.
 
 use std::sync::Arc;
 
 use fix::{Message, tag};
+use fix_sessions::Store;
+use gateway_core::Gateway;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::gateway::OrderGuard;
 
+use crate::binance::BinanceFix;
 use crate::binance::BinanceSession;
+use crate::market_data::Service;
 use crate::metrics::{Counts, Metrics};
 use crate::session::{Client, Session};
 use crate::standard;
+use crate::standard::StandardFix;
+
+/// The FIX API of a gateway.
+pub struct Fix {
+    pub metrics: Metrics,
+    pub(crate) gateway: Arc<Gateway>,
+    pub(crate) binance: BinanceFix,
+    standard: StandardFix,
+}
+
+impl Fix {
+    /// Adds it to a gateway. `store` must be as of the views. It is needed without ports too, because other gateways
+    /// may have sessions.
+    ///
+    /// Errors: there is no randomness for the server's id.
+    pub fn register(gateway: &Arc<Gateway>, store: Store) -> Result<Arc<Fix>, String> {
+        let market_data = Service::register(gateway);
+        let binance = BinanceFix::register(gateway, market_data.clone())?;
+        let standard = StandardFix::register(gateway, store, market_data);
+        Ok(Arc::new(Fix {
+            metrics: Metrics::default(),
+            gateway: Arc::clone(gateway),
+            binance,
+            standard,
+        }))
+    }
+
+    /// Serializes the standard sessions, as of the views.
+    pub fn save_sessions(&self) -> Vec<u8> {
+        self.standard.connections.lock().store.save()
+    }
+}
 
 /// Creates the session for a connection's first message; `None` if that was garbled. With `rejection`, the
 /// connection cannot be served. Returns `None` if the connection has been rejected.
 pub(crate) fn open(
-    core: &mut GatewayCore,
+    fix: &Fix,
+    core: &mut OrderGuard<'_>,
     client: &Client,
     first: Option<&Message<'_>>,
     rejection: Option<ApiError>,
 ) -> Option<(Box<dyn Session>, Arc<Counts>)> {
-    let Metrics { binance, standard } = core.apis.get::<Metrics>().clone();
-    let comp_id = core.options.fix.comp_id.as_bytes();
+    let Metrics { binance, standard } = fix.metrics.clone();
+    let comp_id = core.state.shared.options.fix.comp_id.as_bytes();
     let Some(first) = first.filter(|it| it.get(tag::TARGET_COMP_ID) == Some(comp_id)) else {
-        let session = BinanceSession::new(client.clone(), Arc::clone(&binance), rejection);
+        let session = BinanceSession::new(
+            fix.binance.clone(),
+            client.clone(),
+            Arc::clone(&binance),
+            rejection,
+        );
         return Some((Box::new(session), binance));
     };
-    let session = standard::log_on(core, client, &standard, first, rejection)?;
+    let session = standard::log_on(&fix.standard, core, client, &standard, first, rejection)?;
     Some((session, standard))
 }

@@ -17,18 +17,7 @@ mod role;
 pub mod session;
 mod standard;
 
-use gateway_core::state::GatewayCore;
-
 pub use connection::accept;
+pub use dialect::Fix;
+pub use fix_sessions::Store as SessionStore;
 pub use role::Role;
-
-/// Adds the state of the FIX API to a core. It must be called before [`accept`].
-///
-/// Errors: there is no randomness for the server's id.
-pub fn register(core: &mut GatewayCore) -> Result<(), String> {
-    core.register(metrics::Metrics::default());
-    core.register(binance::Sessions::new(&core.views.host)?);
-    core.register(market_data::MarketData::default());
-    core.register(standard::Connections::default());
-    Ok(())
-}

@@ -3,16 +3,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use gateway_core::state::ClientApi;
-
 /// The counts of each dialect.
 #[derive(Debug, Clone, Default)]
 pub struct Metrics {
     pub binance: Arc<Counts>,
     pub standard: Arc<Counts>,
 }
-
-impl ClientApi for Metrics {}
 
 /// The connection counts the first three, and its session the others.
 #[derive(Debug, Default)]

@@ -6,10 +6,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use fix::Message;
 use fix::frame::FrameError;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::gateway::OrderGuard;
 use gateway_core::state::limits::{CONNECTS_WINDOW_NS, PeerId};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, Outbox};
+use gateway_core::wire::threads::Thread;
 use protocol::{SECOND_NS, Stamp};
 use tokio::time::Instant;
 
@@ -34,18 +35,18 @@ impl Client {
     /// With `rejection`, the connection cannot be served.
     pub(crate) fn admit(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         rejection: Option<ApiError>,
     ) -> Result<(), ApiError> {
         rejection.map_or(Ok(()), Err)?;
-        if core.is_draining || core.catch_up().is_err() {
+        if core.state.shared.is_draining() || core.catch_up().is_err() {
             return Err(ApiError::shutting_down());
         }
-        if !core.options.rate_limits {
+        if !core.state.shared.options.rate_limits {
             return Ok(());
         }
-        let now = core.now();
-        core.views.limits.connects.attempt(self.peer.address, now).map_err(|it| {
+        let now = core.state.now();
+        core.state.shared.limits().connects.attempt(self.peer.address, now).map_err(|it| {
             let (count, seconds) = (it.connects_max, CONNECTS_WINDOW_NS / SECOND_NS);
             let text = format!(
                 "Too many connection attempts from IP; current limit is {count} per '{seconds}s'."
@@ -64,23 +65,26 @@ pub(crate) fn machine_time() -> Stamp {
 ///
 /// The other methods are called whenever the connection's task runs. [`Outbox::interrupt`] makes it run.
 pub trait Session: Send {
+    /// Returns the thread that serves its connection.
+    fn thread(&self) -> Thread;
+
     /// Handles a message that has a valid frame. Returns a fault if the message was invalid: a long run of such
     /// messages ends the connection.
     fn handle_message(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
     ) -> Option<Fault>;
 
     /// Handles bytes that are not a message. They have been skipped. After [`FrameError::TooLong`] the
     /// connection ends.
-    fn handle_garbled(&mut self, core: &mut GatewayCore, error: FrameError);
+    fn handle_garbled(&mut self, core: &mut OrderGuard<'_>, error: FrameError);
 
     /// Handles a frame of FIX SBE, or the error in its framing header. Only Binance FIX gets these.
     fn handle_sbe_frame(
         &mut self,
-        _core: &mut GatewayCore,
+        _core: &mut OrderGuard<'_>,
         _frame: Result<&[u8], FrameError>,
         _received_at: Instant,
     ) -> Option<Fault> {
@@ -90,7 +94,7 @@ pub trait Session: Send {
     /// Returns when [`Session::handle_timer`] must be called. It may be in the past.
     fn next_timeout(&self) -> Option<Instant>;
 
-    fn handle_timer(&mut self, core: &mut GatewayCore, now: Instant);
+    fn handle_timer(&mut self, core: &mut OrderGuard<'_>, now: Instant);
 
     /// Whether it takes messages now. If not, they wait in the socket.
     fn is_reading(&self) -> bool {
@@ -103,7 +107,7 @@ pub trait Session: Send {
     }
 
     /// Called when the outbox is empty, if the session has more to send.
-    fn handle_written(&mut self, _core: &mut GatewayCore) {}
+    fn handle_written(&mut self, _core: &mut OrderGuard<'_>) {}
 
     /// Returns the MsgSeqNum of its last message, if fault rules may number its messages again.
     fn last_seq_num(&self) -> Option<u32> {
@@ -112,5 +116,5 @@ pub trait Session: Send {
 
     /// Called once, at the end. `reason` is `None` if the client has disconnected or does not read. Otherwise
     /// the session can still queue a Logout, unless the outbox is closed.
-    fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>);
+    fn closed(&mut self, core: &mut OrderGuard<'_>, reason: Option<Close>);
 }

@@ -6,7 +6,7 @@ use gateway_binance::history_query::bounded;
 use gateway_binance::market_parts::rate_limit;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::limits::LimitScope;
 use marketdata::Contract;
 use protocol::RateLimitKind;
@@ -32,14 +32,14 @@ enum Version {
 }
 
 /// Returns the name and the margin of each wallet.
-fn wallets<'a>(core: &'a GatewayCore, account: &Account) -> Vec<(&'a str, MarginSummary)> {
-    let margin = |wallet| core.views.accounts.margin(account.id, wallet);
-    core.views.market.wallets().map(|(wallet, name)| (name, margin(wallet))).collect()
+fn wallets<'a>(views: &'a Views, account: &Account) -> Vec<(&'a str, MarginSummary)> {
+    let margin = |wallet| views.accounts.margin(account.id, wallet);
+    views.market.wallets().map(|(wallet, name)| (name, margin(wallet))).collect()
 }
 
 /// Returns the account's positions on these contracts.
 fn positions<'a>(
-    core: &GatewayCore,
+    views: &Views,
     account: &Account,
     wallets: &[(&str, MarginSummary)],
     contracts: Vec<read::Listed<'a>>,
@@ -51,9 +51,7 @@ fn positions<'a>(
             let mut in_use = wallets.iter().flat_map(|(_, margin)| &margin.positions);
             let figures = in_use.find(|it| (it.instrument, it.side) == (instrument.id, side));
             let figures = figures.cloned().or_else(|| match version {
-                Version::V2 => {
-                    core.views.accounts.position_figures(account.id, instrument.id, side)
-                }
+                Version::V2 => views.accounts.position_figures(account.id, instrument.id, side),
                 Version::V3 => None,
             });
             rows.extend(figures.map(|figures| (contract, figures)));
@@ -62,19 +60,19 @@ fn positions<'a>(
     rows
 }
 
-pub(crate) fn status_v2(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    status(core, call, Version::V2)
+pub(crate) fn status_v2(views: &Views, call: &Call<'_>) -> QueryResult {
+    status(views, call, Version::V2)
 }
 
-pub(crate) fn status_v3(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    status(core, call, Version::V3)
+pub(crate) fn status_v3(views: &Views, call: &Call<'_>) -> QueryResult {
+    status(views, call, Version::V3)
 }
 
-fn status(core: &GatewayCore, call: &Call<'_>, version: Version) -> QueryResult {
-    let account = read::account(core, call)?;
-    let wallets = wallets(core, account);
+fn status(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
+    let account = read::account(views, call)?;
+    let wallets = wallets(views, account);
     let main = wallets.iter().find(|(name, _)| *name == MAIN_WALLET).or(wallets.first());
-    let rows = positions(core, account, &wallets, core.views.market.contracts().collect(), version);
+    let rows = positions(views, account, &wallets, views.market.contracts().collect(), version);
     Ok(Json::of(call.unit, |json| {
         if version == Version::V2 {
             permissions(json, account);
@@ -169,9 +167,9 @@ fn account_position(json: &mut Json, row: &PositionRow<'_>, version: Version) {
     }
 }
 
-pub(crate) fn balances(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let account = read::account(core, call)?;
-    Ok(list(call.unit, wallets(core, account), |json, (name, margin)| {
+pub(crate) fn balances(views: &Views, call: &Call<'_>) -> QueryResult {
+    let account = read::account(views, call)?;
+    Ok(list(call.unit, wallets(views, account), |json, (name, margin)| {
         json.word("accountAlias", account.name.as_str());
         json.word("asset", name);
         json.amount("balance", margin.wallet_balance);
@@ -184,17 +182,17 @@ pub(crate) fn balances(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
     }))
 }
 
-pub(crate) fn positions_v2(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    position_risk(core, call, Version::V2)
+pub(crate) fn positions_v2(views: &Views, call: &Call<'_>) -> QueryResult {
+    position_risk(views, call, Version::V2)
 }
 
-pub(crate) fn positions_v3(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    position_risk(core, call, Version::V3)
+pub(crate) fn positions_v3(views: &Views, call: &Call<'_>) -> QueryResult {
+    position_risk(views, call, Version::V3)
 }
 
-fn position_risk(core: &GatewayCore, call: &Call<'_>, version: Version) -> QueryResult {
-    let (account, contracts) = (read::account(core, call)?, read::contracts(core, call.params)?);
-    let rows = positions(core, account, &wallets(core, account), contracts, version);
+fn position_risk(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
+    let (account, contracts) = (read::account(views, call)?, read::contracts(views, call.params)?);
+    let rows = positions(views, account, &wallets(views, account), contracts, version);
     Ok(list(call.unit, &rows, |json, row| {
         let (contract, figures) = row;
         position_fields(json, row);
@@ -220,11 +218,11 @@ fn position_risk(core: &GatewayCore, call: &Call<'_>, version: Version) -> Query
     }))
 }
 
-pub(crate) fn symbol_config(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(crate) fn symbol_config(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = call.account()?;
     let rows =
-        read::contracts(core, call.params)?.into_iter().filter_map(|(instrument, contract)| {
-            Some((contract, core.views.accounts.settings(account, instrument.id)?))
+        read::contracts(views, call.params)?.into_iter().filter_map(|(instrument, contract)| {
+            Some((contract, views.accounts.settings(account, instrument.id)?))
         });
     Ok(list(call.unit, rows, |json, (contract, settings)| {
         json.word("symbol", contract.symbol());
@@ -235,22 +233,22 @@ pub(crate) fn symbol_config(core: &GatewayCore, call: &Call<'_>) -> QueryResult 
     }))
 }
 
-pub(crate) fn account_config(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let account = read::account(core, call)?;
+pub(crate) fn account_config(views: &Views, call: &Call<'_>) -> QueryResult {
+    let account = read::account(views, call)?;
     Ok(Json::of(call.unit, |json| {
         permissions(json, account);
         json.flag("dualSidePosition", account.futures.is_hedged);
     }))
 }
 
-pub(crate) fn position_mode(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let is_hedged = read::account(core, call)?.futures.is_hedged;
+pub(crate) fn position_mode(views: &Views, call: &Call<'_>) -> QueryResult {
+    let is_hedged = read::account(views, call)?.futures.is_hedged;
     Ok(Json::of(call.unit, |json| json.flag("dualSidePosition", is_hedged)))
 }
 
-pub(crate) fn commission_rates(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (instrument, contract) = read::contract(core, call.params)?;
-    let rates = core.views.accounts.rates(call.account()?, instrument.id);
+pub(crate) fn commission_rates(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (instrument, contract) = read::contract(&views.market, call.params)?;
+    let rates = views.accounts.rates(call.account()?, instrument.id);
     Ok(Json::of(call.unit, |json| {
         json.word("symbol", contract.symbol());
         json.rate("makerCommissionRate", rates.maker);
@@ -258,8 +256,9 @@ pub(crate) fn commission_rates(core: &GatewayCore, call: &Call<'_>) -> QueryResu
     }))
 }
 
-pub(crate) fn order_limits(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let rules = core.views.rate_limits(LimitScope::Futures).of(RateLimitKind::Orders);
+pub(crate) fn order_limits(_: &Views, call: &Call<'_>) -> QueryResult {
+    let rules = call.shared.limits().rules(LimitScope::Futures);
+    let rules = rules.of(RateLimitKind::Orders);
     Ok(list(call.unit, rules, |json, rule| {
         rate_limit(
             json,
@@ -282,11 +281,11 @@ const fn income_type(kind: IncomeKind) -> &'static str {
 }
 
 /// Binance has more income types than exist here, so an unknown one selects nothing.
-pub(crate) fn income(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (params, views) = (call.params, &core.views);
-    let named = params.has("symbol").then(|| read::contract(core, params)).transpose()?;
+pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (params, views) = (call.params, views);
+    let named = params.has("symbol").then(|| read::contract(&views.market, params)).transpose()?;
     let page = read::recent_page(call, None, read::limit(params, 100, LIMIT_MAX)?)?;
-    let rows = read::account(core, call)?.futures.income.iter().filter(|row| {
+    let rows = read::account(views, call)?.futures.income.iter().filter(|row| {
         named.is_none_or(|(instrument, _)| instrument.id == row.instrument)
             && params.get("incomeType").is_none_or(|it| it == income_type(row.kind))
             && page.holds(0, row.stamp)
@@ -301,7 +300,7 @@ pub(crate) fn income(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
     Ok(list(call.unit, rows, |json, row| {
         let wallet = views.market.wallets().find(|(wallet, _)| *wallet == row.asset);
         let trade = if row.trade.0 == 0 { String::new() } else { row.trade.0.to_string() };
-        json.word("symbol", symbol(views, row.instrument));
+        json.word("symbol", symbol(&views.market, row.instrument));
         json.word("incomeType", income_type(row.kind));
         json.amount("income", row.amount);
         json.word("asset", wallet.map_or("", |(_, name)| name));

@@ -4,7 +4,7 @@ use gateway_binance::endpoint::{Action, Actions, Call};
 use gateway_binance::params::Params;
 use gateway_binance::readers::envelope;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
 use protocol::command::{CancelAllOrders, CancelNamedOrder, ClientOrderId};
 use protocol::futures::*;
@@ -16,7 +16,7 @@ use crate::{read, results};
 
 type ActionsResult = Result<Actions, ApiError>;
 /// Builds the command of one order from that order's parameters.
-type OrderAction = fn(&GatewayCore, &Call<'_>, &Params<'_>) -> Result<Action, ApiError>;
+type OrderAction = fn(&OrderState, &Call<'_>, &Params<'_>) -> Result<Action, ApiError>;
 
 /// The most orders that a batch may place or modify, and the most that it may cancel.
 const BATCH_ORDERS_MAX: usize = 5;
@@ -33,8 +33,8 @@ fn action(command: Command, is_ack: bool) -> Action {
     Action {
         command,
         counts_as_order,
-        build_result: Box::new(move |executed, views, unit| {
-            results::build(&sent, is_ack, executed, views, unit)
+        build_result: Box::new(move |executed, state, unit| {
+            results::build(&sent, is_ack, executed, state, unit)
         }),
     }
 }
@@ -43,17 +43,17 @@ fn one(command: impl Into<Command>) -> ActionsResult {
     Ok(Actions::One(Box::new(action(command.into(), false))))
 }
 
-fn single(core: &GatewayCore, call: &Call<'_>, build: OrderAction) -> ActionsResult {
-    Ok(Actions::One(Box::new(build(core, call, call.params)?)))
+fn single(state: &OrderState, call: &Call<'_>, build: OrderAction) -> ActionsResult {
+    Ok(Actions::One(Box::new(build(state, call, call.params)?)))
 }
 
 fn new_order(
-    core: &GatewayCore,
+    state: &OrderState,
     call: &Call<'_>,
     params: &Params<'_>,
     dry_run: bool,
 ) -> Result<Action, ApiError> {
-    let order = OrderParams::new(core, params, call.account()?)?;
+    let order = OrderParams::new(state, params, call.account()?)?;
     let (request, (position_side, is_reduce_only)) = (order.order()?, order.position()?);
     let envelope = envelope(call);
     let command = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
@@ -61,12 +61,12 @@ fn new_order(
 }
 
 fn modification(
-    core: &GatewayCore,
+    state: &OrderState,
     call: &Call<'_>,
     params: &Params<'_>,
 ) -> Result<Action, ApiError> {
     let account = call.account()?;
-    let changes = OrderParams::new(core, params, account)?;
+    let changes = OrderParams::new(state, params, account)?;
     let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
     let command = ModifyContractOrder {
         envelope: envelope(call),
@@ -82,11 +82,11 @@ fn modification(
 }
 
 fn cancellation(
-    core: &GatewayCore,
+    state: &OrderState,
     call: &Call<'_>,
     params: &Params<'_>,
 ) -> Result<Action, ApiError> {
-    let instrument = read::contract(core, call.params)?.0.id;
+    let instrument = read::contract(&state.market, call.params)?.0.id;
     let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
     let command = CancelNamedOrder {
         envelope: envelope(call),
@@ -100,24 +100,24 @@ fn cancellation(
     Ok(action(command.into(), false))
 }
 
-pub(crate) fn place(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    single(core, call, |core, call, params| new_order(core, call, params, false))
+pub(crate) fn place(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    single(state, call, |state, call, params| new_order(state, call, params, false))
 }
 
-pub(crate) fn test(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    single(core, call, |core, call, params| new_order(core, call, params, true))
+pub(crate) fn test(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    single(state, call, |state, call, params| new_order(state, call, params, true))
 }
 
-pub(crate) fn modify(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    single(core, call, modification)
+pub(crate) fn modify(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    single(state, call, modification)
 }
 
-pub(crate) fn cancel(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    single(core, call, cancellation)
+pub(crate) fn cancel(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    single(state, call, cancellation)
 }
 
-pub(crate) fn cancel_all(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+pub(crate) fn cancel_all(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     one(CancelAllOrders { envelope: envelope(call), account, instrument })
 }
 
@@ -137,23 +137,23 @@ fn batch(
     }
 }
 
-fn batch_of_orders(core: &GatewayCore, call: &Call<'_>, build: OrderAction) -> ActionsResult {
+fn batch_of_orders(state: &OrderState, call: &Call<'_>, build: OrderAction) -> ActionsResult {
     let too_many = ApiError::new(-4082, "Invalid number of batch place orders.");
     batch(call.params, "batchOrders", (BATCH_ORDERS_MAX, too_many), &|item| {
-        build(core, call, &Params::of_json(item).map_err(|_| ApiError::invalid("batchOrders"))?)
+        build(state, call, &Params::of_json(item).map_err(|_| ApiError::invalid("batchOrders"))?)
     })
 }
 
-pub(crate) fn place_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    batch_of_orders(core, call, |core, call, params| new_order(core, call, params, false))
+pub(crate) fn place_batch(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    batch_of_orders(state, call, |state, call, params| new_order(state, call, params, false))
 }
 
-pub(crate) fn modify_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    batch_of_orders(core, call, modification)
+pub(crate) fn modify_batch(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    batch_of_orders(state, call, modification)
 }
 
-pub(crate) fn cancel_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    read::contract(core, call.params)?;
+pub(crate) fn cancel_batch(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    read::contract(&state.market, call.params)?;
     // ccxt writes these names in lower case.
     let sent = |name: &str| {
         call.params.pairs().map(|(sent, _)| sent).find(|sent| sent.eq_ignore_ascii_case(name))
@@ -169,38 +169,38 @@ pub(crate) fn cancel_batch(core: &GatewayCore, call: &Call<'_>) -> ActionsResult
         let mut params = Params::default();
         let text = serde_json::from_str(item.get()).unwrap_or_else(|_| item.get().to_owned());
         params.add(id_name, text);
-        cancellation(core, call, &params)
+        cancellation(state, call, &params)
     })
 }
 
-pub(crate) fn set_countdown(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+pub(crate) fn set_countdown(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     let duration_ms = call.params.integer("countdownTime")?.unwrap_or(0);
     one(SetCountdown { envelope: envelope(call), account, instrument, duration_ms })
 }
 
-pub(crate) fn place_algo(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let request = OrderParams::new(core, call.params, call.account()?)?.algo_order()?;
+pub(crate) fn place_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let request = OrderParams::new(state, call.params, call.account()?)?.algo_order()?;
     one(NewAlgoOrder { envelope: envelope(call), request })
 }
 
-pub(crate) fn cancel_algo(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+pub(crate) fn cancel_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (algo, client_algo_id) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
     // Until a contract exists, some nodes of a cluster may not know this command.
-    if core.views.market.contracts().next().is_none() {
+    if state.market.contracts().next().is_none() {
         return Err(ApiError::new(-2011, "Unknown order sent."));
     }
     let (envelope, account) = (envelope(call), call.account()?);
     one(CancelAlgoOrder { envelope, account, algo: AlgoId(algo), client_algo_id })
 }
 
-pub(crate) fn cancel_all_algos(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+pub(crate) fn cancel_all_algos(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     one(CancelAllAlgoOrders { envelope: envelope(call), account, instrument })
 }
 
-pub(crate) fn set_leverage(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+pub(crate) fn set_leverage(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     // Some clients send a whole number with decimals, such as 5.0.
     let units = read::decimal(call.params, "leverage", protocol::SCALE);
     let whole = units.map_err(|_| ApiError::mandatory("leverage"))?.unwrap_or(0) / protocol::SCALE;
@@ -209,17 +209,17 @@ pub(crate) fn set_leverage(core: &GatewayCore, call: &Call<'_>) -> ActionsResult
     one(SetLeverage { envelope: envelope(call), account, instrument, leverage })
 }
 
-pub(crate) fn set_margin_type(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+pub(crate) fn set_margin_type(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     let error = (-4044, "The margin type must be ISOLATED or CROSSED.");
     let sent = read::word(call.params, "marginType", (MarginType::ALL, MarginType::as_str), error)?;
     let margin_type = sent.ok_or_else(|| ApiError::mandatory("marginType"))?;
     one(SetMarginType { envelope: envelope(call), account, instrument, margin_type })
 }
 
-pub(crate) fn set_position_mode(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+pub(crate) fn set_position_mode(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     // In a cluster, a contract exists only after all nodes know the commands of futures.
-    if core.views.market.contracts().next().is_none() {
+    if state.market.contracts().next().is_none() {
         return Err(ApiError::new(-1020, "This exchange has no futures contract."));
     }
     let is_hedged = call.params.boolean("dualSidePosition")?.unwrap_or(false);
@@ -227,7 +227,7 @@ pub(crate) fn set_position_mode(core: &GatewayCore, call: &Call<'_>) -> ActionsR
 }
 
 /// Multi-assets mode is always off.
-pub(crate) fn set_multi_assets_mode(_: &GatewayCore, call: &Call<'_>) -> ActionsResult {
+pub(crate) fn set_multi_assets_mode(_: &OrderState, call: &Call<'_>) -> ActionsResult {
     Err(match call.params.boolean("multiAssetsMargin")? {
         Some(true) => ApiError::new(-1020, "This exchange has no Multi-Assets mode."),
         _ => ApiError::new(
@@ -237,8 +237,8 @@ pub(crate) fn set_multi_assets_mode(_: &GatewayCore, call: &Call<'_>) -> Actions
     })
 }
 
-pub(crate) fn move_margin(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+pub(crate) fn move_margin(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     let (position_side, amount) = (read::position_side(call.params)?, read::amount(call.params)?);
     let amount = match call.params.required("type")? {
         "1" => amount,
@@ -248,8 +248,8 @@ pub(crate) fn move_margin(core: &GatewayCore, call: &Call<'_>) -> ActionsResult 
     one(MoveMargin { envelope: envelope(call), account, instrument, position_side, amount })
 }
 
-pub(crate) fn transfer(core: &GatewayCore, call: &Call<'_>) -> ActionsResult {
-    let (market, name) = (&core.views.market, call.params.required("asset")?);
+pub(crate) fn transfer(state: &OrderState, call: &Call<'_>) -> ActionsResult {
+    let (market, name) = (&state.market, call.params.required("asset")?);
     let is_to_futures = match call.params.required("type")? {
         "MAIN_UMFUTURE" => true,
         "UMFUTURE_MAIN" => false,

@@ -1,12 +1,12 @@
 //! The table of all futures endpoints.
 
 use axum::http::Method;
-use gateway_binance::endpoint::{Endpoint, Handler, KeyedHandler, Security, weight};
+use gateway_binance::endpoint::{Endpoint, Handler, ListenKeyAction, Security, weight};
 use gateway_binance::params::Params;
 use gateway_binance::table::EndpointTable;
 use gateway_core::state::limits::LimitScope;
 
-use crate::{account, commands, exchange_info, market, orders, streams};
+use crate::{account, commands, exchange_info, market, orders};
 use Handler::{Actions, History, Query};
 
 pub(crate) const TRANSFER_PATH: &str = "/sapi/v1/asset/transfer";
@@ -105,16 +105,16 @@ const fn signed(
     Endpoint { method, rest: (verb, path), security, mandatory, optional, weight, handler }
 }
 
-const fn listen_key(method: &'static str, verb: Method, handler: KeyedHandler) -> Endpoint {
+const fn listen_key(method: &'static str, verb: Method, action: ListenKeyAction) -> Endpoint {
     let rest = (verb, "/fapi/v1/listenKey");
-    let (security, weight, handler) = (Security::None, weight::<1>, Handler::Keyed(handler));
+    let (security, weight, handler) = (Security::None, weight::<1>, Handler::ListenKey(action));
     Endpoint { method, rest, security, mandatory: NONE, optional: NONE, weight, handler }
 }
 
 #[rustfmt::skip]
 const MARKET: &[Endpoint] = &[
-    public("ping", "/fapi/v1/ping", (NONE, NONE), weight::<1>, Query(|_, _| Ok("{}".to_owned()))),
-    public("time", "/fapi/v1/time", (NONE, NONE), weight::<1>, Query(market::time)),
+    Endpoint::immediate("ping", "/fapi/v1/ping", |_| "{}".to_owned()),
+    Endpoint::immediate("time", "/fapi/v1/time", market::time),
     public("exchangeInfo", "/fapi/v1/exchangeInfo", (NONE, NONE), weight::<1>, Query(exchange_info::exchange_info)),
     public("depth", "/fapi/v1/depth", (SYMBOL, &["limit"]), market::depth_weight, Query(market::depth)),
     public("trades.recent", "/fapi/v1/trades", (SYMBOL, &["limit"]), weight::<5>, History(market::recent_trades)),
@@ -220,7 +220,7 @@ const ACCOUNT: &[Endpoint] = &[
     signed("", Method::GET, "/fapi/v1/rateLimit/order", (NONE, NONE), weight::<1>, Query(account::order_limits)),
     signed("", Method::POST, TRANSFER_PATH, (&["type", "asset", "amount"], NONE), weight::<1>,
         Actions(commands::transfer)),
-    listen_key("userDataStream.start", Method::POST, streams::start_listen_key),
-    listen_key("userDataStream.ping", Method::PUT, streams::keep_listen_key),
-    listen_key("userDataStream.stop", Method::DELETE, streams::close_listen_key),
+    listen_key("userDataStream.start", Method::POST, ListenKeyAction::Start),
+    listen_key("userDataStream.ping", Method::PUT, ListenKeyAction::Keep),
+    listen_key("userDataStream.stop", Method::DELETE, ListenKeyAction::Close),
 ];

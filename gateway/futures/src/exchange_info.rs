@@ -6,7 +6,7 @@ use gateway_binance::endpoint::Call;
 use gateway_binance::market_parts::rate_limit;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::limits::LimitScope;
 use marketdata::Instrument;
 use protocol::futures::{AlgoKind, FUNDING_RATE_MAX};
@@ -19,8 +19,8 @@ use crate::read::{self, Listed, places};
 /// The delivery date that Binance shows for a perpetual contract, in December 2100.
 const NO_DELIVERY: Stamp = Stamp(4_133_404_800_000 * MILLISECOND_NS);
 
-pub(crate) fn exchange_info(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    let contracts = || core.views.market.contracts();
+pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let contracts = || views.market.contracts();
     let assets: BTreeSet<&str> =
         contracts().map(|(_, it)| it.definition.margin_asset.as_str()).collect();
     Ok(Json::of(call.unit, |json| {
@@ -28,7 +28,7 @@ pub(crate) fn exchange_info(core: &GatewayCore, call: &Call<'_>) -> Result<Strin
         json.stamp("serverTime", call.now);
         json.word("futuresType", "U_MARGINED");
         json.array_field("rateLimits", |json| {
-            for rule in core.views.rate_limits(LimitScope::Futures).iter() {
+            for rule in call.shared.limits().rules(LimitScope::Futures).iter() {
                 let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
                 json.object(|json| {
                     rate_limit(json, kind, interval, rule.interval_count, rule.limit)
@@ -128,8 +128,8 @@ fn filters(json: &mut Json, filters: &Filters) {
     }
 }
 
-pub(crate) fn funding_info(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    Ok(list(call.unit, core.views.market.contracts(), |json, (_, contract)| {
+pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    Ok(list(call.unit, views.market.contracts(), |json, (_, contract)| {
         json.word("symbol", contract.symbol());
         json.rate("adjustedFundingRateCap", FUNDING_RATE_MAX);
         json.rate("adjustedFundingRateFloor", -FUNDING_RATE_MAX);
@@ -138,8 +138,8 @@ pub(crate) fn funding_info(core: &GatewayCore, call: &Call<'_>) -> Result<String
     }))
 }
 
-pub(crate) fn leverage_brackets(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    Ok(list(call.unit, read::contracts(core, call.params)?, |json, (_, contract)| {
+pub(crate) fn leverage_brackets(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    Ok(list(call.unit, read::contracts(views, call.params)?, |json, (_, contract)| {
         json.word("symbol", contract.symbol());
         json.array_field("brackets", |json| {
             for (number, range) in (1..).zip(contract.definition.ranges()) {

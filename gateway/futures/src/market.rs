@@ -6,7 +6,7 @@ use gateway_binance::market_parts as spot;
 use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::limits::DAY_NS;
 use marketdata::{Instrument, Interval, Ticker};
 use protocol::{Price, Side, Stamp};
@@ -22,8 +22,8 @@ const DEPTH_LIMITS: [u64; 7] = [5, 10, 20, 50, 100, 500, 1_000];
 const LIMIT_DEFAULT: usize = 500;
 const CANDLES_MAX: usize = 1_500;
 
-pub(crate) fn time(_: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    Ok(Json::of(call.unit, |json| json.stamp("serverTime", call.now)))
+pub(crate) fn time(call: &Call<'_>) -> String {
+    Json::of(call.unit, |json| json.stamp("serverTime", call.now))
 }
 
 pub(crate) fn depth_weight(params: &Params<'_>) -> u32 {
@@ -35,8 +35,8 @@ pub(crate) fn depth_weight(params: &Params<'_>) -> u32 {
     }
 }
 
-pub(crate) fn depth(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let depth = &read::contract(core, call.params)?.0.depth;
+pub(crate) fn depth(views: &Views, call: &Call<'_>) -> QueryResult {
+    let depth = &read::contract(&views.market, call.params)?.0.depth;
     if let Some(limit) = call.params.integer("limit")?.filter(|it| !DEPTH_LIMITS.contains(it)) {
         return Err(ApiError::new(-4021, format!("'{limit}' is not valid depth limit.")));
     }
@@ -44,25 +44,29 @@ pub(crate) fn depth(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
     Ok(Json::of(call.unit, |json| {
         json.count("lastUpdateId", depth.last_update().0);
         json.stamp("E", call.now);
-        json.stamp("T", core.views.stamp);
+        json.stamp("T", views.stamp);
         json.array_field("bids", |json| spot::levels(json, depth, Side::Buy, limit));
         json.array_field("asks", |json| spot::levels(json, depth, Side::Sell, limit));
     }))
 }
 
-pub(crate) fn recent_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+pub(crate) fn recent_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let limit = read::limit(call.params, LIMIT_DEFAULT, LIMIT_MAX)?;
-    Ok(spot::trades_of(core, call, read::contract(core, call.params)?.0, None, limit))
+    Ok(spot::trades_of(views, call, read::contract(&views.market, call.params)?.0, None, limit))
 }
 
-pub(crate) fn historical_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+pub(crate) fn historical_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let (from, limit) = (call.params.integer("fromId")?, read::limit(call.params, 100, 500)?);
-    Ok(spot::trades_of(core, call, read::contract(core, call.params)?.0, from, limit))
+    Ok(spot::trades_of(views, call, read::contract(&views.market, call.params)?.0, from, limit))
 }
 
-pub(crate) fn aggregate_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+pub(crate) fn aggregate_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     read::limit(call.params, LIMIT_DEFAULT, LIMIT_MAX)?;
-    spot::aggregates_of(core, call, read::contract(core, call.params).map(|listed| listed.0))
+    spot::aggregates_of(
+        views,
+        call,
+        read::contract(&views.market, call.params).map(|listed| listed.0),
+    )
 }
 
 pub(crate) fn candles_weight(params: &Params<'_>) -> u32 {
@@ -93,33 +97,33 @@ impl CandleRequest {
     }
 }
 
-fn candles_of(core: &GatewayCore, call: &Call<'_>, instrument: &Instrument) -> HistoryResult {
+fn candles_of(views: &Views, call: &Call<'_>, instrument: &Instrument) -> HistoryResult {
     let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
-    spot::candles_of(core, call, instrument, (interval, 0), (start, end), limit)
+    spot::candles_of(views, call, instrument, (interval, 0), (start, end), limit)
 }
 
-pub(crate) fn candles(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
-    candles_of(core, call, read::contract(core, call.params)?.0)
+pub(crate) fn candles(views: &Views, call: &Call<'_>) -> HistoryResult {
+    candles_of(views, call, read::contract(&views.market, call.params)?.0)
 }
 
 /// A pair has only its perpetual contract, so these are that contract's candles.
-pub(crate) fn continuous_candles(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+pub(crate) fn continuous_candles(views: &Views, call: &Call<'_>) -> HistoryResult {
     if call.params.required("contractType")? != "PERPETUAL" {
         return Err(ApiError::new(-4104, "Invalid contract type"));
     }
-    let listed = read::named_contract(core, call.params.required("pair")?);
-    candles_of(core, call, listed.map_err(|_| ApiError::new(-4144, "Invalid pair"))?.0)
+    let listed = read::named_contract(&views.market, call.params.required("pair")?);
+    candles_of(views, call, listed.map_err(|_| ApiError::new(-4144, "Invalid pair"))?.0)
 }
 
-pub(crate) fn mark_candles(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (_, contract) = read::contract(core, call.params)?;
+pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (_, contract) = read::contract(&views.market, call.params)?;
     let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
     Ok(spot::candle_rows(call.unit, &contract.mark_candles(interval, start, end, limit, call.now)))
 }
 
 /// Responds with an object if the request names a symbol, and otherwise with a list for all contracts.
 fn one_or_all(
-    core: &GatewayCore,
+    views: &Views,
     call: &Call<'_>,
     fields: &dyn Fn(&mut Json, Listed<'_>),
 ) -> QueryResult {
@@ -128,14 +132,14 @@ fn one_or_all(
         fields(json, listed);
     };
     if !call.params.has("symbol") {
-        return Ok(list(call.unit, core.views.market.contracts(), row));
+        return Ok(list(call.unit, views.market.contracts(), row));
     }
-    let listed = read::contract(core, call.params)?;
+    let listed = read::contract(&views.market, call.params)?;
     Ok(Json::of(call.unit, |json| row(json, listed)))
 }
 
-pub(crate) fn premium_index(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    one_or_all(core, call, &|json, (_, contract)| {
+pub(crate) fn premium_index(views: &Views, call: &Call<'_>) -> QueryResult {
+    one_or_all(views, call, &|json, (_, contract)| {
         json.amount("markPrice", contract.mark);
         json.amount("indexPrice", contract.index);
         json.amount("estimatedSettlePrice", contract.index);
@@ -146,10 +150,10 @@ pub(crate) fn premium_index(core: &GatewayCore, call: &Call<'_>) -> QueryResult 
     })
 }
 
-pub(crate) fn funding_rates(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(crate) fn funding_rates(views: &Views, call: &Call<'_>) -> QueryResult {
     let page = read::page(call.params, None, read::limit(call.params, 100, LIMIT_MAX)?)?;
     let mut rows = Vec::new();
-    for (_, contract) in read::contracts(core, call.params)? {
+    for (_, contract) in read::contracts(views, call.params)? {
         let fundings = contract.fundings.iter().filter(|it| page.holds(0, it.time));
         let fundings = bounded(fundings, page.is_from_start, page.limit);
         rows.extend(fundings.into_iter().map(|funding| (contract.symbol(), funding)));
@@ -164,8 +168,8 @@ pub(crate) fn funding_rates(core: &GatewayCore, call: &Call<'_>) -> QueryResult 
     }))
 }
 
-pub(crate) fn day_ticker(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    one_or_all(core, call, &|json, (instrument, _)| {
+pub(crate) fn day_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
+    one_or_all(views, call, &|json, (instrument, _)| {
         let rolling = instrument.rolling(DAY_NS, call.now);
         let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
         let ticker = Ticker { open_stamp, ..rolling };
@@ -176,23 +180,23 @@ pub(crate) fn day_ticker(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
     })
 }
 
-pub(crate) fn price_ticker(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    one_or_all(core, call, &|json, (instrument, _)| {
+pub(crate) fn price_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
+    one_or_all(views, call, &|json, (instrument, _)| {
         json.amount("price", instrument.ticker_price().unwrap_or(Price::ZERO));
-        json.stamp("time", core.views.stamp);
+        json.stamp("time", views.stamp);
     })
 }
 
-pub(crate) fn book_ticker(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    one_or_all(core, call, &|json, (instrument, _)| {
+pub(crate) fn book_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
+    one_or_all(views, call, &|json, (instrument, _)| {
         spot::best(json, instrument);
-        json.stamp("time", core.views.stamp);
+        json.stamp("time", views.stamp);
         json.count("lastUpdateId", instrument.depth.last_update().0);
     })
 }
 
-pub(crate) fn open_interest(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    one_or_all(core, call, &|json, (_, contract)| {
+pub(crate) fn open_interest(views: &Views, call: &Call<'_>) -> QueryResult {
+    one_or_all(views, call, &|json, (_, contract)| {
         json.amount("openInterest", contract.open_interest);
         json.stamp("time", call.now);
     })

@@ -1,8 +1,10 @@
 //! Orders and algo orders in responses.
 
+use accounts::Accounts;
 use accounts::{AlgoOrder, Order};
 use gateway_core::json::Json;
 use gateway_core::state::Views;
+use marketdata::Market;
 use protocol::futures::{AlgoKind, ContractTerms, WorkingType};
 use protocol::{Amount, InstrumentId, Price};
 
@@ -11,8 +13,8 @@ use crate::names;
 use crate::order_params::BASIS_POINT;
 
 /// Returns the symbol that the API shows for a contract.
-pub(crate) fn symbol(views: &Views, instrument: InstrumentId) -> &str {
-    views.market.contract(instrument).map_or("", |(_, contract)| contract.symbol())
+pub(crate) fn symbol(market: &Market, instrument: InstrumentId) -> &str {
+    market.contract(instrument).map_or("", |(_, contract)| contract.symbol())
 }
 
 pub(crate) fn terms(order: &Order) -> ContractTerms {
@@ -20,11 +22,11 @@ pub(crate) fn terms(order: &Order) -> ContractTerms {
 }
 
 /// Writes an order as the result of a command.
-pub(crate) fn order(json: &mut Json, views: &Views, order: &Order) {
+pub(crate) fn order(json: &mut Json, market: &Market, accounts: &Accounts, order: &Order) {
     let terms = terms(order);
-    let algo = views.accounts.algo_of(order).map(|it| &it.request);
+    let algo = accounts.algo_of(order).map(|it| &it.request);
     json.count("orderId", order.id.0);
-    json.word("symbol", symbol(views, order.instrument));
+    json.word("symbol", symbol(market, order.instrument));
     json.word("status", order.status.as_str());
     json.word("clientOrderId", order.client_order_id.as_str());
     json.amount("price", order.price);
@@ -51,27 +53,27 @@ pub(crate) fn order(json: &mut Json, views: &Views, order: &Order) {
 
 /// Writes an order as the result of a query.
 pub(crate) fn queried_order(json: &mut Json, views: &Views, queried: &Order) {
-    order(json, views, queried);
+    order(json, &views.market, &views.accounts, queried);
     json.stamp("time", queried.created);
 }
 
 /// Writes an algo order as the result of a command.
-pub(crate) fn algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
-    algo_fields(json, views, algo);
+pub(crate) fn algo_order(json: &mut Json, market: &Market, algo: &AlgoOrder) {
+    algo_fields(json, market, algo);
     if algo.request.kind != AlgoKind::TrailingStopMarket {
         json.word("activatePrice", "");
         json.word("callbackRate", "");
     }
 }
 
-fn algo_fields(json: &mut Json, views: &Views, algo: &AlgoOrder) {
+fn algo_fields(json: &mut Json, market: &Market, algo: &AlgoOrder) {
     let request = &algo.request;
     let is_trailing = request.kind == AlgoKind::TrailingStopMarket;
     json.count("algoId", algo.id.0);
     json.word("clientAlgoId", request.client_algo_id.as_str());
     json.word("algoType", "CONDITIONAL");
     json.word("orderType", request.kind.as_str());
-    json.word("symbol", symbol(views, request.instrument));
+    json.word("symbol", symbol(market, request.instrument));
     json.word("side", request.side.as_str());
     json.word("positionSide", request.position_side.as_str());
     json.word("timeInForce", names::time_in_force(request.order_kind(), request.time_in_force));
@@ -97,7 +99,7 @@ fn algo_fields(json: &mut Json, views: &Views, algo: &AlgoOrder) {
 
 /// Writes an algo order as the result of a query.
 pub(crate) fn queried_algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
-    algo_fields(json, views, algo);
+    algo_fields(json, &views.market, algo);
     let placed = views.accounts.any_order(algo.order);
     let id = Some(algo.order.0).filter(|id| *id > 0);
     json.word("actualOrderId", &id.map_or(String::new(), |id| id.to_string()));

@@ -1,9 +1,8 @@
 //! Parsing of new orders and algo orders.
 
-use gateway_binance::Binance;
 use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use marketdata::Instrument;
 use protocol::command::{ClientOrderId, OrderRequest};
 use protocol::futures::{AlgoKind, AlgoRequest, CALLBACK_RATES, PositionSide, WorkingType};
@@ -19,7 +18,7 @@ const INVALID_TYPE: (i32, &str) = (-1116, "Invalid orderType.");
 
 /// The parameters of one order.
 pub(crate) struct OrderParams<'a> {
-    core: &'a GatewayCore,
+    state: &'a OrderState,
     params: &'a Params<'a>,
     account: AccountId,
     pub instrument: &'a Instrument,
@@ -27,7 +26,7 @@ pub(crate) struct OrderParams<'a> {
 
 impl<'a> OrderParams<'a> {
     pub(crate) fn new(
-        core: &'a GatewayCore,
+        state: &'a OrderState,
         params: &'a Params<'a>,
         account: AccountId,
     ) -> Result<OrderParams<'a>, ApiError> {
@@ -35,7 +34,12 @@ impl<'a> OrderParams<'a> {
         if params.get("priceMatch").is_some_and(|it| it != "NONE") {
             return Err(ApiError::new(-5037, "Invalid price match: this exchange has only NONE."));
         }
-        Ok(OrderParams { core, params, account, instrument: read::contract(core, params)?.0 })
+        Ok(OrderParams {
+            state,
+            params,
+            account,
+            instrument: read::contract(&state.market, params)?.0,
+        })
     }
 
     /// Returns the request of a LIMIT or MARKET order.
@@ -249,7 +253,7 @@ impl<'a> OrderParams<'a> {
     }
 
     fn new_client_id(&self, name: &str) -> Result<ClientOrderId, ApiError> {
-        let generate = || self.core.apis.get::<Binance>().generate_client_order_id();
+        let generate = || self.state.shared.generate_client_order_id();
         Ok(read::client_id(self.params, name)?.unwrap_or_else(generate))
     }
 }

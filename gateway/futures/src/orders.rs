@@ -8,7 +8,7 @@ use gateway_binance::history_query::bounded;
 use gateway_binance::readers::not_found;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use protocol::{AlgoId, InstrumentId, OrderId, Side};
 
 use crate::fields::{Fields, list};
@@ -18,65 +18,70 @@ use crate::read;
 type QueryResult = Result<String, ApiError>;
 
 /// Returns the order that the request names. If it sends both ids, they must belong to the same order.
-fn named_order<'a>(core: &'a GatewayCore, call: &Call<'_>) -> Result<Cow<'a, Order>, ApiError> {
-    let (account, instrument) = (call.account()?, read::contract(core, call.params)?.0.id);
+fn named_order<'a>(views: &'a Views, call: &Call<'_>) -> Result<Cow<'a, Order>, ApiError> {
+    let (account, instrument) = (call.account()?, read::contract(&views.market, call.params)?.0.id);
     let (id, name) = read::identifiers(call.params, "orderId", "origClientOrderId")?;
     let found = match id {
-        0 => core.views.accounts.find_named(account, instrument, &name),
-        id => core.views.accounts.find(account, instrument, OrderId(id)),
+        0 => views.accounts.find_named(account, instrument, &name),
+        id => views.accounts.find(account, instrument, OrderId(id)),
     };
     let found = found.filter(|order| name.is_empty() || order.client_order_id == name);
-    found.ok_or_else(|| not_found(core, call))
+    found.ok_or_else(|| not_found(views, call))
 }
 
-pub(crate) fn order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let order = named_order(core, call)?;
-    Ok(Json::of(call.unit, |json| queried_order(json, &core.views, &order)))
+pub(crate) fn order(views: &Views, call: &Call<'_>) -> QueryResult {
+    let order = named_order(views, call)?;
+    Ok(Json::of(call.unit, |json| queried_order(json, views, &order)))
 }
 
-pub(crate) fn open_order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    match named_order(core, call)?.is_open() {
-        true => order(core, call),
+pub(crate) fn open_order(views: &Views, call: &Call<'_>) -> QueryResult {
+    match named_order(views, call)?.is_open() {
+        true => order(views, call),
         false => Err(ApiError::no_such_order()),
     }
 }
 
-fn order_list(core: &GatewayCore, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
-    Ok(list(call.unit, orders, |json, order| queried_order(json, &core.views, order)))
+fn order_list(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
+    Ok(list(call.unit, orders, |json, order| queried_order(json, views, order)))
 }
 
-pub(crate) fn open_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (account, mut ids) = (read::account(core, call)?, Vec::new());
-    for (instrument, _) in read::contracts(core, call.params)? {
+pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, mut ids) = (read::account(views, call)?, Vec::new());
+    for (instrument, _) in read::contracts(views, call.params)? {
         ids.extend(account.on(instrument.id).into_iter().flat_map(|activity| activity.open()));
     }
     ids.sort_unstable();
-    let orders = ids.into_iter().filter_map(|id| core.views.accounts.any_order(id));
-    order_list(core, call, orders.collect())
+    let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
+    order_list(views, call, orders.collect())
 }
 
-pub(crate) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (account, instrument) = (read::account(core, call)?, read::contract(core, call.params)?.0);
+pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, instrument) =
+        (read::account(views, call)?, read::contract(&views.market, call.params)?.0);
     let page = read::week_page(call, "orderId")?;
     let ids = account.on(instrument.id).into_iter().flat_map(|activity| activity.orders());
-    let orders = ids.filter_map(|id| core.views.accounts.any_order(id));
+    let orders = ids.filter_map(|id| views.accounts.any_order(id));
     let orders = orders.filter(|order| page.holds(order.id.0, order.created));
-    order_list(core, call, bounded(orders, page.is_from_start, page.limit))
+    order_list(views, call, bounded(orders, page.is_from_start, page.limit))
 }
 
 /// Returns the account, and a test of whether the request selects a contract.
 fn selection<'a>(
-    core: &'a GatewayCore,
+    views: &'a Views,
     call: &Call<'_>,
 ) -> Result<(&'a Account, impl Fn(InstrumentId) -> bool + use<>), ApiError> {
-    let named = call.params.has("symbol").then(|| read::contract(core, call.params)).transpose()?;
+    let named = call
+        .params
+        .has("symbol")
+        .then(|| read::contract(&views.market, call.params))
+        .transpose()?;
     let named = named.map(|(instrument, _)| instrument.id);
-    Ok((read::account(core, call)?, move |id| named.is_none_or(|named| named == id)))
+    Ok((read::account(views, call)?, move |id| named.is_none_or(|named| named == id)))
 }
 
 /// `forceOrders`. There is no auto-deleveraging, so all are liquidations.
-pub(crate) fn liquidation_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (account, is_selected) = selection(core, call)?;
+pub(crate) fn liquidation_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, is_selected) = selection(views, call)?;
     let page = read::recent_page(call, None, read::limit(call.params, 50, 100)?)?;
     let wants_liquidations = match call.params.get("autoCloseType") {
         None | Some("LIQUIDATION") => true,
@@ -86,40 +91,41 @@ pub(crate) fn liquidation_orders(core: &GatewayCore, call: &Call<'_>) -> QueryRe
     let orders = account.futures.liquidations.iter().filter(|order| {
         wants_liquidations && is_selected(order.instrument) && page.holds(0, order.created)
     });
-    order_list(core, call, bounded(orders, page.is_from_start, page.limit))
+    order_list(views, call, bounded(orders, page.is_from_start, page.limit))
 }
 
-pub(crate) fn algo_order(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let futures = &read::account(core, call)?.futures;
+pub(crate) fn algo_order(views: &Views, call: &Call<'_>) -> QueryResult {
+    let futures = &read::account(views, call)?.futures;
     let (id, name) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
     let found = if id == 0 { futures.algo_named(&name) } else { futures.algo(AlgoId(id)) };
     let found = found.filter(|algo| name.is_empty() || algo.request.client_algo_id == name);
-    let algo = found.ok_or_else(|| not_found(core, call))?;
-    Ok(Json::of(call.unit, |json| queried_algo_order(json, &core.views, algo)))
+    let algo = found.ok_or_else(|| not_found(views, call))?;
+    Ok(Json::of(call.unit, |json| queried_algo_order(json, views, algo)))
 }
 
-pub(crate) fn open_algo_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let ((account, is_selected), id) = (selection(core, call)?, call.params.integer("algoId")?);
+pub(crate) fn open_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let ((account, is_selected), id) = (selection(views, call)?, call.params.integer("algoId")?);
     let algos = account
         .futures
         .open_algos()
         .filter(|algo| is_selected(algo.request.instrument) && id.is_none_or(|id| id == algo.id.0));
-    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, &core.views, algo)))
+    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
 }
 
-pub(crate) fn all_algo_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let ((account, is_selected), page) = (selection(core, call)?, read::week_page(call, "algoId")?);
+pub(crate) fn all_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let ((account, is_selected), page) =
+        (selection(views, call)?, read::week_page(call, "algoId")?);
     let algos = account
         .futures
         .algos()
         .filter(|algo| is_selected(algo.request.instrument) && page.holds(algo.id.0, algo.created));
     let algos = bounded(algos, page.is_from_start, page.limit);
-    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, &core.views, algo)))
+    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
 }
 
-pub(crate) fn trades(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (params, account) = (call.params, read::account(core, call)?);
-    let (instrument, contract) = read::contract(core, params)?;
+pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (params, account) = (call.params, read::account(views, call)?);
+    let (instrument, contract) = read::contract(&views.market, params)?;
     if params.has("fromId") && (params.has("startTime") || params.has("endTime")) {
         return Err(ApiError::bad_combination());
     }

@@ -5,8 +5,9 @@ use gateway_binance::endpoint::Call;
 use gateway_binance::market_parts::{from, until};
 use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::link::Page;
+use marketdata::Market;
 use marketdata::{Contract, Instrument};
 use protocol::command::ClientOrderId;
 use protocol::futures::PositionSide;
@@ -24,35 +25,32 @@ pub(crate) type Listed<'a> = (&'a Instrument, &'a Contract);
 
 /// Returns the contract of the parameter `symbol`.
 pub(crate) fn contract<'a>(
-    core: &'a GatewayCore,
+    market: &'a Market,
     params: &Params<'_>,
 ) -> Result<Listed<'a>, ApiError> {
-    named_contract(core, params.required("symbol")?)
+    named_contract(market, params.required("symbol")?)
 }
 
 /// Unlike spot, futures accept a symbol in lower case.
-pub(crate) fn named_contract<'a>(
-    core: &'a GatewayCore,
-    symbol: &str,
-) -> Result<Listed<'a>, ApiError> {
-    let find = |symbol: &str| core.views.market.contract_by_symbol(symbol);
+pub(crate) fn named_contract<'a>(market: &'a Market, symbol: &str) -> Result<Listed<'a>, ApiError> {
+    let find = |symbol: &str| market.contract_by_symbol(symbol);
     find(symbol).or_else(|| find(&symbol.to_ascii_uppercase())).ok_or_else(ApiError::symbol)
 }
 
 /// Returns the contract of the parameter `symbol`, or all contracts if it was not sent.
 pub(crate) fn contracts<'a>(
-    core: &'a GatewayCore,
+    views: &'a Views,
     params: &Params<'_>,
 ) -> Result<Vec<Listed<'a>>, ApiError> {
     match params.has("symbol") {
-        true => Ok(vec![contract(core, params)?]),
-        false => Ok(core.views.market.contracts().collect()),
+        true => Ok(vec![contract(&views.market, params)?]),
+        false => Ok(views.market.contracts().collect()),
     }
 }
 
 /// Returns the account that signed.
-pub(crate) fn account<'a>(core: &'a GatewayCore, call: &Call<'_>) -> Result<&'a Account, ApiError> {
-    core.views.accounts.account(call.account()?).ok_or_else(ApiError::key)
+pub(crate) fn account<'a>(views: &'a Views, call: &Call<'_>) -> Result<&'a Account, ApiError> {
+    views.accounts.account(call.account()?).ok_or_else(ApiError::key)
 }
 
 /// Parses one of an enum's words. Letter case does not matter.

@@ -3,7 +3,7 @@
 use accounts::Order;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::{ExecutedCommand, Views};
+use gateway_core::state::{ExecutedCommand, OrderState};
 use protocol::futures::ContractTerms;
 use protocol::{AccountId, Amount, Command, Event, OrderId, OrderStatus, Quantity, RejectReason};
 
@@ -18,7 +18,7 @@ pub(crate) fn build(
     command: &Command,
     is_ack: bool,
     executed: &ExecutedCommand<'_>,
-    views: &Views,
+    state: &OrderState,
     unit: TimeUnit,
 ) -> Result<String, ApiError> {
     let refused = executed.events.iter().find_map(|event| match event {
@@ -26,10 +26,10 @@ pub(crate) fn build(
         _ => None,
     });
     if let Some(reason) = refused.filter(|reason| !is_success(*reason, command)) {
-        return Err(rejection(reason, command, &views.market));
+        return Err(rejection(reason, command, &state.market));
     }
     let mut found = None;
-    let text = Json::of(unit, |json| found = fields(json, command, is_ack, executed, views));
+    let text = Json::of(unit, |json| found = fields(json, command, is_ack, executed, state));
     // The command was executed, so the client must not take this for a rejection.
     found.map(|()| text).ok_or_else(ApiError::timeout)
 }
@@ -49,29 +49,32 @@ fn fields(
     command: &Command,
     is_ack: bool,
     executed: &ExecutedCommand<'_>,
-    views: &Views,
+    state: &OrderState,
 ) -> Option<()> {
-    let (events, accounts) = (executed.events, &views.accounts);
+    let (events, accounts) = (executed.events, &state.accounts);
     match command {
         Command::NewContractOrder(it) if it.dry_run => {
             let mut order = Order::of(OrderId::NONE, &it.request, executed.command.stamp);
             let (position_side, is_reduce_only) = (it.position_side, it.is_reduce_only);
             order.contract =
                 Some(ContractTerms { position_side, is_reduce_only, ..ContractTerms::PLAIN });
-            order_json::order(json, views, &order);
+            order_json::order(json, &state.market, &state.accounts, &order);
         }
         Command::NewContractOrder(it) => {
             let id = events.iter().find_map(|event| accepted_order(event, it.request.account))?;
             let order = accounts.any_order(id)?;
             match is_ack {
-                true => order_json::order(json, views, &as_accepted(order)),
-                false => order_json::order(json, views, order),
+                true => {
+                    order_json::order(json, &state.market, &state.accounts, &as_accepted(order))
+                }
+                false => order_json::order(json, &state.market, &state.accounts, order),
             }
         }
         Command::ModifyContractOrder(_) | Command::CancelNamedOrder(_) => {
             order_json::order(
                 json,
-                views,
+                &state.market,
+                &state.accounts,
                 accounts.any_order(events.iter().find_map(changed_order)?)?,
             );
         }
@@ -82,7 +85,7 @@ fn fields(
                 _ => None,
             })?;
             let algo = accounts.account(it.request.account)?.futures.algo(id)?;
-            order_json::algo_order(json, views, algo);
+            order_json::algo_order(json, &state.market, algo);
         }
         Command::CancelAlgoOrder(it) => {
             let id = events.iter().find_map(|event| match event {
@@ -96,11 +99,11 @@ fn fields(
             json.word("msg", "success");
         }
         Command::SetCountdown(it) => {
-            json.word("symbol", symbol(views, it.instrument));
+            json.word("symbol", symbol(&state.market, it.instrument));
             json.word("countdownTime", &it.duration_ms.to_string());
         }
         Command::SetLeverage(it) => {
-            let (_, contract) = views.market.contract(it.instrument)?;
+            let (_, contract) = state.market.contract(it.instrument)?;
             json.word("symbol", contract.symbol());
             json.count("leverage", it.leverage);
             json.trimmed("maxNotionalValue", contract.definition.notional_max(it.leverage).0);

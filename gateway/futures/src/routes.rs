@@ -3,23 +3,17 @@
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, Uri};
-use axum::response::Response;
 use axum::routing::any;
+use gateway_binance::Api;
 use gateway_binance::request::SPOT;
-use gateway_binance::rest;
-use gateway_binance::routes::open_socket_api;
+use gateway_binance::routes::{rest_route, socket_api_route};
 use gateway_binance::table::EndpointTable;
-use gateway_core::Gateway;
-use gateway_core::wire::listener::Peer;
-use gateway_core::wire::websocket::UpgradeRequest;
 
 use crate::endpoints::{FUTURES, TRANSFER_PATH};
 
 const SOCKET_API_PATH: &str = "/ws-fapi/v1";
 
-pub fn routes() -> Router<Arc<Gateway>> {
+pub fn routes() -> Router<Arc<Api>> {
     Router::new()
         .route("/fapi/{*path}", any(rest_route))
         .route(TRANSFER_PATH, any(rest_route))
@@ -33,22 +27,4 @@ pub fn table_of(path: &str) -> &'static EndpointTable {
         true => &FUTURES,
         false => &SPOT,
     }
-}
-
-async fn rest_route(
-    State(gateway): State<Arc<Gateway>>,
-    ConnectInfo(peer): ConnectInfo<Peer>,
-    request: Request,
-) -> Response {
-    rest::handle_with(&FUTURES, gateway, &peer, request).await
-}
-
-async fn socket_api_route(
-    State(gateway): State<Arc<Gateway>>,
-    ConnectInfo(peer): ConnectInfo<Peer>,
-    headers: HeaderMap,
-    upgrade: UpgradeRequest,
-    uri: Uri,
-) -> Response {
-    open_socket_api(&FUTURES, gateway, peer, &headers, upgrade, &uri)
 }

@@ -15,6 +15,7 @@ use gateway_core::latency::RequestTiming;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::http::{error_response, json};
 use gateway_core::wire::listener::{Connection, Peer, Port, Security};
+use gateway_core::wire::threads::Thread;
 use gateway_faults::{Disconnect, Faults, handle_http, is_intercepted};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -71,16 +72,19 @@ pub(crate) async fn accept(
             () = stopped(stopping.clone()) => return,
         };
         let (app, http, stopping) = (app.clone(), http.clone(), stopping.clone());
-        tokio::spawn(async move {
-            let opened = tokio::select! {
-                opened = accepted.open() => opened,
-                () = stopped(stopping.clone()) => None,
-            };
-            if let Some((connection, peer)) = opened {
-                // Boxed here, so that connections that send nothing use no memory for it.
-                Box::pin(serve_connection(&http, &app, connection, peer, stopping)).await;
-            }
-        });
+        accepted.placement().spawn(
+            Thread::Orders,
+            Box::pin(async move {
+                let opened = tokio::select! {
+                    opened = accepted.open() => opened,
+                    () = stopped(stopping.clone()) => None,
+                };
+                if let Some((connection, peer)) = opened {
+                    // Boxed here, so that connections that send nothing use no memory for it.
+                    Box::pin(serve_connection(&http, &app, connection, peer, stopping)).await;
+                }
+            }),
+        );
     }
 }
 
@@ -111,6 +115,7 @@ async fn handle_request(
 ) -> io::Result<Response> {
     let fairness = &peer.fairness;
     fairness.on_request_head(head_bytes(&request));
+    peer.placement.move_to(thread_of(request.uri().path())).await;
     fairness.yield_if_due().await;
     if matches!(peer.security, Security::Forbidden) {
         return Ok(tls_required());
@@ -144,6 +149,17 @@ async fn handle_request(
     }
     fairness.on_response(measured);
     Ok(response)
+}
+
+/// Returns the thread that serves a path.
+fn thread_of(path: &str) -> Thread {
+    match path.split('/').nth(1) {
+        Some("ws" | "stream" | "sbe" | "public" | "market" | "private") => Thread::Writer,
+        Some("" | "page" | "admin" | "metrics" | "readyz" | "openapi.yaml" | "asyncapi.yaml") => {
+            Thread::Views
+        }
+        _ => Thread::Orders,
+    }
 }
 
 fn tls_required() -> Response {

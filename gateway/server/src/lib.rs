@@ -6,10 +6,14 @@
 //! ```
 
 mod admin;
+mod apis;
 mod connections;
 pub mod description;
 mod metrics;
 mod readiness;
 pub mod server;
 pub mod standby;
+mod tasks;
 mod web_ui;
+
+pub use apis::Apis;

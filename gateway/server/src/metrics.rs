@@ -188,13 +188,14 @@ fn seconds(ns: u64) -> f64 {
 /// Handles one request. `latencies` is `None` if latency is not measured.
 pub(crate) fn handle(
     gateway: &Gateway,
+    fix: Option<&gateway_fix::metrics::Metrics>,
     latencies: Option<Totals>,
     headers: &HeaderMap,
 ) -> Response {
     let accepted = headers.get_all(ACCEPT).iter().filter_map(|it| it.to_str().ok());
     let is_open = accepted.into_iter().any(|it| it.contains("application/openmetrics-text"));
     let mut registry = Registry::with_prefix(PREFIX);
-    registry.register_collector(Box::new(collect(gateway)));
+    registry.register_collector(Box::new(collect(gateway, fix)));
     if let Some(latencies) = latencies {
         registry.register_collector(Box::new(LatencyHistograms(latencies)));
     }
@@ -233,7 +234,7 @@ fn as_prometheus(open_metrics: &str) -> String {
 }
 
 /// Collects all current metrics.
-fn collect(gateway: &Gateway) -> MetricSet {
+fn collect(gateway: &Gateway, fix_counts: Option<&gateway_fix::metrics::Metrics>) -> MetricSet {
     let mut metrics = MetricSet::default();
     node(&mut metrics, gateway);
     connections(&mut metrics, gateway);
@@ -248,16 +249,23 @@ fn collect(gateway: &Gateway) -> MetricSet {
         itch(&mut metrics, &status.state(), &gateway.host.node.state());
     }
     reports(&mut metrics, &gateway.host.store.reports());
-    let mut core = gateway.core();
-    if let Some(counts) = core.apis.find_mut() {
+
+    if let Some(counts) = fix_counts {
         fix(&mut metrics, counts);
     }
-    let apart = core.clock_apart_ms() as f64 / 1_000.0;
+    let apart = gateway.clock_apart_ms() as f64 / 1_000.0;
     metrics.gauge("clock_apart_seconds", "How far stored time is ahead of the clock", apart);
-    metrics.gauge("pending_requests", "Requests that wait for their command", core.pending.len());
-    let max = core.options.pending_max;
+    metrics.gauge(
+        "pending_requests",
+        "Requests that wait for their command",
+        gateway.pending_count(),
+    );
+    let max = gateway.options.pending_max;
     metrics.gauge("pending_requests_max", "The limit above which more are rejected", max);
-    let bans = core.views.limits.bans(core.now()).len();
+    let lag = gateway.view_queue.lag(gateway.orders(0).state.sequence);
+    metrics.gauge("view_lag_commands", "Commands that the view thread has yet to apply", lag);
+    let core = gateway.current_views().unwrap_or_else(|_| gateway.views());
+    let bans = gateway.shared.limits().bans(core.now()).len();
     metrics.gauge("bans", "Clients that are banned", bans);
     market(&mut metrics, &core.views);
     feeds(&mut metrics, &core.views);

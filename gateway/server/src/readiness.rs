@@ -6,7 +6,7 @@ use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::host::ReportState;
 use gateway_core::state::venues::Venues;
-use gateway_core::state::{GatewayCore, Host, NodeFaults, NodeState};
+use gateway_core::state::{Host, NodeFaults, NodeState};
 use gateway_core::wire::http::json;
 use gateway_faults::Faults;
 use protocol::FeedState;
@@ -54,17 +54,15 @@ pub(crate) fn on_standby(host: Option<&Host>, step: Option<&str>) -> Response {
 
 /// Handles one request.
 pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
-    let (node, core) = (gateway.host.node.state(), gateway.core());
     let mut problems = Problems::default();
-    problems.of_node(gateway, &core, &node);
-    problems.of_feeds(&core.views.venues);
+    problems.of_node(gateway, &gateway.host.node.state());
+    problems.of_feeds(&gateway.views().views.venues);
     problems.of_reports(&gateway.host.store.reports());
     let rules = faults.map(Faults::active_rules).filter(|it| !it.is_empty());
     problems
         .warnings
         .extend(rules.map(|it| format!("faults are injected by these rules: {}", it.join(", "))));
-    let apart = core.clock_apart_ms();
-    drop(core);
+    let apart = gateway.clock_apart_ms();
     let Problems { errors, warnings } = &problems;
     let state = errors.first().map_or("ready", String::as_str);
     let body = Json::of(TimeUnit::Millisecond, |json| {
@@ -110,9 +108,9 @@ impl Problems {
         }
     }
 
-    fn of_node(&mut self, gateway: &Gateway, core: &GatewayCore, node: &NodeState) {
+    fn of_node(&mut self, gateway: &Gateway, node: &NodeState) {
         self.of_host(&gateway.host);
-        if core.is_draining {
+        if gateway.shared.is_draining() {
             self.errors.push("draining".to_owned());
         } else if !node.is_running {
             self.errors.push("halted: the node has failed, its log says why".to_owned());
@@ -124,12 +122,12 @@ impl Problems {
             let what = format!("behind: the engine has {unexecuted} commands to execute");
             self.errors.push(what);
         }
-        let unread = at("published").saturating_sub(core.views.sequence.0);
+        let unread = at("published").saturating_sub(gateway.views().views.sequence.0);
         if unread > BEHIND_MAX {
             let what = format!("behind: the gateway has events of {unread} commands to read");
             self.errors.push(what);
         }
-        let (pending, max) = (core.pending.len(), core.options.pending_max);
+        let (pending, max) = (gateway.pending_count(), gateway.options.pending_max);
         if pending >= max {
             self.warnings.push(format!("busy: {pending} requests wait, new ones get -1008"));
         }

@@ -1,8 +1,8 @@
-//! The gateway's server on one port: its routes, and its background tasks.
+//! The gateway's server on one port: its threads and its routes.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
+use std::{io, thread};
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -10,50 +10,86 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{any, get};
 use axum::{Extension, Router};
+use gateway_binance::Api;
 use gateway_core::Gateway;
+use gateway_core::Options;
 use gateway_core::error::ApiError;
-use gateway_core::latency::LatencySelection;
 use gateway_core::options::Role;
 use gateway_core::state::EventLogError;
-use gateway_core::state::venues::LogState;
 use gateway_core::wire::http::error_response;
 use gateway_core::wire::listener::LanePorts;
 use gateway_core::wire::listener::{Peer, Port};
+use gateway_core::wire::threads::Threads;
 use gateway_faults::{Faults, LaneListeners, ServeLane};
+use gateway_fix::Fix;
+use gateway_fix::metrics::Metrics;
 use tokio::net::TcpListener;
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+use crate::apis::Apis;
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped};
+use crate::tasks;
 use crate::{admin, description, metrics, readiness, web_ui};
 
-/// How often a feed is polled. Its writer may be another process, which cannot wake us.
-const FEED_INTERVAL: Duration = Duration::from_millis(20);
-/// The same while there is no feed log.
-const ABSENT_FEED_INTERVAL: Duration = Duration::from_millis(250);
-/// How often pending requests are checked for timeouts.
-const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
-/// How often latency samples are aggregated.
-const AGGREGATE_INTERVAL: Duration = Duration::from_millis(20);
 /// Connections have this long to close at shutdown.
 const DRAIN: Duration = Duration::from_millis(1_500);
 const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Serves until the gateway is stopped, then drains. `faults` is `None` unless fault injection is enabled.
+/// Returns the runtime of one thread.
+pub fn runtime() -> io::Result<Runtime> {
+    // Sockets are polled after this many tasks. Each task yields by itself.
+    Builder::new_current_thread().event_interval(8).enable_all().build()
+}
+
+/// Starts the gateway's threads, and runs `main` on the calling thread, which is the first order thread. The others
+/// end when it returns.
+pub fn with_threads<T>(options: &Options, main: impl AsyncFnOnce(Threads) -> T) -> io::Result<T> {
+    let runtimes = |count| (0..count).map(|_| runtime()).collect::<io::Result<Vec<_>>>();
+    // They outlive all threads, because a task may use the timers of a thread that it has left.
+    let (orders, views, writers) =
+        (runtimes(options.order_threads)?, runtime()?, runtimes(options.writers)?);
+    let handles = |all: &[Runtime]| all.iter().map(|it| it.handle().clone()).collect();
+    let threads = Threads {
+        orders: handles(&orders),
+        views: views.handle().clone(),
+        writers: handles(&writers),
+    };
+    thread::scope(|scope| {
+        let (_running, ended) = watch::channel(false);
+        let others = orders[1..].iter().map(|it| ("orders", it)).chain([("views", &views)]);
+        for (name, runtime) in others.chain(writers.iter().map(|it| ("writer", it))) {
+            let ended = stopped(ended.clone());
+            thread::Builder::new()
+                .name(name.to_owned())
+                .spawn_scoped(scope, || runtime.block_on(ended))?;
+        }
+        Ok(orders[0].block_on(main(threads)))
+    })
+}
+
+/// Serves until the gateway is stopped, then drains. It must run on the first order thread. `faults` is `None` unless
+/// fault injection is enabled.
 ///
 /// Errors: reading the event log has failed.
 pub async fn serve(
-    gateway: Arc<Gateway>,
+    apis: &Apis,
     faults: Option<Arc<Faults>>,
+    threads: Threads,
     listener: TcpListener,
     fix_ports: Vec<(gateway_fix::Role, TcpListener)>,
 ) -> Result<(), EventLogError> {
-    let pump = tokio::spawn(pump(Arc::clone(&gateway)));
-    if gateway.core().follows_feed() {
-        tokio::spawn(pump_feed(Arc::clone(&gateway)));
+    let (gateway, mut pumps) = (&apis.gateway, JoinSet::new());
+    for (index, thread) in threads.orders.iter().enumerate() {
+        pumps.spawn_on(tasks::pump_orders(Arc::clone(gateway), index), thread);
     }
-    tokio::spawn(web_ui::state::follow(Arc::clone(&gateway), faults.clone()));
-    if gateway.scheduler.latency.is_on() {
-        tokio::spawn(aggregate_latency(Arc::clone(&gateway)));
+    pumps.spawn_on(tasks::pump_views(Arc::clone(gateway)), &threads.views);
+    threads.views.spawn(tasks::pump_feed(Arc::clone(gateway)));
+    threads.views.spawn(web_ui::state::follow(Arc::clone(&apis.spot), faults.clone()));
+    if gateway.shared.latency.is_on() {
+        tokio::spawn(tasks::aggregate_latency(Arc::clone(gateway)));
+        threads.views.spawn(tasks::publish_latency(Arc::clone(gateway)));
     }
     let scheduler = Arc::clone(&gateway.scheduler);
     tokio::spawn(async move {
@@ -61,30 +97,30 @@ pub async fn serve(
             timer.run().await;
         }
     });
-    let routes = routes(Arc::clone(&gateway));
-    let port = Port::new(listener, &gateway.options, &gateway.scheduler);
+    let routes = routes(apis, (!fix_ports.is_empty()).then(|| apis.fix.metrics.clone()));
+    let port = Port::new(listener, &gateway.options, &gateway.scheduler, threads);
     let (stopping, drain_watch) = (gateway.stopping.clone(), port.drain_watch());
     let head_bytes_max = gateway.options.request_bytes_max + HEADERS_BYTES_MAX;
     let roles: Vec<_> = fix_ports.iter().map(|it| it.0).collect();
     for (role, listener) in fix_ports {
         let port = port.lanes(&gateway.options).open_other(listener);
-        tokio::spawn(gateway_fix::accept(Arc::clone(&gateway), faults.clone(), role, port));
+        tokio::spawn(gateway_fix::accept(Arc::clone(&apis.fix), faults.clone(), role, port));
     }
     if let Some(faults) = &faults {
         let lanes = port.lanes(&gateway.options);
-        serve_lanes(faults, Arc::clone(&gateway), routes.clone(), lanes, roles, head_bytes_max);
+        serve_lanes(faults, Arc::clone(&apis.fix), routes.clone(), lanes, roles, head_bytes_max);
     }
     let drained = async {
         accept(port, App::new(routes, faults.clone()), head_bytes_max, stopping.clone()).await;
         faults.iter().for_each(|it| it.stop_lanes());
-        gateway.core().shut_down();
+        gateway.shut_down();
         while !drain_watch.is_drained() {
             tokio::time::sleep(DRAIN_POLL_INTERVAL).await;
         }
     };
     tokio::select! {
         () = drained => Ok(()),
-        broken = pump => Err(broken.unwrap_or_else(|error| EventLogError(error.to_string()))),
+        Some(broken) = pumps.join_next() => Err(broken.unwrap_or_else(|it| EventLogError(it.to_string()))),
         // Connections close by themselves. Those left after the timeout are dropped.
         () = async {
             stopped(gateway.stopping.clone()).await;
@@ -96,7 +132,7 @@ pub async fn serve(
 /// Sets how the ports of lanes are served. Each lane has a port for each of these FIX roles.
 fn serve_lanes(
     faults: &Faults,
-    gateway: Arc<Gateway>,
+    api: Arc<Fix>,
     routes: Router,
     lanes: LanePorts,
     roles: Vec<gateway_fix::Role>,
@@ -107,13 +143,8 @@ fn serve_lanes(
         Box::new(move |faults, LaneListeners { http, fix }, number, stopping| {
             let mut fix_tasks = JoinSet::new();
             for (&role, listener) in roles.iter().zip(fix) {
-                let (gateway, port) = (Arc::clone(&gateway), lanes.open(listener, number));
-                fix_tasks.spawn(gateway_fix::accept(
-                    gateway,
-                    Some(Arc::clone(&faults)),
-                    role,
-                    port,
-                ));
+                let (api, port) = (Arc::clone(&api), lanes.open(listener, number));
+                fix_tasks.spawn(gateway_fix::accept(api, Some(Arc::clone(&faults)), role, port));
             }
             let (port, app) = (lanes.open(http, number), App::new(routes.clone(), Some(faults)));
             tokio::spawn(async move {
@@ -124,88 +155,23 @@ fn serve_lanes(
     faults.serve_lanes_with(serve, fix_ports);
 }
 
-/// Reads the event log as it grows. Returns only if reading fails.
-async fn pump(gateway: Arc<Gateway>) -> EventLogError {
-    loop {
-        gateway.host.heartbeat.fetch_add(1, Ordering::Relaxed);
-        let pumped = {
-            let mut core = gateway.core();
-            // The commands that connections have left for one batch.
-            core.link.deliver();
-            core.sweep();
-            core.pump().map(|has_folded| has_folded || core.link.should_spin())
-        };
-        match pumped {
-            Err(broken) => return broken,
-            Ok(true) => tokio::task::yield_now().await,
-            Ok(false) => {
-                let new_events = gateway.wake_signal.wait(|| gateway.core().has_work());
-                // The sweep must also run on an idle exchange.
-                let _ = tokio::time::timeout(SWEEP_INTERVAL, new_events).await;
-            }
-        }
-    }
-}
-
-/// Reads the feed's log as it grows, until the exchange stops.
-async fn pump_feed(gateway: Arc<Gateway>) {
-    let mut stopping = gateway.stopping.clone();
-    loop {
-        let wait = match gateway.core().views.venues.log {
-            LogState::Absent => ABSENT_FEED_INTERVAL,
-            LogState::Silent | LogState::Live => FEED_INTERVAL,
-        };
-        tokio::select! {
-            _ = stopping.wait_for(|stop| *stop) => return,
-            () = tokio::time::sleep(wait) => {}
-        }
-        // Others get the lock in between.
-        while gateway.core().pump_feed() {
-            tokio::task::yield_now().await;
-        }
-    }
-}
-
-/// Aggregates latency samples, off the order path.
-async fn aggregate_latency(gateway: Arc<Gateway>) {
-    let (mut stopping, mut latencies) = (gateway.stopping.clone(), 0);
-    loop {
-        tokio::select! {
-            _ = stopping.wait_for(|stop| *stop) => return,
-            () = tokio::time::sleep(AGGREGATE_INTERVAL) => {}
-        }
-        let latency = Arc::clone(&gateway.scheduler.latency);
-        let second = latency.second();
-        let wanted = match std::mem::replace(&mut latencies, second) == second {
-            true => LatencySelection::default(),
-            false => gateway.core().apis.wants_latency(),
-        };
-        if !wanted.is_empty() {
-            let now = (gateway.core().now(), latency.now());
-            let make_report = move || latency.report(&wanted);
-            // A panic there was printed by its own hook.
-            let Ok(latencies) = tokio::task::spawn_blocking(make_report).await else { continue };
-            gateway.core().apis.publish_latency(&latencies, now);
-        } else if latency.has_samples() {
-            let _ = tokio::task::spawn_blocking(move || latency.aggregate()).await;
-        }
-    }
-}
-
-fn routes(gateway: Arc<Gateway>) -> Router {
-    let role = gateway.options.role;
+fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
+    let role = apis.gateway.options.role;
     let routes = Router::new()
         .route("/healthz", get(healthy))
         .route("/readyz", get(ready_route))
-        .route("/metrics", get(metrics_route))
+        .route(
+            "/metrics",
+            get(move |gateway, headers| metrics_route(gateway, headers, fix_metrics)),
+        )
         .route("/admin/v1/{*path}", any(admin_route))
-        .route("/", any(web_ui_route))
-        .route("/page/{*name}", any(web_ui_route))
+        .route("/", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
+        .route("/page/{*name}", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
         .route("/openapi.yaml", get(openapi_route))
         .route("/asyncapi.yaml", get(asyncapi_route))
-        .merge(gateway_futures::routes())
-        .merge(gateway_binance::routes::routes())
-        .with_state(gateway);
+        .with_state(Arc::clone(&apis.gateway))
+        .merge(gateway_futures::routes().with_state(Arc::clone(&apis.futures)))
+        .merge(gateway_binance::routes::routes().with_state(Arc::clone(&apis.spot)));
     match role {
         Role::All => routes,
         Role::Api | Role::Streams => routes.layer(from_fn_with_state(role, within_role)),
@@ -239,11 +205,11 @@ async fn admin_route(
 }
 
 async fn web_ui_route(
-    State(gateway): Shared,
+    State(spot): State<Arc<Api>>,
     ConnectInfo(peer): FromPeer,
     request: Request,
 ) -> Response {
-    web_ui::handle(gateway, &peer, request).await
+    web_ui::handle(&spot, &peer, request).await
 }
 
 async fn openapi_route(headers: HeaderMap) -> Response {
@@ -254,13 +220,17 @@ async fn asyncapi_route(headers: HeaderMap) -> Response {
     description::handle(&description::ASYNCAPI, &headers)
 }
 
-async fn metrics_route(State(gateway): Shared, headers: HeaderMap) -> Response {
+async fn metrics_route(
+    State(gateway): Shared,
+    headers: HeaderMap,
+    fix: Option<Metrics>,
+) -> Response {
     let latency = Arc::clone(&gateway.scheduler.latency);
     let totals = match latency.is_on() {
         true => tokio::task::spawn_blocking(move || latency.totals()).await.ok(),
         false => None,
     };
-    metrics::handle(&gateway, totals, &headers)
+    metrics::handle(&gateway, fix.as_ref(), totals, &headers)
 }
 
 async fn ready_route(

@@ -15,6 +15,7 @@ use gateway_core::error::ApiError;
 use gateway_core::options::Options;
 use gateway_core::wire::http::error_response;
 use gateway_core::wire::listener::{Peer, Port};
+use gateway_core::wire::threads::Threads;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -111,7 +112,7 @@ impl Standby {
             .route("/admin/v1/cluster/{action}", any(cluster_route))
             .fallback(|State(standby): Shared| async move { standby.unavailable() })
             .with_state(Arc::clone(self));
-        let port = Port::new(listener, &self.known().options, &Arc::default());
+        let port = Port::new(listener, &self.known().options, &Arc::default(), Threads::current());
         let drain_watch = port.drain_watch();
         accept(port, App::new(app, None), HEADERS_BYTES_MAX, until).await;
         let ended = Instant::now();

@@ -95,7 +95,7 @@ fn requests_have_the_parameters_that_are_described() {
         let found = operations.iter().find(|it| it.0 == verb && it.1 == path);
         let operation = found.unwrap_or_else(|| panic!("{verb} {path} is not described")).2;
         let is_signed = endpoint.security != Security::None;
-        let needs_key = is_signed || matches!(endpoint.handler, Handler::Keyed(_));
+        let needs_key = is_signed || matches!(endpoint.handler, Handler::ListenKey(_));
         assert_eq!(operation.get("security").is_some(), needs_key, "{verb} {path}");
         let none = Vec::new();
         let described =

@@ -4,15 +4,15 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use accounts::{Fill, Order, OrderList};
-use gateway_binance::Binance;
 use gateway_binance::endpoint::{Call, Caller, Handler};
 use gateway_binance::history_query::HistoryResponse;
 use gateway_binance::params::Params;
 use gateway_binance::request::of_method;
 use gateway_core::json::TimeUnit;
+use gateway_core::state::Apis;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
-use gateway_core::state::{GatewayCore, HistoryError, HistoryLink, HistoryStore, publish_event};
-use gateway_core::testing::{FakeLink, host};
+use gateway_core::state::{HistoryError, HistoryLink, HistoryStore, SharedState, publish_event};
+use gateway_core::testing::host;
 use gateway_core::{Options, Views};
 use marketdata::{AggregateTrade, Bar, Candle, History, Instrument, Interval, TradeRow};
 use protocol::command::AccountName;
@@ -33,31 +33,35 @@ impl HistoryLink for BusyHistory {
 
 const EVERYTHING: usize = 1_000_000;
 
+struct Gateway {
+    views: Views,
+    shared: SharedState,
+}
+
 /// A gateway that keeps `kept` rows of each kind.
-fn gateway(kept: usize) -> GatewayCore {
+fn gateway(kept: usize) -> Gateway {
     let options = Options {
         history: History { trades: kept, aggregate_trades: kept, candles: kept },
         closed_orders_max: kept,
         fills_max: kept,
         ..Options::default()
     };
-    let binance = Binance::new(&options, &host()).unwrap();
     let views = Views::new(&options, host());
-    let mut core = GatewayCore::new(Box::new(FakeLink::default()), views, options);
-    core.register(binance);
-    core
+    Gateway { views, shared: gateway_core::testing::shared(&options) }
 }
 
 type CommandEvents = (CommandBegan, Vec<Event>);
 
-fn follow(core: &mut GatewayCore, (began, events): &CommandEvents) {
-    events.iter().for_each(|event| publish_event(&mut core.views, &mut core.apis, event, began));
+fn follow(core: &mut Gateway, (began, events): &CommandEvents) {
+    events.iter().for_each(|event| {
+        publish_event(&mut core.views, &mut Apis::default().lock(), event, began)
+    });
     core.views.settle();
 }
 
 /// The history tables, and the commands that are not yet written to them.
 struct Tables {
-    written: GatewayCore,
+    written: Gateway,
     waiting: VecDeque<CommandEvents>,
 }
 
@@ -183,7 +187,7 @@ fn bar(it: &Candle) -> Bar {
 }
 
 /// A query with random parameters, about current or historical data.
-fn random_query(random: &mut Random, core: &GatewayCore) -> (&'static str, String) {
+fn random_query(random: &mut Random, core: &Gateway) -> (&'static str, String) {
     const METHODS: [&str; 8] = [
         "order.status",
         "allOrders",
@@ -237,7 +241,7 @@ fn random_query(random: &mut Random, core: &GatewayCore) -> (&'static str, Strin
 
 /// Returns the response, and whether it also used the history tables.
 fn respond(
-    core: &GatewayCore,
+    core: &Gateway,
     tables: Option<&mut Tables>,
     account: AccountId,
     (method, query): &(&str, String),
@@ -246,11 +250,19 @@ fn respond(
     let (now, deadline) = (core.views.stamp, Stamp::NEVER);
     let caller = Some(Caller { account, key: ApiKey::EMPTY, since: Stamp(0) });
     let unit = TimeUnit::Millisecond;
-    let call = Call { params: &params, unit, now, deadline, caller, is_socket: false };
+    let call = Call {
+        shared: &core.shared,
+        params: &params,
+        unit,
+        now,
+        deadline,
+        caller,
+        is_socket: false,
+    };
     let Handler::History(recall) = of_method(method).unwrap().handler else {
         panic!("{method} has no history")
     };
-    match recall(core, &call) {
+    match recall(&core.views, &call) {
         Ok(HistoryResponse::Complete(text)) => (text, false),
         Ok(HistoryResponse::Older(older)) => {
             (older(tables.unwrap()).unwrap_or_else(|error| error.body()), true)
@@ -263,7 +275,7 @@ fn respond(
 fn check(seed: u64, kept: usize, lag: usize) -> BTreeMap<&'static str, u64> {
     const COMMANDS: u64 = 5_000;
     let (mut few, mut all) = (gateway(kept), gateway(EVERYTHING));
-    few.history = Some(Box::new(BusyHistory));
+    few.shared.history = Some(Box::new(BusyHistory));
     let mut tables = Tables { written: gateway(EVERYTHING), waiting: VecDeque::new() };
     let (mut random, mut counts) = (Random::new(seed), BTreeMap::new());
     let shape = Shape { instruments: 2, accounts: 3, open_orders: 40, ..Shape::default() };

@@ -42,7 +42,7 @@ const ROWS: &[Row] = &[
     row("marketdata/recordings", "recordings", "protocol cli-support feed captures"),
     row("gateway/accounts", "accounts", "protocol"),
     row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts"),
-    row("gateway/core", "gateway-core", "protocol tls marketdata accounts fix-sessions"),
+    row("gateway/core", "gateway-core", "protocol tls marketdata accounts"),
     row("gateway/binance", "gateway-binance", "protocol sbe marketdata accounts gateway-core"),
     row(
         "gateway/futures",
@@ -52,7 +52,7 @@ const ROWS: &[Row] = &[
     row(
         "gateway/faults",
         "gateway-faults",
-        "protocol fix sbe marketdata gateway-core gateway-binance gateway-futures",
+        "protocol fix sbe marketdata accounts gateway-core gateway-binance gateway-futures",
     ),
     row(
         "gateway/fix",

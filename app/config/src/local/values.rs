@@ -28,6 +28,11 @@ pub(super) fn integer(text: &str, min: u64, max: u64) -> Option<u64> {
     text.parse().ok().filter(|number| digits && (min..=max).contains(number))
 }
 
+/// The number of order threads for `auto`.
+pub(super) fn default_order_threads() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from).div_ceil(3).min(4)
+}
+
 /// The number of writer threads for `auto`.
 pub(super) fn default_writers() -> usize {
     match std::thread::available_parallelism().map_or(1, usize::from) {

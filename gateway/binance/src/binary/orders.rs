@@ -1,6 +1,4 @@
 //! Order responses, execution reports and account positions, written directly in the layout of the schema.
-//!
-//! This costs about as much as a copy of the order, so it is never left to a writer thread.
 
 use accounts::{Order, OrderList};
 use gateway_core::facts::{BalanceFacts, FillFacts};

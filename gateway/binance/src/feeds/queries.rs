@@ -3,7 +3,7 @@
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::mirror::write_fidelity;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::venues::{Venues, own};
 use marketdata::{FeedSource, Instrument};
 use protocol::{FeedState, Side, Stamp};
@@ -63,12 +63,11 @@ impl<'a> SourceFilter<'a> {
     }
 
     /// Returns the error for a filter that matches nothing. It lists what exists.
-    fn no_match(&self, core: &GatewayCore) -> ApiError {
+    fn no_match(&self, views: &Views) -> ApiError {
         let of_symbol: Vec<String> = match self.symbol {
             Some(symbol) => {
-                let own =
-                    own(&core.views.market, symbol).map(|_| format!("{OWN_VENUE}/{OWN_MARKET}"));
-                own.into_iter().chain(core.views.venues.sources_of(symbol).map(name_of)).collect()
+                let own = own(&views.market, symbol).map(|_| format!("{OWN_VENUE}/{OWN_MARKET}"));
+                own.into_iter().chain(views.venues.sources_of(symbol).map(name_of)).collect()
             }
             None => Vec::new(),
         };
@@ -85,8 +84,8 @@ fn name_of(source: &FeedSource) -> String {
 }
 
 /// `mirror`: one object for each mirror.
-fn mirror(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    let mut mirrors = core.views.host.fidelity();
+fn mirror(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let mut mirrors = views.host.fidelity();
     if let Some(symbol) = call.params.get("symbol") {
         mirrors.retain(|it| it.symbol.as_str().eq_ignore_ascii_case(symbol));
         if mirrors.is_empty() {
@@ -99,14 +98,14 @@ fn mirror(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
 }
 
 /// `status`: one object for each source, and the state of the feed log.
-fn status(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    let (source_filter, view) = (SourceFilter::of(call.params), &core.views.venues);
+fn status(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let (source_filter, view) = (SourceFilter::of(call.params), &views.venues);
     let sources = source_filter.sources(view);
     let is_narrowed = source_filter.symbol.is_some()
         || source_filter.venue.is_some()
         || source_filter.market.is_some();
     if sources.is_empty() && is_narrowed {
-        return Err(source_filter.no_match(core));
+        return Err(source_filter.no_match(views));
     }
     Ok(Json::of(call.unit, |json| {
         json.text_field("log", view.log.as_str());
@@ -195,17 +194,17 @@ fn times(json: &mut Json, source: &FeedSource) {
 }
 
 /// `obi`: one object for each venue that has the symbol, our own first.
-fn obi(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    let (source_filter, view) = (SourceFilter::of(call.params), &core.views.venues);
+fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let (source_filter, view) = (SourceFilter::of(call.params), &views.venues);
     let symbol = call.params.required("symbol")?;
-    let own = own(&core.views.market, symbol).filter(|_| source_filter.is_own());
+    let own = own(&views.market, symbol).filter(|_| source_filter.is_own());
     let sources = source_filter.sources(view);
     if own.is_none() && sources.is_empty() {
-        return Err(source_filter.no_match(core));
+        return Err(source_filter.no_match(views));
     }
     Ok(Json::list(call.unit, |json| {
         if let Some(own) = own {
-            json.object(|json| own_row(json, own, core.views.stamp));
+            json.object(|json| own_row(json, own, views.stamp));
         }
         for source in sources {
             json.object(|json| {
@@ -244,26 +243,26 @@ fn own_head(json: &mut Json, own: &Instrument) {
 }
 
 /// `book`: that of one venue, or the consolidated one.
-fn book(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
+fn book(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let symbol = call.params.required("symbol")?;
     let source_filter = SourceFilter::of(call.params);
-    let own = own(&core.views.market, symbol);
+    let own = own(&views.market, symbol);
     if source_filter.venue.is_none() && source_filter.market.is_none() {
-        let together = ConsolidatedView::of(&core.views.venues, own, symbol, limit);
+        let together = ConsolidatedView::of(&views.venues, own, symbol, limit);
         if !together.is_known() {
-            return Err(source_filter.no_match(core));
+            return Err(source_filter.no_match(views));
         }
         return Ok(Json::of(call.unit, |json| {
             json.text_field("symbol", symbol);
             together.fields(json);
         }));
     }
-    let sources = source_filter.sources(&core.views.venues);
+    let sources = source_filter.sources(&views.venues);
     match (own.filter(|_| source_filter.is_own()), sources.as_slice()) {
-        (Some(own), []) => Ok(own_book(call, own, core.views.stamp, limit)),
-        (None, [source]) => source_book(&core.views.venues, source, call, limit),
-        (None, []) => Err(source_filter.no_match(core)),
+        (Some(own), []) => Ok(own_book(call, own, views.stamp, limit)),
+        (None, [source]) => source_book(&views.venues, source, call, limit),
+        (None, []) => Err(source_filter.no_match(views)),
         (own, several) => {
             let own = own.map(|_| format!("{OWN_VENUE}/{OWN_MARKET}"));
             let names: Vec<String> =

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::ViewCore;
 use gateway_core::state::link::{FeedCallback, FeedLink, FeedPollResult};
 use protocol::event::BookChanged;
 use protocol::feed::*;
@@ -85,7 +85,7 @@ pub(crate) fn message(source: u32, update: u64, levels: &[(Side, u64, u64)]) -> 
 }
 
 /// Our venue has LTCBTC with one bid. A feed has it from two venues, and a symbol that we do not have.
-fn core() -> (GatewayCore, FakeFeed) {
+fn core() -> (ViewCore, FakeFeed) {
     let mut venue = Venue::new();
     let change = BookChanged {
         instrument: INSTRUMENT,
@@ -97,7 +97,7 @@ fn core() -> (GatewayCore, FakeFeed) {
     };
     venue.command([change.into()]);
     let (mut core, log) = (venue.core(), FakeFeed::default());
-    core.follow_feed(Box::new(log.clone()));
+    core.feed_link = Some(Box::new(log.clone()));
     log.write([
         FeedCheckpointBegan { sources: 0 }.into(),
         defined(0, "binance", "spot", "LTCBTC"),
@@ -111,10 +111,11 @@ fn core() -> (GatewayCore, FakeFeed) {
     (core, log)
 }
 
-fn get(core: &GatewayCore, path: &str, query: &str) -> Result<Value, ApiError> {
+fn get(core: &ViewCore, path: &str, query: &str) -> Result<Value, ApiError> {
     let endpoint = super::ENDPOINTS.iter().find(|it| it.rest.1 == path).unwrap();
     let params = Params::of_rest(query, "").unwrap();
     let call = Call {
+        shared: &core.shared,
         params: &params,
         unit: TimeUnit::Millisecond,
         now: NOW,
@@ -123,11 +124,11 @@ fn get(core: &GatewayCore, path: &str, query: &str) -> Result<Value, ApiError> {
         is_socket: false,
     };
     let Handler::Query(run) = endpoint.handler else { panic!("a query") };
-    run(core, &call).map(|text| serde_json::from_str(&text).unwrap())
+    run(&core.views, &call).map(|text| serde_json::from_str(&text).unwrap())
 }
 
 #[track_caller]
-fn check_rejected(core: &GatewayCore, path: &str, query: &str, status: u16, code: i32, text: &str) {
+fn check_rejected(core: &ViewCore, path: &str, query: &str, status: u16, code: i32, text: &str) {
     let error = get(core, path, query).unwrap_err();
     let found = (error.status, error.code, &*error.message);
     assert_eq!(found, (status, code, text), "{path}?{query}");

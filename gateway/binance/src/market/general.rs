@@ -4,8 +4,8 @@ use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::permission_bit;
 use gateway_core::exchange_info::{DisplayOptions, exchange_filters, symbol};
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
-use gateway_core::state::limits::Rules;
+use gateway_core::state::Views;
+use gateway_core::state::limits::{LimitScope, Rules};
 use marketdata::{Instrument, Market};
 use protocol::RateLimitKind;
 use protocol::command::VenueLimits;
@@ -34,19 +34,19 @@ pub(super) fn time(call: &Call<'_>) -> String {
 
 /// The parts of `exchangeInfo` other than symbols.
 #[derive(Debug)]
-pub(super) struct Venue<'a> {
-    pub(super) rules: &'a Rules,
+pub(super) struct Venue {
+    pub(super) rules: Rules,
     /// Connection attempts in five minutes; 0 is no limit.
     pub(super) connects_max: u32,
     pub(super) limits: VenueLimits,
 }
 
-impl Venue<'_> {
-    pub(super) fn of(core: &GatewayCore) -> Venue<'_> {
+impl Venue {
+    pub(super) fn of(views: &Views, call: &Call<'_>) -> Venue {
         Venue {
-            rules: &core.views.limits.rules,
-            connects_max: core.options.connects_per_five_minutes,
-            limits: core.views.accounts.limits,
+            rules: call.shared.limits().rules(LimitScope::Spot),
+            connects_max: call.shared.options.connects_per_five_minutes,
+            limits: views.accounts.limits,
         }
     }
 
@@ -74,7 +74,7 @@ pub fn rate_limit(json: &mut Json, kind: &str, interval: &str, interval_count: u
 /// `exchangeInfo`.
 pub(super) fn exchange_info(
     market: &Market,
-    venue: &Venue<'_>,
+    venue: &Venue,
     call: &Call<'_>,
 ) -> Result<Rows, ApiError> {
     let permission_sets = call.params.boolean("showPermissionSets")?.unwrap_or(true);

@@ -2,7 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use marketdata::{Candle, Instrument, Interval, Market};
 use protocol::Stamp;
 
@@ -14,18 +14,18 @@ const LIMIT_DEFAULT: usize = 500;
 const LIMIT_MAX: usize = 1_000;
 
 /// `klines` and `uiKlines`. Binance smooths the latter for charts; here both are the same.
-pub(super) fn candles(core: &GatewayCore, call: &Call<'_>) -> Result<HistoryResponse, ApiError> {
+pub(super) fn candles(views: &Views, call: &Call<'_>) -> Result<HistoryResponse, ApiError> {
     let interval = interval(call.params.required("interval")?)?;
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let span = (read::from(call.params, "startTime")?, read::until(call.params, "endTime")?);
     let offset = read::time_zone(call.params)?;
-    let instrument = read::instrument(&core.views.market, call.params)?;
-    candles_of(core, call, instrument, (interval, offset), span, limit)
+    let instrument = read::instrument(&views.market, call.params)?;
+    candles_of(views, call, instrument, (interval, offset), span, limit)
 }
 
 /// Returns the candles of an interval in a time zone, which is given in minutes east of UTC.
 pub fn candles_of(
-    core: &GatewayCore,
+    views: &Views,
     call: &Call<'_>,
     instrument: &Instrument,
     (interval, offset): (Interval, i32),
@@ -37,13 +37,13 @@ pub fn candles_of(
     }
     let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
     let page = || candles.older_page(interval, span, limit, now, offset);
-    let Some(page) = core.history.as_ref().and_then(|_| page()) else {
+    let Some(page) = call.shared.history.as_ref().and_then(|_| page()) else {
         let (start, end) = span;
         let candles = candles.candles(interval, start, end, limit, now, offset);
         return Ok(HistoryResponse::Complete(candle_rows(unit, &candles)));
     };
     let symbol = instrument.definition.symbol;
-    let moment = point_after(core, Stamp(page.kept_from().0.saturating_sub(1)));
+    let moment = point_after(views, Stamp(page.kept_from().0.saturating_sub(1)));
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let first = store.first_trade(symbol)?;

@@ -26,7 +26,7 @@ pub mod parts {
 
 use axum::http::Method;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 
 use crate::endpoint::HistoryQuery;
 use crate::endpoint::{Call, Endpoint, Handler, Security, weight};
@@ -36,8 +36,8 @@ use crate::rows::Rows;
 const KLINES: &[&str] = &["startTime", "endTime", "timeZone", "limit"];
 const SYMBOLS: &[&str] = &["symbol", "symbols", "symbolStatus"];
 
-type Query = fn(&GatewayCore, &Call<'_>) -> Result<String, ApiError>;
-type RowsQuery = fn(&GatewayCore, &Call<'_>) -> Result<Rows, ApiError>;
+type Query = fn(&Views, &Call<'_>) -> Result<String, ApiError>;
+type RowsQuery = fn(&Views, &Call<'_>) -> Result<Rows, ApiError>;
 
 /// An endpoint without a key; `method` is its name over the WebSocket API, empty if it is not there.
 pub(crate) const fn query(
@@ -79,21 +79,21 @@ const fn many_symbols(
 
 /// All market data endpoints, as in Binance's documents.
 pub(crate) const ENDPOINTS: &[Endpoint] = &[
-    query("ping", "/api/v3/ping", &[], &[], weight::<1>, |_, _| Ok(general::ping())),
-    query("time", "/api/v3/time", &[], &[], weight::<1>, |_, call| Ok(general::time(call))),
+    Endpoint::immediate("ping", "/api/v3/ping", |_| general::ping()),
+    Endpoint::immediate("time", "/api/v3/time", general::time),
     many_symbols(
         "exchangeInfo",
         "/api/v3/exchangeInfo",
         &["symbol", "symbols", "permissions", "showPermissionSets", "symbolStatus"],
         weight::<20>,
-        |core, call| general::exchange_info(&core.views.market, &general::Venue::of(core), call),
+        |views, call| general::exchange_info(&views.market, &general::Venue::of(views, call), call),
     ),
     many_symbols(
         "executionRules",
         "/api/v3/executionRules",
         SYMBOLS,
         rules::execution_rules_weight,
-        |core, call| rules::execution_rules(&core.views.market, call),
+        |views, call| rules::execution_rules(&views.market, call),
     ),
     query(
         "depth",
@@ -101,7 +101,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         &["symbol"],
         &["limit", "symbolStatus"],
         depth::weight,
-        |core, call| depth::book(&core.views.market, call),
+        |views, call| depth::book(&views.market, call),
     ),
     history(
         "trades.recent",
@@ -126,7 +126,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         &["symbol", "fromId"],
         &["limit"],
         weight::<25>,
-        |core, call| trades::blocks(&core.views.market, call),
+        |views, call| trades::blocks(&views.market, call),
     ),
     history(
         "trades.aggregate",
@@ -152,43 +152,43 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         weight::<2>,
         klines::candles,
     ),
-    query("avgPrice", "/api/v3/avgPrice", &["symbol"], &[], weight::<2>, |core, call| {
-        klines::average(&core.views.market, call)
+    query("avgPrice", "/api/v3/avgPrice", &["symbol"], &[], weight::<2>, |views, call| {
+        klines::average(&views.market, call)
     }),
     many_symbols(
         "ticker.24hr",
         "/api/v3/ticker/24hr",
         &["symbol", "symbols", "type", "symbolStatus"],
         tickers::day_weight,
-        |core, call| tickers::day(&core.views.market, call),
+        |views, call| tickers::day(&views.market, call),
     ),
     many_symbols(
         "ticker.tradingDay",
         "/api/v3/ticker/tradingDay",
         &["symbol", "symbols", "timeZone", "type", "symbolStatus"],
         tickers::window_weight,
-        |core, call| tickers::trading_day(&core.views.market, call),
+        |views, call| tickers::trading_day(&views.market, call),
     ),
     many_symbols(
         "ticker",
         "/api/v3/ticker",
         &["symbol", "symbols", "windowSize", "type", "symbolStatus"],
         tickers::window_weight,
-        |core, call| tickers::window(&core.views.market, call),
+        |views, call| tickers::window(&views.market, call),
     ),
     many_symbols(
         "ticker.price",
         "/api/v3/ticker/price",
         SYMBOLS,
         tickers::price_weight,
-        |core, call| tickers::price(&core.views.market, call),
+        |views, call| tickers::price(&views.market, call),
     ),
     many_symbols(
         "ticker.book",
         "/api/v3/ticker/bookTicker",
         SYMBOLS,
         tickers::price_weight,
-        |core, call| tickers::book(&core.views.market, call),
+        |views, call| tickers::book(&views.market, call),
     ),
     query(
         "referencePrice",
@@ -196,7 +196,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         &["symbol"],
         &[],
         weight::<2>,
-        |core, call| rules::reference_price(&core.views.market, call),
+        |views, call| rules::reference_price(&views.market, call),
     ),
     query(
         "referencePrice.calculation",
@@ -204,11 +204,11 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         &["symbol"],
         &["symbolStatus"],
         weight::<2>,
-        |core, call| rules::calculation(&core.views.market, call),
+        |views, call| rules::calculation(&views.market, call),
     ),
     // Ours.
-    query("auction", "/api/v3/auction", &["symbol"], &[], weight::<2>, |core, call| {
-        rules::auction(&core.views.market, call)
+    query("auction", "/api/v3/auction", &["symbol"], &[], weight::<2>, |views, call| {
+        rules::auction(&views.market, call)
     }),
     Endpoint {
         method: "depth.orders",

@@ -1,16 +1,15 @@
 //! `depth/orders`: a snapshot of the order-by-order book, from which the stream `<symbol>@orders` continues.
-//! *Ours*. The book is copied under the core's lock, and sorted and encoded outside of it.
+//! *Ours*. The book is copied on the view thread, and sorted and encoded on another.
 
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use marketdata::orders::DisplayedOrder;
 use protocol::Side;
 
 use super::read;
-use crate::Binance;
 use crate::endpoint::{Blocking, Call};
 
 pub(super) const WEIGHT: u32 = 50;
@@ -18,19 +17,27 @@ pub(super) const WEIGHT: u32 = 50;
 /// Returns a job that encodes the book as it is now.
 ///
 /// Errors: the symbol is unknown, its book is wrong, or too many snapshots are being encoded.
-pub(super) fn snapshot(core: &GatewayCore, call: &Call<'_>) -> Result<Blocking, ApiError> {
-    let instrument = read::instrument(&core.views.market, call.params)?;
-    let book = core.views.order_books.book(instrument.id).filter(|book| !book.is_wrong());
+pub(super) fn snapshot(views: &Views, call: &Call<'_>) -> Result<Blocking, ApiError> {
+    let instrument = read::instrument(&views.market, call.params)?;
+    let unreadable =
+        || ApiError::new(-1008, "The order-by-order books could not be rebuilt: try again.");
+    let book = views
+        .order_books
+        .as_ref()
+        .ok_or_else(unreadable)?
+        .book(instrument.id)
+        .filter(|book| !book.is_wrong());
     let book = book.ok_or_else(|| {
         let text =
             "The order-by-order book of this symbol is unavailable because of a bug. Use depth.";
         ApiError::new(-1000, text).with_status(500)
     })?;
-    let permits = Arc::clone(&core.apis.get::<Binance>().snapshot_permits);
+    let permits = Arc::clone(&call.shared.snapshot_permits);
     let permit = permits.try_acquire_owned().map_err(|_| ApiError::busy())?;
     let (copy, last_change, is_auction) = (book.copy(), book.last_change(), book.is_collecting());
     // A response that overruns the send queue would close the connection.
-    let bytes_max = if call.is_socket { core.options.outbox.bytes_max / 2 } else { usize::MAX };
+    let bytes_max =
+        if call.is_socket { call.shared.options.outbox.bytes_max / 2 } else { usize::MAX };
     let unit = call.unit;
     Ok(Box::new(move || {
         let orders = copy.into_sorted();

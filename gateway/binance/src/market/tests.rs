@@ -4,6 +4,7 @@ use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::Rules;
+use gateway_core::testing::shared;
 use marketdata::{History, Market};
 use protocol::command::VenueLimits;
 use protocol::event::{
@@ -58,7 +59,7 @@ macro_rules! kept {
         pub(super) fn $name(market: &Market, call: &Call<'_>) -> Result<String, ApiError> {
             let mut venue = crate::testing::Venue::new();
             venue.views.market = market.clone();
-            match crate::market::$module::$name(&venue.core(), call)? {
+            match crate::market::$module::$name(&venue.core().views, call)? {
                 HistoryResponse::Complete(text) => Ok(text),
                 HistoryResponse::Older(_) => panic!("asks for more than the views keep"),
             }
@@ -147,7 +148,18 @@ fn get(market: &Market, handler: Handler, query: &str) -> Result<String, ApiErro
     let params = Params::of_rest(query, "").unwrap();
     let unit = TimeUnit::Millisecond;
     let (now, deadline) = (NOW, Stamp::NEVER);
-    handler(market, &Call { params: &params, unit, now, deadline, caller: None, is_socket: false })
+    handler(
+        market,
+        &Call {
+            shared: &shared(&Default::default()),
+            params: &params,
+            unit,
+            now,
+            deadline,
+            caller: None,
+            is_socket: false,
+        },
+    )
 }
 
 #[track_caller]
@@ -263,6 +275,7 @@ fn time_is_shown_in_the_requested_unit() {
     let params = Params::default();
     let time = |unit| {
         general::time(&Call {
+            shared: &shared(&Default::default()),
             params: &params,
             unit,
             now: NOW,
@@ -584,11 +597,19 @@ fn info(market: &Market, query: &str, is_socket: bool) -> Result<Value, ApiError
         rules.set(&RateLimitSet { kind, interval, interval_count, limit });
     }
     let limits = VenueLimits { open_orders_max: 1_000, order_lists_max: 20, ..Default::default() };
-    let venue = Venue { rules: &rules, connects_max: 300, limits };
+    let venue = Venue { rules, connects_max: 300, limits };
     let params = Params::of_rest(query, "").unwrap();
     let unit = TimeUnit::Millisecond;
     let (now, deadline) = (NOW, Stamp::NEVER);
-    let call = Call { params: &params, unit, now, deadline, caller: None, is_socket };
+    let call = Call {
+        shared: &shared(&Default::default()),
+        params: &params,
+        unit,
+        now,
+        deadline,
+        caller: None,
+        is_socket,
+    };
     let text = general::exchange_info(market, &venue, &call)?.write_all(market);
     let start = format!("{{\"timezone\":\"UTC\",\"serverTime\":{NOW_MS},\"rateLimits\":[");
     assert!(text.starts_with(&start), "{text}");

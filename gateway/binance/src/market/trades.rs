@@ -2,7 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::link::{HistoryPoint, Page};
 use marketdata::{AggregateTrade, Instrument, Market, TradeRow, Trades};
 use protocol::{AggregateTradeId, Stamp, TradeId};
@@ -30,21 +30,21 @@ impl Format {
 }
 
 /// `trades`: the newest.
-pub(super) fn recent(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+pub(super) fn recent(views: &Views, call: &Call<'_>) -> HistoryResult {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
-    Ok(trades_of(core, call, read::instrument(&core.views.market, call.params)?, None, limit))
+    Ok(trades_of(views, call, read::instrument(&views.market, call.params)?, None, limit))
 }
 
 /// `historicalTrades`: from an id on.
-pub(super) fn historical(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
+pub(super) fn historical(views: &Views, call: &Call<'_>) -> HistoryResult {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let from = call.params.integer("fromId")?;
-    Ok(trades_of(core, call, read::instrument(&core.views.market, call.params)?, from, limit))
+    Ok(trades_of(views, call, read::instrument(&views.market, call.params)?, from, limit))
 }
 
 /// Returns the trades from an id on, or the newest.
 pub fn trades_of(
-    core: &GatewayCore,
+    views: &Views,
     call: &Call<'_>,
     instrument: &Instrument,
     from: Option<u64>,
@@ -58,12 +58,12 @@ pub fn trades_of(
     let first = trades.first().map(|first| (first.id.0, first.stamp));
     let is_complete = is_complete(first, from) || from.is_none() && kept.len() == limit;
     let format = Format::of(call, instrument);
-    if is_complete || core.history.is_none() {
+    if is_complete || call.shared.history.is_none() {
         return HistoryResponse::Complete(rows(format, kept));
     }
     let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
     let kept: Vec<TradeRow> = kept.into_iter().copied().collect();
-    let (symbol, moment) = (instrument.definition.symbol, before(core, first));
+    let (symbol, moment) = (instrument.definition.symbol, before(views, first));
     HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.trades(symbol, &page)?;
@@ -77,8 +77,8 @@ fn is_complete(first: Option<(u64, Stamp)>, from: Option<u64>) -> bool {
 }
 
 /// Returns the point in the log that covers everything before the first kept row.
-fn before(core: &GatewayCore, first: Option<(u64, Stamp)>) -> HistoryPoint {
-    point_after(core, first.map_or(core.views.stamp, |(_, stamp)| stamp))
+fn before(views: &Views, first: Option<(u64, Stamp)>) -> HistoryPoint {
+    point_after(views, first.map_or(views.stamp, |(_, stamp)| stamp))
 }
 
 /// Returns the page of the newest rows.
@@ -116,13 +116,13 @@ fn row(json: &mut Json, trade: &TradeRow, format: Format) {
 }
 
 /// `aggTrades`: from an id on, of a span of time, or the newest.
-pub(super) fn aggregates(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
-    aggregates_of(core, call, read::instrument(&core.views.market, call.params))
+pub(super) fn aggregates(views: &Views, call: &Call<'_>) -> HistoryResult {
+    aggregates_of(views, call, read::instrument(&views.market, call.params))
 }
 
 /// Like `aggregates`. An error of `instrument` comes after those of the other parameters.
 pub fn aggregates_of(
-    core: &GatewayCore,
+    views: &Views,
     call: &Call<'_>,
     instrument: Result<&Instrument, ApiError>,
 ) -> HistoryResult {
@@ -142,7 +142,7 @@ pub fn aggregates_of(
         || first.is_some_and(|(_, stamp)| start.is_some_and(|start| start > stamp))
         || from.is_none() && start.is_none() && kept.len() == limit;
     let format = Format::of(call, instrument);
-    if is_complete || core.history.is_none() {
+    if is_complete || call.shared.history.is_none() {
         return Ok(HistoryResponse::Complete(aggregate_rows(format, kept)));
     }
     let page = Page {
@@ -153,7 +153,7 @@ pub fn aggregates_of(
         limit,
     };
     let kept: Vec<AggregateTrade> = kept.into_iter().copied().collect();
-    let (symbol, moment) = (instrument.definition.symbol, before(core, first));
+    let (symbol, moment) = (instrument.definition.symbol, before(views, first));
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.aggregate_trades(symbol, &page)?;

@@ -2,40 +2,17 @@
 
 use std::sync::Arc;
 
-use gateway_core::Gateway;
-use gateway_core::state::Apis;
-
-use super::registry::Streams;
 use super::subscribers::ConnectionId;
-use crate::Binance;
+use crate::api::Api;
 
-/// Returns the streams of one API.
-pub type StreamsOf = fn(&mut Apis) -> &mut Streams;
-
-pub(crate) fn spot_streams(apis: &mut Apis) -> &mut Streams {
-    &mut apis.get_mut::<Binance>().streams
-}
-
-/// Keeps a connection registered with the streams until it is dropped.
+/// Keeps a connection registered with the streams until it is dropped. They must not be locked then.
 pub(crate) struct ConnectionGuard {
-    gateway: Arc<Gateway>,
-    streams: StreamsOf,
+    pub(crate) api: Arc<Api>,
     pub(crate) id: ConnectionId,
-}
-
-impl ConnectionGuard {
-    /// Must not be dropped while the core is locked.
-    pub(crate) fn new(
-        gateway: Arc<Gateway>,
-        streams: StreamsOf,
-        id: ConnectionId,
-    ) -> ConnectionGuard {
-        ConnectionGuard { gateway, streams, id }
-    }
 }
 
 impl Drop for ConnectionGuard {
     fn drop(&mut self) {
-        (self.streams)(&mut self.gateway.core().apis).disconnect(self.id);
+        self.api.streams.lock().market_streams().disconnect(self.id);
     }
 }

@@ -23,7 +23,6 @@ use axum::body::{Body, Bytes};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
@@ -32,13 +31,13 @@ use gateway_core::wire::outbox::SHARED_BYTES;
 use gateway_core::wire::pool::Share;
 use tokio::time::sleep;
 
-use super::connected::{ConnectionGuard, spot_streams};
+use super::connected::ConnectionGuard;
 use super::event_queue::{CHUNK_BYTES, End, EventQueue, write_event};
 use super::history::EventId;
 use super::missed::{Backlog, SubscriptionStart};
 use super::name::Name;
 use super::subscribers::combined;
-use crate::Binance;
+use crate::api::Api;
 
 /// After this long without a message a comment is sent, so that proxies keep the connection open.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -47,13 +46,13 @@ const STREAMS_RANGE: &str = "^<symbol>@<stream>(/<symbol>@<stream>)*$";
 
 /// Handles a request for a stream of events.
 pub async fn handle(
-    gateway: Arc<Gateway>,
+    api: Arc<Api>,
     streams: Vec<String>,
     last_event_id: Option<String>,
     unit: TimeUnit,
     fairness: Arc<Fairness>,
 ) -> Response {
-    match open(&gateway, &streams, last_event_id.as_deref(), unit, fairness).await {
+    match open(&api, &streams, last_event_id.as_deref(), unit, fairness).await {
         Ok(reader) => {
             let chunks = stream::unfold(reader, |mut reader| async move {
                 reader.next().await.map(|chunk| (chunk, reader))
@@ -73,25 +72,31 @@ pub async fn handle(
 }
 
 async fn open(
-    gateway: &Arc<Gateway>,
+    api: &Arc<Api>,
     streams: &[String],
     last_event_id: Option<&str>,
     unit: TimeUnit,
     fairness: Arc<Fairness>,
 ) -> Result<Reader, ApiError> {
+    let gateway = &api.gateway;
     let names = parse_names(streams, gateway.options.streams_max)?;
     let _admitted = gateway.admit().ok_or_else(ApiError::busy)?;
     // An invalid id is treated like one that is no longer kept.
     let resume = last_event_id.map(|text| text.parse::<EventId>().ok());
     let queue = Arc::new(EventQueue::sharing(gateway.options.outbox, gateway.unsent.share()));
     let (id, mut start) = {
-        let core = &mut *gateway.core();
-        let (views, streams) = (&core.views, &mut core.apis.get_mut::<Binance>().streams);
-        streams.listen(&names, unit, resume, Arc::clone(&queue), &views.market)?
+        let views = &gateway.current_views().map_err(|_| ApiError::shutting_down())?.views;
+        api.streams.lock().market_streams().listen(
+            &names,
+            unit,
+            resume,
+            Arc::clone(&queue),
+            &views.market,
+        )?
     };
-    let _connected = ConnectionGuard::new(Arc::clone(gateway), spot_streams, id);
+    let _connected = ConnectionGuard { api: Arc::clone(api), id };
     let unsent = gateway.unsent.share();
-    while !gateway.core().apis.get::<Binance>().streams.gather(id, &mut start, TIME_SLICE) {
+    while !api.streams.lock().market_streams().gather(id, &mut start, TIME_SLICE) {
         fairness.yield_now().await;
     }
     let length = start.missed.as_ref().map_or(0, |missed| missed.backlog.len());

@@ -1,6 +1,6 @@
 //! Market data streams: subscriptions, and the publishing of messages.
 //!
-//! [`Streams`] is plain data behind the core's lock. It follows the event log in stored time, so every node
+//! [`Streams`] is plain data that the view thread updates. It follows the event log in stored time, so every node
 //! sends the same bytes; it reads no clock and never blocks. A stream without subscribers costs nothing:
 //! nothing is encoded and no change is kept.
 
@@ -32,8 +32,6 @@ mod symbol_stream;
 mod tests;
 mod venue_stream;
 
-pub use connected::StreamsOf;
-pub(crate) use connected::spot_streams;
 pub use control::{Control, Rejection, Request, parse_control};
 pub use dialect::{BookHistory, Dialect};
 pub use elapsed::Elapsed;
@@ -42,7 +40,7 @@ pub use message_buffer::StreamPayload;
 pub use name::{MalformedName, Name, Stream};
 pub use registry::{Streams, TooManyStreams};
 pub use relay::Relay;
-pub use route::{Route, Subscriber, UserData};
+pub use route::{EventFilters, ListenKeyRequest, Route, StreamApi, Subscriber};
 pub use socket::Start;
 pub use subscribers::{ConnectionId, Encoding};
 

@@ -399,6 +399,11 @@ impl Streams {
         self.active.is_empty() && self.market_streams.is_empty() && self.venue_streams.is_empty()
     }
 
+    /// Whether it needs no events: it has no streams, and no connection that could wait for a symbol.
+    pub fn is_unused(&self) -> bool {
+        self.connections.is_empty() && self.is_idle()
+    }
+
     fn touch(&mut self, id: InstrumentId) {
         if !self.touched.contains(&id) {
             self.touched.push(id);

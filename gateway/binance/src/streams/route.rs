@@ -2,32 +2,63 @@
 
 use std::sync::Arc;
 
+use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::{ClientApi, ViewCore};
 use gateway_core::wire::outbox::Outbox;
+use protocol::{AccountId, ApiKey, Stamp};
 
-use super::connected::StreamsOf;
 use super::control::Request;
 use super::name::{Name, Stream};
+use super::registry::Streams;
+use crate::endpoint::ListenKeyAction;
 
 /// The streams of a path.
 pub struct Route {
-    pub streams: StreamsOf,
     /// Returns the stream that a name stands for on a JSON connection.
     pub stream_of: fn(&Name) -> Option<Stream>,
     /// `None` if listen keys are not accepted as names.
-    pub user_data: Option<Box<dyn UserData>>,
+    pub user_data: Option<EventFilters>,
     /// How many control messages, pings and pongs a client may send in a second.
     pub messages_per_second: u32,
 }
 
-/// The subscriptions to user data whose names are listen keys.
-pub trait UserData: Send + Sync {
-    /// Applies a control message that the market streams have executed. The names in the URL come as a
-    /// subscription too.
-    fn follow(&self, core: &mut GatewayCore, to: &Subscriber, request: &Request, is_combined: bool);
+/// Listen keys, each with the only event types that a connection wants of it.
+pub type EventFilters = Vec<(String, Vec<String>)>;
 
-    fn disconnect(&self, core: &mut GatewayCore, subscriber: &Subscriber);
+/// A request about a listen key, from an API key that may read user data.
+#[derive(Debug)]
+pub struct ListenKeyRequest {
+    pub action: ListenKeyAction,
+    pub account: AccountId,
+    pub api_key: ApiKey,
+    /// Whether the API key is unlimited.
+    pub is_operator: bool,
+    /// The listen key that it names.
+    pub listen_key: Option<String>,
+}
+
+/// The market streams of spot or of futures, and its user data by listen key. One connection may have both.
+pub trait StreamApi: ClientApi {
+    fn market_streams(&mut self) -> &mut Streams;
+
+    fn handle_listen_key(
+        &mut self,
+        core: &ViewCore,
+        request: &ListenKeyRequest,
+    ) -> Result<String, ApiError>;
+
+    /// Returns the API key that created this listen key, if the listen key is valid.
+    fn owner_of_listen_key(&self, listen_key: &str) -> Option<ApiKey>;
+
+    /// Ends a listen key now, and notifies its subscribers.
+    fn expire_listen_key(&mut self, listen_key: &str, time: Stamp);
+
+    /// Applies a control message to the user data, after the market streams have executed it. The names in the URL
+    /// come as a subscription too.
+    fn follow(&mut self, core: &ViewCore, to: &Subscriber, request: &Request, is_combined: bool);
+
+    fn disconnect(&mut self, subscriber: &Subscriber);
 }
 
 /// A stream connection that may subscribe to user data.
@@ -37,4 +68,5 @@ pub struct Subscriber {
     /// Number of the connection.
     pub connection: u64,
     pub unit: TimeUnit,
+    pub events: Arc<EventFilters>,
 }

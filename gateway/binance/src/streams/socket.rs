@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use gateway_core::Gateway;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::GatewayCore;
 use gateway_core::state::limits::MessageLimiter;
 use gateway_core::wire::fairness::Fairness;
 use gateway_core::wire::outbox::{Close, Outbox};
@@ -14,7 +12,6 @@ use gateway_core::wire::socket::{
 };
 use gateway_core::wire::websocket::ClientSocket;
 use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
-use gateway_core::wire::writers::Traffic;
 use protocol::Stamp;
 use tokio::time::Instant;
 
@@ -24,6 +21,7 @@ use super::control::{Rejection, Request, parse_control};
 use super::route::{Route, Subscriber};
 use super::subscribers::Sink;
 use super::{Encoding, Name, TooManyStreams};
+use crate::api::Api;
 
 /// The parameters from a connection's URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -37,51 +35,54 @@ pub struct Start {
 
 /// Serves one connection to its end.
 pub async fn serve(
-    gateway: Arc<Gateway>,
+    api: Arc<Api>,
     mut socket: ClientSocket,
     start: Start,
     route: Route,
     fairness: &Fairness,
     admitted: ConnectionPermit,
 ) {
+    let gateway = &api.gateway;
     let outbox = Arc::new(gateway.outbox());
-    let subscriber = route.user_data.is_some().then(|| Subscriber {
+    let subscriber = route.user_data.clone().map(|events| Subscriber {
+        events: Arc::new(events),
         outbox: Arc::clone(&outbox),
         connection: gateway.next_connection(),
         unit: start.unit,
     });
-    let connected = connect(&gateway, &outbox, &start, &route, subscriber.as_ref());
+    let Some(connected) = connect(&api, &outbox, &start, &route, subscriber.as_ref()) else {
+        return;
+    };
     let control = |text: &str| {
-        fairness.interceptor().into_iter().for_each(|it| it.control(&gateway.core(), text));
-        handle_control(&gateway, &connected, &outbox, &route, subscriber.as_ref(), text);
+        fairness.interceptor().into_iter().for_each(|it| it.control(text));
+        handle_control(&connected, &outbox, subscriber.as_ref(), text);
     };
     let mut listener = Listener::new(route.messages_per_second, &outbox, control);
     let read =
         |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
-    let ended =
-        run_connection(&mut socket, &outbox, &gateway.options, fairness, Traffic::Streams, read)
-            .await;
+    let ended = run_connection(&mut socket, &outbox, &gateway.options, fairness, read).await;
     // Unsubscribe, so that nothing more is sent to it.
     drop(connected);
-    if let Some((user_data, subscriber)) = route.user_data.as_ref().zip(subscriber) {
-        user_data.disconnect(&mut gateway.core(), &subscriber);
+    if let Some(subscriber) = subscriber {
+        api.streams.lock().disconnect(&subscriber);
     }
     close_handshake(&mut socket, &outbox, ended).await;
     drop(admitted);
 }
 
-/// Subscribes to the streams in the URL. A malformed name, as in `/ws/0`, gets no messages.
+/// Subscribes to the streams in the URL. A malformed name, as in `/ws/0`, gets no messages. Returns `None`
+/// if the gateway has failed.
 fn connect(
-    gateway: &Arc<Gateway>,
+    api: &Arc<Api>,
     outbox: &Arc<Outbox>,
     start: &Start,
     route: &Route,
     subscriber: Option<&Subscriber>,
-) -> ConnectionGuard {
+) -> Option<ConnectionGuard> {
     let names: Vec<Name> = start.names.iter().filter_map(|name| Name::parse(name).ok()).collect();
-    let mut core = gateway.core();
-    let GatewayCore { views, apis, .. } = &mut *core;
-    let streams = (route.streams)(apis);
+    let core = api.gateway.current_views().ok()?;
+    let (views, mut all) = (&core.views, api.streams.lock());
+    let streams = all.market_streams();
     let id = match start.encoding {
         Encoding::Json => {
             let sink = match CcxtSymbols::of(&start.names, streams.publisher.dialect, &views.market)
@@ -99,10 +100,10 @@ fn connect(
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {
         close_for_too_many_streams(outbox, None);
     }
-    if let Some((user_data, subscriber)) = route.user_data.as_ref().zip(subscriber) {
-        user_data.follow(&mut core, subscriber, &Request::Subscribe(names), start.is_combined);
+    if let Some(subscriber) = subscriber {
+        all.follow(&core, subscriber, &Request::Subscribe(names), start.is_combined);
     }
-    ConnectionGuard::new(Arc::clone(gateway), route.streams, id)
+    Some(ConnectionGuard { api: Arc::clone(api), id })
 }
 
 fn close_for_too_many_streams(outbox: &Outbox, id: Option<&str>) {
@@ -112,26 +113,24 @@ fn close_for_too_many_streams(outbox: &Outbox, id: Option<&str>) {
 
 /// Responds to one control message, before any stream message that results from it.
 fn handle_control(
-    gateway: &Gateway,
     connected: &ConnectionGuard,
     outbox: &Outbox,
-    route: &Route,
     subscriber: Option<&Subscriber>,
     text: &str,
 ) {
     let response = match parse_control(text) {
         Ok(control) => {
-            let mut core = gateway.core();
-            let GatewayCore { views, apis, .. } = &mut *core;
-            let streams = (route.streams)(apis);
+            let Ok(core) = connected.api.gateway.current_views() else { return };
+            let (views, mut all) = (&core.views, connected.api.streams.lock());
+            let streams = all.market_streams();
             let Ok(response) = streams.control(connected.id, &control, &views.market) else {
                 return close_for_too_many_streams(outbox, Some(control.id));
             };
             // Queued under the lock, so that a later event cannot overtake it.
             outbox.push(&[response.as_bytes()]);
-            if let Some((user_data, subscriber)) = route.user_data.as_ref().zip(subscriber) {
+            if let Some(subscriber) = subscriber {
                 let is_combined = streams.is_combined(connected.id);
-                user_data.follow(&mut core, subscriber, &control.request, is_combined);
+                all.follow(&core, subscriber, &control.request, is_combined);
             }
             return;
         }
@@ -284,8 +283,7 @@ mod tests {
             });
         let read =
             |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
-        let ended =
-            run_connection(&mut socket, outbox, options, &fairness(), Traffic::Streams, read).await;
+        let ended = run_connection(&mut socket, outbox, options, &fairness(), read).await;
         if ended != Some(Close::TooSlow) {
             close_handshake(&mut socket, outbox, ended).await;
         }

@@ -3,7 +3,8 @@
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::{exchange_filters, filters};
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
+use gateway_core::state::limits::LimitScope;
 use protocol::command::account_permission;
 use protocol::{AssetId, instrument::filter};
 
@@ -19,11 +20,11 @@ type QueryResult = Result<String, ApiError>;
 const UNITS_PER_BASIS_POINT: u32 = 10_000;
 
 /// `GET /api/v3/account`
-pub(super) fn account(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(super) fn account(views: &Views, call: &Call<'_>) -> QueryResult {
     let id = call.account()?;
-    let account = core.views.accounts.account(id).ok_or_else(ApiError::key)?;
+    let account = views.accounts.account(id).ok_or_else(ApiError::key)?;
     let omits_zero = call.params.boolean("omitZeroBalances")?.unwrap_or(false);
-    let rates = core.views.accounts.rates_anywhere(id);
+    let rates = views.accounts.rates_anywhere(id);
     let balance = |asset: AssetId| account.balances.get(&asset).copied().unwrap_or_default();
     Ok(Json::of(call.unit, |json| {
         json.number_field("makerCommission", rates.maker / UNITS_PER_BASIS_POINT);
@@ -40,7 +41,7 @@ pub(super) fn account(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
         json.time_field("updateTime", account.updated);
         json.text_field("accountType", "SPOT");
         json.array_field("balances", |json| {
-            for (asset, name) in core.views.market.assets() {
+            for (asset, name) in views.market.assets() {
                 let balance = balance(asset);
                 if omits_zero && balance == Balance::default() {
                     continue;
@@ -65,21 +66,21 @@ fn four_rates(json: &mut Json, rates: Rates) {
 }
 
 /// `GET /api/v3/account/commission`
-pub(super) fn commission(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let (account, instrument) = (call.account()?, instrument(core, call.params)?);
-    let rates = core.views.accounts.rates(account, instrument.id);
+pub(super) fn commission(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, instrument) = (call.account()?, instrument(&views.market, call.params)?);
+    let rates = views.accounts.rates(account, instrument.id);
     Ok(Json::of(call.unit, |json| {
         json.text_field("symbol", instrument.definition.symbol.as_str());
         json.object_field("standardCommission", |json| four_rates(json, rates));
         json.object_field("specialCommission", |json| four_rates(json, Rates::default()));
         json.object_field("taxCommission", |json| four_rates(json, Rates::default()));
-        discount(json, core.views.accounts.burns_bnb(account), &core.views.market, instrument.id);
+        discount(json, views.accounts.burns_bnb(account), &views.market, instrument.id);
     }))
 }
 
 /// `GET /api/v3/rateLimit/order`
-pub(super) fn order_rate_limits(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let counts = core.views.order_counts(call.account()?, call.now);
+pub(super) fn order_rate_limits(_: &Views, call: &Call<'_>) -> QueryResult {
+    let counts = call.shared.limits().order_counts(LimitScope::Spot, call.account()?, call.now);
     Ok(Json::list(call.unit, |json| limits(json, counts.iter())))
 }
 
@@ -92,21 +93,19 @@ const ACCOUNT_FILTERS: u32 = filter::MAX_NUM_ORDERS
     | filter::MAX_POSITION;
 
 /// `GET /api/v3/myFilters`
-pub(super) fn my_filters(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(super) fn my_filters(views: &Views, call: &Call<'_>) -> QueryResult {
     call.account()?;
-    let definition = &instrument(core, call.params)?.definition;
+    let definition = &instrument(&views.market, call.params)?.definition;
     Ok(Json::of(call.unit, |json| {
-        json.array_field("exchangeFilters", |json| {
-            exchange_filters(json, &core.views.accounts.limits)
-        });
+        json.array_field("exchangeFilters", |json| exchange_filters(json, &views.accounts.limits));
         json.array_field("symbolFilters", |json| filters(json, definition, ACCOUNT_FILTERS));
         json.array_field("assetFilters", |_| {});
     }))
 }
 
 /// `GET /api/v3/myAllocations`: always empty, because there is no smart order routing.
-pub(super) fn allocations(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    instrument(core, call.params)?;
+pub(super) fn allocations(views: &Views, call: &Call<'_>) -> QueryResult {
+    instrument(&views.market, call.params)?;
     call.account()?;
     Ok("[]".to_owned())
 }

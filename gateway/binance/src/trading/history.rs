@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use accounts::{Fill, Order, OrderList};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use gateway_core::state::link::{Owner, Page};
 use protocol::command::AccountName;
 use protocol::instrument::{AssetName, Symbol};
@@ -54,10 +54,10 @@ fn has_span(params: &Params<'_>) -> bool {
     params.has("startTime") || params.has("endTime")
 }
 
-fn owner(core: &GatewayCore, call: &Call<'_>) -> Result<Owner, ApiError> {
+fn owner(views: &Views, call: &Call<'_>) -> Result<Owner, ApiError> {
     let account = call.account()?;
-    let instrument = instrument(core, call.params)?;
-    let name = core.views.accounts.account(account).ok_or_else(ApiError::key)?.name;
+    let instrument = instrument(&views.market, call.params)?;
+    let name = views.accounts.account(account).ok_or_else(ApiError::key)?.name;
     Ok(Owner { account, name, instrument: instrument.id, symbol: instrument.definition.symbol })
 }
 
@@ -74,17 +74,17 @@ fn list<'a, T: 'a>(
 }
 
 /// `GET /api/v3/order`. A lookup by client order id works only while the order is in the views.
-pub(super) fn order(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
-    let owner = owner(core, call)?;
+pub(super) fn order(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let owner = owner(views, call)?;
     let id = order_id(call.params, "orderId")?;
     let name = client_order_id(call.params, "origClientOrderId")?;
-    let accounts = &core.views.accounts;
+    let accounts = &views.accounts;
     let found = match (id, &name) {
         (Some(id), _) => accounts.find(owner.account, owner.instrument, id),
         (None, Some(name)) => accounts.find_named(owner.account, owner.instrument, name),
         (None, None) => return Err(ApiError::either("orderId", "origClientOrderId")),
     };
-    let (unit, missing) = (call.unit, not_found(core, call));
+    let (unit, missing) = (call.unit, not_found(views, call));
     let respond = move |found: Option<&Order>| {
         let found = found.ok_or(missing)?;
         if name.is_some_and(|name| name != found.client_order_id) {
@@ -95,12 +95,12 @@ pub(super) fn order(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     };
     let evicted =
         accounts.account(owner.account).map(|account| account.gone(owner.instrument).closed);
-    let evicted = evicted.filter(|evicted| *evicted > Stamp(0) && core.history.is_some());
+    let evicted = evicted.filter(|evicted| *evicted > Stamp(0) && call.shared.history.is_some());
     match (&found, id, evicted) {
         (None, Some(OrderId(from)), Some(evicted)) => {
             let (start, end) = (Stamp(0), Stamp::NEVER);
             let page = Page { from, start, end, is_from_start: true, limit: 1 };
-            let moment = point_after(core, evicted);
+            let moment = point_after(views, evicted);
             Ok(HistoryResponse::Older(Box::new(move |store| {
                 store.wait_for(moment)?;
                 let found = store.orders(&owner, &page)?;
@@ -112,12 +112,12 @@ pub(super) fn order(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
 }
 
 /// `GET /api/v3/allOrders`
-pub(super) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
-    let owner = owner(core, call)?;
+pub(super) fn all_orders(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let owner = owner(views, call)?;
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let from = order_id(call.params, "orderId")?;
     let page = page(call.params, limit, from.map(|it| it.0))?;
-    let accounts = &core.views.accounts;
+    let accounts = &views.accounts;
     let account = accounts.account(owner.account).ok_or_else(ApiError::key)?;
     let all = || accounts.orders_on(owner.account, owner.instrument);
     let orders = all().filter(|order| page.holds(order.id.0, order.created));
@@ -138,11 +138,11 @@ pub(super) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
     let write = move |json: &mut Json, order: &Order| {
         executions::order(json, symbol.as_str(), order);
     };
-    if is_complete || core.history.is_none() {
+    if is_complete || call.shared.history.is_none() {
         return Ok(HistoryResponse::Complete(list(unit, kept.iter().map(Cow::as_ref), write)));
     }
     let kept: Vec<Order> = kept.into_iter().map(Cow::into_owned).collect();
-    let moment = point_after(core, evicted.closed);
+    let moment = point_after(views, evicted.closed);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.orders(&owner, &page)?;
@@ -151,8 +151,8 @@ pub(super) fn all_orders(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
 }
 
 /// `GET /api/v3/allOrderList`: by the time of a list's latest change.
-pub(super) fn all_order_lists(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
-    let account = core.views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let (sent, has_span) = (order_list_id(call.params, "fromId")?, has_span(call.params));
     // REST rejects an id together with a time span; the WebSocket API ignores the id.
@@ -164,7 +164,7 @@ pub(super) fn all_order_lists(core: &GatewayCore, call: &Call<'_>) -> HistoryRes
     let lists = account.lists.iter().filter(|it| page.holds(it.id.0, it.updated));
     let kept = bounded(lists, page.is_from_start, page.limit);
     let symbol = |it: &OrderList| {
-        let instrument = core.views.market.instrument(it.instrument);
+        let instrument = views.market.instrument(it.instrument);
         instrument.map_or(Symbol::EMPTY, |it| it.definition.symbol)
     };
     let kept: Vec<(OrderList, Symbol)> =
@@ -181,13 +181,13 @@ pub(super) fn all_order_lists(core: &GatewayCore, call: &Call<'_>) -> HistoryRes
     let write = |json: &mut Json, (list, symbol): &(OrderList, Symbol)| {
         executions::order_list(json, symbol.as_str(), list);
     };
-    if is_complete || core.history.is_none() {
+    if is_complete || call.shared.history.is_none() {
         return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
     }
     // A list that has changed since it was stored may no longer be in the time span.
     let known: BTreeSet<OrderListId> = account.lists.iter().map(|it| it.id).collect();
     let of: (_, AccountName) = (account.id, account.name);
-    let moment = point_after(core, evicted);
+    let moment = point_after(views, evicted);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let mut older = store.order_lists(of, &page)?;
@@ -197,15 +197,15 @@ pub(super) fn all_order_lists(core: &GatewayCore, call: &Call<'_>) -> HistoryRes
 }
 
 /// `GET /api/v3/myTrades`
-pub(super) fn my_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
-    let (params, owner) = (call.params, owner(core, call)?);
+pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let (params, owner) = (call.params, owner(views, call)?);
     let limit = params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let (order, from) = (order_id(params, "orderId")?, params.integer("fromId")?.map(TradeId));
     let page = page(params, limit, from.map(|it| it.0))?;
     if has_span(params) && (order.is_some() || from.is_some()) {
         return Err(ApiError::bad_combination());
     }
-    let account = core.views.accounts.account(owner.account).ok_or_else(ApiError::key)?;
+    let account = views.accounts.account(owner.account).ok_or_else(ApiError::key)?;
     let all = || account.on(owner.instrument).into_iter().flat_map(|activity| &activity.fills);
     let is_requested = |fill: &&Fill| {
         order.is_none_or(|order| fill.order == order) && page.holds(fill.trade.0, fill.stamp)
@@ -217,7 +217,7 @@ pub(super) fn my_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
 
     let evicted = account.gone(owner.instrument).filled;
     let is_younger = |order: OrderId| {
-        let order = core.views.accounts.find(owner.account, owner.instrument, order);
+        let order = views.accounts.find(owner.account, owner.instrument, order);
         order.is_some_and(|order| order.created > evicted)
     };
     let is_complete = evicted == Stamp(0)
@@ -226,12 +226,12 @@ pub(super) fn my_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
         || from.is_some_and(|from| all().next().is_some_and(|first| first.trade < from))
         || !page.is_from_start && kept.len() == page.limit;
     let unit = call.unit;
-    let write = fill_writer(core, &owner);
-    if is_complete || core.history.is_none() {
+    let write = fill_writer(views, &owner);
+    if is_complete || call.shared.history.is_none() {
         return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
     }
     let order = order.map_or(0, |order| order.0);
-    let moment = point_after(core, evicted);
+    let moment = point_after(views, evicted);
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
         let older = store.fills(&owner, order, &page)?;
@@ -246,8 +246,8 @@ pub(super) fn my_trades(core: &GatewayCore, call: &Call<'_>) -> HistoryResult {
 }
 
 /// Commissions are paid in the base asset, the quote asset or BNB.
-fn fill_writer(core: &GatewayCore, owner: &Owner) -> impl Fn(&mut Json, &Fill) + Send + 'static {
-    let market = &core.views.market;
+fn fill_writer(views: &Views, owner: &Owner) -> impl Fn(&mut Json, &Fill) + Send + 'static {
+    let market = &views.market;
     let bnb = market.assets().find(|(_, name)| name.as_str() == DISCOUNT_ASSET).map(|(id, _)| id);
     let pair = market.instrument(owner.instrument).map(|it| [it.base, it.quote]);
     let name = |id: AssetId| (id, market.asset(id).copied().unwrap_or(AssetName::EMPTY));

@@ -1,20 +1,17 @@
 //! The parameters that identify an instrument, an order or an order list.
 
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
 use marketdata::Instrument;
+use marketdata::Market;
 use protocol::command::ClientOrderId;
 use protocol::{OrderId, OrderListId};
 
 use crate::params::{CLIENT_ORDER_ID_RANGE, Params};
 
 /// The instrument of the parameter `symbol`.
-pub fn instrument<'c>(
-    core: &'c GatewayCore,
-    params: &Params<'_>,
-) -> Result<&'c Instrument, ApiError> {
+pub fn instrument<'c>(market: &'c Market, params: &Params<'_>) -> Result<&'c Instrument, ApiError> {
     let symbol = params.required("symbol")?;
-    core.views.market.by_symbol(symbol).ok_or_else(|| {
+    market.by_symbol(symbol).ok_or_else(|| {
         let is_odd = |it: char| it.is_lowercase() || !(it.is_alphanumeric() || "-._&".contains(it));
         match symbol.contains(is_odd) {
             true => ApiError::illegal("symbol", crate::params::SYMBOL_RANGE),

@@ -5,19 +5,19 @@ use std::sync::Arc;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::latency::report;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 
 use crate::endpoint::{Blocking, Call};
 
 /// `GET /api/v3/myLatency`
-pub(super) fn my_latency(core: &GatewayCore, call: &Call<'_>) -> Result<Blocking, ApiError> {
+pub(super) fn my_latency(_: &Views, call: &Call<'_>) -> Result<Blocking, ApiError> {
     let (account, unit) = (call.account()?, call.unit);
-    let latency = Arc::clone(&core.latency);
+    let latency = Arc::clone(&call.shared.latency);
     if !latency.is_on() {
         let text = "Latency is not measured: see latency.measure.";
         return Err(ApiError::new(-1000, text).with_status(404));
     }
-    let now = (core.now(), latency.now());
+    let now = (call.shared.time_at(call.now), latency.now());
     Ok(Box::new(move || {
         let stats = latency.stats_of(account);
         let stats = stats.ok_or_else(|| ApiError::new(-1000, report::TOO_MANY))?;

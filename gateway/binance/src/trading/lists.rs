@@ -2,14 +2,13 @@
 //! (rest-api.md, "Order lists"; the codes are from errors.md).
 
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use protocol::command::*;
 use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side, TimeInForce};
 
 use super::identifiers::{client_order_id, instrument, new_client_order_id, order_list_id};
 use super::order_params::{OrderBasics, ParamNames, Reader, response_kind_or};
 use super::orders::envelope;
-use crate::Binance;
 use crate::endpoint::{Call, CommandResult};
 use crate::executions::ResponseKind;
 use crate::expect::Expect;
@@ -142,16 +141,16 @@ static STOP: ParamNames = ParamNames {
 };
 
 /// `POST /api/v3/orderList/oco`
-pub(super) fn oco(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let reader = Reader::new(core, call)?;
+pub(super) fn oco(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let reader = Reader::new(state, call)?;
     let quantity = required_quantity(&reader, "quantity")?;
     let pair = pair(&reader, reader.side("side")?, quantity, &PAIR)?;
     place(call, &reader, OrderListKind::Oco, &pair)
 }
 
 /// `POST /api/v3/order/oco`, deprecated. The order types follow from the prices.
-pub(super) fn plain_oco(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let reader = Reader::new(core, call)?;
+pub(super) fn plain_oco(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let reader = Reader::new(state, call)?;
     let side = reader.side("side")?;
     let quantity = required_quantity(&reader, "quantity")?;
     let kind = match reader.params.has("stopLimitPrice") {
@@ -165,8 +164,8 @@ pub(super) fn plain_oco(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
 }
 
 /// `POST /api/v3/orderList/oto`
-pub(super) fn oto(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let reader = Reader::new(core, call)?;
+pub(super) fn oto(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let reader = Reader::new(state, call)?;
     let working = working(&reader)?;
     let quantity = required_quantity(&reader, "pendingQuantity")?;
     let pending = pending(&reader, reader.side("pendingSide")?, quantity)?;
@@ -174,8 +173,8 @@ pub(super) fn oto(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
 }
 
 /// `POST /api/v3/orderList/otoco`
-pub(super) fn otoco(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let reader = Reader::new(core, call)?;
+pub(super) fn otoco(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let reader = Reader::new(state, call)?;
     let working = working(&reader)?;
     let quantity = required_quantity(&reader, "pendingQuantity")?;
     let [first, second] = pair(&reader, reader.side("pendingSide")?, quantity, &PENDING_PAIR)?;
@@ -183,16 +182,16 @@ pub(super) fn otoco(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
 }
 
 /// `POST /api/v3/orderList/opo`
-pub(super) fn opo(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let reader = Reader::new(core, call)?;
+pub(super) fn opo(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let reader = Reader::new(state, call)?;
     let working = working(&reader)?;
     let pending = pending(&reader, paid_side(&reader)?, Quantity::ZERO)?;
     place(call, &reader, OrderListKind::Opo, &[working, pending])
 }
 
 /// `POST /api/v3/orderList/opoco`
-pub(super) fn opoco(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let reader = Reader::new(core, call)?;
+pub(super) fn opoco(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let reader = Reader::new(state, call)?;
     let working = working(&reader)?;
     let side = paid_side(&reader)?;
     let [first, second] = pair(&reader, side, Quantity::ZERO, &PENDING_PAIR)?;
@@ -217,7 +216,7 @@ fn place(
         instrument: reader.instrument.id,
         kind,
         list_client_order_id: named
-            .unwrap_or_else(|| reader.core.apis.get::<Binance>().generate_client_order_id()),
+            .unwrap_or_else(|| reader.state.shared.generate_client_order_id()),
         orders,
     };
     let allowed = reader.instrument.definition.order_kinds;
@@ -339,8 +338,8 @@ fn check_iceberg_is_gtc(order: &ListedOrder, names: &ParamNames) -> Result<(), A
 }
 
 /// `DELETE /api/v3/orderList`
-pub(super) fn cancel(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let (account, instrument) = (call.account()?, instrument(core, call.params)?.id);
+pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let (account, instrument) = (call.account()?, instrument(&state.market, call.params)?.id);
     let list = order_list_id(call.params, "orderListId")?;
     let named = client_order_id(call.params, "listClientOrderId")?;
     // A list id of 0 would mean "by client order id" in the command.

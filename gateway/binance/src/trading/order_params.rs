@@ -4,7 +4,7 @@
 
 use accounts::ids::STRATEGY_TYPE_MIN;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use marketdata::Instrument;
 use protocol::command::{ListedOrder, OrderRequest, OrderTerms, PEG_LEVEL_MAX};
 use protocol::{
@@ -14,7 +14,6 @@ use protocol::{
 
 use super::identifiers::{instrument, new_client_order_id};
 use super::precision::check_precision;
-use crate::Binance;
 use crate::endpoint::Call;
 use crate::executions::{PRICE_LEVEL, ResponseKind};
 use crate::params::Params;
@@ -97,18 +96,18 @@ const fn shape(kind: OrderKind) -> Shape {
 
 /// Reads new orders from the parameters of a request.
 pub(super) struct Reader<'a> {
-    pub(super) core: &'a GatewayCore,
+    pub(super) state: &'a OrderState,
     pub(super) params: &'a Params<'a>,
     pub(super) account: AccountId,
     pub(super) instrument: &'a Instrument,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(core: &'a GatewayCore, call: &'a Call<'_>) -> Result<Reader<'a>, ApiError> {
+    pub(super) fn new(state: &'a OrderState, call: &'a Call<'_>) -> Result<Reader<'a>, ApiError> {
         let (account, params) = (call.account()?, call.params);
-        let instrument = instrument(core, params)?;
+        let instrument = instrument(&state.market, params)?;
         check_precision(params, &instrument.definition)?;
-        Ok(Reader { core, params, account, instrument })
+        Ok(Reader { state, params, account, instrument })
     }
 
     /// Reads the order of a single-order request.
@@ -126,7 +125,7 @@ impl<'a> Reader<'a> {
         names: &ParamNames,
         basics: OrderBasics,
     ) -> Result<ListedOrder, ApiError> {
-        let Reader { core, params, account, instrument } = *self;
+        let Reader { state, params, account, instrument } = *self;
         let OrderBasics { side, kind, quantity, quantity_unit } = basics;
         let shape = shape(kind);
         let time_in_force = time_in_force(params, names, &shape)?;
@@ -149,8 +148,7 @@ impl<'a> Reader<'a> {
             price,
             quantity,
             stop_price,
-            client_order_id: named
-                .unwrap_or_else(|| core.apis.get::<Binance>().generate_client_order_id()),
+            client_order_id: named.unwrap_or_else(|| state.shared.generate_client_order_id()),
             strategy_id,
             strategy_type,
         };

@@ -1,13 +1,12 @@
 //! Requests that become commands.
 
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
 use protocol::command::*;
 use protocol::{CancelReplaceMode, CancelRestrictions, Command, Envelope, OrderId, Quantity};
 
 use super::identifiers::{self, client_order_id, instrument, order_id};
 use super::order_params::{self, Reader};
-use crate::Binance;
 use crate::endpoint::{Call, CommandResult};
 use crate::expect::Expect;
 use crate::params::Params;
@@ -18,16 +17,16 @@ pub fn envelope(call: &Call<'_>) -> Envelope {
 }
 
 /// `POST /api/v3/order`
-pub(super) fn place(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let order = Reader::new(core, call)?.order()?;
+pub(super) fn place(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let order = Reader::new(state, call)?.order()?;
     let kind = order.request.kind;
     let response = order_params::response_kind(call.params, kind)?;
     Ok((new_order(call, order, false), Expect::Place { kind, response }))
 }
 
 /// `POST /api/v3/order/test`
-pub(super) fn test(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let order = Reader::new(core, call)?.order()?;
+pub(super) fn test(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let order = Reader::new(state, call)?.order()?;
     let OrderRequest { kind, instrument, account, .. } = order.request;
     order_params::response_kind(call.params, kind)?;
     let with_rates = call.params.boolean("computeCommissionRates")?.unwrap_or(false);
@@ -72,8 +71,8 @@ fn restrictions(params: &Params<'_>) -> Result<CancelRestrictions, ApiError> {
 }
 
 /// `DELETE /api/v3/order`
-pub(super) fn cancel(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let (account, instrument) = (call.account()?, instrument(core, call.params)?.id);
+pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let (account, instrument) = (call.account()?, instrument(&state.market, call.params)?.id);
     let (order, client_order_id) = order_identifiers(call.params, "orderId", "origClientOrderId")?;
     let restrictions = restrictions(call.params)?;
     let cancel_client_order_id = identifiers::new_client_order_id(call.params, "newClientOrderId")?;
@@ -97,16 +96,16 @@ pub(super) fn cancel(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
 }
 
 /// `DELETE /api/v3/openOrders`
-pub(super) fn cancel_all(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let (account, instrument) = (call.account()?, instrument(core, call.params)?.id);
+pub(super) fn cancel_all(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let (account, instrument) = (call.account()?, instrument(&state.market, call.params)?.id);
     let command = CancelAllOrders { envelope: envelope(call), account, instrument };
     Ok((command.into(), Expect::CancelAll))
 }
 
 /// `POST /api/v3/order/cancelReplace`
-pub(super) fn cancel_replace(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
+pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let params = call.params;
-    let reader = Reader::new(core, call)?;
+    let reader = Reader::new(state, call)?;
     let mode = CancelReplaceMode::parse(params.required("cancelReplaceMode")?)
         .ok_or_else(|| ApiError::invalid("cancelReplaceMode"))?;
     if !matches!(
@@ -161,8 +160,8 @@ pub(crate) fn over_the_limit(
 }
 
 /// `PUT /api/v3/order/amend/keepPriority`
-pub(super) fn amend(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let Reader { account, instrument, .. } = Reader::new(core, call)?;
+pub(super) fn amend(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let Reader { account, instrument, .. } = Reader::new(state, call)?;
     let (order, client_order_id) = order_identifiers(call.params, "orderId", "origClientOrderId")?;
     let quantity = call.params.quantity("newQty")?.unwrap_or(Quantity::ZERO);
     let named = identifiers::new_client_order_id(call.params, "newClientOrderId")?;
@@ -172,8 +171,7 @@ pub(super) fn amend(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
         instrument: instrument.id,
         order,
         client_order_id,
-        new_client_order_id: named
-            .unwrap_or_else(|| core.apis.get::<Binance>().generate_client_order_id()),
+        new_client_order_id: named.unwrap_or_else(|| state.shared.generate_client_order_id()),
         quantity,
     };
     Ok((command.into(), Expect::Amend))

@@ -2,7 +2,7 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::Views;
 use protocol::{ExecutionId, MILLISECOND_NS, OrderId, PreventedMatchId, Stamp};
 
 use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
@@ -39,37 +39,36 @@ fn list<T>(call: &Call<'_>, items: Vec<T>, mut write: impl FnMut(&mut Json, T)) 
     })
 }
 
-fn write_order(core: &GatewayCore, json: &mut Json, order: &Order) {
-    let instrument = core.views.market.instrument(order.instrument);
+fn write_order(views: &Views, json: &mut Json, order: &Order) {
+    let instrument = views.market.instrument(order.instrument);
     executions::order(json, instrument.map_or("", |it| it.definition.symbol.as_str()), order);
 }
 
 /// `GET /api/v3/openOrders`
-pub(super) fn open_orders(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(super) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = call.account()?;
     let open: Vec<OrderId> = match call.params.has("symbol") {
         true => {
-            let instrument = instrument(core, call.params)?.id;
-            activity(core, account, instrument).map_or(Vec::new(), |it| it.open().collect())
+            let instrument = instrument(&views.market, call.params)?.id;
+            activity(views, account, instrument).map_or(Vec::new(), |it| it.open().collect())
         }
-        false => core.views.accounts.account(account).map_or(Vec::new(), |account| account.open()),
+        false => views.accounts.account(account).map_or(Vec::new(), |account| account.open()),
     };
-    let orders: Vec<&Order> =
-        open.into_iter().filter_map(|id| core.views.accounts.order(id)).collect();
-    Ok(list(call, orders, |json, order| write_order(core, json, order)))
+    let orders: Vec<&Order> = open.into_iter().filter_map(|id| views.accounts.order(id)).collect();
+    Ok(list(call, orders, |json, order| write_order(views, json, order)))
 }
 
 fn activity(
-    core: &GatewayCore,
+    views: &Views,
     account: protocol::AccountId,
     instrument: protocol::InstrumentId,
 ) -> Option<&Activity> {
-    core.views.accounts.account(account)?.on(instrument)
+    views.accounts.account(account)?.on(instrument)
 }
 
 /// `GET /api/v3/orderList`
-pub(super) fn order_list(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let account = core.views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+pub(super) fn order_list(views: &Views, call: &Call<'_>) -> QueryResult {
+    let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
     let id = order_list_id(call.params, "orderListId")?;
     // If both are sent, the client order id wins (web-socket-api.md, `orderList.status`).
     let found = match (id, client_order_id(call.params, "origClientOrderId")?) {
@@ -77,26 +76,26 @@ pub(super) fn order_list(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
         (Some(id), None) => account.lists.get(id),
         (None, None) => return Err(ApiError::either("orderListId", "origClientOrderId")),
     };
-    let found = found.ok_or_else(|| not_found(core, call))?;
-    Ok(Json::of(call.unit, |json| write_list(core, json, found)))
+    let found = found.ok_or_else(|| not_found(views, call))?;
+    Ok(Json::of(call.unit, |json| write_list(views, json, found)))
 }
 
-fn write_list(core: &GatewayCore, json: &mut Json, list: &OrderList) {
-    let instrument = core.views.market.instrument(list.instrument);
+fn write_list(views: &Views, json: &mut Json, list: &OrderList) {
+    let instrument = views.market.instrument(list.instrument);
     executions::order_list(json, instrument.map_or("", |it| it.definition.symbol.as_str()), list);
 }
 
 /// `GET /api/v3/openOrderList`
-pub(super) fn open_order_lists(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
-    let account = core.views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+pub(super) fn open_order_lists(views: &Views, call: &Call<'_>) -> QueryResult {
+    let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
     let open = account.lists.iter().filter(|it| !it.is_done).collect();
-    Ok(list(call, open, |json, it| write_list(core, json, it)))
+    Ok(list(call, open, |json, it| write_list(views, json, it)))
 }
 
 /// `GET /api/v3/myPreventedMatches`
-pub(super) fn prevented_matches(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(super) fn prevented_matches(views: &Views, call: &Call<'_>) -> QueryResult {
     let params = call.params;
-    let (account, instrument) = (call.account()?, instrument(core, params)?);
+    let (account, instrument) = (call.account()?, instrument(&views.market, params)?);
     let limit = params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let id = params.integer("preventedMatchId")?.map(PreventedMatchId);
     let order = order_id(params, "orderId")?;
@@ -106,7 +105,7 @@ pub(super) fn prevented_matches(core: &GatewayCore, call: &Call<'_>) -> QueryRes
         (Some(_), Some(_)) => return Err(ApiError::bad_combination()),
         _ => {}
     }
-    let Some(activity) = activity(core, account, instrument.id) else {
+    let Some(activity) = activity(views, account, instrument.id) else {
         return Ok("[]".to_owned());
     };
     let found = activity.prevented.iter().filter(|it| {
@@ -137,13 +136,13 @@ pub(super) fn prevented_matches(core: &GatewayCore, call: &Call<'_>) -> QueryRes
 }
 
 /// `GET /api/v3/order/amendments`
-pub(super) fn amendments(core: &GatewayCore, call: &Call<'_>) -> QueryResult {
+pub(super) fn amendments(views: &Views, call: &Call<'_>) -> QueryResult {
     let params = call.params;
-    let (account, instrument) = (call.account()?, instrument(core, params)?);
+    let (account, instrument) = (call.account()?, instrument(&views.market, params)?);
     let limit = params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let order = order_id(params, "orderId")?;
     let from = params.integer("fromExecutionId")?.map(ExecutionId);
-    let Some(activity) = activity(core, account, instrument.id) else {
+    let Some(activity) = activity(views, account, instrument.id) else {
         return Ok("[]".to_owned());
     };
     let found = activity.amendments.iter().filter(|it| {

@@ -2,7 +2,8 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
+use gateway_core::state::ViewCore;
 use protocol::command::*;
 use protocol::*;
 use serde_json::{Value, json};
@@ -18,7 +19,7 @@ fn endpoint(method: &str) -> &'static Endpoint {
 }
 
 fn with_call<T>(
-    core: &GatewayCore,
+    core: &ViewCore,
     query: &str,
     is_socket: bool,
     run: impl FnOnce(&Call<'_>) -> T,
@@ -27,15 +28,11 @@ fn with_call<T>(
     let caller = Some(Caller { account: ALICE, key: ApiKey::EMPTY, since: NOW });
     let (unit, now, deadline) = (TimeUnit::Millisecond, NOW, Stamp::NEVER);
     assert_eq!(core.views.accounts.account(ALICE).unwrap().id, ALICE);
-    run(&Call { params: &params, unit, now, deadline, caller, is_socket })
+    run(&Call { shared: &core.shared, params: &params, unit, now, deadline, caller, is_socket })
 }
 
 /// Returns the command for a request. Parameter names are checked first, as for every request.
-fn to_command(
-    core: &GatewayCore,
-    method: &str,
-    query: &str,
-) -> Result<(Command, Expect), ApiError> {
+fn to_command(core: &ViewCore, method: &str, query: &str) -> Result<(Command, Expect), ApiError> {
     let Endpoint { mandatory, optional, handler: run, .. } = endpoint(method);
     with_call(core, query, false, |call| {
         for name in *mandatory {
@@ -44,11 +41,11 @@ fn to_command(
         let read = call.params.count_of(&[mandatory, optional]);
         assert_eq!(read, call.params.len(), "{method}?{query}");
         let Handler::Command(ask) = run else { panic!("{method} is a query") };
-        ask(core, call)
+        ask(&OrderState::new(&core.views, core.shared.clone(), core.queue.clone()), call)
     })
 }
 
-fn core() -> GatewayCore {
+fn core() -> ViewCore {
     Venue::new().core()
 }
 
@@ -353,15 +350,10 @@ fn a_list_is_canceled_by_id_or_name() {
     rejected("orderList.cancel", "symbol=LTCBTC", -1102, either);
 }
 
-fn query(
-    core: &GatewayCore,
-    method: &str,
-    query: &str,
-    is_socket: bool,
-) -> Result<Value, ApiError> {
+fn query(core: &ViewCore, method: &str, query: &str, is_socket: bool) -> Result<Value, ApiError> {
     let found = with_call(core, query, is_socket, |call| match endpoint(method).handler {
-        Handler::Query(run) => run(core, call),
-        Handler::History(recall) => match recall(core, call)? {
+        Handler::Query(run) => run(&core.views, call),
+        Handler::History(recall) => match recall(&core.views, call)? {
             HistoryResponse::Complete(text) => Ok(text),
             HistoryResponse::Older(_) => panic!("{method} asks for more than the views keep"),
         },

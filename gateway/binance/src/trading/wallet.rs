@@ -6,7 +6,8 @@ use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderState;
+use gateway_core::state::Views;
 use marketdata::Instrument;
 use protocol::Stamp;
 use protocol::command::{SetBnbBurn, key_permission};
@@ -66,11 +67,12 @@ const fn route(
 }
 
 /// The caller's rates on one symbol or on all, as decimals without trailing zeros.
-fn trade_fees(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
+fn trade_fees(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let account = call.account()?;
-    let named = call.params.has("symbol").then(|| instrument(core, call.params)).transpose()?;
+    let named =
+        call.params.has("symbol").then(|| instrument(&views.market, call.params)).transpose()?;
     let row = |json: &mut Json, instrument: &Instrument| {
-        let rates = core.views.accounts.rates(account, instrument.id);
+        let rates = views.accounts.rates(account, instrument.id);
         json.object(|json| {
             json.text_field("symbol", instrument.symbol());
             json.text_field("makerCommission", &decimal_text(rates.maker.into()));
@@ -79,20 +81,20 @@ fn trade_fees(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
     };
     Ok(Json::list(call.unit, |json| match named {
         Some(instrument) => row(json, instrument),
-        None => core.views.market.instruments().for_each(|it| row(json, it)),
+        None => views.market.instruments().for_each(|it| row(json, it)),
     }))
 }
 
 /// The permissions of the key that signed. Funds can move only between the spot and the futures wallet.
-fn api_restrictions(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    let key = call.caller.and_then(|caller| core.views.accounts.keys.get(&caller.key));
+fn api_restrictions(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let key = call.caller.and_then(|caller| views.accounts.keys.get(&caller.key));
     let key = key.ok_or_else(ApiError::key)?;
     Ok(Json::of(call.unit, |json| {
         json.flag_field("ipRestrict", false);
         json.time_field("createTime", key.added);
         json.flag_field("enableReading", key.may(key_permission::USER_DATA));
         json.flag_field("enableSpotAndMarginTrading", key.may(key_permission::TRADE));
-        let has_contracts = core.views.market.contracts().next().is_some();
+        let has_contracts = views.market.contracts().next().is_some();
         for name in ["enableFutures", "permitsUniversalTransfer"] {
             json.flag_field(name, has_contracts && key.may(key_permission::TRADE));
         }
@@ -111,29 +113,29 @@ fn api_restrictions(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiEr
 }
 
 /// Whether the caller pays commission in BNB.
-fn bnb_burn(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
-    Ok(bnb_burn_status(core.views.accounts.burns_bnb(call.account()?)))
+fn bnb_burn(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    Ok(bnb_burn_status(views.accounts.burns_bnb(call.account()?)))
 }
 
 /// There are no loans, so `interestBNBBurn` has no effect.
-fn set_bnb_burn(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
-    let account = core.views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+fn set_bnb_burn(state: &OrderState, call: &Call<'_>) -> CommandResult {
+    let account = state.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
     let spot = call.params.boolean("spotBNBBurn")?;
     if spot.is_none() && call.params.boolean("interestBNBBurn")?.is_none() {
         return Err(ApiError::either("spotBNBBurn", "interestBNBBurn"));
     }
-    if core.views.controls.rules_version < RULES_BNB {
+    if state.rules_version < RULES_BNB {
         return Err(ApiError::new(-1020, "This operation needs all nodes to be upgraded."));
     }
-    let is_enabled = spot.unwrap_or_else(|| core.views.accounts.burns_bnb(account.id));
+    let is_enabled = spot.unwrap_or_else(|| state.accounts.burns_bnb(account.id));
     let command = SetBnbBurn { envelope: envelope(call), account: account.name, is_enabled };
     Ok((command.into(), Expect::BnbBurn { is_enabled }))
 }
 
 /// The scheduled delistings, the earliest first.
-fn delist_schedule(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiError> {
+fn delist_schedule(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let mut schedule: BTreeMap<Stamp, Vec<&str>> = BTreeMap::new();
-    for instrument in core.views.market.instruments() {
+    for instrument in views.market.instruments() {
         if let Some(at) = instrument.delists_at {
             schedule.entry(at).or_default().push(instrument.symbol());
         }
@@ -149,6 +151,6 @@ fn delist_schedule(core: &GatewayCore, call: &Call<'_>) -> Result<String, ApiErr
 }
 
 /// All funds are in the spot wallet.
-fn funding_assets(_: &GatewayCore, _: &Call<'_>) -> Result<String, ApiError> {
+fn funding_assets(_: &Views, _: &Call<'_>) -> Result<String, ApiError> {
     Ok("[]".to_owned())
 }

@@ -24,6 +24,7 @@ use std::time::Instant;
 
 use protocol::{AccountId, OrderId, SECOND_NS};
 use rustc_hash::FxHashMap;
+use tokio::sync::Notify;
 
 use traces::Traces;
 use windows::Windows;
@@ -48,6 +49,8 @@ pub struct Latency {
     zero: Option<Instant>,
     node: Option<NodeTimes>,
     samples: Mutex<Samples>,
+    /// Notified when the first sample waits.
+    pub sampled: Notify,
     aggregates: Mutex<Aggregates>,
 }
 
@@ -97,7 +100,7 @@ pub struct LatencySelection {
 
 impl LatencySelection {
     /// Returns the union of both. Accounts keep their order.
-    pub(crate) fn merge(mut self, mut other: LatencySelection) -> LatencySelection {
+    pub fn merge(mut self, mut other: LatencySelection) -> LatencySelection {
         other.accounts.retain(|account| !self.accounts.contains(account));
         self.accounts.append(&mut other.accounts);
         LatencySelection { all: self.all || other.all, accounts: self.accounts }
@@ -128,6 +131,7 @@ impl Latency {
             zero,
             node: Some(node),
             samples: Mutex::default(),
+            sampled: Notify::new(),
             aggregates: Mutex::new(aggregates),
         }
     }
@@ -179,18 +183,15 @@ impl Latency {
         }
         let now = self.now();
         let mut samples = lock(&self.samples);
+        if samples.written.is_empty() {
+            self.sampled.notify_one();
+        }
         let room = SAMPLES_MAX.saturating_sub(samples.written.len());
         samples.left_out += requests.len().saturating_sub(room) as u64;
         samples.written.extend(requests.take(room).map(|it| it.written(now)));
     }
 
     // Off the order path, on threads that may block.
-
-    /// Whether there are samples to aggregate.
-    pub fn has_samples(&self) -> bool {
-        let samples = lock(&self.samples);
-        !samples.sent.is_empty() || !samples.written.is_empty()
-    }
 
     /// Aggregates the samples. Returns `true` if there were any.
     pub fn aggregate(&self) -> bool {

@@ -1,22 +1,37 @@
 //! The APIs that are registered with the gateway core, and the order in which events reach them.
 
-use std::any::{Any, type_name};
+use std::sync::Arc;
 
 use marketdata::FeedSource;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 
 use super::views::Views;
 use crate::latency::{LatencyReport, LatencySelection};
 
-/// A client-facing API and its state, which the core's lock guards. It is notified of each event after the
-/// views have applied it.
-pub trait ClientApi: Any + Send {
-    /// Called once at registration. The views were rebuilt up to here without notifications.
-    fn start(&mut self, _views: &Views) {}
+/// The subscribers of a client-facing API. It is notified of each event after its thread's state `S` has applied it:
+/// the views, or the state of an order thread.
+pub trait ClientApi<S = Views>: Send {
+    /// Whether it needs no events at present.
+    fn is_idle(&self) -> bool {
+        false
+    }
+
+    /// Whether a client waits for what it publishes. If none does, the views are updated in larger batches.
+    fn has_subscribers(&self) -> bool {
+        !self.is_idle()
+    }
+
+    fn uses_order_books(&mut self) -> bool {
+        false
+    }
+
+    /// Called when the views have advanced without notifications: at registration, and while it is idle.
+    fn start(&mut self, _state: &S) {}
 
     /// Called when a command begins, before the views have applied any of it.
-    fn began(&mut self, _command: &CommandBegan, _views: &Views) {}
+    fn began(&mut self, _command: &CommandBegan, _state: &S) {}
 
     /// Called before a trade of a source that has its own time, which is the stamp of `command` here. It
     /// then arrives as an ordinary trade.
@@ -24,30 +39,30 @@ pub trait ClientApi: Any + Send {
         &mut self,
         _instrument: protocol::InstrumentId,
         _command: &CommandBegan,
-        _views: &Views,
+        _state: &S,
     ) {
     }
 
-    fn apply(&mut self, _event: &Event, _command: &CommandBegan, _views: &Views) {}
+    fn apply(&mut self, _event: &Event, _command: &CommandBegan, _state: &S) {}
 
     /// Called when a group of events that belong together is complete.
-    fn settle(&mut self, _views: &Views) {}
+    fn settle(&mut self, _state: &S) {}
 
     /// Called after `settle` when all events of a command are in the views, including those that follow its
     /// result. It may be called again for the same command.
-    fn ended(&mut self, _views: &Views) {}
+    fn ended(&mut self, _state: &S) {}
 
     /// Called when a source of a feed has changed or is removed.
     fn source_changed(&mut self, _source: &FeedSource) {}
 
     /// Called when everything that a feed has published up to `now` is in the views.
-    fn feeds_settled(&mut self, _now: Stamp, _views: &Views) {}
+    fn feeds_settled(&mut self, _now: Stamp, _state: &S) {}
 
-    /// Called before the core is unlocked. It wakes the connections to which it has published.
+    /// Called before the views are unlocked. It wakes the connections to which it has published.
     fn wake_subscribers(&mut self) {}
 
     /// Called about once a second, with the system time.
-    fn sweep(&mut self, _now: Stamp, _views: &Views) {}
+    fn sweep(&mut self, _now: Stamp, _state: &S) {}
 
     /// Returns the latency statistics that it publishes to clients, once a second.
     fn wants_latency(&self) -> LatencySelection {
@@ -65,96 +80,78 @@ pub trait ClientApi: Any + Send {
     fn shut_down(&mut self, _now: Stamp) {}
 }
 
-/// The state of every registered API. Each notification goes to all of them, in registration order.
-///
-/// **Invariants:** there is at most one of each type.
-#[derive(Default)]
-pub struct Apis(Vec<Box<dyn ClientApi>>);
+/// The APIs of one thread. Each notification goes to all of them, in registration order.
+pub struct Apis<S = Views>(Vec<Arc<Mutex<dyn ClientApi<S>>>>);
 
-impl Apis {
-    /// Adds an API, which receives the events that follow these views. A second one of a type is a bug.
-    pub fn register<A: ClientApi>(&mut self, mut api: A, views: &Views) {
-        assert!(self.find::<A>().is_none(), "{} is registered twice", type_name::<A>());
-        api.start(views);
-        self.0.push(Box::new(api));
+impl<S> Default for Apis<S> {
+    fn default() -> Apis<S> {
+        Apis(Vec::new())
+    }
+}
+
+impl<S: 'static> Apis<S> {
+    /// Adds an API, which receives the events that follow this state. Its connections reach it through the returned
+    /// handle. They must not hold its lock while they apply events or lock a thread's state.
+    pub fn register<A: ClientApi<S> + 'static>(&mut self, mut api: A, state: &S) -> Arc<Mutex<A>> {
+        api.start(state);
+        let api = Arc::new(Mutex::new(api));
+        self.0.push(api.clone());
+        api
     }
 
-    /// Returns the state of one API. Requesting one that is not registered is a bug.
-    #[inline]
-    pub fn get<A: ClientApi>(&self) -> &A {
-        self.find().unwrap_or_else(|| not_registered(type_name::<A>()))
+    /// Locks one API after the other.
+    pub fn each(&self) -> impl Iterator<Item = MutexGuard<'_, dyn ClientApi<S> + 'static>> {
+        self.0.iter().map(|api| api.lock())
     }
 
-    /// Like `get`, but mutable. The core's other fields can still be borrowed.
-    #[inline]
-    pub fn get_mut<A: ClientApi>(&mut self) -> &mut A {
-        self.find_mut().unwrap_or_else(|| not_registered(type_name::<A>()))
+    /// Locks the APIs that need events, for one batch of them.
+    pub fn lock(&self) -> ActiveApis<'_, S> {
+        ActiveApis(self.each().filter(|api| !api.is_idle()).collect())
     }
 
-    /// Like `get_mut`, for an API that may not be registered.
-    #[inline]
-    pub fn find_mut<A: ClientApi>(&mut self) -> Option<&mut A> {
-        self.each().find_map(|api| (api as &mut dyn Any).downcast_mut())
-    }
-
-    pub fn unregister<A: ClientApi>(&mut self) {
-        self.0.retain(|api| !(api.as_ref() as &dyn Any).is::<A>());
-    }
-
-    #[inline]
-    fn find<A: ClientApi>(&self) -> Option<&A> {
-        self.0.iter().find_map(|api| (api.as_ref() as &dyn Any).downcast_ref())
-    }
-
-    #[inline]
-    pub(super) fn each(&mut self) -> impl Iterator<Item = &mut dyn ClientApi> {
-        self.0.iter_mut().map(Box::as_mut)
-    }
-
-    /// Calls [`ClientApi::settle`] on each API.
-    #[inline]
-    fn settle(&mut self, views: &Views) {
-        self.each().for_each(|api| api.settle(views));
-    }
-
-    /// Notifies each API that the newest command has no more events.
-    #[inline]
-    pub fn end_command(&mut self, views: &Views) {
-        self.settle(views);
-        self.each().for_each(|api| api.ended(views));
-    }
-
-    #[inline]
-    pub(crate) fn wake_subscribers(&mut self) {
-        self.each().for_each(ClientApi::wake_subscribers);
-    }
-
-    pub(super) fn source_changed(&mut self, source: &FeedSource) {
-        self.each().for_each(|api| api.source_changed(source));
+    /// Brings the APIs that were left out of a batch up to this state.
+    pub fn skip_idle(&self, state: &S) {
+        self.each().filter(|api| api.is_idle()).for_each(|mut api| api.start(state));
     }
 
     /// Returns the latency statistics that any API wants, with each account once.
     pub fn wants_latency(&self) -> LatencySelection {
-        self.0
-            .iter()
+        self.each()
             .map(|api| api.wants_latency())
             .fold(LatencySelection::default(), LatencySelection::merge)
     }
-
-    /// Passes the statistics to each API. They may include some that only another API wanted.
-    pub fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64)) {
-        self.each().for_each(|api| api.publish_latency(latencies, now));
-    }
 }
 
-#[cold]
-fn not_registered(name: &str) -> ! {
-    panic!("{name} is not registered")
+/// The APIs that receive a batch of events.
+pub struct ActiveApis<'a, S = Views>(Vec<MutexGuard<'a, dyn ClientApi<S> + 'static>>);
+
+impl<S: 'static> ActiveApis<'_, S> {
+    #[inline]
+    pub(super) fn each(&mut self) -> impl Iterator<Item = &mut (dyn ClientApi<S> + 'static)> {
+        self.0.iter_mut().map(|api| &mut **api)
+    }
+
+    #[inline]
+    pub(super) fn settle(&mut self, state: &S) {
+        self.each().for_each(|api| api.settle(state));
+    }
+
+    /// Notifies each API that the newest command has no more events.
+    #[inline]
+    pub fn end_command(&mut self, state: &S) {
+        self.settle(state);
+        self.each().for_each(|api| api.ended(state));
+    }
 }
 
 /// Applies an event to the views, then publishes it to every API.
 #[inline]
-pub fn publish_event(views: &mut Views, apis: &mut Apis, event: &Event, command: &CommandBegan) {
+pub fn publish_event(
+    views: &mut Views,
+    apis: &mut ActiveApis<'_>,
+    event: &Event,
+    command: &CommandBegan,
+) {
     if let Event::CommandBegan(began) = event {
         apis.end_command(views);
         apis.each().for_each(|api| api.began(began, views));
@@ -172,8 +169,7 @@ pub fn publish_event(views: &mut Views, apis: &mut Apis, event: &Event, command:
     views.apply(event, command);
     apis.each().for_each(|api| api.apply(event, command, views));
     if matches!(event, Event::CommandAnswered(_)) {
-        // The command's result is published as a unit. Closed orders are not evicted yet, because the
-        // response needs them.
+        // The command's result is published as a unit.
         apis.settle(views);
     }
 }

@@ -28,7 +28,7 @@ pub struct Host {
     /// `None` if the ITCH feed is off.
     pub itch: Option<Box<dyn ItchStatus>>,
     pub tokens: TokenGuard,
-    /// The gateway's thread increments it at least twice a second, unless it is blocked.
+    /// The first order thread increments it at least twice a second, unless it is blocked.
     pub heartbeat: AtomicU64,
 }
 

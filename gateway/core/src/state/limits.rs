@@ -1,6 +1,7 @@
 //! Rate limit usage of each client of this gateway. The time is passed in; nothing here reads a clock, uses a
 //! socket or writes JSON. Each call takes constant time, whatever the number of clients.
 
+mod all;
 mod connections;
 mod futures;
 mod recent;
@@ -9,6 +10,7 @@ mod tests;
 mod usage;
 
 pub use accounts::limits::*;
+pub use all::Limits;
 pub use connections::{
     CONNECTS_MAX, CONNECTS_WINDOW_NS, ConnectLimiter, MESSAGES_PER_SECOND_MAX, MessageLimiter,
     TooManyConnects,

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering, fence};
 
 use accounts::{Fill, Order, OrderList};
+use marketdata::orders::OrderBooks;
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::event::CommandBegan;
@@ -10,8 +11,28 @@ use protocol::instrument::Symbol;
 use protocol::{AccountId, Command, Event, FeedEvent, InstrumentId, Origin, Sequence, Stamp};
 use tokio::sync::Notify;
 
-/// The gateway's end of its slot. It sends commands and receives every published event.
-pub trait Link: Send {
+/// A reader of the event log.
+pub trait EventLink: Send {
+    /// Returns the position up to which events are published. It is always the end of a command.
+    fn published(&self) -> u64;
+
+    /// Passes the next events to the callback, in order, with their commands. It stops at `end`, an earlier result
+    /// of [`EventLink::published`], or shortly after `events_max`. Returns whether it has reached `end`.
+    fn poll(
+        &mut self,
+        end: u64,
+        events_max: usize,
+        callback: &mut EventCallback<'_>,
+    ) -> Result<bool, EventLogError>;
+}
+
+/// Returns order-by-order books, the last command that they include, and a reader that continues at or before
+/// that command. It may block.
+pub type OrderBookSource =
+    dyn Fn() -> Result<(OrderBooks, Sequence, Box<dyn EventLink>), EventLogError> + Send + Sync;
+
+/// An order thread's end of the gateway's slot. It sends commands and receives every published event.
+pub trait Link: EventLink {
     /// Queues the gateway's next command. It sets the origin and keeps the rest of the envelope. The command
     /// may be buffered until [`Link::deliver`].
     ///
@@ -24,40 +45,29 @@ pub trait Link: Send {
     /// Called when idle. Returns `true` if the next request is expected so soon that spinning beats sleeping.
     fn should_spin(&mut self) -> bool;
 
-    /// Passes the events published since the last call to the callback, in order, with their commands. It
-    /// stops when there are no more, or shortly after `events_max`.
-    fn poll(
-        &mut self,
-        events_max: usize,
-        callback: &mut EventCallback<'_>,
-    ) -> Result<PollProgress, EventLogError>;
-
-    /// Whether there are events left to poll.
-    fn has_new_events(&self) -> bool;
-
     /// Returns the origin that the gateway's current attachment puts into its commands. Its number field is
     /// not meaningful.
     fn origin(&self) -> Origin;
 
-    /// Returns the system time, which requests are checked against.
-    fn now(&self) -> Stamp;
-
-    /// Returns how far stored time is ahead of that clock, in milliseconds; negative if it is behind.
+    /// Returns how far stored time is ahead of the system clock, in milliseconds; negative if it is behind.
     fn clock_apart_ms(&self) -> i64;
 }
 
-/// The callback for each event.
-pub type EventCallback<'a> = dyn FnMut(&Event, &CommandBegan) + 'a;
+/// The callback for a batch of events. It also gets the command of the first one.
+pub type EventCallback<'a> = dyn FnMut(&[Event], &CommandBegan) + 'a;
 
-/// The progress of a poll.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PollProgress {
-    /// There were no events.
-    Nothing,
-    /// More events remain; the last command may be incomplete.
-    Some,
-    /// All published events were read; the last command is complete.
-    All,
+/// Returns each event of a batch with its command.
+#[inline]
+pub fn with_commands<'a>(
+    events: &'a [Event],
+    mut command: &'a CommandBegan,
+) -> impl Iterator<Item = (&'a Event, &'a CommandBegan)> {
+    events.iter().map(move |event| {
+        if let Event::CommandBegan(began) = event {
+            command = began;
+        }
+        (event, command)
+    })
 }
 
 /// A reader of the feed log, which has the data of other venues. The log may be absent, appear later, or be
@@ -199,7 +209,7 @@ pub struct RingFull;
 #[error("{0}")]
 pub struct EventLogError(pub String);
 
-/// Wakes the gateway when events were published. The node's thread triggers it.
+/// Wakes a thread of the gateway when it has events to read.
 #[derive(Default)]
 pub struct WakeSignal {
     /// Notifies a node in another process that the gateway is about to sleep.

@@ -5,11 +5,11 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
+use super::failure::Failure;
 use super::host::Cluster;
-use super::pending::Failure;
 
 /// The callback of a read. It gets the state `S` once that has caught up, or an error.
-pub(super) type Reader<S> = Box<dyn FnOnce(Result<&S, Failure>) + Send>;
+pub(super) type Reader<S> = Box<dyn FnOnce(Result<&mut S, Failure>) + Send>;
 
 /// A pending read.
 pub(super) struct Read<S> {

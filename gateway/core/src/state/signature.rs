@@ -158,7 +158,7 @@ fn pem_body(text: &str) -> Result<&str, InvalidKey> {
 }
 
 /// The verifier of each API key.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Verifiers {
     of_keys: HashMap<ApiKey, Verifier, FxSeededState>,
 }

@@ -28,7 +28,7 @@ pub struct RequestFaults {
     pub stale: Option<u64>,
 }
 
-/// Copies of the accounts and the market that get each event late. It is registered only while it has one.
+/// Copies of the accounts and the market that get each event late.
 #[derive(Default)]
 pub struct StaleViews {
     copies: BTreeMap<u64, LaggingCopy>,
@@ -38,7 +38,7 @@ struct LaggingCopy {
     lag_ns: u64,
     accounts: Accounts,
     market: Market,
-    order_books: OrderBooks,
+    order_books: Option<OrderBooks>,
     held: VecDeque<(Stamp, Event)>,
     /// Events that the order-by-order books get when the rest of their command is due.
     incomplete_command: Vec<Event>,
@@ -58,10 +58,8 @@ impl StaleViews {
         self.copies.insert(id, copy);
     }
 
-    /// Returns whether no copy is left.
-    pub fn remove(&mut self, id: u64) -> bool {
+    pub fn remove(&mut self, id: u64) {
         self.copies.remove(&id);
-        self.copies.is_empty()
     }
 
     /// Swaps the views with a copy. The caller must swap them back before the next event.
@@ -89,7 +87,9 @@ impl LaggingCopy {
             self.accounts.apply(&event, stamp);
             self.incomplete_command.push(event);
             if self.held.front().is_none_or(|next| matches!(next.1, Event::CommandBegan(_))) {
-                self.incomplete_command.drain(..).for_each(|it| self.order_books.apply(&it));
+                for event in self.incomplete_command.drain(..) {
+                    self.order_books.iter_mut().for_each(|books| books.apply(&event));
+                }
             }
         }
         self.accounts.settle();
@@ -97,6 +97,10 @@ impl LaggingCopy {
 }
 
 impl ClientApi for StaleViews {
+    fn is_idle(&self) -> bool {
+        self.copies.is_empty()
+    }
+
     fn began(&mut self, command: &CommandBegan, _: &Views) {
         self.advance(command.stamp);
         for copy in self.copies.values_mut().filter(|it| it.held.len() > HELD_EVENTS_MAX) {

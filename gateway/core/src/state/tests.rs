@@ -1,21 +1,27 @@
 //! Tests of the gateway core against a fake node.
 
+use std::sync::Arc;
 use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 
 use protocol::command::{CancelAllOrders, Envelope, OrderRequest};
+use protocol::event::CommandBegan;
 use protocol::event::{CommandRefused, OrderAccepted, RateLimitSet};
+use protocol::{AccountId, Command, Event, OrderId, RejectReason, Sequence, Stamp};
 use protocol::{CommandPart, ExecutionId, RateLimitInterval, RateLimitKind};
 
+use super::limits::{ClientId, LimitScope};
+use super::order_core::placed;
 use super::*;
 use crate::latency::LatencySelection;
-use crate::testing::{ALICE, FakeLink, INSTRUMENT, NOW, host};
+use crate::testing::{ALICE, FakeLink, INSTRUMENT, NOW, gateway};
+use crate::{Gateway, Options};
 
 /// A pending request that forwards its events to a channel.
 struct ForwardingRequest(Sender<Vec<Event>>);
 
 impl PendingRequest for ForwardingRequest {
-    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, _: &mut Views) {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, _: &OrderState) {
         self.0.send(executed.events.to_vec()).unwrap();
     }
 
@@ -26,25 +32,15 @@ impl PendingRequest for ForwardingRequest {
 
 #[test]
 fn a_command_that_overtook_a_lost_one_gets_its_response_when_resent() {
-    let reasons = [RejectReason::NumberGap, RejectReason::NumberGap, RejectReason::UnknownOrder];
-    let (link, options) = (FakeLink::default(), Options::default());
-    let views = Views::new(&options, host());
-    let mut core = GatewayCore::new(Box::new(link.clone()), views, options);
-    let (sender, receiver): (_, Receiver<Vec<Event>>) = channel();
-    let envelope = Envelope::INTERNAL;
-    let cancel = CancelAllOrders { envelope, account: ALICE, instrument: INSTRUMENT };
-    let alice = super::CommandSender { account: ALICE, orders: 0, received_at: None };
-    assert!(core.send(cancel.into(), alice, ForwardingRequest(sender)).is_ok());
+    let (gateway, link, _) = gateway_with_two_apis();
+    let receiver = place(&gateway, 0).unwrap();
     let sent = link.take_sent().remove(0);
-    for reason in reasons {
-        link.publish(&sent, &[CommandRefused { part: CommandPart::Whole, reason }.into()]);
-    }
-    for _ in 0..2 {
-        core.pump().unwrap();
+    for reason in [RejectReason::NumberGap, RejectReason::NumberGap, RejectReason::UnknownOrder] {
         assert_eq!(receiver.try_recv(), Err(TryRecvError::Empty));
+        link.publish(&sent, &[CommandRefused { part: CommandPart::Whole, reason }.into()]);
+        gateway.current_views().unwrap();
     }
-    core.pump().unwrap();
-    let rejected = CommandRefused { part: CommandPart::Whole, reason: reasons[2] };
+    let rejected = CommandRefused { part: CommandPart::Whole, reason: RejectReason::UnknownOrder };
     assert!(receiver.try_recv().unwrap().contains(&rejected.into()));
 }
 
@@ -79,26 +75,26 @@ impl<const N: u32> ClientApi for Recorder<N> {
     }
 }
 
-fn core_with_two_apis() -> (GatewayCore, FakeLink, Notices) {
+fn gateway_with_two_apis() -> (Arc<Gateway>, FakeLink, Notices) {
     let (link, notices) = (FakeLink::default(), Notices::default());
-    let options = Options { rate_limits: true, ..Options::default() };
-    let views = Views::new(&options, host());
-    let mut core = GatewayCore::new(Box::new(link.clone()), views, options);
-    core.register(Recorder::<1>(Arc::clone(&notices)));
-    core.register(Recorder::<2>(Arc::clone(&notices)));
-    (core, link, notices)
+    let gateway =
+        gateway(&Options { rate_limits: true, order_threads: 2, ..Options::default() }, &link);
+    gateway.views().register(Recorder::<1>(Arc::clone(&notices)));
+    gateway.views().register(Recorder::<2>(Arc::clone(&notices)));
+    (gateway, link, notices)
 }
 
 fn any_command() -> Command {
     CancelAllOrders { envelope: Envelope::INTERNAL, account: ALICE, instrument: INSTRUMENT }.into()
 }
 
-/// Sends a request that counts as one order of Alice; its response comes through the receiver.
-fn place(core: &mut GatewayCore) -> Receiver<Vec<Event>> {
-    let (sender, receiver) = channel();
-    let alice = super::CommandSender { account: ALICE, orders: 1, received_at: None };
+/// Sends an order of Alice from a thread that reads no events first. Returns `None` if she is over her limit.
+fn place(gateway: &Gateway, thread: usize) -> Option<Receiver<Vec<Event>>> {
+    let ((sender, receiver), mut core) = (channel(), gateway.order_threads[thread].lock());
+    let reservation = Some(core.reserve_orders(ALICE, 1, NOW).ok()?);
+    let alice = CommandSender { reservation, ..CommandSender::of(ALICE) };
     assert!(core.send(any_command(), alice, ForwardingRequest(sender)).is_ok());
-    receiver
+    Some(receiver)
 }
 
 fn accepted(order: u64) -> Event {
@@ -108,10 +104,10 @@ fn accepted(order: u64) -> Event {
 
 #[test]
 fn two_apis_get_every_event_and_the_shutdown_in_registration_order() {
-    let (mut core, link, notices) = core_with_two_apis();
+    let (gateway, link, notices) = gateway_with_two_apis();
     link.publish(&any_command(), &[accepted(1)]);
-    core.catch_up().unwrap();
-    core.shut_down();
+    gateway.current_views().unwrap();
+    gateway.shut_down();
     let responded = protocol::event::CommandAnswered { sequence: Sequence(1) }.into();
     let each =
         [Notice::Began, Notice::Event(accepted(1)), Notice::Event(responded), Notice::Shutdown];
@@ -120,15 +116,15 @@ fn two_apis_get_every_event_and_the_shutdown_in_registration_order() {
 }
 
 #[test]
-fn two_apis_get_only_the_responses_to_their_own_requests() {
-    let (mut core, link, _) = core_with_two_apis();
-    let (of_first, of_second) = (place(&mut core), place(&mut core));
+fn two_threads_get_only_the_responses_to_their_own_requests() {
+    let (gateway, link, _) = gateway_with_two_apis();
+    let (of_first, of_second) = (place(&gateway, 0).unwrap(), place(&gateway, 1).unwrap());
     let sent = link.take_sent();
     link.publish(&sent[1], &[accepted(1)]);
-    core.catch_up().unwrap();
+    gateway.current_views().unwrap();
     assert_eq!(of_first.try_recv(), Err(TryRecvError::Empty));
     link.publish(&sent[0], &[accepted(2)]);
-    core.catch_up().unwrap();
+    gateway.current_views().unwrap();
     for (responses, order) in [(of_first, 2), (of_second, 1)] {
         let orders: Vec<_> = responses.try_iter().map(|events| placed(&events)).collect();
         assert_eq!(orders, [(order, 1)]);
@@ -136,47 +132,60 @@ fn two_apis_get_only_the_responses_to_their_own_requests() {
 }
 
 #[test]
-fn two_apis_share_the_order_count_limit_of_an_account() {
-    let (mut core, link, _) = core_with_two_apis();
+fn two_threads_share_the_order_count_limit_of_an_account() {
+    let (gateway, link, _) = gateway_with_two_apis();
     let (kind, interval) = (RateLimitKind::Orders, RateLimitInterval::Second);
     let limit = RateLimitSet { kind, interval, interval_count: 10, limit: 2 };
     link.publish(&any_command(), &[limit.into()]);
-    core.catch_up().unwrap();
-    let _of_first = place(&mut core);
+    gateway.current_views().unwrap();
+    let _first = place(&gateway, 0).unwrap();
     link.publish(&link.take_sent()[0], &[accepted(1)]);
-    core.catch_up().unwrap();
-    assert!(core.may_place(ALICE, 1, NOW).is_ok());
-    let _of_second = place(&mut core);
-    assert!(core.may_place(ALICE, 1, NOW).is_err(), "one accepted, one in flight");
+    gateway.order_threads[1].lock().catch_up().unwrap();
+    let _second =
+        place(&gateway, 1).expect("the first counts once, although its own thread still awaits it");
+    assert!(place(&gateway, 0).is_none(), "one accepted, one in flight");
+    let rejected = CommandRefused { part: CommandPart::Whole, reason: RejectReason::UnknownOrder };
+    link.publish(&link.take_sent()[0], &[rejected.into()]);
+    gateway.current_views().unwrap();
+    assert!(place(&gateway, 0).is_some() && place(&gateway, 1).is_none());
 }
 
 #[test]
 fn futures_have_rate_limits_of_their_own() {
-    let (mut core, _, _) = core_with_two_apis();
-    assert!(core.count_futures_orders(ALICE, 298, NOW).is_ok());
-    assert_eq!(core.count_futures_orders(ALICE, 3, NOW).map_err(|it| it.limit), Err(300));
-    assert!(core.count_futures_orders(ALICE, 2, NOW).is_ok(), "the rejected batch did not count");
+    let mut limits = limits::Limits::new(&Options { rate_limits: true, ..Options::default() });
+    assert!(limits.count_futures_orders(ALICE, 298, NOW).is_ok());
+    assert_eq!(limits.count_futures_orders(ALICE, 3, NOW).map_err(|it| it.limit), Err(300));
+    assert!(limits.count_futures_orders(ALICE, 2, NOW).is_ok(), "the rejected batch did not count");
     let client = ClientId::Address([192, 0, 2, 1].into());
-    assert!(core.charge_in(LimitScope::Futures, &client, 2_400, NOW).is_ok());
+    assert!(limits.charge(LimitScope::Futures, &client, 2_400, NOW).is_ok());
     for _ in 0..=limits::REJECTIONS_MAX {
-        assert!(core.charge_in(LimitScope::Futures, &client, 1, NOW).is_err());
+        assert!(limits.charge(LimitScope::Futures, &client, 1, NOW).is_err());
     }
-    assert_eq!(core.views.limits.bans(NOW).len(), 1);
-    assert!(core.charge(&client, 1, NOW).is_ok() && core.may_place(ALICE, 1, NOW).is_ok());
-    core.views.limits.lift_ban(&client);
-    assert!(core.charge_in(LimitScope::Futures, &client, 1, NOW).is_ok());
+    assert_eq!(limits.bans(NOW).len(), 1);
+    assert!(
+        limits.charge(LimitScope::Spot, &client, 1, NOW).is_ok()
+            && limits.reserve_orders((0, 0), ALICE, 1, NOW).is_ok()
+    );
+    limits.lift_ban(&client);
+    assert!(limits.charge(LimitScope::Futures, &client, 1, NOW).is_ok());
 }
 
 #[test]
 fn the_latencies_that_two_apis_want_are_merged() {
-    let LatencySelection { all, accounts } = core_with_two_apis().0.apis.wants_latency();
+    let LatencySelection { all, accounts } = gateway_with_two_apis().0.views().apis.wants_latency();
     assert_eq!((all, accounts), (true, vec![ALICE, AccountId(11), AccountId(12)]));
 }
 
 #[test]
-fn the_state_of_an_api_is_found_by_its_type() {
-    let (mut core, _, notices) = core_with_two_apis();
-    core.apis.get_mut::<Recorder<2>>().0 = Notices::default();
-    assert!(Arc::ptr_eq(&core.apis.get::<Recorder<1>>().0, &notices));
-    assert!(!Arc::ptr_eq(&core.apis.get::<Recorder<2>>().0, &notices));
+fn the_commands_do_not_depend_on_which_threads_send_them() {
+    let commands = |threads: [usize; 4]| {
+        let (gateway, link, _) = gateway_with_two_apis();
+        threads.map(|thread| {
+            let (_response, sent) = (place(&gateway, thread), link.take_sent().remove(0));
+            link.publish(&sent, &[]);
+            gateway.current_views().unwrap();
+            sent
+        })
+    };
+    assert_eq!(commands([0, 0, 0, 0]), commands([1, 0, 1, 1]));
 }

@@ -1,6 +1,9 @@
 //! Random public market data, published to APIs as a gateway publishes the event log.
 
+use std::sync::Arc;
+
 use marketdata::Depth;
+use parking_lot::Mutex;
 use protocol::event::{BookChanged, CommandAnswered, CommandBegan, InstrumentDefined, Trade};
 use protocol::random::Random;
 use protocol::synthetic::{
@@ -14,6 +17,7 @@ use protocol::{
 
 use super::{INSTRUMENT, NOW, host};
 use crate::options::Options;
+use crate::state::ClientApi;
 use crate::state::{Apis, Views, publish_event};
 
 /// The symbol of [`INSTRUMENT`], which has all the events.
@@ -21,26 +25,25 @@ pub const SYMBOL: &str = "BTCUSDT";
 /// Bids are up to this many whole units below 100, and asks above.
 const PRICES: u64 = 40;
 
-/// Read models and APIs, driven by commands whose events the test makes up.
-pub struct TestMarket {
+/// Read models and an API, driven by commands whose events the test makes up.
+pub struct TestMarket<A> {
+    pub api: Arc<Mutex<A>>,
     pub views: Views,
-    pub apis: Apis,
+    apis: Apis,
     /// The trades that were made up so far, with their times.
     pub trades: Vec<(Stamp, Trade)>,
     updates: u64,
 }
 
-impl Default for TestMarket {
-    fn default() -> TestMarket {
-        let views = Views::new(&Options::default(), host());
-        let mut market =
-            TestMarket { views, apis: Apis::default(), trades: Vec::new(), updates: 0 };
+impl<A: ClientApi + 'static> TestMarket<A> {
+    pub fn new(api: A) -> TestMarket<A> {
+        let (views, mut apis) = (Views::new(&Options::default(), host()), Apis::default());
+        let api = apis.register(api, &views);
+        let mut market = TestMarket { api, views, apis, trades: Vec::new(), updates: 0 };
         market.define("BTC");
         market
     }
-}
 
-impl TestMarket {
     /// Adds an instrument that is quoted in USDT.
     pub fn define(&mut self, base: &str) {
         let id = self.views.market.all_instruments().len() as u32 + 1;
@@ -62,8 +65,9 @@ impl TestMarket {
         let origin = Origin::default();
         let began = CommandBegan { sequence, stamp, origin, session: 0, request: 0, kind: 0 };
         for event in [&[began.into()], events, &[CommandAnswered { sequence }.into()]].concat() {
-            publish_event(&mut self.views, &mut self.apis, &event, &began);
+            publish_event(&mut self.views, &mut self.apis.lock(), &event, &began);
         }
+        self.apis.skip_idle(&self.views);
     }
 
     /// Publishes a command with trades, changes of levels, synthetic books and trades of a recording.

@@ -5,15 +5,20 @@ pub mod random_orders;
 pub mod signatures;
 pub mod wire;
 
-use std::collections::VecDeque;
+use std::sync::LazyLock;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use protocol::event::{CommandAnswered, CommandBegan};
 use protocol::{AccountId, ApiKey, Command, Event, InstrumentId, Origin, Sequence, Stamp};
+use tokio::runtime::{Builder, Runtime};
 
 use crate::state::host::Secrets;
+use crate::state::limits::Limits;
 use crate::state::link::EventCallback;
-use crate::state::{EventLogError, Host, Link, PollProgress, RingFull};
+use crate::state::{EventLink, EventLogError, Host, Link, RingFull};
+use crate::state::{SharedState, ViewCore, Views};
+use crate::wire::threads::{Placement, Threads};
+use crate::{Gateway, Options};
 
 pub const ALICE: AccountId = AccountId(1);
 
@@ -45,9 +50,13 @@ impl Secrets for FakeSecrets {
     }
 }
 
-/// A link whose node is played by the test. Clones share their state, so the test keeps one.
+/// A link whose node is played by the test. Clones share the node, and each reads its events.
 #[derive(Clone, Default)]
-pub struct FakeLink(Arc<Mutex<FakeNode>>);
+pub struct FakeLink {
+    node: Arc<Mutex<FakeNode>>,
+    /// A position is a number of commands.
+    position: usize,
+}
 
 #[derive(Default)]
 struct FakeNode {
@@ -55,12 +64,12 @@ struct FakeNode {
     room: Option<usize>,
     sent: Vec<Command>,
     sequence: Sequence,
-    published: VecDeque<(CommandBegan, Vec<Event>)>,
+    published: Vec<(CommandBegan, Vec<Event>)>,
 }
 
 impl FakeLink {
     fn node(&self) -> MutexGuard<'_, FakeNode> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.node.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Accepts only this many more commands.
@@ -73,7 +82,7 @@ impl FakeLink {
         std::mem::take(&mut self.node().sent)
     }
 
-    /// Publishes the events of a command. Each poll delivers one command.
+    /// Publishes the events of a command.
     pub fn publish(&self, command: &Command, events: &[Event]) {
         let mut node = self.node();
         node.sequence = node.sequence.next();
@@ -81,7 +90,7 @@ impl FakeLink {
         let (session, request) = (command.envelope().session, command.envelope().request);
         let began = CommandBegan { sequence, stamp: NOW, origin, session, request, kind: 0 };
         let events = [&[began.into()], events, &[CommandAnswered { sequence }.into()]].concat();
-        node.published.push_back((began, events));
+        node.published.push((began, events));
     }
 }
 
@@ -101,31 +110,57 @@ impl Link for FakeLink {
         false
     }
 
-    fn poll(
-        &mut self,
-        _: usize,
-        callback: &mut EventCallback<'_>,
-    ) -> Result<PollProgress, EventLogError> {
-        let Some((began, events)) = self.node().published.pop_front() else {
-            return Ok(PollProgress::Nothing);
-        };
-        events.iter().for_each(|event| callback(event, &began));
-        Ok(PollProgress::All)
-    }
-
-    fn has_new_events(&self) -> bool {
-        !self.node().published.is_empty()
-    }
-
     fn origin(&self) -> Origin {
         Origin::default()
-    }
-
-    fn now(&self) -> Stamp {
-        NOW
     }
 
     fn clock_apart_ms(&self) -> i64 {
         0
     }
+}
+
+impl EventLink for FakeLink {
+    fn published(&self) -> u64 {
+        self.node().published.len() as u64
+    }
+
+    fn poll(
+        &mut self,
+        end: u64,
+        _: usize,
+        callback: &mut EventCallback<'_>,
+    ) -> Result<bool, EventLogError> {
+        let commands = self.node().published[self.position..end as usize].to_vec();
+        self.position = end as usize;
+        for (began, events) in commands {
+            callback(&events, &began);
+        }
+        Ok(true)
+    }
+}
+
+/// Shared state whose clock stands at [`NOW`].
+pub fn shared(options: &Options) -> SharedState {
+    SharedState::new(options.clone(), host(), Limits::new(options), || NOW)
+        .expect("constant random bytes")
+}
+
+/// A gateway without APIs and threads, over an empty log.
+pub fn gateway(options: &Options, link: &FakeLink) -> Arc<Gateway> {
+    let views = ViewCore::new(
+        Arc::new(shared(options)),
+        Views::new(options, host()),
+        Box::new(link.clone()),
+        0,
+    );
+    let links = (0..options.order_threads).map(|_| (Box::new(link.clone()) as _, Arc::default()));
+    Arc::new(Gateway::new(views, links.collect(), tokio::sync::watch::channel(false).1))
+}
+
+/// The placement of a connection that has no task.
+pub fn placement() -> Arc<Placement> {
+    static RUNTIME: LazyLock<Runtime> =
+        LazyLock::new(|| Builder::new_current_thread().build().expect("a runtime"));
+    let _entered = RUNTIME.enter();
+    Threads::current().place(0)
 }

@@ -15,7 +15,7 @@ pub struct Activity {
 }
 
 impl Activity {
-    /// Starts to count. The callback runs on the gateway's thread, before the first request is handled.
+    /// Starts to count. The callback runs on the connection's thread, before the first request is handled.
     pub fn watch(&self, on_first_request: Callback) {
         self.on_first_request.get_or_init(|| on_first_request);
     }

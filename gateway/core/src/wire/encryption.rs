@@ -1,7 +1,6 @@
 //! The TLS records of one connection after its handshake.
 //!
-//! The connection's task decrypts, and it or a writer thread encrypts. They share the session under a lock,
-//! which is not held while the socket is written.
+//! The two directions share the session under a lock, which is not held while the socket is written.
 
 use std::io::{self, BufRead, IoSlice, Read, Write};
 use std::pin::Pin;
@@ -10,7 +9,7 @@ use std::task::{Context, Poll, ready};
 
 use tls::rustls::ServerConnection;
 use tokio::io::{AsyncRead, ReadBuf};
-use tokio::net::tcp::OwnedReadHalf;
+use tokio::net::TcpStream;
 
 use crate::wire::framing::Framing;
 
@@ -61,7 +60,7 @@ impl Decryptor {
     /// WebSocket mark the ends of their own messages.
     pub(super) fn poll_read(
         &mut self,
-        socket: &mut OwnedReadHalf,
+        socket: &mut TcpStream,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
@@ -105,7 +104,7 @@ fn copy_text(session: &mut ServerConnection, buffer: &mut ReadBuf<'_>) -> bool {
 
 /// A socket as rustls reads it.
 struct SocketReader<'a, 'c> {
-    socket: &'a mut OwnedReadHalf,
+    socket: &'a mut TcpStream,
     context: &'a mut Context<'c>,
 }
 

@@ -1,6 +1,7 @@
 //! Fairness between connections: time slices, a limit on invalid requests, and timeouts for receiving a
 //! request.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-use crate::error::ApiError;
+pub use super::fault::Fault;
 use crate::latency::{Latency, RequestTiming};
 use crate::options::Options;
 use crate::wire::activity::Activity;
@@ -17,8 +18,6 @@ use crate::wire::intercept::Interceptor;
 use crate::wire::load::LoadMeter;
 use crate::wire::outbox::{Close, Outbox};
 use crate::wire::pool::{Pool, Share};
-use crate::wire::send_half::SendHalf;
-use crate::wire::writers::{Delegation, Traffic, Writers};
 
 /// How long a connection may run before it yields. A single request may take longer.
 pub const TIME_SLICE: Duration = Duration::from_micros(250);
@@ -35,16 +34,23 @@ pub const UNREAD_BYTES_EACH: usize = 4 * 1024;
 /// A remainder below this size is treated as an error in the estimate of a request's size.
 const ESTIMATE_SLACK_BYTES: usize = 1024;
 
-/// Schedules busy connections: one runs, then all idle connections with new input, then the next busy one. So
-/// many busy connections delay the others no more than a single one does.
+thread_local! {
+    /// Schedules a thread's busy connections: one runs, then all idle connections with new input, then the next
+    /// busy one. So many busy connections delay the others no more than a single one does.
+    static BUSY_PERMIT: Arc<Semaphore> = Arc::new(Semaphore::new(1));
+}
+
+/// Whether a connection of this thread waits for its next time slice.
+pub fn has_busy_connections() -> bool {
+    BUSY_PERMIT.with(|it| it.available_permits() == 0)
+}
+
+/// The budgets and counters that all connections share.
 #[derive(Debug)]
 pub struct Scheduler {
-    busy_permit: Semaphore,
     load: Mutex<LoadMeter>,
     /// `None` if events are never held.
     pub hold: Option<Arc<HoldTimer>>,
-    /// `None` if each connection writes for itself.
-    pub writers: Option<Arc<Writers>>,
     pub unread: Arc<Pool>,
     pub sockets: Arc<SocketCounter>,
     pub activity: Activity,
@@ -95,43 +101,21 @@ impl Default for Scheduler {
 }
 
 impl Scheduler {
+    pub fn is_under_load(&self) -> bool {
+        self.load.lock().unwrap_or_else(PoisonError::into_inner).is_busy(Instant::now())
+    }
+
     /// `latency` records when responses are written.
     pub fn new(latency: Arc<Latency>, options: &Options) -> Scheduler {
         let hold = HoldTimer::new(options.event_hold).map(Arc::new);
-        let writers = Writers::start(options.writers, Arc::clone(&latency), hold.clone());
         let unread = Pool::new(UNREAD_BYTES_MAX, UNREAD_BYTES_EACH);
         Scheduler {
-            busy_permit: Semaphore::new(1),
             load: Mutex::new(LoadMeter::new(options.assumes_load)),
             hold,
-            writers,
             unread,
             sockets: Arc::default(),
             activity: Activity::default(),
             latency,
-        }
-    }
-}
-
-/// The way in which a client's request was at fault.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fault {
-    /// It could not be parsed, named something that does not exist, or was not signed.
-    Invalid,
-    /// Its sender is banned.
-    Banned,
-}
-
-impl Fault {
-    /// Classifies an error. A rejection by the engine, such as for insufficient funds, is not a fault.
-    #[inline]
-    pub fn of(error: &ApiError) -> Option<Fault> {
-        match (error.status, error.code) {
-            (418, _) => Some(Fault::Banned),
-            (400..=499, -1000 | -1003 | -1020 | -1022 | -1199..=-1100 | -2015 | -2014) => {
-                Some(Fault::Invalid)
-            }
-            _ => None,
         }
     }
 }
@@ -169,8 +153,7 @@ pub struct Fairness {
     unread: Share,
     receive_timeout: Duration,
     state: Mutex<State>,
-    /// Set when a TCP connection is ready for requests.
-    socket: OnceLock<Arc<SendHalf>>,
+    resets_on_close: AtomicBool,
     /// Set at the upgrade to a WebSocket if fault injection is enabled.
     interceptor: OnceLock<Arc<dyn Interceptor>>,
     /// The send queue of a WebSocket.
@@ -203,14 +186,10 @@ impl Fairness {
             scheduler: Arc::clone(scheduler),
             receive_timeout,
             state: Mutex::new(state),
-            socket: OnceLock::new(),
+            resets_on_close: AtomicBool::new(false),
             interceptor: OnceLock::new(),
             outbox: OnceLock::new(),
         }
-    }
-
-    pub(super) fn set_socket(&self, socket: Arc<SendHalf>) {
-        self.socket.get_or_init(|| socket);
     }
 
     /// Sets the interceptor of the WebSocket that this connection becomes.
@@ -248,12 +227,11 @@ impl Fairness {
 
     /// Makes the connection end with a TCP reset when it is dropped.
     pub fn reset_on_close(&self) {
-        self.socket.get().iter().for_each(|socket| socket.reset_on_close());
+        self.resets_on_close.store(true, Ordering::Relaxed);
     }
 
-    /// Returns `None` if there is no writer thread for this connection.
-    pub fn delegation(&self, traffic: Traffic, outbox: &Arc<Outbox>) -> Option<Delegation> {
-        Some(Delegation::new(self.scheduler.writers.as_ref()?, traffic, outbox, self.socket.get()?))
+    pub(super) fn resets_on_close(&self) -> bool {
+        self.resets_on_close.load(Ordering::Relaxed)
     }
 
     #[inline]
@@ -331,7 +309,7 @@ impl Fairness {
     /// Yields, first to idle connections with new input, then to the other busy ones.
     pub async fn yield_now(&self) {
         // The semaphore is never closed.
-        let permit = self.scheduler.busy_permit.acquire().await;
+        let permit = BUSY_PERMIT.with(Arc::clone).acquire_owned().await;
         tokio::task::yield_now().await;
         drop(permit);
         self.begin();
@@ -411,6 +389,7 @@ impl Fairness {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::error::ApiError;
     use crate::testing::wire::fairness;
 
     #[test]

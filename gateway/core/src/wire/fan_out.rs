@@ -1,7 +1,7 @@
 //! The order in which the subscribers of market streams are written to.
 //!
-//! Connections are written in the order in which they are woken: the runtime and the writer threads both have
-//! first-in, first-out queues. So the wake-ups are collected while the core is locked, and shuffled when it is
+//! Connections are written in the order in which they are woken: the runtimes of the writer threads have
+//! first-in, first-out queues. So the wake-ups are collected while the views are locked, and shuffled when they are
 //! unlocked. A connection's place then depends neither on when it subscribed, nor on its format or its other
 //! streams, and of any two subscribers each is first equally often.
 
@@ -9,7 +9,7 @@ use std::task::Waker;
 
 use protocol::random::Random;
 
-/// The wake-ups of the connections that got a message since the core was locked.
+/// The wake-ups of the connections that got a message since the views were locked.
 #[derive(Debug)]
 pub struct WakeList {
     wakers: Vec<Waker>,

@@ -3,10 +3,11 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use accounts::Accounts;
 use protocol::ApiKey;
 use tokio::time::Instant;
 
-use crate::state::GatewayCore;
+use crate::state::OrderState;
 use crate::state::stale::RequestFaults;
 use crate::wire::outbox::{Close, Outbox};
 
@@ -24,16 +25,16 @@ pub trait Interceptor: Debug + Send + Sync {
     fn is_engaged(&self) -> bool;
 
     /// Reports a key that the connection uses, and the user data subscription that it has just made with it.
-    fn identify(&self, core: &GatewayCore, key: ApiKey, subscription: Option<u32>);
+    fn identify(&self, accounts: &Accounts, key: ApiKey, subscription: Option<u32>);
 
     /// Takes over a request of the WebSocket API. `session` is the key that the session is logged on with.
-    fn request(&self, core: &mut GatewayCore, text: &str, session: Option<ApiKey>);
+    fn request(&self, state: &OrderState, text: &str, session: Option<ApiKey>);
 
     /// Returns the next request that the session has to run.
     fn next_request(&self) -> Option<(String, RequestFaults)>;
 
     /// Reports a control message of a stream connection, whether or not it is engaged.
-    fn control(&self, core: &GatewayCore, text: &str);
+    fn control(&self, text: &str);
 
     /// Whether pings and pongs are suppressed.
     fn is_mute(&self) -> bool;

@@ -14,18 +14,18 @@ use std::time::Duration;
 use axum::serve::Listener;
 use tls::{Acceptor, Identity, Transport};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::tcp::OwnedReadHalf;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Sleep, sleep_until, timeout};
 
+use super::threads::{Placement, Threads};
+use super::transport::TcpTransport;
 use crate::options::Options;
 use crate::state::limits::PeerId;
-use crate::wire::encryption::{self, Decryptor};
+use crate::wire::encryption::{self};
 use crate::wire::fairness::{Fairness, RECEIVE_TIMEOUT_MAX, Scheduler, SocketGuard};
 use crate::wire::framing::Framing;
 use crate::wire::quotes::RequestLine;
-use crate::wire::send_half::SendHalf;
 
 /// Connections above `server.sockets_max`, only for `/healthz`, `/readyz` and the admin API. They are freed
 /// quickly: the request must arrive at once, and the connection closes after its response.
@@ -53,6 +53,7 @@ pub struct Port {
     idle_timeout: Duration,
     limits_by_address: bool,
     scheduler: Arc<Scheduler>,
+    threads: Threads,
     /// Connections that were accepted.
     accepted: u64,
     lane: Option<u32>,
@@ -64,12 +65,17 @@ pub struct LanePorts {
     permits: Arc<Semaphore>,
     options: Options,
     scheduler: Arc<Scheduler>,
+    threads: Threads,
 }
 
 impl LanePorts {
     pub fn open(&self, listener: TcpListener, lane: u32) -> Port {
         let (permits, lane) = (Arc::clone(&self.permits), Some(lane));
-        Port { permits, lane, ..Port::new(listener, &self.options, &self.scheduler) }
+        Port {
+            permits,
+            lane,
+            ..Port::new(listener, &self.options, &self.scheduler, self.threads.clone())
+        }
     }
 
     /// Opens a port of another protocol, which is not a lane.
@@ -79,7 +85,12 @@ impl LanePorts {
 }
 
 impl Port {
-    pub fn new(listener: TcpListener, options: &Options, scheduler: &Arc<Scheduler>) -> Port {
+    pub fn new(
+        listener: TcpListener,
+        options: &Options,
+        scheduler: &Arc<Scheduler>,
+        threads: Threads,
+    ) -> Port {
         let permits_max = options.sockets_max.min(Semaphore::MAX_PERMITS);
         Port {
             listener,
@@ -90,6 +101,7 @@ impl Port {
             idle_timeout: options.idle_timeout,
             limits_by_address: options.limits_by_address,
             scheduler: Arc::clone(scheduler),
+            threads,
             accepted: 0,
             lane: None,
         }
@@ -97,7 +109,7 @@ impl Port {
 
     pub fn lanes(&self, options: &Options) -> LanePorts {
         let (permits, scheduler) = (Arc::clone(&self.permits), Arc::clone(&self.scheduler));
-        LanePorts { permits, options: options.clone(), scheduler }
+        LanePorts { permits, options: options.clone(), scheduler, threads: self.threads.clone() }
     }
 
     /// Accepts the next connection. At the limit, further ones wait in the kernel's backlog.
@@ -129,6 +141,7 @@ impl Port {
                 lane,
                 security,
                 fairness,
+                placement: self.threads.place(number),
             };
             let held = (permit, self.scheduler.sockets.begin());
             return Accepted { stream, peer, tls: self.tls.clone(), idle_timeout, held };
@@ -155,6 +168,10 @@ pub struct Accepted {
 }
 
 impl Accepted {
+    pub fn placement(&self) -> Arc<Placement> {
+        Arc::clone(&self.peer.placement)
+    }
+
     /// Waits for the first byte, before any buffer is allocated, and runs the TLS handshake if the client begins
     /// one. Returns `None` if nothing arrives in time, or if the handshake fails.
     pub async fn open(self) -> Option<(Connection, Peer)> {
@@ -181,13 +198,8 @@ impl Accepted {
                 peer.security = Security::Tls(identity);
             }
         }
-        let ((stream, send), (decryptor, encryptor)) = (stream.into_split(), session.unzip());
-        let send = Arc::new(SendHalf::new(send, encryptor));
-        peer.fairness.set_socket(Arc::clone(&send));
         let connection = Connection {
-            stream,
-            decryptor,
-            send,
+            transport: TcpTransport::new(stream, session, Arc::clone(&peer.placement)),
             line: framing.is_none().then(RequestLine::default),
             idle: Idle::new(if framing.is_none() { idle_timeout } else { NO_IDLE_TIMEOUT }),
             write_stall: None,
@@ -241,6 +253,7 @@ pub struct Peer {
     pub lane: Option<u32>,
     pub security: Security,
     pub fairness: Arc<Fairness>,
+    pub placement: Arc<Placement>,
 }
 
 /// The encryption of a connection.
@@ -295,7 +308,7 @@ impl Idle {
         &mut self,
         context: &mut Context<'_>,
         latest: Option<Instant>,
-        (send, fairness): (&SendHalf, &Fairness),
+        fairness: &Fairness,
     ) -> Poll<io::Result<T>> {
         loop {
             let ends = self.last_active + self.timeout;
@@ -306,9 +319,7 @@ impl Idle {
             if self.timer.as_mut().poll(context).is_pending() {
                 return Poll::Pending;
             }
-            if let Some(written) = send.written_at().filter(|written| *written > self.last_active) {
-                self.last_active = written;
-            } else if latest.is_none() && fairness.awaits_response() {
+            if latest.is_none() && fairness.awaits_response() {
                 self.last_active = Instant::now();
             } else if ends <= Instant::now() {
                 return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
@@ -320,10 +331,7 @@ impl Idle {
 
 /// One accepted connection. Its permit is released when it is dropped.
 pub struct Connection {
-    stream: OwnedReadHalf,
-    /// `None` for plain text.
-    decryptor: Option<Decryptor>,
-    send: Arc<SendHalf>,
+    transport: TcpTransport,
     /// `None` if the protocol is not HTTP.
     line: Option<RequestLine>,
     idle: Idle,
@@ -336,6 +344,12 @@ pub struct Connection {
 }
 
 impl Connection {
+    fn apply_reset(&mut self) {
+        if self.fairness.resets_on_close() {
+            self.transport.reset_on_close();
+        }
+    }
+
     fn watch_write<T>(
         &mut self,
         context: &mut Context<'_>,
@@ -354,7 +368,7 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        self.send.close();
+        self.apply_reset();
     }
 }
 
@@ -371,14 +385,11 @@ impl AsyncRead for Connection {
             return Poll::Pending;
         }
         let before = buffer.filled().len();
-        let polled = match &mut *self {
-            Connection { stream, decryptor: Some(it), .. } => it.poll_read(stream, context, buffer),
-            Connection { stream, .. } => Pin::new(stream).poll_read(context, buffer),
-        };
+        let polled = self.transport.poll_read(context, buffer);
         if polled.is_pending() {
             let latest = self.fairness.on_idle();
-            let Connection { idle, send, fairness, .. } = &mut *self;
-            return idle.wait(context, latest, (send, fairness));
+            let Connection { idle, fairness, .. } = &mut *self;
+            return idle.wait(context, latest, fairness);
         }
         self.idle.last_active = Instant::now();
         let read = buffer.filled_mut().get_mut(before..).unwrap_or_default();
@@ -413,9 +424,9 @@ impl AsyncWrite for Connection {
         let polled = match slices.iter().find(|it| !it.is_empty()) {
             Some(first) if !is_short => {
                 let part = io::IoSlice::new(first.get(..WRITTEN_BYTES).unwrap_or(first));
-                self.send.poll_write(context, &[part])
+                self.transport.poll_write(context, &[part])
             }
-            _ => self.send.poll_write(context, slices),
+            _ => self.transport.poll_write(context, slices),
         };
         self.written = match polled {
             Poll::Ready(Ok(written)) => self.written + written,
@@ -428,16 +439,15 @@ impl AsyncWrite for Connection {
         true
     }
 
-    fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let flushed = self.send.poll_flush(context);
-        if flushed.is_ready() {
-            self.fairness.written();
-        }
-        flushed
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        // Nothing is buffered here.
+        self.fairness.written();
+        Poll::Ready(Ok(()))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let polled = self.send.poll_shutdown(context);
+        self.apply_reset();
+        let polled = self.transport.poll_shutdown(context);
         self.watch_write(context, polled)
     }
 }

@@ -1,6 +1,6 @@
 //! Detects that the gateway is under load. It then gives up a little latency for throughput: it executes the
-//! orders of several connections as one batch, holds events back for the next response, and leaves encoding
-//! and writing to writer threads.
+//! orders of several connections as one batch, holds events back for the next response, and updates the views
+//! in batches.
 
 use std::time::Duration;
 
@@ -26,6 +26,10 @@ pub(super) struct LoadMeter {
 impl LoadMeter {
     pub(super) fn new(assumes_load: bool) -> LoadMeter {
         LoadMeter { assumes_load, ..LoadMeter::default() }
+    }
+
+    pub(super) fn is_busy(&self, now: Instant) -> bool {
+        self.assumes_load || self.busy_until.is_some_and(|until| now < until)
     }
 
     /// Counts the requests that were read from a connection at once. Returns when the load ends, if there is one.

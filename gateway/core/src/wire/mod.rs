@@ -5,6 +5,7 @@ pub mod activity;
 mod encryption;
 pub mod fairness;
 pub mod fan_out;
+mod fault;
 pub mod framing;
 pub mod hold;
 pub mod http;
@@ -15,9 +16,10 @@ pub mod origin;
 pub mod outbox;
 pub mod pool;
 mod quotes;
-mod send_half;
+
 pub mod socket;
+pub mod threads;
+mod transport;
 pub mod websocket;
-pub mod writers;
 
 pub use quotes::QUOTE_SUBSTITUTE;

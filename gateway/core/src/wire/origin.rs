@@ -164,6 +164,7 @@ mod tests {
     fn peer(address: &str, local: &str) -> Peer {
         let (address, local) = (address.parse().unwrap(), local.parse().unwrap());
         Peer {
+            placement: crate::testing::placement(),
             address,
             local,
             number: 1,

@@ -10,15 +10,14 @@ pub use shared::BinaryMessage;
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 
 use tokio::time::Instant;
 
 use self::shared::Payload;
-use crate::facts::Encode;
-use crate::json::Json;
+use super::fault::Fault;
 use crate::latency::{Latency, RequestTiming};
 use crate::options::OutboxLimits;
 use crate::wire::fan_out::WakeList;
@@ -37,11 +36,12 @@ pub const SHARED_BYTES: usize = 64;
 /// More than this fills a write by itself, and is not held for a response.
 const HELD_BYTES_MAX: usize = 32 * 1024;
 
-/// A message that is not encoded yet counts as this many bytes, about the size of an execution report.
-const DEFERRED_BYTES: usize = 512;
-/// With more than this waiting for a writer thread, the connection's task writes it. That slows the core thread down,
-/// so that a client is never closed as too slow because the writer is.
-const DELEGATED_BYTES_MAX: usize = 256 * 1024;
+/// A queue may grow by this much before that is added to the total, which all threads write to.
+const UNCOUNTED_BYTES_MAX: usize = 4 * 1024;
+
+/// After a large write a connection keeps this capacity instead, for this many small writes.
+const BURST_BYTES: usize = 512 * 1024;
+const BURST_WRITES: u32 = 256;
 
 /// The result of [`Outbox::hold`].
 pub(super) enum Hold {
@@ -56,8 +56,13 @@ struct Queue {
     /// Messages for this connection only, as frames, and their number.
     frames: Vec<u8>,
     frames_count: usize,
-    /// Those of them that are not encoded yet, each with its offset in `frames`.
-    deferred: Vec<(usize, Box<dyn Encode>)>,
+    /// The number of small writes after which the last burst counts as over.
+    burst_writes: u32,
+    /// The places of responses that the view thread has yet to build, each as the bytes and the number of the
+    /// frames before it. Nothing behind the first is written.
+    reserved: VecDeque<(usize, usize)>,
+    /// Whether the last query was invalid, until the connection has taken note of it.
+    query_fault: Option<Fault>,
     /// Messages that go out after them: shared messages, and any that were queued later.
     shared: VecDeque<QueuedMessage>,
     shared_bytes: usize,
@@ -77,23 +82,8 @@ struct Queue {
     held_until: Option<Instant>,
     /// Wakes the connection's task.
     waker: Option<Waker>,
-    /// `None` if the task writes.
-    writer: Option<Writer>,
-    /// Something urgent came since the task was last ready.
-    has_response: bool,
     /// The task has to run although nothing may be queued.
     is_interrupted: bool,
-}
-
-/// The [writer thread](super::writers) to which an outbox is delegated.
-#[derive(Debug)]
-struct Writer {
-    waker: Waker,
-    is_woken: bool,
-    /// The socket did not accept everything, or too much is queued. The task must take over.
-    is_stuck: bool,
-    may_hold_until: Option<Instant>,
-    task_awaits_response: bool,
 }
 
 /// A queued message, and the memory that is charged to this connection for it.
@@ -106,13 +96,13 @@ struct QueuedMessage {
 impl Queue {
     #[inline]
     fn bytes(&self) -> usize {
-        self.frames.len() + DEFERRED_BYTES * self.deferred.len() + self.shared_bytes
+        self.frames.len() + self.shared_bytes
     }
 
     /// Returns the memory that is charged to this connection.
     #[inline]
     fn own_bytes(&self) -> usize {
-        self.frames.len() + DEFERRED_BYTES * self.deferred.len() + self.shared_own
+        self.frames.len() + self.shared_own
     }
 
     #[inline]
@@ -123,17 +113,25 @@ impl Queue {
     /// Whether there is output that is not held.
     #[inline]
     fn is_due(&self) -> bool {
-        !self.is_empty() && (self.is_urgent || self.held_until.is_none())
+        let has_output = self.reserved.front().map_or(!self.is_empty(), |(bytes, _)| *bytes > 0);
+        has_output && (self.is_urgent || self.held_until.is_none())
     }
 
     /// Whether the connection's task has work to do.
     #[inline]
     fn is_ready(&self) -> bool {
-        if self.is_interrupted {
-            return true;
-        }
-        let Some(writer) = &self.writer else { return self.close.is_some() || self.is_due() };
-        self.close.is_some() || writer.is_stuck || writer.task_awaits_response && self.has_response
+        self.is_interrupted || self.close.is_some() || self.is_due()
+    }
+
+    /// Puts the frame that `write` appends into the first reserved place.
+    fn fill_reserved(&mut self, write: impl FnOnce(&mut Vec<u8>)) {
+        let at = self.reserved.pop_front().map_or(self.frames.len(), |(bytes, _)| bytes);
+        let mut later = self.frames.split_off(at);
+        write(&mut self.frames);
+        let length = self.frames.len() - at;
+        self.frames.append(&mut later);
+        self.frames_count += 1;
+        self.reserved.iter_mut().for_each(|it| *it = (it.0 + length, it.1 + 1));
     }
 
     /// Queues a message for this connection only, made of these parts.
@@ -168,14 +166,6 @@ impl Queue {
         self.measured.extend(measured.map(|measured| (number, measured)));
     }
 
-    /// Whether more is queued than may be left to a writer thread.
-    #[inline]
-    fn is_backlogged(&self, limits: &OutboxLimits) -> bool {
-        let count = self.frames_count + self.shared.len();
-        count > limits.messages_max / 4
-            || self.bytes() > DELEGATED_BYTES_MAX.min(limits.bytes_max / 4)
-    }
-
     #[inline]
     fn is_over(&self, limits: &OutboxLimits) -> bool {
         let count = self.frames_count + self.shared.len();
@@ -192,7 +182,7 @@ impl Queue {
     /// Drops the queued messages, except one that is partly written and must be completed.
     fn discard(&mut self) {
         (self.frames, self.frames_count) = (Vec::new(), 0);
-        (self.measured, self.deferred) = (Vec::new(), Vec::new());
+        (self.measured, self.reserved) = (Vec::new(), VecDeque::new());
         self.shared.truncate(usize::from(self.begun > 0));
         self.shared_bytes = self.shared.iter().map(|it| it.payload.bytes().len()).sum();
         self.shared_own = self.shared.iter().map(|it| it.own).sum();
@@ -233,49 +223,8 @@ pub struct Outbox {
     share: Share,
     /// The number of pending requests.
     pending_count: AtomicUsize,
-    /// It is delegated to a writer thread.
-    prefers_deferred: AtomicBool,
-}
-
-/// A pending response for an outbox. It counts as a pending request there until it is dropped.
-#[derive(Debug)]
-pub struct PendingResponse(Arc<Outbox>);
-
-impl PendingResponse {
-    #[inline]
-    pub fn of(outbox: &Arc<Outbox>) -> PendingResponse {
-        outbox.pending_count.fetch_add(1, Ordering::Relaxed);
-        PendingResponse(Arc::clone(outbox))
-    }
-
-    /// Queues the response. The request's timing in `measured` ends when it is written.
-    #[inline]
-    pub fn respond(self, message: &[u8], measured: Option<RequestTiming>) {
-        self.0.push_own(&[message], measured, true);
-    }
-
-    /// Like [`PendingResponse::respond`], for a response that `write` appends as [`Outbox::push_framed`] describes.
-    #[inline]
-    pub fn respond_framed(self, measured: Option<RequestTiming>, write: impl FnOnce(&mut Vec<u8>)) {
-        self.0.push_framed(true, measured, write);
-    }
-
-    #[inline]
-    pub fn prefers_deferred(&self) -> bool {
-        self.0.prefers_deferred()
-    }
-
-    /// Like [`PendingResponse::respond`], with a response that is encoded when it is written.
-    pub fn defer_response(self, message: Box<dyn Encode>, measured: Option<RequestTiming>) {
-        self.0.defer(message, measured, true);
-    }
-}
-
-impl Drop for PendingResponse {
-    #[inline]
-    fn drop(&mut self) {
-        self.0.pending_count.fetch_sub(1, Ordering::Relaxed);
-    }
+    /// The number of [`ReadPause`]s.
+    read_pauses: AtomicUsize,
 }
 
 impl Outbox {
@@ -291,7 +240,7 @@ impl Outbox {
             queue: Mutex::default(),
             share,
             pending_count: AtomicUsize::new(0),
-            prefers_deferred: AtomicBool::new(false),
+            read_pauses: AtomicUsize::new(0),
         }
     }
 
@@ -303,20 +252,13 @@ impl Outbox {
     /// Queues a message for this connection only, made of these parts.
     #[inline]
     pub fn push(&self, parts: &[&[u8]]) {
-        self.push_own(parts, None, true);
+        self.add(true, |queue| queue.push_text(parts));
     }
 
     /// Like `push`, for a message that responds to no request. Under load it may be [held](super::hold).
     #[inline]
     pub fn push_event(&self, parts: &[&[u8]]) {
-        self.push_own(parts, None, false);
-    }
-
-    fn push_own(&self, parts: &[&[u8]], measured: Option<RequestTiming>, is_urgent: bool) {
-        self.add(is_urgent, |queue| {
-            queue.push_text(parts);
-            queue.measure(measured);
-        });
+        self.add(false, |queue| queue.push_text(parts));
     }
 
     /// Queues one message that `write` appends exactly as it goes on the wire: a binary WebSocket frame, or a FIX
@@ -331,26 +273,6 @@ impl Outbox {
     ) {
         self.add(is_urgent, |queue| {
             write(&mut queue.frames);
-            queue.frames_count += 1;
-            queue.measure(measured);
-        });
-    }
-
-    /// Whether a writer thread would encode a message. Otherwise it is cheaper to encode it at once.
-    #[inline]
-    pub fn prefers_deferred(&self) -> bool {
-        self.prefers_deferred.load(Ordering::Relaxed)
-    }
-
-    /// As [`Outbox::push_event`], for a message that is encoded when it is written. It would overtake
-    /// [shared](Outbox::push_shared) messages, so a connection gets one kind or the other.
-    pub fn defer_event(&self, message: Box<dyn Encode>) {
-        self.defer(message, None, false);
-    }
-
-    fn defer(&self, message: Box<dyn Encode>, measured: Option<RequestTiming>, is_urgent: bool) {
-        self.add(is_urgent, |queue| {
-            queue.deferred.push((queue.frames.len(), message));
             queue.frames_count += 1;
             queue.measure(measured);
         });
@@ -387,7 +309,7 @@ impl Outbox {
     #[inline]
     fn add_published(&self, wake_list: &mut WakeList, push: impl FnOnce(&mut Queue)) {
         if let Some(queue) = self.enqueue(true, push) {
-            take_wakers(queue).for_each(|waker| wake_list.add(waker));
+            take_waker(queue).into_iter().for_each(|waker| wake_list.add(waker));
         }
     }
 
@@ -408,64 +330,16 @@ impl Outbox {
         }
         push(&mut queue);
         queue.added += 1;
-        if !self.share.set(queue.own_bytes()) || queue.is_over(&self.limits) {
+        let bytes = queue.own_bytes();
+        let is_minor = queue.shared.is_empty() && bytes < self.share.bytes() + UNCOUNTED_BYTES_MAX;
+        let has_room = is_minor || self.share.set(bytes);
+        if !has_room || queue.is_over(&self.limits) {
             queue.discard();
             queue.close = Some(Close::TooSlow);
             let _ = self.share.set(queue.own_bytes());
         }
         queue.is_urgent |= is_urgent || queue.bytes() > HELD_BYTES_MAX;
-        queue.has_response |= is_urgent;
-        if queue.writer.is_some() && queue.is_backlogged(&self.limits) {
-            queue.writer.iter_mut().for_each(|writer| writer.is_stuck = true);
-        }
         Some(queue)
-    }
-
-    /// Delegates writing to the writer with this waker. Returns `false` if the task has to write or to close.
-    pub(super) fn delegate(
-        &self,
-        waker: &Waker,
-        may_hold_until: Option<Instant>,
-        task_awaits_response: bool,
-    ) -> bool {
-        let mut queue = self.lock();
-        let is_stuck = queue.writer.as_ref().is_some_and(|writer| writer.is_stuck);
-        if is_stuck || queue.close.is_some() || queue.is_backlogged(&self.limits) {
-            return false;
-        }
-        let writer = queue.writer.get_or_insert_with(|| Writer {
-            waker: waker.clone(),
-            is_woken: false,
-            is_stuck: false,
-            may_hold_until,
-            task_awaits_response,
-        });
-        (writer.may_hold_until, writer.task_awaits_response) =
-            (may_hold_until, task_awaits_response);
-        self.prefers_deferred.store(true, Ordering::Relaxed);
-        wake(queue);
-        true
-    }
-
-    pub(super) fn end_delegation(&self) {
-        self.lock().writer = None;
-        self.prefers_deferred.store(false, Ordering::Relaxed);
-    }
-
-    /// Returns `None` if the writer has nothing to write, and otherwise whether it may hold events.
-    pub(super) fn begin_delegated_write(&self, now: Instant) -> Option<bool> {
-        let mut queue = self.lock();
-        let is_due = queue.is_due();
-        let writer = queue.writer.as_mut()?;
-        writer.is_woken = false;
-        (is_due && !writer.is_stuck).then(|| writer.may_hold_until.is_some_and(|until| now < until))
-    }
-
-    /// `is_complete` is whether the socket accepted all that the writer had taken.
-    pub(super) fn end_delegated_write(&self, is_complete: bool) {
-        let mut queue = self.lock();
-        queue.writer.iter_mut().for_each(|writer| writer.is_stuck |= !is_complete);
-        wake(queue);
     }
 
     /// Keeps [`Outbox::ready`] from completing for the events that wait, until something urgent comes or
@@ -496,13 +370,23 @@ impl Outbox {
     /// queued messages.
     pub fn take(&self, into: &mut Vec<u8>) -> Option<Close> {
         let mut queue = self.lock();
-        if !queue.deferred.is_empty() {
-            return self.take_and_encode(queue, into);
+        if queue.close.is_some() {
+            queue.reserved.clear();
+        }
+        if let Some(&(bytes, count)) = queue.reserved.front() {
+            into.extend(queue.frames.drain(..bytes));
+            queue.reserved.iter_mut().for_each(|it| *it = (it.0 - bytes, it.1 - count));
+            queue.frames_count -= count;
+            queue.taken += count as u64;
+            return None;
         }
         match into.is_empty() {
             true => {
                 // Release the memory that a burst needed.
-                into.shrink_to(PIECE_BYTES);
+                let is_large = queue.frames.len() > PIECE_BYTES;
+                queue.burst_writes =
+                    if is_large { BURST_WRITES } else { queue.burst_writes.saturating_sub(1) };
+                into.shrink_to(if queue.burst_writes > 0 { BURST_BYTES } else { PIECE_BYTES });
                 std::mem::swap(&mut queue.frames, into);
             }
             false => into.append(&mut queue.frames),
@@ -512,29 +396,6 @@ impl Outbox {
         (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
         let _ = self.share.set(queue.own_bytes());
         queue.close
-    }
-
-    /// Encodes without the lock, so that the core thread can go on adding.
-    fn take_and_encode(
-        &self,
-        mut queue: MutexGuard<'_, Queue>,
-        into: &mut Vec<u8>,
-    ) -> Option<Close> {
-        let room = Vec::with_capacity(queue.deferred.len().min(64));
-        let (frames, deferred) =
-            (std::mem::take(&mut queue.frames), std::mem::replace(&mut queue.deferred, room));
-        queue.taken += std::mem::take(&mut queue.frames_count) as u64;
-        (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
-        let _ = self.share.set(queue.own_bytes());
-        let close = queue.close;
-        drop(queue);
-        let (mut scratch, mut copied) = (Json::default(), 0);
-        for (offset, message) in deferred {
-            into.extend_from_slice(&frames[std::mem::replace(&mut copied, offset)..offset]);
-            message.encode(&mut scratch, into);
-        }
-        into.extend_from_slice(&frames[copied..]);
-        close
     }
 
     /// Takes the rest of a message of which only a part was taken. No other frame may come before it.
@@ -558,6 +419,17 @@ impl Outbox {
         latency.written(measured.drain(..ended).map(|(_, measured)| measured));
     }
 
+    /// Whether the connection must not read further requests now.
+    #[inline]
+    pub fn is_reading_paused(&self) -> bool {
+        self.read_pauses.load(Ordering::Acquire) > 0
+    }
+
+    /// Returns whether the query that was responded to since the last call was invalid.
+    pub fn take_query_fault(&self) -> Option<Fault> {
+        self.lock().query_fault.take()
+    }
+
     /// Returns the number of pending requests.
     #[inline]
     pub fn pending_count(&self) -> usize {
@@ -571,11 +443,10 @@ impl Outbox {
         wake(queue);
     }
 
-    /// Wakes the connection's task, and stops a writer thread from writing for it.
+    /// Wakes the connection's task.
     pub fn interrupt(&self) {
         let mut queue = self.lock();
         queue.is_interrupted = true;
-        queue.writer.iter_mut().for_each(|writer| writer.is_stuck = true);
         wake(queue);
     }
 
@@ -607,7 +478,6 @@ impl Outbox {
     pub async fn ready(&self) {
         self.until(|queue| {
             let is_ready = queue.is_ready();
-            queue.has_response &= !is_ready;
             queue.is_interrupted = false;
             is_ready
         })
@@ -632,22 +502,99 @@ impl Outbox {
     }
 }
 
-/// Wakes the task and the writer, each if it has something to do.
-#[inline]
+/// Wakes the task if it has something to do.
 fn wake(queue: MutexGuard<'_, Queue>) {
-    take_wakers(queue).for_each(Waker::wake);
+    take_waker(queue).into_iter().for_each(Waker::wake);
 }
 
-/// Unlocks the queue, and returns the wakers that the caller must wake.
-#[inline]
-fn take_wakers(mut queue: MutexGuard<'_, Queue>) -> impl Iterator<Item = Waker> + use<> {
-    let task = if queue.is_ready() { queue.waker.take() } else { None };
-    let is_due = queue.is_due();
-    let writer =
-        queue.writer.as_mut().filter(|it| is_due && !it.is_woken && !it.is_stuck).map(|writer| {
-            writer.is_woken = true;
-            writer.waker.clone()
-        });
-    drop(queue);
-    task.into_iter().chain(writer)
+/// Unlocks the queue, and returns the waker that the caller must wake.
+fn take_waker(mut queue: MutexGuard<'_, Queue>) -> Option<Waker> {
+    if queue.is_ready() { queue.waker.take() } else { None }
+}
+
+/// Keeps a connection from reading requests until it is dropped.
+#[derive(Debug)]
+pub struct ReadPause(Arc<Outbox>);
+
+impl ReadPause {
+    pub fn of(outbox: &Arc<Outbox>) -> ReadPause {
+        outbox.read_pauses.fetch_add(1, Ordering::Relaxed);
+        ReadPause(Arc::clone(outbox))
+    }
+}
+
+impl Drop for ReadPause {
+    fn drop(&mut self) {
+        self.0.read_pauses.fetch_sub(1, Ordering::Release);
+        self.0.interrupt();
+    }
+}
+
+/// A pending response for an outbox. It counts as a pending request there until it is dropped.
+#[derive(Debug)]
+pub struct PendingResponse {
+    outbox: Arc<Outbox>,
+    is_reserved: bool,
+    pause: Option<ReadPause>,
+}
+
+impl PendingResponse {
+    #[inline]
+    pub fn of(outbox: &Arc<Outbox>) -> PendingResponse {
+        outbox.pending_count.fetch_add(1, Ordering::Relaxed);
+        PendingResponse { outbox: Arc::clone(outbox), is_reserved: false, pause: None }
+    }
+
+    /// Reserves the next place in the queue: later messages wait for this response. Places must be filled or
+    /// released in the order in which they were reserved.
+    pub fn reserve_place(&mut self) {
+        let Queue { reserved, frames, frames_count, .. } = &mut *self.outbox.lock();
+        reserved.push_back((frames.len(), *frames_count));
+        self.is_reserved = true;
+    }
+
+    /// Lets later messages pass, because the response takes long.
+    pub fn release_place(&mut self) {
+        if std::mem::take(&mut self.is_reserved) {
+            let mut queue = self.outbox.lock();
+            queue.reserved.pop_front();
+            wake(queue);
+        }
+    }
+
+    /// Sets whether the connection's later requests wait for this response.
+    pub fn pause_reading(&mut self, is_paused: bool) {
+        self.pause = is_paused.then(|| ReadPause::of(&self.outbox));
+    }
+
+    /// Reports whether the request was invalid, if the connection waits for it.
+    pub fn report_fault(&self, fault: Option<Fault>) {
+        if self.pause.is_some() {
+            self.outbox.lock().query_fault = fault;
+        }
+    }
+
+    /// Queues a text message of these parts. The request's timing in `measured` ends when it is written.
+    pub fn respond(self, parts: &[&[u8]], measured: Option<RequestTiming>) {
+        self.respond_framed(measured, |out| push_text(out, parts));
+    }
+
+    /// Like [`PendingResponse::respond`], for a response that `write` appends as [`Outbox::push_framed`] describes.
+    pub fn respond_framed(
+        mut self,
+        measured: Option<RequestTiming>,
+        write: impl FnOnce(&mut Vec<u8>),
+    ) {
+        match std::mem::take(&mut self.is_reserved) {
+            true => self.outbox.add(true, |queue| queue.fill_reserved(write)),
+            false => self.outbox.push_framed(true, measured, write),
+        }
+    }
+}
+
+impl Drop for PendingResponse {
+    fn drop(&mut self) {
+        self.release_place();
+        self.outbox.pending_count.fetch_sub(1, Ordering::Relaxed);
+    }
 }

@@ -15,7 +15,6 @@ use crate::wire::intercept::{self, Forwarded, Interceptor};
 use crate::wire::outbox::{Close, Outbox};
 use crate::wire::websocket::Socket;
 use crate::wire::websocket::codec::{Codec, Message, push_close, push_ping};
-use crate::wire::writers::Traffic;
 
 /// How long a closing client may take to read its last messages, and then to send its close frame.
 pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -45,12 +44,11 @@ pub async fn run_connection<S: AsyncRead + AsyncWrite + Unpin>(
     outbox: &Arc<Outbox>,
     options: &Options,
     fairness: &Fairness,
-    traffic: Traffic,
     read: impl FnMut(&mut Codec, &mut Liveness, Instant) -> Result<ReadProgress, EndReason>,
 ) -> EndReason {
     fairness.set_outbox(outbox);
     fairness.interceptor().into_iter().for_each(|it| it.opened(outbox));
-    let ended = run_loop(socket, outbox, options, fairness, traffic, read).await;
+    let ended = run_loop(socket, outbox, options, fairness, read).await;
     fairness.interceptor().into_iter().for_each(|it| it.closed(ended.is_some()));
     ended
 }
@@ -60,14 +58,12 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
     outbox: &Arc<Outbox>,
     options: &Options,
     fairness: &Fairness,
-    traffic: Traffic,
     mut read: impl FnMut(&mut Codec, &mut Liveness, Instant) -> Result<ReadProgress, EndReason>,
 ) -> EndReason {
     let mut liveness = Liveness::new(options, fairness.receive_timeout(), Instant::now());
     // One timer serves the connection's lifetime, to avoid setting and dropping one in each iteration.
     let mut timer = pin!(sleep_until(liveness.next()));
     let mut progress = ReadProgress::All;
-    let mut delegation = fairness.delegation(traffic, outbox);
     loop {
         let mut has_input = false;
         match progress {
@@ -76,10 +72,7 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
                 biased;
                 filled = socket.fill() => match filled {
                     Ok(true) => (progress, has_input) = (ReadProgress::Some, true),
-                    _ => {
-                        delegation.iter_mut().for_each(|it| drop(it.take_back(outbox)));
-                        return None;
-                    }
+                    _ => return None,
                 },
                 () = outbox.ready() => {}
                 () = &mut timer => {}
@@ -121,15 +114,11 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
         if interceptor.is_some_and(Interceptor::is_mute) {
             out.clear();
         }
-        let is_delegated = outcome.is_ok()
-            && interceptor.is_none()
-            && out.is_empty()
-            && delegation
-                .as_mut()
-                .is_some_and(|it| it.delegate(outbox, load_ends, progress == ReadProgress::Paused));
-        if !is_delegated {
-            let unsent = delegation.as_mut().map(|it| it.take_back(outbox));
-            put_in_order(out, unsent.unwrap_or_default(), outbox);
+        if !out.is_empty() {
+            // Pings and pongs must not land inside a message that is partly written.
+            let mut rest = Vec::new();
+            outbox.take_rest_of_message(&mut rest);
+            out.splice(..0, rest);
         }
         let mut next = liveness.next();
         if let Some(interceptor) = interceptor {
@@ -150,7 +139,7 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             timer.as_mut().reset(next);
         }
         let is_held = || load_ends.is_some() && fairness.hold(outbox, now);
-        if interceptor.is_some() || !is_delegated && (!socket.codec.out.is_empty() || !is_held()) {
+        if interceptor.is_some() || !socket.codec.out.is_empty() || !is_held() {
             let close = interceptor.is_none().then(|| outbox.take(&mut socket.codec.out)).flatten();
             if close.is_some() {
                 return close;
@@ -172,16 +161,6 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             ReadProgress::All | ReadProgress::Paused => fairness.yield_if_due().await,
         }
     }
-}
-
-/// `out` has the pings and pongs of this iteration. They go after what a writer thread has left `unsent`, and
-/// must not land inside a message that is partly written.
-#[inline]
-fn put_in_order(out: &mut Vec<u8>, mut unsent: Vec<u8>, outbox: &Outbox) {
-    if !out.is_empty() {
-        outbox.take_rest_of_message(&mut unsent);
-    }
-    out.splice(..0, unsent);
 }
 
 /// Writes the queued output, unless the outbox is closed meanwhile. Returns `false` if the client has
@@ -387,8 +366,7 @@ mod tests {
                 while codec.next_message().unwrap().is_some() {}
                 Ok(ReadProgress::All)
             };
-            run_connection(&mut socket, &outbox, &options, &fairness(), Traffic::Streams, read)
-                .await
+            run_connection(&mut socket, &outbox, &options, &fairness(), read).await
         };
         let client = async {
             // The message with its header, and an empty pong.

@@ -7,7 +7,7 @@ use fix::{Message, tag};
 use gateway_binance::params::Params;
 use gateway_binance::request::of_method;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderCore;
 use serde_json::value::to_raw_value;
 
 use super::fields::text;
@@ -28,7 +28,7 @@ const SUBSCRIPTIONS_MAX: usize = 2_000;
 
 impl FixInterceptor {
     /// Takes over a complete message. The session gets it from [`FixInterceptor::next_message`].
-    pub fn receive(&mut self, core: &mut GatewayCore, bytes: &[u8]) {
+    pub fn receive(&mut self, core: &mut OrderCore, bytes: &[u8]) {
         if self.is_rejected {
             return;
         }
@@ -39,16 +39,19 @@ impl FixInterceptor {
     }
 
     /// Records a request, and applies the rules to it. The session rejects what cannot be read here.
-    fn decide(&mut self, core: &mut GatewayCore, bytes: &[u8]) -> Option<Call> {
+    fn decide(&mut self, core: &mut OrderCore, bytes: &[u8]) -> Option<Call> {
         let (fields, encoding) = (wire::to_text(bytes)?, wire::encoding(bytes));
         let message = Message::parse(&fields);
         let is_first = self.logon.is_none();
         let logon = self.logon.get_or_insert_with(|| {
-            Logon::read(&message, encoding, self.port, &core.options.fix.comp_id)
+            Logon::read(&message, encoding, self.port, &core.state.shared.options.fix.comp_id)
         });
         if is_first {
             self.connection.record_open(&logon.path(self.port));
-            logon.key.into_iter().for_each(|it| self.connection.identify(core, it, Some(None)));
+            logon
+                .key
+                .into_iter()
+                .for_each(|it| self.connection.identify(&core.state.accounts, it, Some(None)));
         }
         let fix = FixRequest::read(&message).filter(|it| is_first == (it.method == CONNECT))?;
         let params = to_raw_value(&fix.params(&message, logon)).ok()?;
@@ -62,7 +65,7 @@ impl FixInterceptor {
             key: logon.key,
             allows: fix.allows(&message, logon),
         };
-        let request = Arc::new(incoming.decide(&self.connection.state, core));
+        let request = Arc::new(incoming.decide(&self.connection.state, &core.state));
         self.note_subscription(&fix, &message);
         Some(Call { handling: handling(&request, &fix), request, fix, parts: Vec::new() })
     }
@@ -109,7 +112,7 @@ impl FixInterceptor {
 
     /// Returns the next message that the session has to handle. It sets `core.request_faults`, which the caller
     /// must reset afterwards.
-    pub fn next_message(&mut self, core: &mut GatewayCore) -> Option<Vec<u8>> {
+    pub fn next_message(&mut self, core: &mut OrderCore) -> Option<Vec<u8>> {
         let Held { mut bytes, call, .. } = self.held.pop_front_if(|it| it.is_due())?;
         self.held_bytes -= bytes.len();
         let Some(call) = call else { return Some(bytes) };

@@ -204,7 +204,7 @@ pub(crate) fn without_version(method: &str) -> &str {
 
 /// Whether the endpoint ignores an API key.
 pub(crate) fn is_public(endpoint: &Endpoint) -> bool {
-    endpoint.security == Security::None && !matches!(endpoint.handler, Handler::Keyed(_))
+    endpoint.security == Security::None && !matches!(endpoint.handler, Handler::ListenKey(_))
 }
 
 /// Whether the endpoint places, changes or cancels orders.

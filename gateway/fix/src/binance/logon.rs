@@ -7,7 +7,7 @@ use fix::{Field, Message, RejectReason, msg_type, tag};
 use gateway_binance::endpoint::Caller;
 use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderCore;
 use protocol::command::key_permission;
 use protocol::{ApiKey, KeyKind};
 
@@ -50,7 +50,7 @@ pub(super) struct Logon {
 impl Logon {
     /// Checks a Logon whose header is valid. The signature comes last, because it takes the most time.
     pub(super) fn check(
-        core: &GatewayCore,
+        core: &OrderCore,
         role: Role,
         message: &Message<'_>,
         body: &[Field<'_>],
@@ -64,11 +64,12 @@ impl Logon {
         if cancels_on_disconnect && role != Role::OrderEntry {
             return Err(Reject::value(tag::CANCEL_ON_DISCONNECT, "N on this port"));
         }
-        window(message)?.deadline(core, core.now(), || Clocks::ExchangeOrMachine)?;
+        window(message)?.deadline(core, core.state.now(), || Clocks::ExchangeOrMachine)?;
         let (caller, key) = authenticate(core, role, message, is_sbe)?;
         Ok(Logon {
             caller,
-            is_limited: core.options.rate_limits && !key.may(key_permission::UNLIMITED),
+            is_limited: core.state.shared.options.rate_limits
+                && !key.may(key_permission::UNLIMITED),
             heartbeat_interval: Duration::from_secs(seconds),
             wants_only_acks: message.number(tag::RESPONSE_MODE)? == Some(2),
             cancels_on_disconnect,
@@ -115,7 +116,7 @@ pub(super) fn window(message: &Message<'_>) -> Result<Window, Reject> {
 }
 
 fn authenticate<'c>(
-    core: &'c GatewayCore,
+    core: &'c OrderCore,
     role: Role,
     message: &Message<'_>,
     is_sbe: bool,
@@ -123,7 +124,7 @@ fn authenticate<'c>(
     let invalid_key = |error: ApiError| Reject::from(error).at_value(tag::USERNAME);
     let name = ApiKey::new(message.required(tag::USERNAME)?);
     let name = name.map_err(|_| invalid_key(ApiError::new(-2014, "API-key format invalid.")))?;
-    let key = core.views.accounts.keys.get(&name).ok_or_else(|| invalid_key(ApiError::key()))?;
+    let key = core.state.accounts.keys.get(&name).ok_or_else(|| invalid_key(ApiError::key()))?;
     if key.kind != KeyKind::Ed25519 {
         let text = format!("{} Binance FIX needs an Ed25519 key.", ApiError::key().message);
         return Err(invalid_key(ApiError::new(-2015, text)));
@@ -135,7 +136,7 @@ fn authenticate<'c>(
     }
     let signature = message.required(tag::RAW_DATA)?;
     let signs =
-        |payload| core.views.verifiers.get(&name).is_some_and(|it| it.verify(payload, signature));
+        |payload| core.state.verifiers.get(&name).is_some_and(|it| it.verify(payload, signature));
     // SBE has the time as a number, which a client may sign with six decimals or with three.
     if !(signs(&payload) || is_sbe && signs(&payload[..payload.len() - 3])) {
         return Err(ApiError::new(-1022, "Signature for this request is not valid.").into());

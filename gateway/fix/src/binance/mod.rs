@@ -1,11 +1,13 @@
 //! Binance FIX, as `fix-api.md` documents it. Nothing of a session outlives its connection.
 
+mod api;
 mod encoding;
 mod field_values;
 mod heartbeats;
 pub(crate) mod layout;
 mod limits;
 mod logon;
+mod logons;
 mod new_order;
 mod order_list;
 pub(crate) mod reject;
@@ -20,9 +22,9 @@ pub mod testing;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use api::BinanceFix;
 pub use sender::Sender;
 pub use session::BinanceSession;
-pub use sessions::Sessions;
 
 /// The exchange's CompID.
 pub const COMP_ID: &str = "SPOT";

@@ -4,7 +4,7 @@ use fix::time::Precision::Microseconds;
 use fix::{Fields, Message, RejectReason, msg_type, tag};
 use gateway_binance::session_request::{CommandErrors, Responder};
 use gateway_core::error::ApiError;
-use gateway_core::state::{ExecutedCommand, Failure, Views};
+use gateway_core::state::{ExecutedCommand, Failure, OrderState};
 use gateway_core::wire::outbox::PendingResponse;
 use protocol::{AccountId, Event, Quantity, Stamp};
 
@@ -68,7 +68,7 @@ pub(super) fn allows_failure(request: &Message<'_>) -> bool {
 }
 
 impl Responder for PendingRequest {
-    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, views: &Views) {
+    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, state: &OrderState) {
         if errors.first().is_some() || self.kind == RequestKind::MassCancel {
             let request = &Message::parse(&self.request);
             let response = Response { request, sender: &self.sender, now: executed.command.stamp };
@@ -76,7 +76,7 @@ impl Responder for PendingRequest {
                 Some(error) => response.reject(self.kind, error),
                 None if self.kind == RequestKind::MassCancel => {
                     let is_own = |order| {
-                        views.accounts.order(order).is_some_and(|it| it.account == self.account)
+                        state.accounts.order(order).is_some_and(|it| it.account == self.account)
                     };
                     let is_canceled =
                         |it: &&Event| matches!(it, Event::OrderClosed(it) if is_own(it.order));

@@ -8,14 +8,18 @@ use gateway_binance::request::of_method;
 use gateway_binance::session_request::{SessionRequest, Timing};
 use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::gateway::OrderGuard;
+use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
+use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::Close;
+use gateway_core::wire::threads::Thread;
 use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
 use super::COMP_ID;
+use super::api::BinanceFix;
 use super::encoding;
 use super::heartbeats::Heartbeats;
 use super::layout::{self, Layout, is_id};
@@ -25,7 +29,7 @@ use super::reject::Reject;
 use super::requests::RequestKind;
 use super::responses::{PendingRequest, Response, allows_failure, needs_reject, repeated_fields};
 use super::sender::{Encoding, Sender};
-use super::sessions::{AwaitedCommand, Entry, Sessions};
+use super::sessions::{AwaitedCommand, Entry};
 use crate::Role;
 use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
@@ -53,8 +57,8 @@ const MARKET_DATA_REQUEST: Layout = Layout {
 };
 
 /// The session of one connection.
-#[derive(Debug)]
 pub struct BinanceSession {
+    api: BinanceFix,
     client: Client,
     sender: Sender,
     /// The response to the Logon, if the connection cannot be served.
@@ -66,8 +70,8 @@ pub struct BinanceSession {
 }
 
 /// The state after a Logon.
-#[derive(Debug)]
 struct Active {
+    api: BinanceFix,
     client: Client,
     sender: Sender,
     logon: Logon,
@@ -84,9 +88,15 @@ struct Active {
 
 impl BinanceSession {
     /// With `rejection`, the first message gets that error.
-    pub fn new(client: Client, counts: Arc<Counts>, rejection: Option<ApiError>) -> BinanceSession {
+    pub(crate) fn new(
+        api: BinanceFix,
+        client: Client,
+        counts: Arc<Counts>,
+        rejection: Option<ApiError>,
+    ) -> BinanceSession {
         let sender = Sender::new(Arc::clone(&client.outbox), counts);
         BinanceSession {
+            api,
             client,
             sender,
             rejection,
@@ -99,7 +109,7 @@ impl BinanceSession {
     /// Handles a message. With an error in `form`, it has only the header of an invalid SBE message.
     fn handle(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         form: Result<(), Reject>,
         received_at: Instant,
@@ -136,7 +146,7 @@ impl BinanceSession {
 
     fn log_on(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         now: Instant,
     ) -> Result<Active, Reject> {
@@ -154,35 +164,41 @@ impl BinanceSession {
         self.sender.set_client_comp_id(comp_id);
         self.client.admit(core, self.rejection.take())?;
         let body = check_first(core, message)?;
-        let (role, stamp) = (self.client.role, core.now());
+        let (role, stamp) = (self.client.role, core.state.now());
         let encoding = encoding::of_logon(message, role)?;
         let logon = Logon::check(core, role, message, body, self.has_sbe_requests)?;
-        if core.is_cut_off() && role != Role::MarketData {
+        if core.state.shared.is_cut_off() && role != Role::MarketData {
             return Err(ApiError::cut_off().into());
         }
-        let counts_attempts =
-            logon.is_limited && (!self.client.is_local || core.options.connects_count_local);
-        let sessions = core.apis.get_mut::<Sessions>();
+        let counts_attempts = logon.is_limited
+            && (!self.client.is_local || core.state.shared.options.connects_count_local);
+
         if counts_attempts {
-            sessions.count_logon(logon.caller.account, role, (now, stamp))?;
+            self.api.logons.lock().count_logon(logon.caller.account, role, (now, stamp))?;
         }
         let (client, sender, comp_id) =
             (self.client.clone(), self.sender.clone(), comp_id.to_owned());
         let entry = Entry {
             connection: client.peer.connection,
             role,
-            comp_id: comp_id.clone(),
+
             caller: logon.caller,
             wants_only_acks: logon.wants_only_acks,
             sender: sender.clone(),
         };
-        sessions.add(entry, logon.is_limited, now)?;
+        self.api.logons.lock().add(
+            (logon.caller.account, role),
+            &comp_id,
+            logon.is_limited,
+            now,
+        )?;
+        self.api.sessions[core.index].lock().add(entry);
         sender.set_encoding(encoding);
         sender.send(msg_type::LOGON, |fields| {
             fields
                 .number(tag::ENCRYPT_METHOD, 0)
                 .number(tag::HEART_BT_INT, logon.heartbeat_interval.as_secs())
-                .text(tag::UUID, &sessions.uuid);
+                .text(tag::UUID, &self.api.uuid);
             if let Encoding::Sbe { is_deprecated, .. } = encoding {
                 fields.flag(tag::SBE_SCHEMA_VERSION_DEPRECATED, is_deprecated);
             }
@@ -190,6 +206,7 @@ impl BinanceSession {
         let (heartbeats, messages) =
             (Heartbeats::new(logon.heartbeat_interval, now), Usage::new((now, stamp)));
         Ok(Active {
+            api: self.api.clone(),
             client,
             sender,
             logon,
@@ -205,7 +222,7 @@ impl BinanceSession {
 
 /// Checks that a message can begin a session, and returns its body.
 fn check_first<'m, 'a>(
-    core: &GatewayCore,
+    core: &OrderCore,
     message: &'m Message<'a>,
 ) -> Result<&'m [Field<'a>], Reject> {
     let body = layout::body(message)?;
@@ -213,8 +230,10 @@ fn check_first<'m, 'a>(
         return Err(logon_not_first());
     }
     if message.required(tag::TARGET_COMP_ID)? != COMP_ID {
-        let expected =
-            format!("{COMP_ID} for Binance FIX, or {} for standard FIX", core.options.fix.comp_id);
+        let expected = format!(
+            "{COMP_ID} for Binance FIX, or {} for standard FIX",
+            core.state.shared.options.fix.comp_id
+        );
         return Err(Reject::value(tag::TARGET_COMP_ID, &expected));
     }
     check_number(message, 1)?;
@@ -234,22 +253,26 @@ fn check_number(message: &Message<'_>, expected: u32) -> Result<(), Reject> {
 }
 
 impl Session for BinanceSession {
+    fn thread(&self) -> Thread {
+        if self.client.role == Role::MarketData { Thread::Writer } else { Thread::Orders }
+    }
+
     fn handle_message(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
     ) -> Option<Fault> {
         self.handle(core, message, Ok(()), received_at)
     }
 
-    fn handle_garbled(&mut self, _: &mut GatewayCore, error: FrameError) {
+    fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError) {
         self.end_garbled(&Reject::garbled(error));
     }
 
     fn handle_sbe_frame(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         frame: Result<&[u8], FrameError>,
         received_at: Instant,
     ) -> Option<Fault> {
@@ -276,7 +299,7 @@ impl Session for BinanceSession {
         })
     }
 
-    fn handle_timer(&mut self, _: &mut GatewayCore, now: Instant) {
+    fn handle_timer(&mut self, _: &mut OrderGuard<'_>, now: Instant) {
         match &mut self.active {
             Some(active) if active.may_log_out() => self.sender.log_out("Logout acknowledgment."),
             Some(active) => active.heartbeats.handle_timer(&self.sender, now),
@@ -292,21 +315,22 @@ impl Session for BinanceSession {
         Some(self.sender.last_number())
     }
 
-    fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
-        let Some(Active { logon, heartbeats, counts_attempts, is_logging_out, .. }) =
+    fn closed(&mut self, core: &mut OrderGuard<'_>, reason: Option<Close>) {
+        let Some(Active { logon, comp_id, heartbeats, counts_attempts, is_logging_out, .. }) =
             self.active.take()
         else {
             return;
         };
         if self.client.role == Role::MarketData {
-            market_data::disconnect(core, self.client.peer.connection);
+            self.api.market_data.disconnect(core, self.client.peer.connection);
         }
         let is_dropped = reason.is_none() && !is_logging_out && !self.client.outbox.is_closed();
         reason.iter().for_each(|reason| self.sender.log_out(reason.frame().1));
         let blocked_until = (is_dropped && counts_attempts)
             .then(|| heartbeats.last_received + 2 * heartbeats.interval);
         let account = logon.caller.account;
-        core.apis.get_mut::<Sessions>().remove(account, self.client.peer.connection, blocked_until);
+        self.api.sessions[core.index].lock().remove(account, self.client.peer.connection);
+        self.api.logons.lock().remove(account, comp_id, blocked_until);
         let mut protection = DisconnectProtection::default();
         protection.logged_on(account, Some(logon.cancels_on_disconnect));
         core.cancel_on_disconnect(&mut protection);
@@ -317,7 +341,7 @@ impl Active {
     /// Checks the sequence number and the message limit. An error ends the session.
     fn count(
         &mut self,
-        core: &GatewayCore,
+        core: &OrderCore,
         message: &Message<'_>,
         now: Instant,
     ) -> Result<(), Reject> {
@@ -325,7 +349,7 @@ impl Active {
         self.expected_number = self.expected_number.wrapping_add(1);
         self.heartbeats.last_received = now;
         let limit = Limits::of(self.client.role).messages;
-        if self.messages.add(limit, (now, core.now())) || !self.logon.is_limited {
+        if self.messages.add(limit, (now, core.state.now())) || !self.logon.is_limited {
             return Ok(());
         }
         let text = format!(
@@ -338,7 +362,7 @@ impl Active {
     /// Handles a message that has the right number. The session continues after an error.
     fn route(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
     ) -> Result<Option<Fault>, Reject> {
@@ -353,7 +377,7 @@ impl Active {
             return self.send_command(core, kind, (message, body), window, received_at);
         }
         if let Some(window) = window {
-            window.deadline(core, core.now(), || Clocks::ExchangeOrMachine)?;
+            window.deadline(core, core.state.now(), || Clocks::ExchangeOrMachine)?;
         }
         match message.msg_type() {
             msg_type::HEARTBEAT => {
@@ -389,7 +413,7 @@ impl Active {
     /// Runs an order entry message through its endpoint.
     fn send_command(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         kind: RequestKind,
         (message, body): (&Message<'_>, &[Field<'_>]),
         window: Option<Window>,
@@ -404,7 +428,10 @@ impl Active {
             peer,
             // The message limit takes the place of request weight.
             has_weight: false,
-            timing: window.map_or_else(|| Timing::Deadline(core.own_deadline()), Timing::Window),
+            numbers: None,
+            check: &Ok,
+            timing: window
+                .map_or_else(|| Timing::Deadline(core.state.own_deadline()), Timing::Window),
             received_at: received_at.into_std(),
         };
         let sent = match message.get(tag::SOR) {
@@ -421,11 +448,11 @@ impl Active {
                     connection: peer.connection,
                     replace: allows_failure(message).then(|| repeated_fields(message)),
                 };
-                core.apis.get_mut::<Sessions>().await_command(number, command);
+                self.api.sessions[core.index].lock().await_command(number, command);
             }
             Ok(_) => {}
             Err(error) => {
-                Response { request: message, sender: &self.sender, now: core.now() }
+                Response { request: message, sender: &self.sender, now: core.state.now() }
                     .reject(kind, &error);
                 return Ok(needs_reject(&error).then_some(Fault::Invalid));
             }
@@ -435,7 +462,7 @@ impl Active {
 
     fn request_market_data(
         &self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         body: &[Field<'_>],
     ) -> Result<(), Reject> {
@@ -455,15 +482,19 @@ impl Active {
             },
             sender: Arc::new(self.sender.clone()),
         };
-        Ok(market_data::handle(core, &session, message)?)
+        Ok(self.api.market_data.handle(core, &session, message)?)
     }
 
-    fn send_limits(&self, core: &mut GatewayCore, id: &str) {
-        let orders = core.views.order_counts(self.logon.caller.account, core.now());
+    fn send_limits(&self, core: &mut OrderGuard<'_>, id: &str) {
+        let orders = core.state.shared.limits().order_counts(
+            LimitScope::Spot,
+            self.logon.caller.account,
+            core.state.now(),
+        );
         let messages = (Limits::of(self.client.role).messages, self.messages);
         // The market data dictionary has a limit type for subscriptions, and none for orders.
         let subscriptions = (self.client.role == Role::MarketData)
-            .then(|| market_data::subscription_count(core, self.client.peer.connection));
+            .then(|| self.api.market_data.subscription_count(self.client.peer.connection));
         let orders = if subscriptions.is_some() { &[] } else { &orders[..] };
         self.sender.send(msg_type::LIMIT_RESPONSE, |fields| {
             write_indicators(fields.text(tag::REQ_ID, id), messages, orders, subscriptions);

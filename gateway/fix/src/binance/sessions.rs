@@ -4,15 +4,12 @@ use fix::{Message, msg_type, tag};
 use gateway_binance::endpoint::Caller;
 use gateway_binance::reports::{ListStatus, Report, Reporter};
 use gateway_binance::session_request::CommandErrors;
-use gateway_core::state::{ClientApi, Host, Views};
+use gateway_core::state::{ClientApi, OrderState};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
 use protocol::{AccountId, ApiKey, Event, OrderId, OrderStatus, Origin, Stamp};
 use rustc_hash::FxHashMap;
-use tokio::time::Instant;
 
-use super::limits::{Limits, Usage};
-use super::reject::Reject;
 use super::reports::{ListReport, execution_report};
 use super::responses::Response;
 use super::sbe_reports;
@@ -24,23 +21,16 @@ use crate::Role;
 pub(super) struct Entry {
     pub(super) connection: u64,
     pub(super) role: Role,
-    pub(super) comp_id: String,
     pub(super) caller: Caller,
     pub(super) wants_only_acks: bool,
     pub(super) sender: Sender,
 }
 
-/// The Binance FIX sessions of one gateway.
-#[derive(Debug)]
-pub struct Sessions {
-    /// The id of this gateway in Logon responses.
-    pub(super) uuid: String,
+/// The Binance FIX sessions of one order thread.
+#[derive(Debug, Default)]
+pub(super) struct Sessions {
     /// No list is empty.
     by_account: FxHashMap<AccountId, Vec<Entry>>,
-    logons: FxHashMap<(AccountId, Role), Usage>,
-    /// The SenderCompIDs of sessions that ended without a Logout, and until when each is unusable. The limit on
-    /// logons bounds their number.
-    blocked: Vec<(AccountId, String, Instant)>,
     reporter: Reporter,
     /// By their request number. The core reuses these numbers, so `server.pending_max` bounds the entries.
     awaited: FxHashMap<u32, AwaitedCommand>,
@@ -61,81 +51,13 @@ pub(super) struct AwaitedCommand {
 }
 
 impl Sessions {
-    /// Errors: there is no randomness for the id.
-    pub fn new(host: &Host) -> Result<Sessions, String> {
-        let mut bytes = [0u8; 16];
-        host.secrets.random(&mut bytes)?;
-        // Version 4, variant 1.
-        (bytes[6], bytes[8]) = (bytes[6] & 0x0f | 0x40, bytes[8] & 0x3f | 0x80);
-        let mut uuid = format!("{:032x}", u128::from_be_bytes(bytes));
-        [20, 16, 12, 8].into_iter().for_each(|at| uuid.insert(at, '-'));
-        let (by_account, logons, blocked, reporter, awaited) = Default::default();
-        Ok(Sessions {
-            uuid,
-            by_account,
-            logons,
-            blocked,
-            reporter,
-            awaited,
-            current: None,
-            amended: None,
-        })
+    pub(super) fn add(&mut self, entry: Entry) {
+        self.by_account.entry(entry.caller.account).or_default().push(entry);
     }
 
-    /// Counts a Logon with a valid signature.
-    pub(super) fn count_logon(
-        &mut self,
-        account: AccountId,
-        role: Role,
-        now: (Instant, Stamp),
-    ) -> Result<(), Reject> {
-        let limit = Limits::of(role).logons;
-        if self.logons.entry((account, role)).or_insert(Usage::new(now)).add(limit, now) {
-            return Ok(());
-        }
-        let text = format!(
-            "Too many connection attempts for account; current limit is {} per '{}s'.",
-            limit.count, limit.seconds
-        );
-        Err(Reject::new(-1034, text))
-    }
-
-    /// Adds a session. `is_limited`: the limit on an account's sessions applies.
-    pub(super) fn add(
-        &mut self,
-        entry: Entry,
-        is_limited: bool,
-        now: Instant,
-    ) -> Result<(), Reject> {
-        let account = entry.caller.account;
-        let others = self.by_account.get(&account).map_or(&[][..], Vec::as_slice);
-        self.blocked.retain(|(_, _, until)| *until > now);
-        let is_blocked = self.blocked.iter().any(|it| (it.0, &it.1) == (account, &entry.comp_id));
-        if is_blocked || others.iter().any(|it| it.comp_id == entry.comp_id) {
-            let text = "SenderCompId(49) is currently in use. \
-                        Concurrent use of the same SenderCompId within one account is not allowed.";
-            return Err(Reject::new(-1033, text).at_value(tag::SENDER_COMP_ID));
-        }
-        let limit = Limits::of(entry.role).sessions;
-        if is_limited && others.iter().filter(|it| it.role == entry.role).count() >= limit {
-            let text = format!("Too many concurrent connections; current limit is '{limit}'.");
-            return Err(Reject::new(-1034, text));
-        }
-        self.by_account.entry(account).or_default().push(entry);
-        Ok(())
-    }
-
-    /// Removes a session. Its SenderCompID stays unusable until `blocked_until`.
-    pub(super) fn remove(
-        &mut self,
-        account: AccountId,
-        connection: u64,
-        blocked_until: Option<Instant>,
-    ) {
+    pub(super) fn remove(&mut self, account: AccountId, connection: u64) {
         let Some(entries) = self.by_account.get_mut(&account) else { return };
-        for entry in entries.extract_if(.., |it| it.connection == connection) {
-            self.blocked.extend(blocked_until.map(|until| (account, entry.comp_id, until)));
-        }
+        entries.retain(|it| it.connection != connection);
         if entries.is_empty() {
             self.by_account.remove(&account);
         }
@@ -163,13 +85,19 @@ impl Sessions {
     }
 
     /// Sends a report to its account's sessions. `acknowledged` gets it even if it wants only acknowledgments.
-    fn publish(&self, report: Report<'_>, acknowledged: Option<u64>, stamp: Stamp, views: &Views) {
+    fn publish(
+        &self,
+        report: Report<'_>,
+        acknowledged: Option<u64>,
+        stamp: Stamp,
+        state: &OrderState,
+    ) {
         let (account, instrument) = match report {
             Report::Execution(it) => (it.order.account, it.order.instrument),
             Report::List(list, _) => (list.account, list.instrument),
         };
         let Some(entries) = self.by_account.get(&account) else { return };
-        let Some(symbol) = views.market.instrument(instrument).map(|it| it.symbol()) else {
+        let Some(symbol) = state.market.instrument(instrument).map(|it| it.symbol()) else {
             return;
         };
         let wants = |it: &&Entry| {
@@ -187,7 +115,7 @@ impl Sessions {
                 ),
                 Report::List(list, status) => {
                     let report =
-                        ListReport { list, status, stamp, symbol, accounts: &views.accounts };
+                        ListReport { list, status, stamp, symbol, accounts: &state.accounts };
                     sender.send_event(msg_type::LIST_STATUS, |fields| report.write(fields));
                 }
             }
@@ -195,15 +123,15 @@ impl Sessions {
     }
 
     /// In FIX, every amend of a list's order ends with a ListStatus. A user data stream has one only for a new id.
-    fn publish_amended_list(&mut self, stamp: Stamp, views: &Views) {
-        let order = self.amended.take().and_then(|it| views.accounts.order(it));
-        if let Some(list) = order.and_then(|it| views.accounts.list_of(it)).filter(|it| !it.is_done)
+    fn publish_amended_list(&mut self, stamp: Stamp, state: &OrderState) {
+        let order = self.amended.take().and_then(|it| state.accounts.order(it));
+        if let Some(list) = order.and_then(|it| state.accounts.list_of(it)).filter(|it| !it.is_done)
         {
             self.publish(
                 Report::List(list, ListStatus::Updated),
                 self.acknowledged(),
                 stamp,
-                views,
+                state,
             );
         }
     }
@@ -213,8 +141,8 @@ impl Sessions {
     }
 
     /// Ends the sessions of a key that was deleted or replaced, or that has lost their permission.
-    fn key_changed(&self, name: &ApiKey, views: &Views) {
-        let key = views.accounts.keys.get(name);
+    fn key_changed(&self, name: &ApiKey, state: &OrderState) {
+        let key = state.accounts.keys.get(name);
         for entry in self.all().filter(|it| it.caller.key == *name) {
             if !key.is_some_and(|key| key.added == entry.caller.since && entry.role.admits(key)) {
                 entry.sender.log_out("The API key is no longer valid.");
@@ -235,8 +163,12 @@ fn is_acknowledgment(event: &Event) -> bool {
     }
 }
 
-impl ClientApi for Sessions {
-    fn began(&mut self, command: &CommandBegan, _: &Views) {
+impl ClientApi<OrderState> for Sessions {
+    fn is_idle(&self) -> bool {
+        self.by_account.is_empty()
+    }
+
+    fn began(&mut self, command: &CommandBegan, _: &OrderState) {
         let sender = |it: Origin| (it.node, it.slot, it.incarnation);
         let is_awaited = self.awaited.get(&command.request).is_some_and(|it| {
             (it.session, sender(it.origin)) == (command.session, sender(command.origin))
@@ -245,17 +177,14 @@ impl ClientApi for Sessions {
         self.amended = None;
     }
 
-    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
-        if self.by_account.is_empty() {
-            return;
-        }
+    fn apply(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
         match event {
-            Event::KeyRemoved(it) => self.key_changed(&it.key, views),
-            Event::KeyAdded(it) => self.key_changed(&it.key, views),
+            Event::KeyRemoved(it) => self.key_changed(&it.key, state),
+            Event::KeyAdded(it) => self.key_changed(&it.key, state),
             Event::CommandRefused(_) => self.reject_cancel(event, command.stamp),
             Event::OrderAmended(it) => self.amended = Some(it.order),
             Event::CommandAnswered(_) => {
-                self.publish_amended_list(command.stamp, views);
+                self.publish_amended_list(command.stamp, state);
                 self.current = None;
             }
             // Only the session that sent a rejected order is told, with the error.
@@ -266,10 +195,10 @@ impl ClientApi for Sessions {
         let acknowledged = self.acknowledged().filter(|_| is_acknowledgment(event));
         let publish = &mut |report: Report<'_>| {
             if !matches!(report, Report::List(_, ListStatus::Updated)) {
-                self.publish(report, acknowledged, stamp, views);
+                self.publish(report, acknowledged, stamp, state);
             }
         };
-        reporter.apply(event, (command.sequence, stamp), &views.accounts, &views.market, publish);
+        reporter.apply(event, (command.sequence, stamp), &state.accounts, &state.market, publish);
         self.reporter = reporter;
     }
 

@@ -6,12 +6,12 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use fix::{Message, frame};
-use gateway_binance::Binance;
+use fix_sessions::Store;
+use gateway_core::Gateway;
 use gateway_core::Options;
 use gateway_core::state::limits::PeerId;
-use gateway_core::state::{GatewayCore, Views};
 use gateway_core::testing::signatures::{ed25519_public_key, ed25519_signature};
-use gateway_core::testing::{ALICE, FakeLink, INSTRUMENT, NOW, host};
+use gateway_core::testing::{ALICE, FakeLink, INSTRUMENT, NOW};
 use gateway_core::wire::outbox::Outbox;
 use protocol::command::{CancelAllOrders, account_permission, key_permission};
 use protocol::event::{AccountDefined, AssetDefined, InstrumentDefined, KeyAdded};
@@ -21,6 +21,7 @@ use tokio::time::Instant;
 
 use super::BinanceSession;
 use crate::Role;
+use crate::dialect::Fix;
 use crate::session::{Client, Session};
 
 /// The venue's time, which stands still.
@@ -34,7 +35,8 @@ fn text<const N: usize>(text: &str) -> Text<N> {
 
 /// A core with the symbol LTCBTC, and an account whose Ed25519 key is `key`.
 pub struct Venue {
-    pub core: GatewayCore,
+    pub gateway: Arc<Gateway>,
+    fix: Arc<Fix>,
     pub link: FakeLink,
     connections: u64,
 }
@@ -42,12 +44,9 @@ pub struct Venue {
 impl Default for Venue {
     fn default() -> Venue {
         let (options, link) = (Options::default(), FakeLink::default());
-        let binance = Binance::new(&options, &host()).expect("constant random bytes");
-        let mut core =
-            GatewayCore::new(Box::new(link.clone()), Views::new(&options, host()), options);
-        core.register(binance);
-        crate::register(&mut core).expect("constant random bytes");
-        let mut venue = Venue { core, link, connections: 0 };
+        let gateway = gateway_core::testing::gateway(&options, &link);
+        let fix = Fix::register(&gateway, Store::new(1)).expect("constant random bytes");
+        let mut venue = Venue { gateway, fix, link, connections: 0 };
         let definition = InstrumentDefinition::open(text("LTCBTC"), text("LTC"), text("BTC"));
         let (base, quote, permissions) = (AssetId(1), AssetId(2), account_permission::ALL);
         venue.publish(&[
@@ -82,7 +81,7 @@ impl Venue {
     /// Applies the events of a command that a session has sent.
     pub fn respond(&mut self, command: &Command, events: &[Event]) {
         self.link.publish(command, events);
-        self.core.catch_up().expect("a fake link never fails");
+        self.gateway.current_views().expect("a fake link never fails");
     }
 
     /// Opens a connection from another machine.
@@ -90,10 +89,10 @@ impl Venue {
         self.connections += 1;
         let address = IpAddr::from([192, 0, 2, 1]);
         let peer = PeerId { address, connection: self.connections, limits_by_address: false };
-        let outbox = Arc::new(Outbox::new(self.core.options.outbox));
+        let outbox = Arc::new(Outbox::new(self.gateway.options.outbox));
         let client =
             Client { role, peer, is_local: false, is_tls: false, outbox: Arc::clone(&outbox) };
-        let session = BinanceSession::new(client, Arc::default(), None);
+        let session = BinanceSession::new(self.fix.binance.clone(), client, Arc::default(), None);
         TestClient {
             session,
             outbox,
@@ -140,7 +139,11 @@ impl TestClient {
     /// Sends the fields between BodyLength and CheckSum. A session reads neither of those two.
     pub fn send_fields(&mut self, venue: &mut Venue, fields: &str) {
         let bytes = format!("8=FIX.4.4|9=0|{fields}|10=000|").replace('|', "\x01");
-        self.session.handle_message(&mut venue.core, &Message::parse(bytes.as_bytes()), self.now);
+        self.session.handle_message(
+            &mut venue.gateway.orders(0),
+            &Message::parse(bytes.as_bytes()),
+            self.now,
+        );
         self.run_timer(venue);
     }
 
@@ -148,14 +151,14 @@ impl TestClient {
     pub fn send_frame(&mut self, venue: &mut Venue, mut frame: Vec<u8>) {
         self.number += 1;
         sbe::frame::finish(&mut frame, self.number, (NOW.0 / 1_000) as i64);
-        self.session.handle_sbe_frame(&mut venue.core, Ok(&frame), self.now);
+        self.session.handle_sbe_frame(&mut venue.gateway.orders(0), Ok(&frame), self.now);
         self.run_timer(venue);
     }
 
     /// Runs the session's timer if it is due at `now`.
     pub fn run_timer(&mut self, venue: &mut Venue) {
         if self.session.next_timeout().is_some_and(|due| due <= self.now) {
-            self.session.handle_timer(&mut venue.core, self.now);
+            self.session.handle_timer(&mut venue.gateway.orders(0), self.now);
         }
     }
 

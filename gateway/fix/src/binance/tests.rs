@@ -5,13 +5,12 @@ mod sbe_sessions;
 use std::time::Duration;
 
 use fix::frame::FrameError;
-use gateway_core::state::{ClientApi, Failure};
+use gateway_core::state::Failure;
 use gateway_core::testing::{ALICE, NOW};
 use protocol::command::key_permission;
 use protocol::event::{CommandRefused, KeyRemoved};
 use protocol::{ApiKey, Command, CommandPart, MILLISECOND_NS, RejectReason};
 
-use super::Sessions;
 use super::testing::{LOGON, TIME, TestClient, Venue};
 use crate::Role;
 use crate::session::Session;
@@ -150,7 +149,7 @@ fn a_lost_message_ends_the_session() {
     expect(&mut client, &["35=3|45=3|25016=-1179", "35=5"]);
     assert!(client.outbox.is_closed() && venue.link.take_sent().is_empty());
     let mut client = logged_on(&mut venue, Role::OrderEntry, "B", "");
-    client.session.handle_garbled(&mut venue.core, FrameError::CheckSum { length: 9 });
+    client.session.handle_garbled(&mut venue.gateway.orders(0), FrameError::CheckSum { length: 9 });
     expect(&mut client, &["35=3|371=10|25016=-1177", "35=5"]);
 }
 
@@ -192,14 +191,21 @@ fn each_request_has_its_own_message_for_a_rejection_by_the_engine() {
         venue.respond(command, &[CommandRefused { part, reason: RejectReason::KillSwitch }.into()]);
         expect(&mut client, expected);
     }
-    assert_eq!(venue.core.views.rejections.count(), 8);
+    assert_eq!(venue.gateway.shared.console.rejections.lock().count(), 8);
 }
 
 #[test]
 fn an_unknown_outcome_is_not_reported_as_a_rejected_order() {
     let (mut venue, mut client) = trader();
     client.send(&mut venue, "D", ORDER);
-    venue.core.pending.take_expired(Duration::ZERO).remove(0).request.fail(Failure::Unknown);
+    venue
+        .gateway
+        .orders(0)
+        .pending
+        .take_expired(Duration::ZERO)
+        .remove(0)
+        .request
+        .fail(Failure::Unknown);
     expect(&mut client, &["35=3|45=2|372=D|25016=-1007"]);
     venue.link.set_room(0);
     client.send(&mut venue, "D", ORDER);
@@ -277,9 +283,9 @@ fn an_account_has_limited_sessions_and_logons_on_each_port() {
 fn a_comp_id_is_free_after_a_logout_but_not_at_once_after_a_drop() {
     let (mut venue, mut client) = trader();
     client.send(&mut venue, "5", "");
-    client.session.closed(&mut venue.core, None);
+    client.session.closed(&mut venue.gateway.orders(0), None);
     let mut client = logged_on(&mut venue, Role::OrderEntry, "A", "");
-    client.session.closed(&mut venue.core, None);
+    client.session.closed(&mut venue.gateway.orders(0), None);
     for (seconds, expected) in [(59, "35=3|25016=-1033"), (60, "35=A"), (61, "35=3|25016=-1033")] {
         let mut again = venue.connect(Role::OrderEntry, "A");
         again.now = client.now + Duration::from_secs(seconds);
@@ -291,9 +297,11 @@ fn a_comp_id_is_free_after_a_logout_but_not_at_once_after_a_drop() {
 #[test]
 fn only_a_session_that_asked_for_it_cancels_on_disconnect() {
     let (mut venue, mut client) = trader();
-    client.session.closed(&mut venue.core, None);
+    client.session.closed(&mut venue.gateway.orders(0), None);
     assert_eq!(venue.link.take_sent(), []);
-    logged_on(&mut venue, Role::OrderEntry, "B", "|8013=Y").session.closed(&mut venue.core, None);
+    logged_on(&mut venue, Role::OrderEntry, "B", "|8013=Y")
+        .session
+        .closed(&mut venue.gateway.orders(0), None);
     assert!(matches!(venue.link.take_sent()[..], [Command::MassCancel(it)] if it.account == ALICE));
 }
 
@@ -301,7 +309,7 @@ fn only_a_session_that_asked_for_it_cancels_on_disconnect() {
 fn sessions_end_with_their_key_with_the_link_to_the_cluster_and_with_the_server() {
     let (mut venue, mut orders) = trader();
     let mut market_data = logged_on(&mut venue, Role::MarketData, "B", "");
-    venue.core.apis.get_mut::<Sessions>().end_user_streams(NOW);
+    venue.gateway.orders(0).apis.each().for_each(|mut api| api.end_user_streams(NOW));
     expect(&mut orders, &["35=5"]);
     expect(&mut market_data, &[]);
     venue.publish(&[KeyRemoved { account: ALICE, key: ApiKey::new("key").unwrap() }.into()]);
@@ -310,6 +318,6 @@ fn sessions_end_with_their_key_with_the_link_to_the_cluster_and_with_the_server(
     venue.add_key("key", key_permission::USER_DATA);
     expect(&mut client, &["35=5|58=The API key is no longer valid."]);
     let mut client = logged_on(&mut venue, Role::DropCopy, "B", "");
-    venue.core.shut_down();
+    venue.gateway.shut_down();
     expect(&mut client, &["35=B", "35=5"]);
 }

@@ -1,7 +1,7 @@
 //! Market data over FIX, in Binance's dialect and in standard FIX 4.4: instrument lists, snapshots and updates.
 //!
-//! [`MarketData`] is plain data behind the core's lock. It follows the event log in log time, reads no clock and
-//! never blocks. A session passes its requests to [`handle`], and numbers the messages with its [`Sender`].
+//! [`MarketData`] is plain data that the view thread updates. It follows the event log in log time, reads no clock and
+//! never blocks. A session passes its requests to [`Service::handle`], and numbers the messages with its [`Sender`].
 
 mod binary;
 mod book;
@@ -16,31 +16,54 @@ mod subscription;
 mod tests;
 mod text;
 
+use std::sync::Arc;
+
 use fix::{Message, Reject};
-use gateway_core::state::GatewayCore;
+use gateway_core::Gateway;
+use gateway_core::gateway::OrderGuard;
+use parking_lot::Mutex;
 
 pub use registry::{MarketData, SUBSCRIPTIONS_MAX};
 pub use session::{Dialect, Sender, Session};
 
-/// Responds to a MarketDataRequest (V) or a SecurityListRequest (x).
-///
-/// Errors: the message is malformed, and the caller must send the Reject (3).
-pub fn handle(
-    core: &mut GatewayCore,
-    session: &Session,
-    message: &Message<'_>,
-) -> Result<(), Reject> {
-    // A snapshot must show the orders that were acknowledged before. If the log fails, the gateway stops anyway.
-    let _ = core.catch_up();
-    core.apis.get_mut::<MarketData>().handle(session, message, &core.views.market)
+/// The sessions' access to the subscriptions of a gateway.
+#[derive(Clone)]
+pub(crate) struct Service {
+    gateway: Arc<Gateway>,
+    subscriptions: Arc<Mutex<MarketData>>,
 }
 
-/// Ends the subscriptions of a connection.
-pub fn disconnect(core: &mut GatewayCore, connection: u64) {
-    core.apis.get_mut::<MarketData>().disconnect(connection);
-}
+impl Service {
+    pub(crate) fn register(gateway: &Arc<Gateway>) -> Service {
+        Service {
+            gateway: Arc::clone(gateway),
+            subscriptions: gateway.views().register(MarketData::default()),
+        }
+    }
 
-/// Returns how many of its [`SUBSCRIPTIONS_MAX`] subscriptions a connection uses.
-pub fn subscription_count(core: &GatewayCore, connection: u64) -> usize {
-    core.apis.get::<MarketData>().subscriptions_of(connection).count()
+    /// Responds to a MarketDataRequest (V) or a SecurityListRequest (x).
+    ///
+    /// Errors: the message is malformed, and the caller must send the Reject (3).
+    pub(crate) fn handle(
+        &self,
+        core: &mut OrderGuard<'_>,
+        session: &Session,
+        message: &Message<'_>,
+    ) -> Result<(), Reject> {
+        // A snapshot must show the orders that were acknowledged before. If the log fails, the gateway stops anyway.
+        core.unlocked(|| match self.gateway.current_views() {
+            Ok(core) => self.subscriptions.lock().handle(session, message, &core.views.market),
+            Err(_) => Ok(()),
+        })
+    }
+
+    /// Ends the subscriptions of a connection.
+    pub(crate) fn disconnect(&self, core: &mut OrderGuard<'_>, connection: u64) {
+        core.unlocked(|| self.subscriptions.lock().disconnect(connection));
+    }
+
+    /// Returns how many of its [`SUBSCRIPTIONS_MAX`] subscriptions a connection uses.
+    pub(crate) fn subscription_count(&self, connection: u64) -> usize {
+        self.subscriptions.lock().subscriptions_of(connection).count()
+    }
 }

@@ -20,10 +20,10 @@ use super::subscription::{Output, Recipient, SBE_INTERVAL_NS, Subscription};
 pub const SUBSCRIPTIONS_MAX: usize = 1_000;
 /// The limit of one connection for one symbol in standard FIX.
 pub(super) const SYMBOL_SUBSCRIPTIONS_MAX: usize = 8;
-/// The levels in all snapshots of one request. They are written under the core's lock.
+/// The levels in all snapshots of one request. They are written while the views are locked.
 pub(super) const SNAPSHOT_LEVELS_MAX: usize = 50_000;
 
-/// The state of FIX market data, guarded by the core's lock.
+/// The state of FIX market data.
 ///
 /// **Invariants:** no instrument has an empty list of subscriptions.
 #[derive(Default)]
@@ -216,6 +216,10 @@ impl MarketData {
 }
 
 impl ClientApi for MarketData {
+    fn is_idle(&self) -> bool {
+        self.subscriptions.is_empty()
+    }
+
     fn start(&mut self, views: &Views) {
         self.now = views.stamp;
     }

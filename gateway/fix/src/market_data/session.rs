@@ -15,7 +15,7 @@ pub enum Dialect {
 }
 
 /// Queues messages for one session, each with its header and the next sequence number. It is called under the
-/// core's lock, and leaves waking the connection to `wake_list`.
+/// lock of the views, and leaves waking the connection to `wake_list`.
 pub trait Sender: Send + Sync {
     fn send(&self, msg_type: &str, body: &dyn Fn(&mut Fields<'_>), wake_list: &mut WakeList);
 

@@ -46,15 +46,15 @@ impl Client {
         Client { session: Session { connection, dialect, sender: recorder.clone() }, recorder }
     }
 
-    fn send(&self, market: &mut TestMarket, text: &str) -> Result<(), Reject> {
+    fn send(&self, market: &mut TestMarket<MarketData>, text: &str) -> Result<(), Reject> {
         let bytes = text.replace('|', "\x01");
         let message = Message::parse(bytes.as_bytes());
-        market.apis.get_mut::<MarketData>().handle(&self.session, &message, &market.views.market)
+        market.api.lock().handle(&self.session, &message, &market.views.market)
     }
 
     /// Sends a well-formed request, and returns the responses.
     #[track_caller]
-    fn ask(&self, market: &mut TestMarket, text: &str) -> Vec<String> {
+    fn ask(&self, market: &mut TestMarket<MarketData>, text: &str) -> Vec<String> {
         self.send(market, text).unwrap();
         self.texts()
     }
@@ -64,14 +64,12 @@ impl Client {
     }
 }
 
-fn market() -> TestMarket {
-    let mut market = TestMarket::default();
-    market.apis.register(MarketData::default(), &market.views);
-    market
+fn market() -> TestMarket<MarketData> {
+    TestMarket::new(MarketData::default())
 }
 
 /// Sets levels in one command, `later_ms` after the last.
-fn set_levels(market: &mut TestMarket, later_ms: u64, levels: &[(Side, u64, i128)]) {
+fn set_levels(market: &mut TestMarket<MarketData>, later_ms: u64, levels: &[(Side, u64, i128)]) {
     let events: Vec<_> = levels.iter().map(|it| market.level(it.0, it.1, it.2)).collect();
     market.run(later_ms * MILLISECOND_NS, &events);
 }

@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
+use fix_sessions::Store;
 use gateway_binance::endpoint::Caller;
+use gateway_core::Gateway;
 use gateway_core::state::{ClientApi, Views};
 use gateway_core::wire::outbox::{Close, Outbox};
+use parking_lot::Mutex;
 use protocol::event::CommandBegan;
 use protocol::fix_session::FIX_CONNECTION_IDS;
 use protocol::{AccountId, ApiKey, Event, Stamp};
@@ -12,9 +15,38 @@ use rustc_hash::FxHashMap;
 
 use super::shared::Shared;
 use crate::Role;
+use crate::market_data::Service;
 
-#[derive(Debug, Default)]
+/// The state that the standard sessions of a gateway share.
+#[derive(Clone)]
+pub(crate) struct StandardFix {
+    pub(super) gateway: Arc<Gateway>,
+    pub(crate) connections: Arc<Mutex<Connections>>,
+    pub(super) market_data: Service,
+}
+
+impl StandardFix {
+    pub(crate) fn register(
+        gateway: &Arc<Gateway>,
+        store: Store,
+        market_data: Service,
+    ) -> StandardFix {
+        let connections = gateway.views().register(Connections {
+            store,
+            by_account: FxHashMap::default(),
+            market_data: FxHashMap::default(),
+            changed: Vec::new(),
+            opened: 0,
+        });
+        StandardFix { gateway: Arc::clone(gateway), connections, market_data }
+    }
+}
+
+#[derive(Debug)]
 pub(crate) struct Connections {
+    /// The sessions of all gateways. Status reports need the history, so the view thread updates it.
+    pub(crate) store: Store,
+
     /// Order entry and drop copy. No list is empty.
     by_account: FxHashMap<AccountId, Vec<Arc<Shared>>>,
     /// Market data, by the gateway's number of the connection.
@@ -75,7 +107,12 @@ const KEY_REVOKED: &str = "-2015 The API key is no longer valid.";
 
 impl ClientApi for Connections {
     #[inline]
-    fn apply(&mut self, event: &Event, _: &CommandBegan, views: &Views) {
+    fn has_subscribers(&self) -> bool {
+        !self.by_account.is_empty()
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        self.store.apply(event, command, &views.accounts, &views.market);
         if self.by_account.is_empty() && self.market_data.is_empty() {
             return;
         }
@@ -84,17 +121,17 @@ impl ClientApi for Connections {
             Event::KeyAdded(it) => self.key_changed(&it.key, views),
             _ => {}
         }
-        for account in views.fix_sessions.changed() {
+        for account in self.store.changed() {
             if self.changed.last() != Some(&account) {
                 self.changed.push(account);
             }
         }
     }
 
-    fn settle(&mut self, views: &Views) {
+    fn settle(&mut self, _: &Views) {
         while let Some(account) = self.changed.pop() {
             let connections = self.by_account.get(&account).into_iter().flatten();
-            connections.for_each(|it| it.transmit(&views.fix_sessions));
+            connections.for_each(|it| it.transmit(&self.store));
         }
     }
 

@@ -6,13 +6,15 @@ use fix::{Message, Reject, RejectReason, msg_type, tag};
 use fix_sessions::{CompIds, Logon, Outgoing, Transmit};
 use gateway_binance::endpoint::Caller;
 use gateway_core::error::ApiError;
-use gateway_core::state::GatewayCore;
+use gateway_core::gateway::OrderGuard;
+use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::Close;
 use protocol::ApiKey;
 use protocol::command::key_permission;
 use protocol::fix_session::CompId;
 use tokio::time::Instant;
 
+use super::connections::StandardFix;
 use super::market_data::MarketDataSession;
 use super::shared::{Admitted, clocks};
 use super::trading::TradingSession;
@@ -26,7 +28,8 @@ const MESSAGES_MAX: u32 = 10_000;
 /// Handles the first message of a connection. With `rejection`, the connection cannot be served. Returns `None` if
 /// it has been rejected. The session ignores this message when it gets it again.
 pub(crate) fn log_on(
-    core: &mut GatewayCore,
+    api: &StandardFix,
+    core: &mut OrderGuard<'_>,
     client: &Client,
     counts: &Arc<Counts>,
     message: &Message<'_>,
@@ -35,13 +38,13 @@ pub(crate) fn log_on(
     let comp_id = |text: &str| CompId::new(text).unwrap_or_default();
     let sender = message.required(tag::SENDER_COMP_ID).ok().filter(|it| !comp_id(it).is_empty());
     let comp_ids = CompIds {
-        exchange: comp_id(&core.options.fix.comp_id),
+        exchange: comp_id(&core.state.shared.options.fix.comp_id),
         client: comp_id(sender.unwrap_or("UNKNOWN")),
     };
     let started = client.admit(core, rejection);
     let started = started
         .map_err(|it| text_of(&it))
-        .and_then(|()| start(core, client, counts, comp_ids, message));
+        .and_then(|()| start(api, core, client, counts, comp_ids, message));
     let text = match started {
         Ok(session) => return Some(session),
         Err(text) => text,
@@ -57,7 +60,7 @@ pub(crate) fn log_on(
             }
             _ => Outgoing::logout(&text),
         };
-    let (response, now) = (Transmit::of(1, response), core.link.now());
+    let (response, now) = (Transmit::of(1, response), core.state.shared.system_time());
     client.outbox.push_framed(true, None, |out| response.write(&comp_ids, now, out));
     client.outbox.close(Close::LoggedOut);
     counts.sent.increment();
@@ -66,7 +69,8 @@ pub(crate) fn log_on(
 }
 
 fn start(
-    core: &mut GatewayCore,
+    api: &StandardFix,
+    core: &mut OrderGuard<'_>,
     client: &Client,
     counts: &Arc<Counts>,
     comp_ids: CompIds,
@@ -88,28 +92,28 @@ fn start(
         messages_max: is_limited.then_some(MESSAGES_MAX),
     };
     Ok(match client.role {
-        Role::MarketData => Box::new(MarketDataSession::log_on(core, admitted, &logon)?),
+        Role::MarketData => Box::new(MarketDataSession::log_on(api, admitted, &logon)?),
         Role::OrderEntry | Role::DropCopy => {
-            Box::new(TradingSession::log_on(core, admitted, &logon)?)
+            Box::new(TradingSession::log_on(api, core, admitted, &logon)?)
         }
     })
 }
 
 /// Returns the key's owner, and whether rate limits apply to the key.
 fn authenticate(
-    core: &GatewayCore,
+    core: &OrderCore,
     role: Role,
     logon: &Logon<'_>,
 ) -> Result<(Caller, bool), ApiError> {
     let name = ApiKey::new(logon.username).map_err(|_| ApiError::key())?;
     let has_secret =
-        core.views.verifiers.get(&name).is_some_and(|it| it.has_secret(logon.password));
-    let key = core.views.accounts.keys.get(&name).filter(|it| has_secret && role.admits(it));
+        core.state.verifiers.get(&name).is_some_and(|it| it.has_secret(logon.password));
+    let key = core.state.accounts.keys.get(&name).filter(|it| has_secret && role.admits(it));
     let key = key.ok_or_else(|| {
         let hint = "Send an HMAC key in Username (553), and its secret in Password (554).";
         ApiError::new(-2015, format!("{} {hint}", ApiError::key().message))
     })?;
-    let is_limited = core.options.rate_limits && !key.may(key_permission::UNLIMITED);
+    let is_limited = core.state.shared.options.rate_limits && !key.may(key_permission::UNLIMITED);
     Ok((Caller { account: key.account, key: name, since: key.added }, is_limited))
 }
 

@@ -2,33 +2,37 @@
 //! old prices are of no use.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 
 use fix::frame::FrameError;
 use fix::{Fields, Message, msg_type};
 use fix_sessions::{Logon, Outgoing, Output, Transmit};
-use gateway_core::state::GatewayCore;
+use gateway_core::gateway::OrderGuard;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::Close;
+use gateway_core::wire::threads::Thread;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-use super::connections::Connections;
+use super::connections::StandardFix;
 use super::shared::{Admitted, clocks};
 use crate::market_data::{self, Dialect};
 use crate::session::{Session, machine_time};
 
-/// Numbers and queues the session's messages. It is used only under the core's lock.
+/// Numbers and queues the session's messages.
 #[derive(Debug)]
 struct Sender {
     admitted: Admitted,
-    last_number: AtomicU32,
+    /// Locked until the message is queued, because the view thread and the connection both send.
+    last_number: Mutex<u32>,
 }
 
 impl Sender {
-    fn next_number(&self) -> u32 {
+    fn next_number(&self) -> MutexGuard<'_, u32> {
         self.admitted.counts.sent.increment();
-        self.last_number.fetch_add(1, Ordering::Relaxed).wrapping_add(1)
+        let mut number = self.last_number.lock();
+        *number = number.wrapping_add(1);
+        number
     }
 
     fn write(&self, message: &Transmit<'_>) {
@@ -42,12 +46,14 @@ impl Sender {
 
 impl market_data::Sender for Sender {
     fn send(&self, msg_type: &str, body: &dyn Fn(&mut Fields<'_>), wake_list: &mut WakeList) {
-        let header = self.admitted.comp_ids.header(msg_type, self.next_number(), machine_time());
+        let number = self.next_number();
+        let header = self.admitted.comp_ids.header(msg_type, *number, machine_time());
         self.admitted.client.outbox.publish_framed(wake_list, |out| header.write(out, body));
     }
 }
 
 pub(super) struct MarketDataSession {
+    api: StandardFix,
     session: fix_sessions::Session,
     sender: Arc<Sender>,
     subscriber: market_data::Session,
@@ -58,7 +64,7 @@ pub(super) struct MarketDataSession {
 impl MarketDataSession {
     /// Errors: the text of the rejection.
     pub(super) fn log_on(
-        core: &mut GatewayCore,
+        api: &StandardFix,
         admitted: Admitted,
         logon: &Logon<'_>,
     ) -> Result<MarketDataSession, String> {
@@ -70,7 +76,7 @@ impl MarketDataSession {
         }
         let (connection, now) = (admitted.client.peer.connection, std::time::Instant::now());
         let entry = (admitted.caller, Arc::clone(&admitted.client.outbox));
-        core.apis.get_mut::<Connections>().market_data.insert(connection, entry);
+        api.connections.lock().market_data.insert(connection, entry);
         let session = fix_sessions::Session::new(
             admitted.comp_ids,
             logon.heartbeat,
@@ -78,33 +84,46 @@ impl MarketDataSession {
             admitted.messages_max,
             now,
         );
-        let sender = Arc::new(Sender { admitted, last_number: AtomicU32::new(0) });
-        sender.write(&Transmit::of(sender.next_number(), logon.response()));
+        let sender = Arc::new(Sender { admitted, last_number: Mutex::new(0) });
+        sender.write(&Transmit::of(*sender.next_number(), logon.response()));
         let subscriber =
             market_data::Session { connection, dialect: Dialect::Standard, sender: sender.clone() };
-        Ok(MarketDataSession { session, sender, subscriber, awaits_own_logon: true })
+        Ok(MarketDataSession {
+            api: api.clone(),
+            session,
+            sender,
+            subscriber,
+            awaits_own_logon: true,
+        })
     }
 
     fn flush(&mut self) {
         while let Some(output) = self.session.poll_output() {
-            let next = self.sender.last_number.load(Ordering::Relaxed).saturating_add(1);
             match output {
                 Output::Send(message) => {
-                    self.sender.write(&Transmit::of(self.sender.next_number(), message))
+                    let number = self.sender.next_number();
+                    self.sender.write(&Transmit::of(*number, message));
                 }
-                Output::Resend { first, last } if first < next => {
-                    self.sender.write(&Transmit::gap_fill(first, next.min(last.saturating_add(1))));
+                Output::Resend { first, last } => {
+                    let sent = self.sender.last_number.lock();
+                    if first <= *sent {
+                        self.sender
+                            .write(&Transmit::gap_fill(first, last.min(*sent).saturating_add(1)));
+                    }
                 }
-                Output::Resend { .. } => {}
             }
         }
     }
 }
 
 impl Session for MarketDataSession {
+    fn thread(&self) -> Thread {
+        Thread::Writer
+    }
+
     fn handle_message(
         &mut self,
-        core: &mut GatewayCore,
+        core: &mut OrderGuard<'_>,
         message: &Message<'_>,
         received_at: Instant,
     ) -> Option<Fault> {
@@ -114,7 +133,7 @@ impl Session for MarketDataSession {
         let number = self.session.handle_message(message, clocks(core, received_at));
         let rejection = number.and_then(|number| match message.msg_type() {
             kind @ (msg_type::MARKET_DATA_REQUEST | msg_type::SECURITY_LIST_REQUEST) => {
-                let reject = market_data::handle(core, &self.subscriber, message).err()?;
+                let reject = self.api.market_data.handle(core, &self.subscriber, message).err()?;
                 Some(Outgoing::reject(number, kind, &reject))
             }
             kind => Some(Outgoing::unsupported(
@@ -132,20 +151,20 @@ impl Session for MarketDataSession {
         fault
     }
 
-    fn handle_garbled(&mut self, _: &mut GatewayCore, _: FrameError) {}
+    fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, _: FrameError) {}
 
     fn next_timeout(&self) -> Option<Instant> {
         self.session.next_timeout().map(Instant::from_std)
     }
 
-    fn handle_timer(&mut self, _: &mut GatewayCore, now: Instant) {
+    fn handle_timer(&mut self, _: &mut OrderGuard<'_>, now: Instant) {
         self.session.handle_timer(now.into_std());
         self.flush();
     }
 
-    fn closed(&mut self, core: &mut GatewayCore, reason: Option<Close>) {
-        core.apis.get_mut::<Connections>().market_data.remove(&self.subscriber.connection);
-        market_data::disconnect(core, self.subscriber.connection);
+    fn closed(&mut self, core: &mut OrderGuard<'_>, reason: Option<Close>) {
+        self.api.connections.lock().market_data.remove(&self.subscriber.connection);
+        self.api.market_data.disconnect(core, self.subscriber.connection);
         if let Some(reason) = reason {
             self.session.logout(reason.frame().1);
             self.flush();

@@ -8,5 +8,5 @@ mod orders;
 mod shared;
 mod trading;
 
-pub(crate) use connections::Connections;
+pub(crate) use connections::StandardFix;
 pub(crate) use logon::log_on;

@@ -10,10 +10,16 @@ use gateway_binance::request::of_method;
 use gateway_binance::session_request::{CommandErrors, Responder, SessionRequest, Timing};
 use gateway_binance::{Expect, ResponseKind, readers};
 use gateway_core::error::ApiError;
+use gateway_core::gateway::OrderGuard;
+use gateway_core::latency::RequestTiming;
+use gateway_core::state::OrderState;
 use gateway_core::state::limits::ClientId;
-use gateway_core::state::{ExecutedCommand, Failure, GatewayCore, Views};
+use gateway_core::state::limits::LimitScope;
+use gateway_core::state::{ExecutedCommand, Failure, Views};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, PendingResponse};
+use protocol::Command;
+use protocol::Stamp;
 use protocol::command::{MassCancel, ModifyOrder};
 use protocol::fix_session::FixSessionAction;
 use protocol::{AccountId, Event, InstrumentId, MassCancelCause, OrderId, OrderKind, Price, Side};
@@ -37,7 +43,8 @@ static CANCEL_EVERYTHING: Endpoint =
 
 /// Runs a request. One that sends no command is responded to at once.
 pub(super) fn run(
-    core: &mut GatewayCore,
+    core: &mut OrderGuard<'_>,
+    views: &Views,
     shared: &Arc<Shared>,
     connection: &mut Connection,
     message: &Message<'_>,
@@ -48,9 +55,7 @@ pub(super) fn run(
     let find = |views: &Views| ids.order(account, &views.accounts, &views.market).is_some();
     let kind = match kind {
         // PossResend: the client does not know whether it has sent this order before.
-        RequestKind::New(_)
-            if message.flag(tag::POSS_RESEND) == Ok(Some(true)) && find(&core.views) =>
-        {
+        RequestKind::New(_) if message.flag(tag::POSS_RESEND) == Ok(Some(true)) && find(views) => {
             RequestKind::Status(ids.status_request())
         }
         kind => kind,
@@ -62,7 +67,7 @@ pub(super) fn run(
         _ if shared.admitted.client.role == Role::DropCopy => Err(Rejection::unsupported(
             "A drop copy session cannot trade. Use the order entry port.",
         )),
-        kind => endpoint_of(kind, &ids, account, &core.views).and_then(|(endpoint, parameters)| {
+        kind => endpoint_of(kind, &ids, account, views).and_then(|(endpoint, parameters)| {
             let mut params = Params::with_capacity(parameters.len());
             parameters.into_iter().for_each(|(name, value)| params.add(name, value));
             let request = SessionRequest {
@@ -71,20 +76,20 @@ pub(super) fn run(
                 caller: shared.admitted.caller,
                 peer: shared.admitted.client.peer,
                 has_weight: false,
-                timing: Timing::Deadline(core.own_deadline()),
+                numbers: Some((connection.id.number, connection.received())),
+                check: &|built| check_modification(built, views),
+                timing: Timing::Deadline(core.state.own_deadline()),
                 received_at: received_at.into_std(),
             };
             let response = PendingResponse::of(shared.outbox());
-            core.fix_envelope = Some((connection.id.number, connection.received()));
             let sent =
                 request.send(core, PendingOrder { shared: Arc::clone(shared), ids, response });
-            core.fix_envelope = None;
             sent.map(drop).map_err(|error| rejection(&error))
         }),
     };
     let rejection = outcome.err()?;
-    let order = ids.order(account, &core.views.accounts, &core.views.market);
-    connection.handle_result(&ids, Err(&rejection), order.as_deref(), core.now());
+    let order = ids.order(account, &views.accounts, &views.market);
+    connection.handle_result(&ids, Err(&rejection), order.as_deref(), core.state.now());
     shared.admitted.counts.rejects.increment();
     Fault::of(&ApiError::new(rejection.code, ""))
 }
@@ -95,7 +100,7 @@ fn rejection(error: &ApiError) -> Rejection {
 
 /// Every node builds and keeps the reports of a status request, so it counts toward the request weight.
 fn charge_status(
-    core: &mut GatewayCore,
+    core: &mut OrderGuard<'_>,
     shared: &Shared,
     action: FixSessionAction,
 ) -> Result<(), Rejection> {
@@ -108,8 +113,13 @@ fn charge_status(
     } else {
         ORDER_STATUS_WEIGHT
     };
-    let now = core.now();
-    core.charge(&client, weight, now).map(drop).map_err(|it| rejection(&it.into()))
+    let now = core.state.now();
+    core.state
+        .shared
+        .limits()
+        .charge(LimitScope::Spot, &client, weight, now)
+        .map(drop)
+        .map_err(|it| rejection(&it.into()))
 }
 
 fn endpoint_of<'a>(
@@ -165,9 +175,9 @@ fn check_side(
     }
 }
 
-fn modify(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
+fn modify(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let (account, params) = (call.account()?, call.params);
-    let definition = readers::instrument(core, params)?;
+    let definition = readers::instrument(&state.market, params)?;
     readers::check_precision(params, &definition.definition)?;
     let (order, client_order_id) =
         readers::order_identifiers(params, "orderId", "origClientOrderId")?;
@@ -182,10 +192,17 @@ fn modify(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
         price: params.price("price")?.unwrap_or(Price::ZERO),
         quantity: params.quantity("quantity")?.unwrap_or_default(),
     };
-    let accounts = &core.views.accounts;
+    Ok((command.into(), Expect::Amend))
+}
+
+/// Compares a modification with the order that it names.
+fn check_modification(built: (Command, Expect), views: &Views) -> CommandResult {
+    let Command::ModifyOrder(command) = &built.0 else { return Ok(built) };
+    let (ModifyOrder { account, instrument, order, client_order_id, .. }, accounts) =
+        (*command, &views.accounts);
     let known = match order {
-        OrderId::NONE => accounts.find_named(account, definition.id, &client_order_id),
-        _ => accounts.find(account, definition.id, order),
+        OrderId::NONE => accounts.find_named(account, instrument, &client_order_id),
+        _ => accounts.find(account, instrument, order),
     };
     if known.as_ref().map_or(client_order_id, |it| it.client_order_id)
         == command.new_client_order_id
@@ -203,10 +220,10 @@ fn modify(core: &GatewayCore, call: &Call<'_>) -> CommandResult {
             cancels_anyway: false,
         },
     };
-    Ok((command.into(), expect))
+    Ok((built.0, expect))
 }
 
-fn cancel_everything(_: &GatewayCore, call: &Call<'_>) -> CommandResult {
+fn cancel_everything(_: &OrderState, call: &Call<'_>) -> CommandResult {
     let (envelope, account) = (readers::envelope(call), call.account()?);
     let (instrument, cause) = (InstrumentId::NONE, MassCancelCause::Client);
     Ok((MassCancel { envelope, account, instrument, cause }.into(), Expect::CancelAll))
@@ -220,40 +237,53 @@ struct PendingOrder {
 }
 
 impl Responder for PendingOrder {
-    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, views: &Views) {
+    /// The view thread sends the command's reports, so the result goes there too.
+    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, state: &OrderState) {
+        let ExecutedCommand { events, command, position, measured, .. } = executed;
+        let reason = events.iter().find_map(|it| match it {
+            Event::CommandRefused(it) => Some(it.reason),
+            _ => None,
+        });
+        let result = match errors.first() {
+            None => Ok(events.iter().filter(|it| matches!(it, Event::OrderClosed(_))).count()),
+            Some(error) => Err(Rejection { reason, ..rejection(error) }),
+        };
+        let now = command.stamp;
+        state
+            .view_queue
+            .push(position, Box::new(move |core| self.finish(result, now, measured, &core.views)));
+    }
+
+    fn failed(self, _: Failure) {
+        self.shared.close(Close::CutOff);
+    }
+}
+
+impl PendingOrder {
+    /// `result` has the number of orders that the command has closed.
+    fn finish(
+        self,
+        result: Result<usize, Rejection>,
+        now: Stamp,
+        measured: Option<RequestTiming>,
+        views: &Views,
+    ) {
         let PendingOrder { shared, ids, response } = self;
-        let (mut state, events, now) = (shared.lock(), executed.events, executed.command.stamp);
-        let account = state.connection.account;
-        match errors.first() {
-            None => {
-                let closed = events.iter().filter(|it| matches!(it, Event::OrderClosed(_))).count();
+        let mut state = shared.lock();
+        match result {
+            Ok(closed) => {
                 state.connection.handle_result(&ids, Ok(closed), None, now);
-                if executed.measured.is_some() {
-                    // Its reports are queued already. This only ends the latency trace when they are written.
-                    response.respond_framed(executed.measured, |_| {});
-                }
+                // Its reports are queued already. This ends the latency trace, and wakes a connection that waits to read on.
+                response.respond_framed(measured, |_| {});
             }
-            Some(error) => {
-                let reason = events.iter().find_map(|it| match it {
-                    Event::CommandRefused(it) => Some(it.reason),
-                    _ => None,
-                });
-                let order = ids.order(account, &views.accounts, &views.market);
-                state.connection.handle_result(
-                    &ids,
-                    Err(&Rejection { reason, ..rejection(error) }),
-                    order.as_deref(),
-                    now,
-                );
+            Err(rejection) => {
+                let order = ids.order(state.connection.account, &views.accounts, &views.market);
+                state.connection.handle_result(&ids, Err(&rejection), order.as_deref(), now);
                 shared.admitted.counts.rejects.increment();
             }
         }
         if state.connection.session().is_none_or(|it| it.has_output()) {
             shared.request_updates(&mut state);
         }
-    }
-
-    fn failed(self, _: Failure) {
-        self.shared.close(Close::CutOff);
     }
 }

@@ -1,12 +1,12 @@
 //! The state of one order entry or drop copy connection. Its task, the event log's reader and its pending requests
-//! all use it, each under the core's lock.
+//! all use it.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use fix::msg_type;
 use fix_sessions::{Clocks, CompIds, Connection, Store};
 use gateway_binance::endpoint::Caller;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
 use tokio::time::Instant;
@@ -27,11 +27,11 @@ pub(super) struct Admitted {
     pub(super) messages_max: Option<u32>,
 }
 
-pub(super) fn clocks(core: &GatewayCore, now: Instant) -> Clocks {
-    let machine = core.link.now();
-    let exchange = match core.options.time {
+pub(super) fn clocks(core: &OrderCore, now: Instant) -> Clocks {
+    let machine = core.state.shared.system_time();
+    let exchange = match core.state.shared.options.time {
         gateway_core::options::Time::Machine => machine,
-        gateway_core::options::Time::Recorded { .. } => core.now(),
+        gateway_core::options::Time::Recorded { .. } => core.state.now(),
     };
     // A fault rule can shift the exchange's clock.
     let shifted = |it: Stamp| Stamp(it.0.saturating_add_signed(core.request_faults.clock_ns));

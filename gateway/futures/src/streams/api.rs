@@ -2,8 +2,9 @@
 
 use gateway_binance::streams::name::{MarketTopic, Speed, Topic};
 use gateway_binance::streams::{Elapsed, Streams};
+use gateway_core::Options;
 use gateway_core::json::Json;
-use gateway_core::state::{ClientApi, GatewayCore, Views};
+use gateway_core::state::{ClientApi, Views};
 use marketdata::Market;
 use protocol::event::{CommandBegan, OrderFilled};
 use protocol::{Event, InstrumentId, OrderStatus, Price, Stamp};
@@ -12,24 +13,21 @@ use super::listen_keys::ListenKeys;
 use super::market_payload::{self, DIALECT};
 use super::user_data::UserEvents;
 
-/// Guarded by the core's lock.
-pub(super) struct FuturesStreams {
+pub struct FuturesStreams {
     pub(super) streams: Streams,
     pub(super) keys: ListenKeys,
     user_events: UserEvents,
 }
 
-/// Adds the futures streams to a gateway.
-pub fn register(core: &mut GatewayCore) {
-    let streams = Streams::with_dialect(&core.options, &DIALECT);
-    core.register(FuturesStreams {
-        streams,
-        keys: ListenKeys::default(),
-        user_events: UserEvents::default(),
-    });
-}
-
 impl FuturesStreams {
+    pub fn new(options: &Options) -> FuturesStreams {
+        FuturesStreams {
+            streams: Streams::with_dialect(options, &DIALECT),
+            keys: ListenKeys::default(),
+            user_events: UserEvents::default(),
+        }
+    }
+
     /// Sends the mark prices at the last interval boundary that was passed, whether or not they have changed.
     fn send_mark_prices(&mut self, elapsed: Elapsed, market: &Market) {
         for speed in [Speed::Slow, Speed::Every3Seconds] {
@@ -72,6 +70,10 @@ impl FuturesStreams {
 }
 
 impl ClientApi for FuturesStreams {
+    fn is_idle(&self) -> bool {
+        self.streams.is_unused() && self.keys.is_empty()
+    }
+
     fn start(&mut self, views: &Views) {
         self.streams.begin(views.stamp, views.sequence);
     }

@@ -1,115 +1,98 @@
-//! The requests that create, extend and close a listen key, and the access of fault rules to the keys.
+//! The requests that create, extend and close a listen key, and the subscriptions to one.
 
 use std::sync::Arc;
 
-use gateway_binance::endpoint::Call;
-use gateway_binance::{generate_listen_key, session_key};
+use gateway_binance::endpoint::ListenKeyAction;
+use gateway_binance::generate_listen_key;
+use gateway_binance::streams::{ListenKeyRequest, Name, Request, StreamApi, Streams, Subscriber};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::GatewayCore;
-use protocol::ApiKey;
-use protocol::command::key_permission;
+use gateway_core::state::ViewCore;
+use gateway_core::wire::outbox::Close;
+use protocol::{ApiKey, Stamp};
 
 use super::api::FuturesStreams;
-use super::listen_keys::{KEY_LENGTH, ListenKeys, Owner};
+use super::listen_keys::{KEY_LENGTH, Listener, Owner};
 
 /// The most open listen keys of a gateway.
 const KEYS_MAX: usize = 16_384;
-
-/// `POST listenKey`: returns the caller's listen key, which is new unless it has a valid one.
-pub fn start_listen_key(
-    core: &mut GatewayCore,
-    api_key: Option<&str>,
-    call: &Call<'_>,
-) -> Result<String, ApiError> {
-    let owner = owner(core, api_key, call)?;
-    let keys = valid_keys(core);
-    let text = match keys.of_owner(&owner) {
-        Some(key) => Arc::clone(&key.text),
-        None if keys.len() >= KEYS_MAX => return Err(ApiError::busy()),
-        None => generate_listen_key(&core.views.host, KEY_LENGTH)?.into(),
-    };
-    extend(core, &text, &owner)
-}
-
-/// `PUT listenKey`: makes the caller's listen key valid for another 60 minutes.
-pub fn keep_listen_key(
-    core: &mut GatewayCore,
-    api_key: Option<&str>,
-    call: &Call<'_>,
-) -> Result<String, ApiError> {
-    let owner = owner(core, api_key, call)?;
-    let text = own_key(core, &owner, call)?;
-    extend(core, &text, &owner)
-}
-
-/// `DELETE listenKey`.
-pub fn close_listen_key(
-    core: &mut GatewayCore,
-    api_key: Option<&str>,
-    call: &Call<'_>,
-) -> Result<String, ApiError> {
-    let owner = owner(core, api_key, call)?;
-    let text = own_key(core, &owner, call)?;
-    expire_listen_key(core, &text);
-    Ok("{}".to_owned())
-}
-
-/// Ends a listen key now. Its subscribers get `listenKeyExpired`.
-pub fn expire_listen_key(core: &mut GatewayCore, listen_key: &str) {
-    let time = core.now();
-    core.apis.get_mut::<FuturesStreams>().keys.end(&|key| *key.text == *listen_key, time);
-}
-
-/// Returns the API key that created this listen key, if the listen key is valid.
-pub fn owner_of_listen_key(core: &GatewayCore, listen_key: &str) -> Option<ApiKey> {
-    core.apis.get::<FuturesStreams>().keys.get(listen_key)?.api_keys.first().copied()
-}
 
 /// Whether the name has the form of a listen key.
 pub fn is_like_listen_key(name: &str) -> bool {
     name.len() == KEY_LENGTH && name.bytes().all(|it| it.is_ascii_alphanumeric())
 }
 
-/// Returns the keys, without those whose time has run out since the last sweep.
-pub(super) fn valid_keys(core: &mut GatewayCore) -> &mut ListenKeys {
-    let (now, time) = (core.link.now(), core.now());
-    let keys = &mut core.apis.get_mut::<FuturesStreams>().keys;
-    keys.end_expired(now, time);
-    keys
-}
-
-fn owner(
-    core: &mut GatewayCore,
-    api_key: Option<&str>,
-    call: &Call<'_>,
-) -> Result<Owner, ApiError> {
-    let api_key = api_key.and_then(|key| ApiKey::new(key).ok());
-    let api_key = api_key.ok_or_else(|| ApiError::new(-2014, "API-key format invalid."))?;
-    // Another gateway may have just confirmed that the API key was created or deleted.
-    core.catch_up().map_err(|_| ApiError::shutting_down())?;
-    // The key of a web UI's session has no secret name, so only that session may use it.
-    let key = match call.caller.filter(|it| it.key == api_key) {
-        Some(session) => Some(session_key(core, session)?),
-        None => core.views.accounts.keys.get(&api_key),
-    };
-    let key = key.filter(|it| it.may(key_permission::USER_DATA)).ok_or_else(ApiError::key)?;
-    Ok(Owner { account: key.account, api_key, is_operator: key.may(key_permission::UNLIMITED) })
-}
-
-/// Errors: the owner has no listen key, or the request names another one.
-fn own_key(core: &mut GatewayCore, owner: &Owner, call: &Call<'_>) -> Result<Arc<str>, ApiError> {
-    let named = call.params.get("listenKey").filter(|it| !it.is_empty());
-    let key = valid_keys(core).of_owner(owner).map(|it| Arc::clone(&it.text));
-    key.filter(|key| named.is_none_or(|named| *named == **key))
-        .ok_or_else(|| ApiError::new(-1125, "This listenKey does not exist."))
-}
-
-fn extend(core: &mut GatewayCore, text: &Arc<str>, owner: &Owner) -> Result<String, ApiError> {
-    if core.is_cut_off() {
-        return Err(ApiError::cut_off());
+impl StreamApi for FuturesStreams {
+    fn market_streams(&mut self) -> &mut Streams {
+        &mut self.streams
     }
-    let now = core.link.now();
-    core.apis.get_mut::<FuturesStreams>().keys.keep(text, owner, now);
-    Ok(Json::of(TimeUnit::Millisecond, |json| json.text_field("listenKey", text)))
+
+    /// A caller has one listen key at a time. Starting or keeping it makes it valid for another 60 minutes.
+    fn handle_listen_key(
+        &mut self,
+        core: &ViewCore,
+        request: &ListenKeyRequest,
+    ) -> Result<String, ApiError> {
+        let ListenKeyRequest { action, account, api_key, is_operator, ref listen_key } = *request;
+        let (owner, now) = (Owner { account, api_key, is_operator }, core.shared.system_time());
+        self.keys.end_expired(now, core.now());
+        let text = match (action, self.keys.of_owner(&owner).map(|it| Arc::clone(&it.text))) {
+            (ListenKeyAction::Start, Some(own)) => own,
+            (ListenKeyAction::Start, None) if self.keys.len() >= KEYS_MAX => {
+                return Err(ApiError::busy());
+            }
+            (ListenKeyAction::Start, None) => {
+                generate_listen_key(&core.shared.host, KEY_LENGTH)?.into()
+            }
+            (_, Some(own)) if listen_key.as_ref().is_none_or(|named| **named == *own) => own,
+            _ => return Err(ApiError::new(-1125, "This listenKey does not exist.")),
+        };
+        if action == ListenKeyAction::Close {
+            self.expire_listen_key(&text, core.now());
+            return Ok("{}".to_owned());
+        }
+        if core.shared.is_cut_off() {
+            return Err(ApiError::cut_off());
+        }
+        self.keys.keep(&text, &owner, now);
+        Ok(Json::of(TimeUnit::Millisecond, |json| json.text_field("listenKey", &text)))
+    }
+
+    fn owner_of_listen_key(&self, listen_key: &str) -> Option<ApiKey> {
+        self.keys.get(listen_key)?.api_keys.first().copied()
+    }
+
+    fn expire_listen_key(&mut self, listen_key: &str, time: Stamp) {
+        self.keys.end(&|key| *key.text == *listen_key, time);
+    }
+
+    fn follow(&mut self, core: &ViewCore, to: &Subscriber, request: &Request, is_combined: bool) {
+        match request {
+            Request::Subscribe(_) if core.shared.is_cut_off() => to.outbox.close(Close::CutOff),
+            Request::Subscribe(names) => self.subscribe(core, to, names, is_combined),
+            Request::Unsubscribe(names) => {
+                names.iter().for_each(|name| self.keys.unsubscribe(&name.text, to.connection))
+            }
+            Request::SetCombined(_) => self.keys.set_combined(to.connection, is_combined),
+            Request::List | Request::GetCombined => {}
+        }
+    }
+
+    fn disconnect(&mut self, subscriber: &Subscriber) {
+        self.keys.disconnect(subscriber.connection);
+    }
+}
+
+impl FuturesStreams {
+    fn subscribe(&mut self, core: &ViewCore, to: &Subscriber, names: &[Name], is_combined: bool) {
+        let time = core.now();
+        self.keys.end_expired(core.shared.system_time(), time);
+        for name in names.iter().map(|it| &*it.text).filter(|it| is_like_listen_key(it)) {
+            let wanted = to.events.iter().filter(|it| it.0 == name).flat_map(|it| &it.1);
+            let listener =
+                Listener { subscriber: to.clone(), is_combined, events: wanted.cloned().collect() };
+            // Without the notice, a client with a key from before a restart would miss its fills.
+            self.keys.subscribe(name, listener).iter().for_each(|it| it.send_expired(name, time));
+        }
+    }
 }

@@ -14,9 +14,6 @@ mod user_data;
 mod user_payload;
 
 pub use address::{Address, Category};
-pub use api::register;
-pub use key_requests::{
-    close_listen_key, expire_listen_key, is_like_listen_key, keep_listen_key, owner_of_listen_key,
-    start_listen_key,
-};
+pub use api::FuturesStreams;
+pub use key_requests::is_like_listen_key;
 pub use routes::routes;

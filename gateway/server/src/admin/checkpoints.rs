@@ -45,7 +45,7 @@ impl Admin<'_> {
     }
 
     pub(super) fn remove_checkpoint(&self, name: &str) -> AdminResult {
-        let removed = self.gateway.core().checkpoints.remove(name);
+        let removed = self.gateway.views().checkpoints.remove(name);
         removed.map(|_| "{}".to_owned()).ok_or_else(no_such)
     }
 }

@@ -21,7 +21,7 @@ impl Admin<'_> {
             let text = "latency is not measured: set latency.measure in the configuration";
             return Err(rejection(404, text));
         }
-        let now = (self.gateway.core().now(), latency.now());
+        let now = (self.gateway.views().now(), latency.now());
         let result = tokio::task::spawn_blocking(move || query(&latency)).await;
         Ok((result.map_err(|_| rejection(500, "the statistics could not be computed"))?, now))
     }

@@ -231,7 +231,7 @@ impl Admin<'_> {
             ("POST", ["checkpoints", name, "revert"]) => self.revert(name).await,
             ("GET", ["bans"]) => Ok(self.bans()),
             ("DELETE", ["bans"]) => {
-                self.gateway.core().views.limits.lift_all_bans();
+                self.gateway.shared.limits().lift_all_bans();
                 Ok("{}".to_owned())
             }
             ("DELETE", ["bans", client]) => self.lift(client),

@@ -64,7 +64,7 @@ impl Admin<'_> {
         }))
     }
 
-    /// Returns an order's audit trail. This reads the log, so it must not run on the gateway's thread.
+    /// Returns an order's audit trail. This reads the log, so it must not run on the view thread.
     pub(super) async fn audit_trail(&self, id: &str) -> AdminResult {
         let id = named(id)?;
         let host = Arc::clone(&self.gateway.host);

@@ -35,7 +35,7 @@ impl Admin<'_> {
             quote: self.query_param("quote")?,
             pairs: pairs.collect(),
             wallets: views.market.contracts().map(|(it, _)| it.definition.quote).collect(),
-            rejected: views.rejections.orders_of(account.id).to_vec(),
+            rejected: self.gateway.shared.console.rejections.lock().orders_of(account.id).to_vec(),
         })
     }
 }

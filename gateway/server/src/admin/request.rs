@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
-use gateway_core::gateway::{CoreGuard, Gateway};
+use gateway_core::gateway::{Gateway, ViewGuard};
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::state::OrderState;
 use gateway_core::state::{
-    CommandSender, ExecutedCommand, Failure, GatewayCore, PendingRequest, Views,
+    CommandSender, ExecutedCommand, Failure, OrderCore, PendingRequest, Views,
 };
 use gateway_core::wire::http::decode;
 use marketdata::Instrument;
@@ -36,10 +37,10 @@ impl Admin<'_> {
             return Err(ApiError::cut_off());
         }
         let (sender, receiver) = oneshot::channel();
-        let reader = move |core: Result<&GatewayCore, Failure>| _ = sender.send(core.is_ok());
+        let reader = move |core: Result<&mut OrderCore, Failure>| _ = sender.send(core.is_ok());
         {
             // The id is taken under the lock, because reads must be queued in the order of their ids.
-            let mut core = self.gateway.core();
+            let mut core = self.gateway.orders(0);
             core.read_later(cluster.request_read_index(), Box::new(reader));
         }
         match receiver.await {
@@ -48,17 +49,16 @@ impl Admin<'_> {
         }
     }
 
-    /// Locks the core and applies all published events.
-    pub(super) fn core(&self) -> Result<CoreGuard<'_>, ApiError> {
-        let mut core = self.gateway.core();
-        core.catch_up().map_err(|_| ApiError::shutting_down())?;
-        Ok(core)
+    /// Locks the views, with all published events.
+    pub(super) fn core(&self) -> Result<ViewGuard<'_>, ApiError> {
+        self.gateway.current_views().map_err(|_| ApiError::shutting_down())
     }
 
     /// Sends a command and waits until it was executed. Returns the number of orders that it closed.
     pub(super) async fn submit(&self, command: impl Into<Command>) -> Result<u64, ApiError> {
         let response = {
-            let mut core = self.core()?;
+            let mut core = self.gateway.orders(0);
+            core.catch_up().map_err(|_| ApiError::shutting_down())?;
             send(&mut core, command.into())?
         };
         response.await.map_err(|_| ApiError::shutting_down())?
@@ -123,7 +123,7 @@ pub(super) fn list(items: impl FnOnce(&mut Json)) -> String {
 struct PendingAdminRequest(oneshot::Sender<Result<u64, ApiError>>);
 
 impl PendingRequest for PendingAdminRequest {
-    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, _: &mut Views) {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, _: &OrderState) {
         let rejected = executed.events.iter().find_map(|event| match event {
             Event::CommandRefused(it) if it.part == CommandPart::Whole => Some(it.reason),
             _ => None,
@@ -141,12 +141,12 @@ impl PendingRequest for PendingAdminRequest {
 
 /// Sends an operator's command. Its result is the number of orders that it closed.
 pub(super) fn send(
-    core: &mut GatewayCore,
+    core: &mut OrderCore,
     mut command: Command,
 ) -> Result<oneshot::Receiver<Result<u64, ApiError>>, ApiError> {
     let (sender, receiver) = oneshot::channel();
-    command.envelope_mut().deadline = core.own_deadline();
-    let operator = CommandSender { account: AccountId::VENUE, orders: 0, received_at: None };
+    command.envelope_mut().deadline = core.state.own_deadline();
+    let operator = CommandSender::of(AccountId::VENUE);
     core.send(command, operator, PendingAdminRequest(sender)).map_err(|(why, _)| why)?;
     Ok(receiver)
 }

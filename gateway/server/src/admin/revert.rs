@@ -79,7 +79,7 @@ impl Admin<'_> {
             json.flag_field("complete", left.is_empty());
             json.array_field("left", |json| left.iter().for_each(|it| json.text(it)));
         });
-        if let Some(kept) = self.gateway.core().checkpoints.get_mut(name) {
+        if let Some(kept) = self.gateway.views().checkpoints.get_mut(name) {
             kept.last_revert = Some(outcome.clone());
         }
         Ok(outcome)
@@ -111,7 +111,7 @@ impl Admin<'_> {
         for steps in steps.chunks(IN_FLIGHT_MAX) {
             let mut sent = Vec::new();
             if !outcome.is_interrupted {
-                let mut core = self.gateway.core();
+                let mut core = self.gateway.orders(0);
                 for step in steps {
                     sent.push(send(&mut core, step.clone()));
                     if sent.last().is_some_and(Result::is_err) {

@@ -17,13 +17,15 @@ struct NewStatus {
 
 impl Admin<'_> {
     pub(super) fn state(&self) -> AdminResult {
+        let (clock_apart_ms, pending) =
+            (self.gateway.clock_apart_ms(), self.gateway.pending_count());
         let core = self.core()?;
         let node = self.gateway.host.node.state();
         Ok(object(|json| {
             json.flag_field("isRunning", node.is_running);
             json.text_field("durability", &node.durability);
             json.time_field("serverTime", core.now());
-            json.number_field("clockApartMs", core.clock_apart_ms());
+            json.number_field("clockApartMs", clock_apart_ms);
             json.number_field("sequence", core.views.sequence.0);
             json.time_field("stamp", core.views.stamp);
             json.number_field("rulesVersion", core.views.controls.rules_version);
@@ -40,7 +42,7 @@ impl Admin<'_> {
                 }
             });
             json.number_field("connections", self.gateway.connections() as u64);
-            json.number_field("pending", core.pending.len() as u64);
+            json.number_field("pending", pending as u64);
         }))
     }
 
@@ -71,9 +73,9 @@ impl Admin<'_> {
     }
 
     pub(super) fn bans(&self) -> String {
-        let core = self.gateway.core();
+        let core = self.gateway.views();
         list(|json| {
-            for (client, until) in core.views.limits.bans(core.now()) {
+            for (client, until) in core.shared.limits().bans(core.now()) {
                 json.object(|json| {
                     json.text_field("client", &client.to_string());
                     json.time_field("until", until);
@@ -83,11 +85,11 @@ impl Admin<'_> {
     }
 
     pub(super) fn lift(&self, client: &str) -> AdminResult {
-        let mut core = self.gateway.core();
-        let bans = core.views.limits.bans(core.now());
+        let core = self.gateway.views();
+        let bans = core.shared.limits().bans(core.now());
         let found = bans.iter().find(|(it, _)| it.to_string() == client);
         let (client, _) = found.ok_or_else(|| rejection(404, "no such ban"))?;
-        core.views.limits.lift_ban(client);
+        core.shared.limits().lift_ban(client);
         Ok("{}".to_owned())
     }
 }

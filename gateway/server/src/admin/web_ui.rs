@@ -48,7 +48,7 @@ impl Admin<'_> {
         let account = account.map(|name| find(&core.views, &name).map(|it| it.id)).transpose()?;
         let accounts = &core.views.accounts;
         Ok(list(|json| {
-            for rejection in core.views.rejections.newest(account) {
+            for rejection in core.shared.console.rejections.lock().newest(account) {
                 json.object(|json| error::rejection(json, rejection, accounts));
             }
         }))

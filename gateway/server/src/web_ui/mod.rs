@@ -5,8 +5,6 @@
 pub(crate) mod files;
 pub(crate) mod state;
 
-use std::sync::Arc;
-
 use axum::extract::Request;
 use axum::http::header::{
     ACCEPT, ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY,
@@ -14,6 +12,7 @@ use axum::http::header::{
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
+use gateway_binance::Api;
 use gateway_binance::rest;
 use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
@@ -27,14 +26,15 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; f
                       require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self'";
 
 /// Handles a request for a file. Any other request goes to the REST handler.
-pub(crate) async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: Request) -> Response {
+pub(crate) async fn handle(spot: &Api, peer: &Peer, request: Request) -> Response {
+    let gateway = &spot.gateway;
     let path = request.uri().path();
     let name = path.strip_prefix("/page/").unwrap_or("index.html");
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     let is_wanted = reads && (path != "/" || wants_html(request.headers()));
-    let file = if name == "contracts" { Some(contracts(&gateway)) } else { files::find(name) };
+    let file = if name == "contracts" { Some(contracts(gateway)) } else { files::find(name) };
     let Some(file) = file.filter(|_| is_wanted) else {
-        return rest::handle(gateway, peer, request).await;
+        return rest::handle(spot, peer, request).await;
     };
     let headers = request.headers();
     if let Err(error) = check_web_ui_host(&gateway.options, peer, headers) {
@@ -49,7 +49,7 @@ pub(crate) async fn handle(gateway: Arc<Gateway>, peer: &Peer, request: Request)
 /// Lists the contracts with their stored symbols, which the futures API does not show.
 fn contracts(gateway: &Gateway) -> files::File {
     let list = Json::list(TimeUnit::Millisecond, |json| {
-        for (instrument, contract) in gateway.core().views.market.contracts() {
+        for (instrument, contract) in gateway.views().views.market.contracts() {
             json.object(|json| {
                 json.text_field("symbol", instrument.symbol());
                 json.text_field("name", contract.symbol());

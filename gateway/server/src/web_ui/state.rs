@@ -5,11 +5,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::Binance;
-use gateway_core::Gateway;
+use gateway_binance::Api;
 use gateway_core::json::Json;
 use gateway_core::options::Options;
-use gateway_core::state::GatewayCore;
+use gateway_core::state::ViewCore;
 use gateway_core::state::cluster::{ClusterState, MemberState};
 use gateway_faults::Faults;
 use protocol::{InstrumentStatus, Record, Stamp, command::Tick};
@@ -26,7 +25,8 @@ const CHANGES_KEPT: usize = 64;
 const STATUSES_MAX: usize = 1_000;
 
 /// Samples the exchange's status until it stops.
-pub(crate) async fn follow(gateway: Arc<Gateway>, faults: Option<Arc<Faults>>) {
+pub(crate) async fn follow(spot: Arc<Api>, faults: Option<Arc<Faults>>) {
+    let gateway = &spot.gateway;
     let mut watch = Watch::default();
     let mut ticks = tokio::time::interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
@@ -38,7 +38,7 @@ pub(crate) async fn follow(gateway: Arc<Gateway>, faults: Option<Arc<Faults>>) {
         }
         let cluster = gateway.host.cluster_state();
         let active_faults = faults.as_ref().map(|it| it.active_rules().len() as u64);
-        watch.sample(&mut gateway.core(), cluster, active_faults, &gateway.options);
+        watch.sample(&gateway.views(), &spot, cluster, active_faults, &gateway.options);
     }
 }
 
@@ -106,7 +106,8 @@ struct Watch {
 impl Watch {
     fn sample(
         &mut self,
-        core: &mut GatewayCore,
+        core: &ViewCore,
+        spot: &Api,
         cluster: Option<ClusterState>,
         active_faults: Option<u64>,
         options: &Options,
@@ -118,20 +119,20 @@ impl Watch {
         let has_changed =
             has_changed || (&clock, active_faults) != (&self.clock, self.active_faults);
         (self.clock, self.active_faults) = (clock, active_faults);
-        let made = core.apis.get::<Binance>().streams.connections_made();
+        let made = spot.streams.lock().market_streams().connections_made();
         let is_new = std::mem::replace(&mut self.connections, made) != made;
         self.samples += 1;
         if has_changed || is_new || self.samples >= QUIET_SAMPLES {
             self.samples = 0;
             let sequence = core.views.sequence.0;
-            core.apis.get_mut::<Binance>().streams.publish_state(|json| {
+            spot.streams.lock().market_streams().publish_state(|json| {
                 json.object(|json| self.write(json, sequence, cluster.as_ref(), options));
             });
         }
     }
 
     /// Counts the executed commands, without ticks, which only advance time.
-    fn count(&mut self, core: &GatewayCore, now: Stamp) {
+    fn count(&mut self, core: &ViewCore, now: Stamp) {
         let kinds = core.views.counts.commands.iter();
         let executed = kinds.filter(|(kind, _)| **kind != Tick::KIND).map(|(_, count)| count).sum();
         let before = self.executed.replace(executed).unwrap_or(executed);
@@ -159,7 +160,7 @@ impl Watch {
     }
 
     /// Returns `true` if an instrument's status has changed.
-    fn read_statuses(&mut self, core: &GatewayCore) -> bool {
+    fn read_statuses(&mut self, core: &ViewCore) -> bool {
         let definitions = core.views.market.all_instruments().map(|it| &it.definition);
         let definitions =
             definitions.filter(|it| it.status != InstrumentStatus::Trading).take(STATUSES_MAX);

@@ -152,8 +152,8 @@ pub fn fix_binance_sbe(data: &[u8]) {
             note((message.name(), message.get("ErrorCode").as_i64()));
         }
     }
-    client.session.closed(&mut venue.core, None);
-    assert!(venue.core.pending.is_empty());
+    client.session.closed(&mut venue.gateway.orders(0), None);
+    assert!(venue.gateway.orders(0).pending.is_empty());
 }
 
 fn reject(venue: &mut Venue, command: &Command) {
@@ -183,8 +183,8 @@ pub fn fix_binance(data: &[u8]) {
             check_message(&message, received);
         }
     }
-    client.session.closed(&mut venue.core, None);
-    assert!(venue.core.pending.is_empty() && client.session.next_timeout().is_none());
+    client.session.closed(&mut venue.gateway.orders(0), None);
+    assert!(venue.gateway.orders(0).pending.is_empty() && client.session.next_timeout().is_none());
 }
 
 /// Returns `true` if the step was an order request.

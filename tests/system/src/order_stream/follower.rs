@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use engine::Engine;
-use gateway_binance::Binance;
+use gateway_binance::SpotStreams;
 use gateway_binance::endpoint::{Call, Handler};
 use gateway_binance::params::Params;
 use gateway_binance::request::of_method;
 use gateway_binance::streams::Name;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::{GatewayCore, publish_event};
+use gateway_core::state::{Apis, SharedState, publish_event};
 use gateway_core::testing::wire::drain;
-use gateway_core::testing::{FakeLink, host};
+use gateway_core::testing::{host, shared};
 use gateway_core::wire::outbox::Outbox;
 use gateway_core::{Options, Views};
 use marketdata::orders::FIRST_NEW_ID;
@@ -25,18 +25,19 @@ use super::local_book::{LocalBook, id, number, units};
 
 /// The views and streams of a gateway.
 pub(super) struct Gateway {
-    pub(super) core: GatewayCore,
+    pub(super) shared: SharedState,
+    pub(super) views: Views,
+    apis: Apis,
+    spot: Arc<parking_lot::Mutex<SpotStreams>>,
     command: Option<CommandBegan>,
 }
 
 impl Gateway {
     pub(super) fn new() -> Gateway {
         let options = Options::default();
-        let binance = Binance::new(&options, &host()).unwrap();
-        let views = Views::new(&options, host());
-        let mut core = GatewayCore::new(Box::new(FakeLink::default()), views, options);
-        core.register(binance);
-        Gateway { core, command: None }
+        let (views, mut apis) = (Views::new(&options, host()), Apis::default());
+        let spot = apis.register(SpotStreams::new(&options), &views);
+        Gateway { shared: shared(&options), views, apis, spot, command: None }
     }
 
     pub(super) fn publish(&mut self, events: &[Event]) {
@@ -44,20 +45,20 @@ impl Gateway {
             if let Event::CommandBegan(began) = event {
                 self.command = Some(*began);
             }
-            publish_event(&mut self.core.views, &mut self.core.apis, event, &self.command.unwrap());
+            publish_event(&mut self.views, &mut self.apis.lock(), event, &self.command.unwrap());
         }
     }
 
     pub(super) fn end_command(&mut self) {
-        self.core.apis.end_command(&self.core.views);
+        self.apis.lock().end_command(&self.views);
     }
 
     pub(super) fn subscribe(&mut self, symbol: &str) -> Arc<Outbox> {
-        let outbox = Arc::new(Outbox::new(self.core.options.outbox));
-        let streams = &mut self.core.apis.get_mut::<Binance>().streams;
+        let outbox = Arc::new(Outbox::new(self.shared.options.outbox));
+        let streams = &mut self.spot.lock().streams;
         let connection = streams.connect(Arc::clone(&outbox), TimeUnit::Millisecond, false);
         let name = Name::parse(&format!("{}@orders", symbol.to_lowercase())).unwrap();
-        streams.subscribe(connection, &[name], &self.core.views.market).unwrap();
+        streams.subscribe(connection, &[name], &self.views.market).unwrap();
         outbox
     }
 
@@ -67,9 +68,16 @@ impl Gateway {
         };
         let query = format!("symbol={symbol}");
         let (params, unit) = (&Params::of_rest(&query, "").unwrap(), TimeUnit::Millisecond);
-        let call =
-            Call { params, unit, now: Stamp(0), deadline: Stamp::NEVER, caller: None, is_socket };
-        Ok(serde_json::from_str(&handler(&self.core, &call)?()?).unwrap())
+        let call = Call {
+            shared: &self.shared,
+            params,
+            unit,
+            now: Stamp(0),
+            deadline: Stamp::NEVER,
+            caller: None,
+            is_socket,
+        };
+        Ok(serde_json::from_str(&handler(&self.views, &call)?()?).unwrap())
     }
 }
 

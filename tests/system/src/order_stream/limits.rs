@@ -96,7 +96,7 @@ fn a_command_with_too_many_changes_leads_to_a_new_snapshot() {
     assert_eq!(book.apply(marker), Err(Gap));
     assert_eq!(next["pu"], marker["u"]);
     assert_eq!(venue.book().rows(Side::Buy).len(), 100_001);
-    venue.gateway.core.options.outbox.bytes_max = 1 << 20;
+    venue.gateway.shared.options.outbox.bytes_max = 1 << 20;
     assert_eq!(venue.gateway.snapshot("XY", true).unwrap_err().code, -1020);
 }
 
@@ -136,7 +136,7 @@ fn a_wrong_book_is_not_published() {
     venue.gateway.publish(&events);
     venue.send("alice buy 1 @ 3");
     assert!(messages(&outbox).is_empty());
-    assert!(venue.gateway.core.views.has_wrong_order_book(InstrumentId(1)));
+    assert!(venue.gateway.views.has_wrong_order_book(InstrumentId(1)));
     let error = venue.gateway.snapshot("XY", false).unwrap_err();
     assert_eq!((error.code, error.status), (-1000, 500));
 }

@@ -27,7 +27,7 @@ fn the_book_from_the_messages_equals_the_engines_in_random_markets() {
             follower.follow(&engine, &events);
             // The subscribers do not notice that the books are saved and loaded.
             if sequence.0.is_multiple_of(97) {
-                let books = &mut follower.gateway.core.views.order_books;
+                let books = follower.gateway.views.order_books.as_mut().unwrap();
                 *books = OrderBooks::load(&books.save()).unwrap();
             }
         }

@@ -180,9 +180,11 @@ impl Setting {
         self.with(&["--set", &format!("{key}={value}")])
     }
 
-    /// With batched orders, held events and two writer threads, however light the load is.
+    /// With batched orders, held events, three order threads and two writers, however light the load is.
     pub(super) fn assuming_load(self) -> Setting {
-        self.set("server.assume_load", "true").set("threads.writers", "2")
+        self.set("server.assume_load", "true")
+            .set("threads.orders", "3")
+            .set("threads.writers", "2")
     }
 
     pub(super) fn shared_memory(&self) -> PathBuf {

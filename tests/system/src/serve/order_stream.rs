@@ -3,15 +3,17 @@
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bus::DataDir;
+use gateway_core::state::ORDER_BOOKS_UNUSED_MAX;
 use marketdata::orders::FIRST_NEW_ID;
 use protocol::Side;
 use serde_json::{Value, json};
 use store::{Disk, SnapshotFacts, Snapshots};
 use test_support::until;
 
-use super::api::rows;
+use super::api::{now_ms, rows};
 use super::child::{Server, Setting};
 use super::cluster;
 use super::events::Events;
@@ -221,4 +223,32 @@ fn all_nodes_send_the_same_messages_across_a_change_of_leader() {
     trade(&servers[0], "91");
     catch_up(&mut book, &servers[0], &mut next);
     assert_eq!(book.rows(Side::Buy).len(), 4);
+}
+
+#[test]
+fn books_that_were_dropped_come_back_with_the_same_ids() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").set("server.rate_limits", "false").start();
+    trade(&server, "90");
+    let before = snapshot(&server);
+    let mut socket = client::Socket::open(
+        &server.ws,
+        "/ws-api/v3?returnRateLimits=false",
+        Duration::from_secs(60),
+    )
+    .unwrap();
+    socket.logon(&server.key("demo-a", &["TRADE"])).unwrap();
+    for _ in 0..=ORDER_BOOKS_UNUSED_MAX / 500 {
+        let params = json!({ "symbol": SYMBOL, "orderId": 999, "timestamp": now_ms(), "recvWindow": 60_000 });
+        let ids = Vec::from_iter((0..500).map(|_| socket.queue("order.cancel", &params).unwrap()));
+        ids.into_iter()
+            .for_each(|id| assert_eq!(socket.response(id).unwrap()["error"]["code"], -2011));
+    }
+    until("the books are dropped", || {
+        server.process.output().contains("order-by-order books are unused")
+    });
+    let mut subscribed = subscribe(&server);
+    assert_eq!(snapshot(&server), before);
+    trade(&server, "91");
+    catch_up(&mut LocalBook::of(&before), &server, || subscribed.next());
 }

@@ -58,7 +58,7 @@ fn issue(folder: PathBuf, now: SystemTime) -> (PathBuf, PathBuf) {
     (tls::server_file(&folder), tls::ca_file(&folder))
 }
 
-/// The messages exceed the socket's buffer, so a writer thread has to leave records to the connection's task.
+/// The messages exceed the socket's buffer, so records are written in parts.
 #[test]
 fn a_client_that_reads_late_under_load_misses_nothing() {
     const ORDERS: usize = 4_000;

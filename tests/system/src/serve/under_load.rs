@@ -1,4 +1,4 @@
-//! Tests that batched orders, held events and writer threads change only when a message is written, never its
+//! Tests that batched orders, held events and more threads change only when a message is written, never its
 //! bytes or its order.
 
 use serde_json::{Value, json};
@@ -52,7 +52,7 @@ fn messages(is_under_load: bool) -> [Vec<String>; 2] {
     let setting = market(folder.path(), &["--lockstep", "--own-clock", "--seed", "1"]);
     let setting = setting.set("server.rate_limits", "false");
     let setting =
-        if is_under_load { setting.assuming_load() } else { setting.set("threads.writers", "0") };
+        if is_under_load { setting.assuming_load() } else { setting.set("threads.orders", "1") };
     let server = setting.start();
     let mut sockets = [session(&server, "A", ""), session(&server, "B", "?timeUnit=MICROSECOND")];
     let mut received = [Vec::new(), Vec::new()];
@@ -113,10 +113,10 @@ fn clients_get_the_same_bytes_in_the_same_order() {
 #[test]
 fn a_held_fill_arrives_although_no_response_follows() {
     let folder = tempfile::tempdir().unwrap();
-    for writers in ["0", "2"] {
+    for threads in ["1", "2"] {
         let setting = Setting::demo(folder.path()).with(&["--no-bots"]);
         let server =
-            setting.set("server.assume_load", "true").set("threads.writers", writers).start();
+            setting.set("server.assume_load", "true").set("threads.orders", threads).start();
         let (mut maker, mut taker) = (session(&server, "A", ""), session(&server, "B", ""));
         for _ in 0..20 {
             call(
@@ -137,7 +137,7 @@ fn a_held_fill_arrives_although_no_response_follows() {
     }
 }
 
-/// The messages exceed the socket's buffer, so the writer has to leave the rest to the connection's task.
+/// The messages exceed the socket's buffer.
 #[test]
 fn a_client_that_reads_late_misses_nothing() {
     const ORDERS: usize = 4_000;

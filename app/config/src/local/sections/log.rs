@@ -42,7 +42,8 @@ pub(super) const SETTINGS: &[Setting] = &[
         key: "log.snapshot_interval_s",
         default: "300",
         about: "Time between snapshots in `serve`. A snapshot is skipped after fewer than 10000 \
-                new commands, and taken early after 500000.",
+                new commands, and taken early after 500000. An early one waits up to 60 s for the end \
+                of a peak.",
         value: Number(
             0..=31_536_000,
             "{} seconds; 0 disables them",

@@ -121,8 +121,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "server.assume_load",
         default: "false",
-        about: "For tests: the gateway always batches orders, delays events and uses its writer \
-                threads, as it does under load. This slows down a single client.",
+        about: "For tests: the gateway always batches orders, delays events and updates its \
+                views in batches, as it does under load. This slows down a single client.",
         value: Flag(|it| &mut it.gateway.assumes_load),
     },
     Setting {

@@ -3,7 +3,7 @@
 use crate::local::setting::Value::{AutoOr, Flag, Text};
 use crate::local::setting::{Setting, choice};
 use crate::local::types::{Fused, Waiting};
-use crate::local::values::{cores, default_writers};
+use crate::local::values::{cores, default_order_threads, default_writers};
 
 pub(super) const SETTINGS: &[Setting] = &[
     Setting {
@@ -39,10 +39,21 @@ pub(super) const SETTINGS: &[Setting] = &[
         }),
     },
     Setting {
+        key: "threads.orders",
+        default: "auto",
+        about: "Threads that read requests, and send responses and user data. Each connection stays with \
+                one of them. `auto` is one per three cores, rounded up, and at most four.",
+        value: AutoOr(1..=16, "auto, {}", |it, count| {
+            it.gateway.order_threads =
+                count.map_or_else(|| Some(default_order_threads()), |it| it.try_into().ok())?;
+            Some(())
+        }),
+    },
+    Setting {
         key: "threads.writers",
         default: "auto",
-        about: "Threads that encode messages and write them to sockets: always for market \
-                streams, and for the WebSocket API under load. `auto` is one per four cores, from \
+        about: "Threads that serve the connections of market streams, Server-Sent Events and FIX market \
+                data. With 0 the view thread does. `auto` is one per four cores, from \
                 one to four, but none on a single core.",
         value: AutoOr(0..=64, "auto, {}", |it, count| {
             it.gateway.writers =

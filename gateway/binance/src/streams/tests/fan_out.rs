@@ -5,23 +5,22 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use gateway_core::Gateway;
-use gateway_core::state::{GatewayCore, Views};
+use gateway_core::testing::FakeLink;
+use gateway_core::testing::gateway;
 use gateway_core::testing::wire::fairness;
-use gateway_core::testing::{FakeLink, host};
 use gateway_core::wire::socket::{ReadProgress, run_connection};
 use gateway_core::wire::websocket::Socket;
 use gateway_core::wire::websocket::codec::Codec;
-use gateway_core::wire::writers::Traffic;
 use protocol::Envelope;
 use protocol::command::Tick;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
 use super::*;
-use crate::Binance;
+use crate::request::SPOT;
 use crate::streams::event_queue::EventQueue;
 use crate::streams::events::Reader;
+use crate::{Api, SpotStreams};
 
 const SOCKETS: usize = 6;
 const SUBSCRIBERS: usize = 8;
@@ -61,9 +60,10 @@ impl AsyncWrite for Recorder {
 
 /// Starts the task of a subscriber. They differ in transport, format and time unit. The first one also has the
 /// trades, which are published before the best prices.
-fn spawn_subscriber(gateway: &Gateway, number: usize, writes: UnboundedSender<usize>) {
-    let GatewayCore { views, apis, options, .. } = &mut *gateway.core();
-    let streams = &mut apis.get_mut::<Binance>().streams;
+fn spawn_subscriber(api: &Api, number: usize, writes: UnboundedSender<usize>) {
+    let (gateway, options) = (&api.gateway, &api.gateway.options);
+    let (views, mut streams) = (&gateway.views().views, api.streams.lock());
+    let streams = streams.market_streams();
     let names = [named("btcusdt@bookTicker"), named("btcusdt@trade")];
     let names = if number == 0 { &names[..] } else { &names[..1] };
     let unit = if number == 1 { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
@@ -87,24 +87,22 @@ fn spawn_subscriber(gateway: &Gateway, number: usize, writes: UnboundedSender<us
         let mut socket = Socket::new(Recorder(number, writes), Codec::new(1_024, 1_024));
         let options = Options { ping_interval: Duration::from_secs(86_400), ..Options::default() };
         let read = |_: &mut Codec, _: &mut _, _| Ok(ReadProgress::All);
-        run_connection(&mut socket, &outbox, &options, &fairness(), Traffic::Streams, read).await
+        run_connection(&mut socket, &outbox, &options, &fairness(), read).await
     });
 }
 
 #[tokio::test]
 async fn of_any_two_subscribers_each_is_written_first_equally_often() {
     let (link, options) = (FakeLink::default(), Options::default());
-    let mut core =
-        GatewayCore::new(Box::new(link.clone()), Views::new(&options, host()), options.clone());
-    core.register(Binance::new(&options, &host()).unwrap());
-    let gateway = Gateway::new(core, host(), Arc::default(), tokio::sync::watch::channel(false).1);
+    let gateway = gateway(&options, &link);
+    let api = Api::register(&gateway, &SPOT, SpotStreams::new(&options));
     let publish = |events: &[Event]| {
         link.publish(&Tick { envelope: Envelope::INTERNAL }.into(), events);
-        gateway.core().pump().unwrap();
+        gateway.current_views().unwrap();
     };
     publish(&[defined(1, "BTCUSDT")]);
     let (sender, mut writes) = unbounded_channel();
-    (0..SUBSCRIBERS).for_each(|number| spawn_subscriber(&gateway, number, sender.clone()));
+    (0..SUBSCRIBERS).for_each(|number| spawn_subscriber(&api, number, sender.clone()));
     let mut next_order = async || {
         let mut order = Vec::new();
         while order.len() < SUBSCRIBERS {

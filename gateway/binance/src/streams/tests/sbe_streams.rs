@@ -1,22 +1,19 @@
 //! Tests of the SBE streams against the JSON streams and the book.
 
-use gateway_core::testing::host;
 use gateway_core::testing::market::{SYMBOL, TestMarket};
 use gateway_core::testing::wire::frames_of;
 use serde_json::json;
 
 use super::super::sbe_stream::ENTRIES_MAX;
 use super::*;
-use crate::Binance;
+use crate::SpotStreams;
 
-fn market() -> TestMarket {
-    let mut market = TestMarket::default();
-    market.apis.register(Binance::new(&Options::default(), &host()).unwrap(), &market.views);
-    market
+fn market() -> TestMarket<SpotStreams> {
+    TestMarket::new(SpotStreams::new(&Options::default()))
 }
 
-fn subscribe(market: &mut TestMarket, encoding: Encoding, name: &str) -> Client {
-    let streams = &mut market.apis.get_mut::<Binance>().streams;
+fn subscribe(market: &mut TestMarket<SpotStreams>, encoding: Encoding, name: &str) -> Client {
+    let streams = &mut market.api.lock().streams;
     let outbox = Arc::new(Outbox::new(Options::default().outbox));
     let id = match encoding {
         Encoding::Json => streams.connect(Arc::clone(&outbox), TimeUnit::Microsecond, false),
@@ -50,7 +47,7 @@ impl Client {
 /// The levels of each side, by the text of their prices.
 type Book = [BTreeMap<String, String>; 2];
 
-fn book(market: &TestMarket, levels: usize) -> Book {
+fn book(market: &TestMarket<SpotStreams>, levels: usize) -> Book {
     [Side::Buy, Side::Sell].map(|side| {
         let levels = market.depth().levels(side).take(levels);
         levels.map(|it| (it.price.to_string(), it.quantity.to_string())).collect()
@@ -195,6 +192,6 @@ fn each_encoding_has_only_its_own_streams() {
 fn the_shutdown_notice_is_json_without_a_wrapper() {
     let mut market = market();
     let client = subscribe(&mut market, Encoding::Sbe, "btcusdt@trade");
-    market.apis.get_mut::<Binance>().streams.shut_down(Stamp(BEGIN));
+    market.api.lock().streams.shut_down(Stamp(BEGIN));
     assert_eq!(client.one(), json!({"e": "serverShutdown", "E": BEGIN / MS, "T": BEGIN / MS}));
 }

@@ -62,36 +62,24 @@ fn binary_and_text_messages_keep_their_order() {
     assert_eq!(frames_of(&take_all(&outbox)), messages.map(|(code, it)| (code, it.to_vec())));
 }
 
-#[derive(Debug)]
-struct Deferred(&'static str);
-
-impl Encode for Deferred {
-    fn encode(&self, _: &mut Json, out: &mut Vec<u8>) {
-        push_text(out, &[self.0.as_bytes()]);
-    }
-}
-
 #[test]
-fn deferred_messages_keep_their_order() {
-    let outbox = outbox();
-    outbox.defer_event(Box::new(Deferred("first")));
-    outbox.push(&[b"second"]);
-    outbox.defer_event(Box::new(Deferred("third")));
-    outbox.push(&[b"fourth"]);
-    outbox.push_shared(&Arc::from("last"));
-    assert_eq!(texts_of(&take_all(&outbox)), ["first", "second", "third", "fourth", "last"]);
-}
-
-#[test]
-fn the_task_takes_over_long_before_a_slow_writer_fills_the_outbox() {
-    use futures_util::FutureExt;
-    let outbox = outbox();
-    assert!(outbox.delegate(Waker::noop(), None, false));
-    (0..2).for_each(|_| outbox.push(&[b"some"]));
-    assert!(outbox.ready().now_or_never().is_none());
-    outbox.push(&[b"more"]);
-    assert!(outbox.ready().now_or_never().is_some());
-    assert!(!outbox.is_closed() && !outbox.delegate(Waker::noop(), None, false));
+fn messages_wait_behind_a_reserved_place() {
+    let outbox = Arc::new(Outbox::new(OutboxLimits { messages_max: 10, bytes_max: 1_000 }));
+    let push = |text: &[u8]| outbox.push_framed(true, None, |out| out.extend(text));
+    push(b"a");
+    let [first, mut slow, last] = [b"c", b"d", b"f"].map(|next| {
+        let mut response = PendingResponse::of(&outbox);
+        response.reserve_place();
+        push(next);
+        response
+    });
+    assert_eq!(take_all(&outbox), b"a");
+    first.respond_framed(None, |out| out.extend(b"bb"));
+    slow.release_place();
+    assert_eq!(take_all(&outbox), b"bbcd");
+    slow.respond_framed(None, |out| out.extend(b"g"));
+    last.respond_framed(None, |out| out.extend(b"e"));
+    assert_eq!(take_all(&outbox), b"efg");
 }
 
 #[test]

@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use gateway_binance::SpotStreams;
+use gateway_binance::request::SPOT;
+use gateway_core::Options;
+use gateway_core::testing::FakeLink;
 use gateway_core::testing::wire::fairness;
-use gateway_core::testing::{FakeLink, host};
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::listener::{Peer, Security};
-use gateway_core::{Gateway, Options, Views, state::GatewayCore};
 use protocol::random::Random;
 use tempfile::TempDir;
 
@@ -41,10 +43,7 @@ impl Wire {
     fn new(dialect: Dialect, rules: &[Value]) -> Wire {
         let (mut options, folder) = (Options::default(), TempDir::new().unwrap());
         options.fix.comp_id = if dialect == Standard { "B" } else { "C" }.into();
-        let views = Views::new(&options, host());
-        let core = GatewayCore::new(Box::new(FakeLink::default()), views, options);
-        let stopping = tokio::sync::watch::channel(false).1;
-        let gateway = Arc::new(Gateway::new(core, host(), Arc::default(), stopping));
+        let gateway = gateway_core::testing::gateway(&options, &FakeLink::default());
         let outbox = Arc::new(gateway.outbox());
         let rule = |it: &Value| Rule::parse(it.as_object().unwrap().clone()).unwrap();
         let settings = Settings {
@@ -55,9 +54,12 @@ impl Wire {
             is_lockstep: false,
             latency: None,
         };
-        let faults = Faults::new(gateway, settings).unwrap();
+        let spot =
+            gateway_binance::Api::register(&gateway, &SPOT, SpotStreams::new(&gateway.options));
+        let faults = Faults::new(Arc::clone(&spot), spot, settings).unwrap();
         let address = "127.0.0.1:1".parse().unwrap();
         let peer = Peer {
+            placement: gateway_core::testing::placement(),
             address,
             local: address,
             number: 1,
@@ -81,7 +83,7 @@ impl Wire {
 
     /// Returns the messages that the session gets.
     fn receive(&mut self, bytes: &[u8]) -> Vec<Vec<u8>> {
-        let core = &mut self.faults.state.gateway.core();
+        let core = &mut self.faults.state.gateway.orders(0);
         self.interceptor.receive(core, bytes);
         std::iter::from_fn(|| self.interceptor.next_message(core)).collect()
     }
@@ -193,7 +195,7 @@ fn the_recv_window_of_a_logon_applies_to_orders_only_in_fix_sbe() {
     for (dialect, hits) in [(Binance, 0), (BinanceSbe, 1)] {
         let mut wire = Wire::new(dialect, &[json!({ "on": "*", "do": "clock", "by": "9s" })]);
         wire.client_sends(ORDER);
-        let shift = wire.faults.state.gateway.core().request_faults.clock_ns;
+        let shift = wire.faults.state.gateway.orders(0).request_faults.clock_ns;
         assert_eq!((wire.hits(), shift), (hits, hits as i64 * 9_000_000_000));
     }
 }

@@ -165,8 +165,8 @@ fn an_invalid_framing_header_ends_the_session() {
         (FrameError::BodyLength, "25016=-1152"),
         (FrameError::TooLong, "25016=-1152"),
     ] {
-        let (mut venue, mut client) = sbe_trader("");
-        client.session.handle_sbe_frame(&mut venue.core, Err(error), client.now);
+        let (venue, mut client) = sbe_trader("");
+        client.session.handle_sbe_frame(&mut venue.gateway.orders(0), Err(error), client.now);
         expect(&mut client, &[code, "35=5"]);
         assert!(client.outbox.is_closed());
     }

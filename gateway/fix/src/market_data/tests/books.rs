@@ -86,7 +86,11 @@ struct Follower {
 }
 
 impl Follower {
-    fn subscribe(market: &mut TestMarket, connection: u64, random: &mut Random) -> Follower {
+    fn subscribe(
+        market: &mut TestMarket<MarketData>,
+        connection: u64,
+        random: &mut Random,
+    ) -> Follower {
         let dialect = random.pick(&[
             Dialect::Binance,
             Dialect::BinanceSbe,
@@ -152,7 +156,7 @@ impl Follower {
         }
     }
 
-    fn check(&self, market: &TestMarket, seed: u64) {
+    fn check(&self, market: &TestMarket<MarketData>, seed: u64) {
         let mut book = Book::new();
         for side in self.sides {
             let entry_type = if *side == Side::Buy { "0" } else { "1" };

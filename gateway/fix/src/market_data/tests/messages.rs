@@ -12,7 +12,7 @@ const BOOK: &str = "267=2|269=0|269=1|";
 const TRADES: &str = "267=1|269=2|";
 const NOTHING: [&str; 0] = [];
 
-fn trade_and_levels(market: &mut TestMarket, levels: &[(Side, u64, i128)]) {
+fn trade_and_levels(market: &mut TestMarket<MarketData>, levels: &[(Side, u64, i128)]) {
     let time = market.views.stamp;
     let mut events =
         vec![market.trade(time, Buy, 7, 1).into(), market.trade(time, Sell, 5, 2).into()];
@@ -109,7 +109,7 @@ fn a_request_that_cannot_be_executed_is_rejected_with_its_reason() {
             matches!(&responses[..], [it] if it.starts_with("35=Y|262=") && it.contains(expected)),
             "{fields}: {responses:?}"
         );
-        assert_eq!(market.apis.get::<MarketData>().subscriptions_of(1).count(), 1, "{fields}");
+        assert_eq!(market.api.lock().subscriptions_of(1).count(), 1, "{fields}");
     };
     for (fields, binance, standard) in [
         (format!("262=old|263=1|{BTC}{TRADES}"), "old|281=1|25016=-1190|", "old|281=1|58=-1190 "),
@@ -186,8 +186,8 @@ fn subscriptions_are_limited_for_each_connection() {
         let is_rejected = other.ask(&mut market, &one(id))[0].contains("|281=2|");
         assert_eq!(is_rejected, id == SYMBOL_SUBSCRIPTIONS_MAX);
     }
-    market.apis.get_mut::<MarketData>().disconnect(1);
-    let count = |connection| market.apis.get::<MarketData>().subscriptions_of(connection).count();
+    market.api.lock().disconnect(1);
+    let count = |connection| market.api.lock().subscriptions_of(connection).count();
     assert_eq!([1, 2].map(count), [0, SYMBOL_SUBSCRIPTIONS_MAX]);
 }
 

@@ -40,7 +40,6 @@ fn check_disorders(venue: &mut Venue, on: &str, mut next: impl FnMut() -> u64) {
 
 #[test]
 fn events_are_dropped_repeated_swapped_and_delayed_on_every_transport() {
-    // Writer threads send for these sockets until the first rule is added.
     let mut venue =
         Venue::with("", |it| Setting::assuming_load(it).set("server.listen_keys", "true"));
     for path in ["/ws/ltcusdt@trade/ltcusdt@depth", "/stream?streams=ltcusdt@trade"] {

@@ -1,0 +1,12 @@
+//! Requests that get no result.
+
+/// The reason why a request gets no result.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Failure {
+    /// The exchange is about to stop; nothing was sent.
+    Stopping,
+    /// Too many requests are pending; nothing was sent.
+    Busy,
+    /// The command was sent, and its outcome is unknown.
+    Unknown,
+}

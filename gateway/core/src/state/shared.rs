@@ -1,0 +1,120 @@
+//! The state that all threads of a gateway share. Each of its locks is held only for a moment.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use parking_lot::{Mutex, MutexGuard};
+use protocol::command::ClientOrderId;
+use protocol::{Sequence, Stamp};
+use tokio::sync::Semaphore;
+
+use super::console::Console;
+use super::host::Host;
+use super::limits::Limits;
+use super::link::HistoryLink;
+use super::request_ids::RequestIds;
+use crate::latency::Latency;
+use crate::options::{Options, Time};
+
+/// The most order-by-order snapshots that are encoded at a time.
+const SNAPSHOTS_MAX: usize = 64;
+
+pub struct SharedState {
+    pub options: Options,
+    pub host: Arc<Host>,
+    /// `None` if there is no history beyond the views.
+    pub history: Option<Box<dyn HistoryLink>>,
+    pub latency: Arc<Latency>,
+    pub console: Console,
+    /// A single permit to read the log for an order's audit trail.
+    pub audit_trail_permit: Arc<Semaphore>,
+    /// One permit for each order-by-order snapshot that is being encoded.
+    pub snapshot_permits: Arc<Semaphore>,
+    /// The change of API keys that this gateway has last acknowledged to the engine.
+    pub(super) keys_acknowledged: Mutex<Sequence>,
+    pub(super) request_ids: Mutex<RequestIds>,
+    limits: Mutex<Limits>,
+    clock: fn() -> Stamp,
+    is_draining: AtomicBool,
+    id_seed: u64,
+    generated_ids: AtomicU64,
+}
+
+impl SharedState {
+    /// `clock` returns the system time.
+    ///
+    /// Errors: there is no randomness for the ids that it generates.
+    pub fn new(
+        options: Options,
+        host: Arc<Host>,
+        limits: Limits,
+        clock: fn() -> Stamp,
+    ) -> Result<SharedState, String> {
+        let mut seed = [0u8; 8];
+        host.secrets.random(&mut seed)?;
+        let (node, since) =
+            (Arc::clone(&host), host.stage_timer.as_ref().map(|it| it.times_since()));
+        let stage_times = Box::new(move |sequence| {
+            node.stage_timer
+                .as_ref()
+                .map(|it| it.stage_times(Sequence(sequence)))
+                .unwrap_or_default()
+        });
+        Ok(SharedState {
+            history: None,
+            latency: Arc::new(Latency::new(since, stage_times, options.traced_orders)),
+            console: Console::default(),
+            audit_trail_permit: Arc::new(Semaphore::new(1)),
+            snapshot_permits: Arc::new(Semaphore::new(SNAPSHOTS_MAX)),
+            keys_acknowledged: Mutex::default(),
+            request_ids: Mutex::default(),
+            limits: Mutex::new(limits),
+            clock,
+            is_draining: AtomicBool::new(false),
+            id_seed: options.seed.unwrap_or(u64::from_le_bytes(seed)),
+            generated_ids: AtomicU64::new(0),
+            options,
+            host,
+        })
+    }
+
+    #[inline]
+    pub fn limits(&self) -> MutexGuard<'_, Limits> {
+        self.limits.lock()
+    }
+
+    #[inline]
+    pub fn system_time(&self) -> Stamp {
+        (self.clock)()
+    }
+
+    /// Returns the exchange's time, for a thread that has read the log up to this time.
+    #[inline]
+    pub fn time_at(&self, stored: Stamp) -> Stamp {
+        match self.options.time {
+            Time::Machine => self.system_time(),
+            Time::Recorded { .. } => stored,
+        }
+    }
+
+    /// Whether the exchange is about to stop, and accepts no new commands.
+    #[inline]
+    pub fn is_draining(&self) -> bool {
+        self.is_draining.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn begin_draining(&self) {
+        self.is_draining.store(true, Ordering::Release);
+    }
+
+    /// Whether other nodes could be trading without this one.
+    pub fn is_cut_off(&self) -> bool {
+        let Host { cluster, node, .. } = self.host.as_ref();
+        cluster.is_some() && (node.is_leaderless() || node.is_stalled())
+    }
+
+    /// Generates a client order id for an order that has none.
+    pub fn generate_client_order_id(&self) -> ClientOrderId {
+        accounts::ids::id_from(self.id_seed, self.generated_ids.fetch_add(1, Ordering::Relaxed))
+    }
+}

@@ -1,0 +1,283 @@
+//! The work of the view thread: it applies the event log to the [`Views`], publishes market data, and runs queries.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::thread;
+
+use marketdata::orders::OrderBooks;
+use parking_lot::Mutex;
+use protocol::{FeedEvent, InstrumentId, Sequence, Stamp};
+use tracing::{error, info};
+
+use super::apis::{Apis, ClientApi, publish_event};
+use super::checkpoints::Checkpoint;
+use super::job_queue::{Job, JobQueue};
+use super::link::{
+    EventLink, EventLogError, FeedLink, FeedPollResult, OrderBookSource, with_commands,
+};
+use super::shared::SharedState;
+use super::stale::StaleViews;
+use super::sweep::Sweep;
+use super::venues::LogState;
+use super::views::Views;
+
+/// The number of events that are applied before other tasks get to run.
+const EVENTS_PER_POLL: usize = 2_048;
+/// The number of feed records that are applied before other tasks get to run.
+const RECORDS_PER_POLL: usize = 4_096;
+/// The order-by-order books are dropped after this many commands during which nothing has used them.
+pub const ORDER_BOOKS_UNUSED_MAX: u64 = 100_000;
+
+/// Applying more commands takes longer than waking the view thread.
+const QUICK_COMMANDS_MAX: u64 = 16;
+
+pub type ViewQueue = JobQueue<ViewCore>;
+
+pub struct ViewCore {
+    pub shared: Arc<SharedState>,
+    pub queue: Arc<ViewQueue>,
+    pub views: Views,
+    pub apis: Apis,
+    /// The copies of the views for fault rules.
+    pub stale_views: Arc<Mutex<StaleViews>>,
+    /// Checkpoints by name. They are not in the log.
+    pub checkpoints: BTreeMap<String, Checkpoint>,
+    /// `None` if no feed is followed.
+    pub feed_link: Option<Box<dyn FeedLink>>,
+    /// `None` if the order-by-order books are always kept.
+    pub order_book_source: Option<Arc<OrderBookSource>>,
+    link: Box<dyn EventLink>,
+    /// The end of the events that are all applied, and of those that are being applied.
+    position: u64,
+    target: u64,
+    sweep: Sweep,
+    order_books_used: Sequence,
+    /// Not empty while the order-by-order books are being rebuilt.
+    awaiting_order_books: Vec<Job<ViewCore>>,
+    /// The instruments whose wrong order-by-order book has been logged.
+    wrong_order_books: BTreeSet<InstrumentId>,
+}
+
+impl ViewCore {
+    /// The views and `link` are at this position of the event log.
+    pub fn new(
+        shared: Arc<SharedState>,
+        views: Views,
+        link: Box<dyn EventLink>,
+        position: u64,
+    ) -> ViewCore {
+        let mut apis = Apis::default();
+        ViewCore {
+            queue: Arc::new(JobQueue::new(shared.options.order_threads, position, views.sequence)),
+            stale_views: apis.register(StaleViews::default(), &views),
+            checkpoints: BTreeMap::new(),
+            feed_link: None,
+            order_book_source: None,
+            link,
+            position,
+            target: position,
+            sweep: Sweep::default(),
+            order_books_used: views.sequence,
+            awaiting_order_books: Vec::new(),
+            wrong_order_books: BTreeSet::new(),
+            shared,
+            views,
+            apis,
+        }
+    }
+
+    pub fn register<A: ClientApi + 'static>(&mut self, api: A) -> Arc<Mutex<A>> {
+        self.apis.register(api, &self.views)
+    }
+
+    /// Returns the exchange's time.
+    pub fn now(&self) -> Stamp {
+        self.shared.time_at(self.views.stamp.max(self.views.latest_trade))
+    }
+
+    /// Whether [`ViewCore::pump`] has work to do.
+    pub fn has_work(&self) -> bool {
+        self.queue.readable() > self.position || self.queue.has_due(self.position)
+    }
+
+    /// Runs a job that is due, or else applies a batch of events. Returns `false` if there was neither.
+    pub fn pump(&mut self) -> Result<bool, EventLogError> {
+        if self.target == self.position {
+            if let Some(job) = self.queue.pop_due(self.position) {
+                job(self);
+                return Ok(true);
+            }
+            self.target = self.queue.next_stop().max(self.position);
+            if self.target == self.position {
+                return Ok(false);
+            }
+        }
+        let (views, mut active) = (&mut self.views, self.apis.lock());
+        let apis = &mut active;
+        let is_done = self.link.poll(self.target, EVENTS_PER_POLL, &mut |events, first| {
+            views.accounts.look_ahead(events);
+            with_commands(events, first)
+                .for_each(|(event, command)| publish_event(views, apis, event, command));
+        })?;
+        // Otherwise the last command may be incomplete, and its rest comes with the next poll.
+        if is_done {
+            self.position = self.target;
+            apis.end_command(views);
+            views.settle();
+            views.host.served(views.sequence);
+        }
+        drop(active);
+        self.apis.skip_idle(views);
+        self.queue.set_sequence(views.sequence);
+        Ok(true)
+    }
+
+    /// Whether a client waits for what the views publish.
+    pub fn has_subscribers(&self) -> bool {
+        self.apis.each().any(|api| api.has_subscribers())
+    }
+
+    /// Brings the views to an order thread's position and command, if that is quick: no job waits, and at most a few
+    /// commands are missing, which nobody subscribes to. Returns whether they are there.
+    pub(crate) fn reach_quickly(&mut self, position: u64, sequence: Sequence) -> bool {
+        if self.queue.job_count() > 0 {
+            return false;
+        }
+        if self.position < position
+            && self.queue.lag(sequence) <= QUICK_COMMANDS_MAX
+            && !self.has_subscribers()
+        {
+            // If the log cannot be read, the gateway stops.
+            let _ = self.pump();
+        }
+        self.position == position
+    }
+
+    /// Applies everything that the order threads have read.
+    pub fn catch_up(&mut self) -> Result<(), EventLogError> {
+        let end = self.queue.readable();
+        while self.position < end.min(self.queue.readable()) {
+            self.pump()?;
+        }
+        while self.pump_feed() {}
+        Ok(())
+    }
+
+    /// Applies a batch of feed records. Returns `true` if more remain.
+    pub fn pump_feed(&mut self) -> bool {
+        let now = self.shared.system_time();
+        let ViewCore { feed_link: Some(link), views, apis, .. } = self else { return false };
+        let mut apis = apis.lock();
+        let polled = link.poll(now, RECORDS_PER_POLL, &mut |event: &FeedEvent, stamp| {
+            views.venues.feeds.apply(event, stamp, |source| {
+                apis.each().for_each(|api| api.source_changed(source))
+            });
+        });
+        let log = match polled {
+            FeedPollResult { is_live: true, .. } => LogState::Live,
+            FeedPollResult { exists: true, .. } => LogState::Silent,
+            _ => LogState::Absent,
+        };
+        let problem = link.problem();
+        if views.venues.problem.as_deref() != problem {
+            views.venues.problem = problem.map(str::to_owned);
+        }
+        if log != views.venues.log {
+            views.venues.log = log;
+            // The state of every source depends on the state of the log.
+            views
+                .venues
+                .feeds
+                .sources()
+                .for_each(|source| apis.each().for_each(|api| api.source_changed(source)));
+        }
+        apis.each().for_each(|api| api.feeds_settled(now, views));
+        polled.has_more
+    }
+
+    /// Must be called at least once a second.
+    pub fn sweep(&mut self) {
+        let now = self.now();
+        if !self.sweep.run(&self.shared, &self.apis, &self.views, now) {
+            return;
+        }
+        self.log_wrong_order_books();
+        if self.apis.each().any(|mut api| api.uses_order_books()) {
+            self.with_order_books(Box::new(|_| {}));
+        } else if self.order_book_source.is_some()
+            && self.views.sequence.0 > self.order_books_used.0 + ORDER_BOOKS_UNUSED_MAX
+            && self.views.order_books.take().is_some()
+        {
+            info!(
+                "the order-by-order books are unused, and are dropped until a client asks for one"
+            );
+        }
+    }
+
+    /// Logs each order-by-order book that is no longer published, once.
+    fn log_wrong_order_books(&mut self) {
+        for instrument in self.views.market.all_instruments() {
+            if self.views.has_wrong_order_book(instrument.id)
+                && self.wrong_order_books.insert(instrument.id)
+            {
+                error!(
+                    "the order-by-order book of {} differs from the engine's, so its `@orders` stream and \
+                     snapshot are off; trading and `depth` are not affected. This is a bug: please report it",
+                    instrument.symbol()
+                );
+            }
+        }
+    }
+
+    /// Runs a job that needs the order-by-order books. If they were dropped, it waits until another thread has
+    /// rebuilt them, or has failed to.
+    pub fn with_order_books(&mut self, job: Job<ViewCore>) {
+        self.order_books_used = self.views.sequence;
+        let (None, Some(source)) = (&self.views.order_books, self.order_book_source.clone()) else {
+            return job(self);
+        };
+        self.awaiting_order_books.push(job);
+        if self.awaiting_order_books.len() > 1 {
+            return;
+        }
+        info!("the order-by-order books are in use again, and are rebuilt from the log");
+        let queue = Arc::clone(&self.queue);
+        let started = thread::Builder::new().name("order books".to_owned()).spawn(move || {
+            // The second pass reads what was published during the first, so that little is left for the view thread.
+            let rebuilt = source()
+                .and_then(|it| replay(it, queue.readable()))
+                .and_then(|it| replay(it, queue.readable()));
+            queue.push(queue.readable(), Box::new(|core| core.install_order_books(rebuilt)));
+        });
+        if let Err(error) = started {
+            self.install_order_books(Err(EventLogError(error.to_string())));
+        }
+    }
+
+    fn install_order_books(&mut self, rebuilt: Result<RebuiltBooks, EventLogError>) {
+        match rebuilt.and_then(|it| replay(it, self.position)) {
+            Ok((books, loaded_to, _)) => {
+                (self.views.order_books, self.views.order_books_loaded_to) =
+                    (Some(books), loaded_to)
+            }
+            Err(error) => error!("the order-by-order books cannot be rebuilt: {error}"),
+        }
+        self.order_books_used = self.views.sequence;
+        std::mem::take(&mut self.awaiting_order_books).into_iter().for_each(|job| job(self));
+    }
+}
+
+/// As an [`OrderBookSource`] returns them.
+type RebuiltBooks = (OrderBooks, Sequence, Box<dyn EventLink>);
+
+fn replay(
+    (mut books, loaded_to, mut link): RebuiltBooks,
+    end: u64,
+) -> Result<RebuiltBooks, EventLogError> {
+    link.poll(end, usize::MAX, &mut |events, first| {
+        with_commands(events, first)
+            .filter(|it| it.1.sequence > loaded_to)
+            .for_each(|it| books.apply(it.0));
+    })?;
+    Ok((books, loaded_to, link))
+}

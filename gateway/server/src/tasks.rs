@@ -1,0 +1,146 @@
+//! The background tasks of the gateway's threads. They end with their threads.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use gateway_core::latency::LatencySelection;
+use gateway_core::state::venues::LogState;
+use gateway_core::wire::fairness::TIME_SLICE;
+use gateway_core::{EventLogError, Gateway};
+use protocol::ids::SECOND_NS;
+use tokio::task::{spawn_blocking, yield_now};
+use tokio::time::{Instant, sleep, timeout};
+
+/// How often a feed is polled. Its writer may be another process, which cannot wake us.
+const FEED_INTERVAL: Duration = Duration::from_millis(20);
+/// The same while there is no feed log.
+const ABSENT_FEED_INTERVAL: Duration = Duration::from_millis(250);
+/// How often pending requests are checked for timeouts.
+const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
+/// How often latency samples are aggregated.
+const AGGREGATE_INTERVAL: Duration = Duration::from_millis(20);
+/// While events keep coming, the view thread collects them for this long instead of being woken for each: under load,
+/// and without subscribers.
+const LOADED_BATCH_INTERVAL: Duration = Duration::from_millis(1);
+const UNWATCHED_BATCH_INTERVAL: Duration = Duration::from_millis(5);
+
+/// Reads the event log on an order thread. Returns only if reading fails.
+pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLogError {
+    let thread = &gateway.order_threads[index];
+    loop {
+        // The first thread accepts the connections, so the standby server watches it.
+        if index == 0 {
+            gateway.host.heartbeat.fetch_add(1, Ordering::Relaxed);
+        }
+        let pumped = {
+            let mut core = thread.lock();
+            core.wake_view_thread();
+            // The commands that connections have left for one batch.
+            core.link.deliver();
+            core.sweep();
+            core.pump().map(|has_events| has_events || core.link.should_spin())
+        };
+        match pumped {
+            Err(broken) => return broken,
+            Ok(true) => yield_now().await,
+            // The sweep must also run on an idle exchange.
+            Ok(false) => {
+                _ = timeout(SWEEP_INTERVAL, thread.wake_signal.wait(|| thread.lock().has_work()))
+                    .await
+            }
+        }
+    }
+}
+
+/// Reads the event log and runs queries on the view thread. Returns only if reading fails.
+pub(crate) async fn pump_views(gateway: Arc<Gateway>) -> EventLogError {
+    let (queue, mut position, mut moved_at) = (&gateway.view_queue, 0, Instant::now());
+    loop {
+        match run_view_slice(&gateway) {
+            Err(broken) => return broken,
+            Ok(true) => {
+                yield_now().await;
+                continue;
+            }
+            Ok(false) => {}
+        }
+        let has_moved = std::mem::replace(&mut position, queue.readable()) != position;
+        let is_busy = has_moved
+            && std::mem::replace(&mut moved_at, Instant::now()).elapsed()
+                < 2 * UNWATCHED_BATCH_INTERVAL;
+        let batch = is_busy.then(|| batch_interval(&gateway)).flatten();
+        tokio::select! {
+            () = queue.job_added.notified() => {}
+            () = queue.events.wait(|| gateway.views().has_work()), if batch.is_none() => {}
+            () = sleep(batch.unwrap_or(SWEEP_INTERVAL)) => {}
+        }
+    }
+}
+
+/// Returns whether work is left.
+fn run_view_slice(gateway: &Gateway) -> Result<bool, EventLogError> {
+    let (mut core, began) = (gateway.views(), Instant::now());
+    core.sweep();
+    while core.pump()? {
+        if began.elapsed() > TIME_SLICE {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns how long the view thread may collect events. Subscribers get their messages at once unless the gateway is
+/// under load, and a mirror or a query waits for the views.
+fn batch_interval(gateway: &Gateway) -> Option<Duration> {
+    match gateway.scheduler.is_under_load() {
+        _ if gateway.host.mirrors.is_some() || gateway.view_queue.job_count() > 0 => None,
+        true => Some(LOADED_BATCH_INTERVAL),
+        false => (!gateway.views().has_subscribers()).then_some(UNWATCHED_BATCH_INTERVAL),
+    }
+}
+
+/// Reads the feed's log as it grows.
+pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
+    loop {
+        let wait = match gateway.views().views.venues.log {
+            LogState::Absent => ABSENT_FEED_INTERVAL,
+            LogState::Silent | LogState::Live => FEED_INTERVAL,
+        };
+        sleep(wait).await;
+        while gateway.views().pump_feed() {
+            yield_now().await;
+        }
+    }
+}
+
+/// Has the latency samples aggregated on a thread that may block.
+pub(crate) async fn aggregate_latency(gateway: Arc<Gateway>) {
+    loop {
+        let latency = Arc::clone(&gateway.shared.latency);
+        latency.sampled.notified().await;
+        sleep(AGGREGATE_INTERVAL).await;
+        // A panic there was printed by its own hook.
+        let _ = spawn_blocking(move || latency.aggregate()).await;
+    }
+}
+
+/// Publishes the latency statistics to their subscribers, as each second ends.
+pub(crate) async fn publish_latency(gateway: Arc<Gateway>) {
+    loop {
+        let latency = Arc::clone(&gateway.shared.latency);
+        sleep(Duration::from_nanos(SECOND_NS - latency.now() % SECOND_NS)).await;
+        let of_streams = gateway.views().apis.wants_latency();
+        let of_users = gateway.order_threads.iter().map(|it| it.lock().apis.wants_latency());
+        let wanted = of_users.fold(of_streams, LatencySelection::merge);
+        if wanted.is_empty() {
+            continue;
+        }
+        let now = (gateway.views().now(), latency.now());
+        let Ok(report) = spawn_blocking(move || latency.report(&wanted)).await else { continue };
+        gateway.views().apis.each().for_each(|mut api| api.publish_latency(&report, now));
+        for thread in &gateway.order_threads {
+            thread.lock().apis.each().for_each(|mut api| api.publish_latency(&report, now));
+        }
+    }
+}
