@@ -33,4 +33,5 @@ mod retention;
 mod serve;
 mod story;
 mod support;
+mod view_thread;
 mod views;
