@@ -65,7 +65,7 @@ impl Load {
         match self {
             Load::Steady => &[
                 "p99 at 80,000 orders/s, us",
-                "  CPU of the core thread per order, us",
+                "  CPU of the order threads per order, us",
                 "  CPU of the whole server per order, us",
             ],
             Load::Full => &["orders/s at full load"],
@@ -148,7 +148,7 @@ impl Run {
         shape: impl Fn(LoadOptions) -> LoadOptions,
     ) -> Result<Run> {
         let (server, load) = subject.start(connections)?;
-        let core = matches!(subject, Subject::Exchange(..)).then_some("gateway");
+        let core = matches!(subject, Subject::Exchange(..)).then_some("orders");
         let cpu = || Result::<_>::Ok([server.cpu_of_threads(core)?, server.cpu_of_threads(None)?]);
         let before = cpu()?;
         let report = checked(shape(load))?;

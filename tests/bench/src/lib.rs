@@ -19,6 +19,7 @@ pub mod mirror_bench;
 mod path;
 pub mod peak;
 pub mod pipeline_bench;
+pub mod readers;
 pub mod report_bench;
 pub mod restart_bench;
 mod sandbox;

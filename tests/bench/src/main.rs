@@ -8,7 +8,8 @@ use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
     Result, backtest_bench, cluster_bench, comparison, engine_bench, feed_bench, futures_bench,
-    measuring_bench, mirror_bench, peak, pipeline_bench, report_bench, restart_bench, wires,
+    measuring_bench, mirror_bench, peak, pipeline_bench, readers, report_bench, restart_bench,
+    wires,
 };
 use clap::{Parser, ValueEnum};
 use node::WaitStrategy;
@@ -68,6 +69,8 @@ enum Arguments {
     },
     /// The specified peak on 100 symbols, or the highest rate below it that holds
     Peak(peak::Arguments),
+    /// The time of an order behind a trade that has many subscribers
+    Readers(readers::Arguments),
     /// What it costs to measure latency
     Measuring(measuring_bench::Arguments),
     /// Recorded messages of a venue through parse, book and imbalances
@@ -134,6 +137,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Engine(arguments) => engine_bench::run(&arguments, Vec::new(), print),
         Arguments::Futures(arguments) => futures_bench::run(&arguments, print),
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
+        Arguments::Readers(arguments) => readers::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),
         Arguments::Feed(arguments) => feed_bench::run(&arguments, print),
         Arguments::Measuring(arguments) => measuring_bench::run(&arguments, print),

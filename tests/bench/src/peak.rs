@@ -5,9 +5,12 @@
 use std::cmp::Reverse;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
+use std::sync::mpsc;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use client::Rest;
 use clients::load::{Executed, LoadOptions, LoadReport, run as run_load};
 use protocol::text::grouped;
 
@@ -16,7 +19,7 @@ use crate::gateway_bench::Server;
 use crate::{Result, machine};
 
 /// A rate holds if every order is sent and gets a response, and p99 stays below this.
-const P99_MAX: Duration = Duration::from_millis(50);
+const P99_MAX: Duration = Duration::from_millis(10);
 /// The next rate is this percentage of the responses per second that the last one reached.
 const NEXT_RATE_PERCENT: u64 = 85;
 const RATE_STEP: u64 = 1_000;
@@ -121,7 +124,16 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         ..LoadOptions::new(server.ws(), credentials, symbols)
     };
     let (began, before) = (Instant::now(), server.cpu_by_thread()?);
-    let report = run_load(load, |_| {}, &AtomicBool::new(false))?;
+    let (http, (ticks, seconds)) = (server.http(), mpsc::channel());
+    let lags =
+        thread::spawn(move || Vec::from_iter(seconds.iter().filter_map(|()| view_lag(&http))));
+    let mut memory_mib = 0;
+    let on_progress = |_: &_| {
+        memory_mib = memory_mib.max(server.memory_mib());
+        let _ = ticks.send(());
+    };
+    let report = run_load(load, on_progress, &AtomicBool::new(false))?;
+    drop(ticks);
     let (took, after) = (began.elapsed(), server.cpu_by_thread()?);
     check_all_accepted(&report)?;
     let millis = |ns: u64| ns as f64 / 1e6;
@@ -134,6 +146,10 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         millis(report.latency.p99_ns),
         millis(report.latency.p999_ns),
     ));
+    print(&format!("  memory: at most {memory_mib} MiB"));
+    if let Some(lag) = lags.join().ok().and_then(|it| it.into_iter().max()) {
+        print(&format!("  view lag, sampled each second: at most {} commands", grouped(lag)));
+    }
     let mut threads = Vec::from_iter(after.iter().map(|(name, time)| {
         (name.as_str(), time.saturating_sub(before.get(name).copied().unwrap_or_default()))
     }));
@@ -148,6 +164,13 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         print(&format!("  {name:<18}{:>14.1}{:>14.2}", 100.0 * share, 1e6 * each));
     }
     Ok(report)
+}
+
+/// Returns `None` for a release without a view thread.
+fn view_lag(http: &str) -> Option<u64> {
+    let metrics = Rest::new(http).get("/metrics").ok()?.text();
+    let lag = metrics.lines().find_map(|line| line.strip_prefix("outcry_view_lag_commands "))?;
+    lag.split('.').next()?.parse().ok()
 }
 
 #[cfg(test)]

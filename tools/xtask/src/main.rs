@@ -41,7 +41,7 @@ usage: cargo xtask <what>
   sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
-  bench pipeline|cluster|gateway|peak|feed|measuring|report|restart|mirror|backtest|wires [...]
+  bench pipeline|cluster|gateway|peak|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
                                release benchmarks; further arguments go to the bench
   bench gateway --against BINARY
                                this build beside another one, under six loads
@@ -96,8 +96,8 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["bench", "engine", ..] => bench_engine(root, &arguments[2..]),
         [
             "bench",
-            "pipeline" | "cluster" | "gateway" | "peak" | "feed" | "measuring" | "report"
-            | "restart" | "mirror" | "backtest" | "wires" | "operations",
+            "pipeline" | "cluster" | "gateway" | "peak" | "readers" | "feed" | "measuring"
+            | "report" | "restart" | "mirror" | "backtest" | "wires" | "operations",
             ..,
         ] => run_bench(root, &arguments[1..]),
         ["crash"] => {
