@@ -157,13 +157,11 @@ fn serve_lanes(
 
 fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
     let role = apis.gateway.options.role;
+    let metrics = move |gateway, headers| metrics_route(gateway, headers, fix_metrics);
     let routes = Router::new()
         .route("/healthz", get(healthy))
         .route("/readyz", get(ready_route))
-        .route(
-            "/metrics",
-            get(move |gateway, headers| metrics_route(gateway, headers, fix_metrics)),
-        )
+        .route("/metrics", get(metrics))
         .route("/admin/v1/{*path}", any(admin_route))
         .route("/", any(web_ui_route).with_state(Arc::clone(&apis.spot)))
         .route("/page/{*name}", any(web_ui_route).with_state(Arc::clone(&apis.spot)))

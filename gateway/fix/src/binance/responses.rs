@@ -62,7 +62,7 @@ pub(super) fn repeated_fields(message: &Message<'_>) -> Vec<u8> {
 }
 
 /// Whether a request places its new order also after its cancel has failed. The rejection of that cancel must come
-/// before the order's reports, so [`Sessions`](super::Sessions) sends it.
+/// before the order's reports, so [`Sessions`](super::sessions::Sessions) sends it.
 pub(super) fn allows_failure(request: &Message<'_>) -> bool {
     request.get(tag::ORDER_CANCEL_REQUEST_AND_NEW_ORDER_SINGLE_MODE) == Some(b"2")
 }
