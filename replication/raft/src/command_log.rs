@@ -110,6 +110,8 @@ impl CommandLog {
         log.backing = if in_memory { Backing::Mapped } else { Backing::File };
         log.spares = if options.flush_thread { Spares::Thread } else { Spares::Inline };
         log.caching = options.cache.clone().map_or(Caching::Off, Caching::WriteThrough);
+        // Zeros make a sync faster. But once they have left the page cache, each append must first read its block.
+        log.zero_filled = options.durability == Durability::Sync;
         log.start = options.start;
         log.durable_position = if in_memory { 0 } else { durable.facts().position };
         log.needed_from = options.needed_from;
