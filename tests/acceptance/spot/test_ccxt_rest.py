@@ -186,7 +186,8 @@ def test_a_partially_filled_order_stays_in_the_book(seller, buyer, sell, buy, pr
 
 
 def test_market_data_shows_a_trade(buyer, buy, price):
-    aggregate = buyer.fetch_trades(CCXT_SYMBOL)[-1]
+    # ccxt sorts trades of one millisecond by their ids as text, which puts 10 before 9.
+    aggregate = max(buyer.fetch_trades(CCXT_SYMBOL), key=lambda trade: int(trade["id"]))
     assert amounts(aggregate, "price", "amount") == (price, 2 * QUANTITY)
     assert aggregate["side"] == "buy"
     [trade] = buyer.publicGetTrades({"symbol": SYMBOL, "limit": 1})
