@@ -1,4 +1,4 @@
-//! What a response says about the execution of a command.
+//! Classifies a response by whether the exchange executed the command.
 
 /// The error code of a server that is busy or cut off from its cluster. It has not executed the request.
 const BUSY: i64 = -1008;

@@ -1,4 +1,4 @@
-//! What an order thread knows of the exchange: just enough to check requests, and to build responses and user data.
+//! The state of an order thread, used to check requests and to build responses and user data.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
