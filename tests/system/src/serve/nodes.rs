@@ -135,13 +135,13 @@ impl Demo {
         self.node(node).admin("GET", "cluster", &Value::Null).ok()?.json().ok()
     }
 
+    /// A node that starts may respond to one request and not to the next.
     fn nodes(&self) -> Vec<Pid> {
-        let process = |node| Pid::from_raw(self.process_of(node).unwrap()).unwrap();
-        (1..=3).map(process).collect()
+        (1..=3).map(|node| until("the node responds", || self.process_of(node))).collect()
     }
 
-    fn process_of(&self, node: usize) -> Option<i32> {
-        i32::try_from(self.cluster_status(node)?.get("pid")?.as_i64()?).ok()
+    fn process_of(&self, node: usize) -> Option<Pid> {
+        Pid::from_raw(i32::try_from(self.cluster_status(node)?.get("pid")?.as_i64()?).ok()?)
     }
 }
 
@@ -167,10 +167,9 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
         let metrics = Http::new(first.0).get("/metrics").text;
         [2, 3].iter().all(|it| metrics.contains(&format!("link_encrypted{{node=\"{it}\"}} 1")))
     });
-    let processes: Vec<i32> = (1..=3).map(|node| demo.process_of(node).unwrap()).collect();
+    let processes = demo.nodes();
     let leader = until("a leader", || demo.cluster_status(1)?["leader"].as_u64()) as usize;
-    let victim = Pid::from_raw(processes[leader - 1]).unwrap();
-    kill_process(victim, Signal::KILL).unwrap();
+    kill_process(processes[leader - 1], Signal::KILL).unwrap();
     let other = leader % 3 + 1;
     let is_new = |it: &Value| it["hasQuorum"] == true && it["leader"] != leader;
     until("another leader", || demo.cluster_status(other).as_ref().is_some_and(is_new));
@@ -195,9 +194,9 @@ fn a_demo_goes_on_without_its_leader_and_starts_it_again() {
     let mut demo = Demo::start(folder.path());
     assert_eq!(demo.env["SECRET_A"], secret);
     // The web UI can have a node killed, and it comes back.
-    let before = demo.process_of(2);
+    let before = demo.nodes()[1];
     Reply::of(demo.node(1).admin("POST", "cluster/kill", &json!({ "node": 2 }))).ok();
-    until("the node that was killed", || demo.process_of(2).is_some_and(|it| Some(it) != before));
+    until("the node that was killed", || demo.process_of(2).is_some_and(|it| it != before));
     let nodes = demo.nodes();
     demo.process.kill();
     until("their end", || nodes.iter().all(|node| test_kill_process(*node).is_err()));
