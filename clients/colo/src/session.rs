@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use accounts::{Account, Order};
 use anyhow::{Context, Result, ensure};
-use bus::{Bus, CancelOnDisconnect, EventReader, ExternalProducer, Slot, places_an_order};
+use bus::{Bus, CancelOnDisconnect, EventReader, ExternalProducer, Slot};
 use marketdata::Market;
 use protocol::command::{CancelAllOrders, CancelOrder, NewOrder, OrderRequest, key_permission};
 use protocol::{
@@ -178,9 +178,9 @@ impl Session {
                 .may_place(rules, self.account, orders, self.in_flight, now)
                 .map_err(NotSent::TooManyOrders)?;
         }
-        let is_busy = match places_an_order(&command) {
-            true => self.unanswered() >= PENDING_MAX || self.bus.is_low_on_space(),
-            false => self.unanswered() >= 2 * PENDING_MAX || self.bus.is_stalled(),
+        let is_busy = match command.may_use_reserve() {
+            false => self.unanswered() >= PENDING_MAX || self.bus.is_low_on_space(),
+            true => self.unanswered() >= 2 * PENDING_MAX || self.bus.is_stalled(),
         };
         let deadline = match command.envelope().deadline {
             Stamp::NEVER => Stamp(now.0.saturating_add(WINDOW_NS)),

@@ -20,7 +20,7 @@ pub use external_producer::{EXTERNAL_SLOTS, ExternalProducer, ring_file};
 pub use readers::Readers;
 pub use saved_views::{SavedViews, ViewParts};
 pub use shared::{Bus, is_of_shared_file};
-pub use slot::{ExecutionTracker, Slot, places_an_order};
+pub use slot::{ExecutionTracker, Slot};
 pub use store::map::{EXIT_MEMORY_LOST, exit_on_lost_memory};
 pub use wake_pipe::{WakePipe, WakePipes};
 pub use waker::{InlineRunner, Waker};

@@ -55,18 +55,6 @@ impl ExecutionTracker {
     }
 }
 
-/// Whether the command places an order. Such commands have to wait when the ring or the disk is nearly full.
-pub fn places_an_order(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::NewOrder(_)
-            | Command::NewOrderWithTerms(_)
-            | Command::NewOrderList(_)
-            | Command::CancelReplace(_)
-            | Command::ModifyOrder(_)
-    )
-}
-
 /// The producer's end of a slot. A `Slot<()>` only sends.
 pub struct Slot<R = EventReader> {
     ring: Producer,
@@ -268,8 +256,7 @@ impl<R> Slot<R> {
     pub fn put(&mut self, command: &Command) -> Result<(), Full> {
         self.buffer.clear();
         command.encode(&mut self.buffer);
-        // Only urgent commands may use the room that the ring reserves.
-        let class = if places_an_order(command) { Class::Order } else { Class::Urgent };
+        let class = if command.may_use_reserve() { Class::Urgent } else { Class::Order };
         self.ring.push(&self.buffer, class)?;
         self.undelivered = self.undelivered.saturating_add(1);
         Ok(())

@@ -651,61 +651,6 @@ envelope_accessors! {
 }
 
 impl Command {
-    /// Does the command place, change or cancel an order?
-    pub const fn is_order(&self) -> bool {
-        matches!(
-            self,
-            Command::NewOrder(_)
-                | Command::CancelOrder(_)
-                | Command::CancelNamedOrder(_)
-                | Command::CancelAllOrders(_)
-                | Command::CancelReplace(_)
-                | Command::AmendOrder(_)
-                | Command::ReplaceOrder(_)
-                | Command::ModifyOrder(_)
-                | Command::NewOrderWithTerms(_)
-                | Command::NewOrderList(_)
-                | Command::CancelOrderList(_)
-                | Command::MassCancel(_)
-                | Command::NewContractOrder(_)
-                | Command::ModifyContractOrder(_)
-                | Command::NewAlgoOrder(_)
-                | Command::CancelAlgoOrder(_)
-                | Command::CancelAllAlgoOrders(_)
-        )
-    }
-
-    /// The account whose API key must have authorized the command; `NONE` for those of operators.
-    pub const fn authorized_by(&self) -> AccountId {
-        match self {
-            Command::NewOrder(command) => command.request.account,
-            Command::NewOrderWithTerms(command) => command.request.account,
-            Command::CancelReplace(command) => command.request.account,
-            Command::NewOrderList(command) => command.account,
-            Command::CancelOrder(command) => command.account,
-            Command::CancelNamedOrder(command) => command.account,
-            Command::CancelAllOrders(command) => command.account,
-            Command::CancelOrderList(command) => command.account,
-            Command::AmendOrder(command) => command.account,
-            Command::ModifyOrder(command) => command.account,
-            Command::NewContractOrder(command) => command.request.account,
-            Command::NewAlgoOrder(command) => command.request.account,
-            Command::ModifyContractOrder(command) => command.account,
-            Command::CancelAlgoOrder(command) => command.account,
-            Command::CancelAllAlgoOrders(command) => command.account,
-            Command::SetCountdown(command) => command.account,
-            Command::SetLeverage(command) => command.account,
-            Command::SetMarginType(command) => command.account,
-            Command::SetPositionMode(command) => command.account,
-            Command::MoveMargin(command) => command.account,
-            Command::MoveFunds(command) => command.account,
-            Command::MassCancel(MassCancel { account, cause: MassCancelCause::Client, .. }) => {
-                *account
-            }
-            _ => AccountId::NONE,
-        }
-    }
-
     /// Whether the command comes from a gateway's ring and so is numbered within the gateway's incarnation.
     /// The other commands are internal or start an incarnation.
     pub const fn is_numbered(&self) -> bool {

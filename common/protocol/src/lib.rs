@@ -11,6 +11,7 @@ extern crate alloc;
 #[macro_use]
 pub mod record;
 pub mod command;
+mod command_class;
 pub mod date;
 mod envelope;
 pub mod event;

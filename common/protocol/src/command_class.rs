@@ -1,0 +1,159 @@
+//! The classification of commands. Each match names every command, so a new one cannot be forgotten.
+
+use crate::{AccountId, MassCancelCause};
+use crate::command::{Command, MassCancel};
+
+enum Class {
+    /// It places an order, or may give one another price or a larger quantity.
+    Place,
+    /// It cancels orders, or reduces one.
+    Cancel,
+    /// A client changes its futures settings, or moves its funds.
+    Account,
+    /// A command of an operator, a mirror, a session or the node itself.
+    Control,
+}
+
+impl Command {
+    /// Does the command place, change or cancel an order?
+    pub const fn is_order(&self) -> bool {
+        matches!(self.class(), Class::Place | Class::Cancel)
+    }
+
+    /// Whether it is accepted when a ring or the disk is nearly full.
+    pub const fn may_use_reserve(&self) -> bool {
+        matches!(self.class(), Class::Cancel | Class::Control)
+    }
+
+    const fn class(&self) -> Class {
+        match self {
+            Command::NewOrder(_)
+            | Command::NewOrderWithTerms(_)
+            | Command::NewOrderList(_)
+            | Command::CancelReplace(_)
+            | Command::ReplaceOrder(_)
+            | Command::ModifyOrder(_)
+            | Command::NewContractOrder(_)
+            | Command::ModifyContractOrder(_)
+            | Command::NewAlgoOrder(_) => Class::Place,
+            Command::CancelOrder(_)
+            | Command::CancelNamedOrder(_)
+            | Command::CancelAllOrders(_)
+            | Command::CancelOrderList(_)
+            | Command::MassCancel(_)
+            | Command::AmendOrder(_)
+            | Command::CancelAlgoOrder(_)
+            | Command::CancelAllAlgoOrders(_) => Class::Cancel,
+            Command::SetLeverage(_)
+            | Command::SetMarginType(_)
+            | Command::SetPositionMode(_)
+            | Command::MoveMargin(_)
+            | Command::MoveFunds(_) => Class::Account,
+            Command::Genesis(_)
+            | Command::SetRules(_)
+            | Command::Tick(_)
+            | Command::GatewayJoined(_)
+            | Command::DefineInstrument(_)
+            | Command::SetInstrumentStatus(_)
+            | Command::DefineAccount(_)
+            | Command::AddKey(_)
+            | Command::RemoveKey(_)
+            | Command::SetFees(_)
+            | Command::SetRateLimit(_)
+            | Command::SetVenueLimits(_)
+            | Command::Transfer(_)
+            | Command::SetRiskLimits(_)
+            | Command::SetKillSwitch(_)
+            | Command::SetTradingRules(_)
+            | Command::SetCalendar(_)
+            | Command::SetIdempotencyWindow(_)
+            | Command::SetMirror(_)
+            | Command::UpdateMirror(_)
+            | Command::WithdrawMirror(_)
+            | Command::MoveClock(_)
+            | Command::RecordConfiguration(_)
+            | Command::AcknowledgeKeys(_)
+            | Command::SkipCommand(_)
+            | Command::SkippedCommand(_)
+            | Command::SetBnbBurn(_)
+            | Command::DelistInstrument(_)
+            | Command::SetSyntheticHistory(_)
+            | Command::PlayTrades(_)
+            | Command::SkipTradeIds(_)
+            | Command::UpdateFixSession(_)
+            | Command::DefineContract(_)
+            | Command::SetContractPrices(_)
+            | Command::SettleFunding(_)
+            | Command::SetCountdown(_)
+            | Command::SetPosition(_) => Class::Control,
+        }
+    }
+
+    /// The account whose API key must have authorized the command; `NONE` for those of operators.
+    pub const fn authorized_by(&self) -> AccountId {
+        match self {
+            Command::NewOrder(command) => command.request.account,
+            Command::NewOrderWithTerms(command) => command.request.account,
+            Command::CancelReplace(command) => command.request.account,
+            Command::NewOrderList(command) => command.account,
+            Command::CancelOrder(command) => command.account,
+            Command::CancelNamedOrder(command) => command.account,
+            Command::CancelAllOrders(command) => command.account,
+            Command::CancelOrderList(command) => command.account,
+            Command::AmendOrder(command) => command.account,
+            Command::ModifyOrder(command) => command.account,
+            Command::NewContractOrder(command) => command.request.account,
+            Command::NewAlgoOrder(command) => command.request.account,
+            Command::ModifyContractOrder(command) => command.account,
+            Command::CancelAlgoOrder(command) => command.account,
+            Command::CancelAllAlgoOrders(command) => command.account,
+            Command::SetCountdown(command) => command.account,
+            Command::SetLeverage(command) => command.account,
+            Command::SetMarginType(command) => command.account,
+            Command::SetPositionMode(command) => command.account,
+            Command::MoveMargin(command) => command.account,
+            Command::MoveFunds(command) => command.account,
+            Command::MassCancel(MassCancel { account, cause: MassCancelCause::Client, .. }) => {
+                *account
+            }
+            Command::Genesis(_)
+            | Command::SetRules(_)
+            | Command::Tick(_)
+            | Command::GatewayJoined(_)
+            | Command::DefineInstrument(_)
+            | Command::SetInstrumentStatus(_)
+            | Command::DefineAccount(_)
+            | Command::AddKey(_)
+            | Command::RemoveKey(_)
+            | Command::SetFees(_)
+            | Command::SetRateLimit(_)
+            | Command::SetVenueLimits(_)
+            | Command::Transfer(_)
+            | Command::ReplaceOrder(_)
+            | Command::SetRiskLimits(_)
+            | Command::SetKillSwitch(_)
+            | Command::SetTradingRules(_)
+            | Command::SetCalendar(_)
+            | Command::MassCancel(_)
+            | Command::SetIdempotencyWindow(_)
+            | Command::SetMirror(_)
+            | Command::UpdateMirror(_)
+            | Command::WithdrawMirror(_)
+            | Command::MoveClock(_)
+            | Command::RecordConfiguration(_)
+            | Command::AcknowledgeKeys(_)
+            | Command::SkipCommand(_)
+            | Command::SkippedCommand(_)
+            | Command::SetBnbBurn(_)
+            | Command::DelistInstrument(_)
+            | Command::SetSyntheticHistory(_)
+            | Command::PlayTrades(_)
+            | Command::SkipTradeIds(_)
+            | Command::UpdateFixSession(_)
+            | Command::DefineContract(_)
+            | Command::SetContractPrices(_)
+            | Command::SettleFunding(_)
+            | Command::SetPosition(_) => AccountId::NONE,
+        }
+    }
+}
