@@ -9,17 +9,18 @@ use clap::{Args, Subcommand, ValueEnum};
 use cli_support::Signals;
 use cli_support::open::path_parser;
 use cli_support::progress::Progress;
+use node::offline::Folder;
 use performance::{Summary, default_quote};
 use protocol::date::days;
-use report::Target;
-use report::read;
 use report::read::export::{Format, of_day};
 use report::read::output::OutputFormat;
 use report::tables::{TABLES, Table, table};
+use report::{Target, read};
 use story::plain::EscapingWriter;
 use tracing::warn;
 
 use crate::data_folder;
+use crate::report::check_belongs;
 
 #[derive(Debug, Args)]
 #[command(arg_required_else_help = true, args_conflicts_with_subcommands = true)]
@@ -52,8 +53,18 @@ struct From {
 }
 
 impl From {
+    /// A database is compared with the log of its data folder, unless only `--url` names it.
     fn report(&self) -> Result<Target> {
-        Ok(Target::parse(&self.url, &self.data.clone().unwrap_or_else(data_folder::newest), None)?)
+        let data = self.data.clone().unwrap_or_else(data_folder::newest);
+        let target = Target::parse(&self.url, &data, None)?;
+        if (self.url.is_empty() || self.data.is_some())
+            && let Ok(folder) = Folder::open(&data)
+            && let Err(error) = check_belongs(&target, &folder)
+            && matches!(error.downcast_ref(), Some(report::Error::Mismatch { .. }))
+        {
+            bail!("{error}. To read it anyway, name it with --url alone");
+        }
+        Ok(target)
     }
 }
 

@@ -58,6 +58,12 @@ pub(crate) fn target(settings: &ReportSettings, data: &Path) -> Result<Target> {
     Ok(Target::parse(&settings.url, data, settings.certificates.as_deref())?)
 }
 
+/// Fails if the database has rows that do not belong to the log of this data folder.
+pub(crate) fn check_belongs(target: &Target, folder: &Folder) -> Result<()> {
+    let Some(fingerprint) = report::read::history(target)?.fingerprint()? else { return Ok(()) };
+    Ok(report::Error::check(folder.compare(fingerprint)?, target.name())?)
+}
+
 /// Stops retention from waiting for this report.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
 fn forget(data: &Path, target: &Target) -> Result<()> {
@@ -82,6 +88,7 @@ fn source(data: &Path) -> Result<Source> {
         readers,
         identity: file.identity,
         is_over: !is_served,
+        may_lag: is_served,
         in_memory: data_dir.in_memory,
         reporters: data_dir.reporters,
     })
@@ -112,15 +119,7 @@ fn offline_readers(data: &Path) -> Result<Readers> {
     let cursors = Cursors::anonymous()?;
     cursors.publish(CursorKind::Published, end.0, end.1);
     cursors.publish(CursorKind::Committed, commands, end.1);
-    Ok(Readers {
-        name: NAME.to_owned(),
-        storage: folder.storage,
-        log: folder.data_dir.log,
-        cursors: cursors.reader(),
-        event_cache: folder.event_cache,
-        node: u8::try_from(folder.node.identity.node)?,
-        slots: None,
-    })
+    folder.readers(cursors.reader())
 }
 
 /// The report's hooks when it runs as a separate process.

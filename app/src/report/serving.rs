@@ -53,6 +53,7 @@ impl RunningReport {
             readers: readers.named(super::NAME),
             identity: file.identity,
             is_over: false,
+            may_lag: file.in_cluster,
             in_memory: data_dir.in_memory,
             reporters: data_dir.reporters,
         };

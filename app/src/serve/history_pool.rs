@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use accounts::{Fill, Order, OrderList};
 use anyhow::{Context, Result};
+use bus::{Fingerprint, LogMatch, Readers};
 use config::local::ReportSettings;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
 use gateway_core::state::{HistoryError, HistoryLink, HistoryStore};
@@ -37,24 +38,60 @@ type QueuedQuery = (HistoryCallback, Instant);
 /// Threads that read the database.
 struct ReaderPool(SyncSender<QueuedQuery>);
 
-/// `None` if the report is not enabled.
-pub(super) fn link(data: &Path, settings: &ReportSettings) -> Result<Option<Box<dyn HistoryLink>>> {
+/// Starts the readers of the history database. `None` if no database is configured.
+pub(super) fn link(
+    data: &Path,
+    settings: &ReportSettings,
+    readers: &Readers,
+) -> Result<Option<Box<dyn HistoryLink>>> {
     if !settings.is_enabled {
         return Ok(None);
     }
-    Ok(Some(Box::new(ReaderPool::start(&target(settings, data)?)?)))
+    let source =
+        Source { report: target(settings, data)?, readers: readers.clone(), matched: None };
+    Ok(Some(Box::new(ReaderPool::start(&source)?)))
+}
+
+/// The database, and the log that it must belong to.
+#[derive(Clone)]
+struct Source {
+    report: Target,
+    readers: Readers,
+    /// The last fingerprint that has matched the log.
+    matched: Option<Fingerprint>,
+}
+
+impl Source {
+    /// Fails unless rows with this fingerprint are of this log. Another node may have written them a moment before
+    /// this one has their events.
+    fn check(&mut self, fingerprint: Fingerprint, deadline: Instant) -> Result<(), HistoryError> {
+        while self.matched != Some(fingerprint) {
+            let found = fingerprint.compare(&self.readers);
+            match found.map_err(|it| HistoryError::Unreadable(format!("{it:#}")))? {
+                LogMatch::Same => self.matched = Some(fingerprint),
+                LogMatch::Ahead if Instant::now() < deadline => thread::sleep(POLL_INTERVAL),
+                found => {
+                    let problem = found.mismatch().unwrap_or("ends before this log begins");
+                    return Err(HistoryError::Unreadable(format!(
+                        "its database {problem}. See /readyz."
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
 }
 
 impl ReaderPool {
     /// Starts the threads. They end when the sender is dropped.
-    fn start(report: &Target) -> Result<ReaderPool> {
+    fn start(source: &Source) -> Result<ReaderPool> {
         let (sender, queries) = sync_channel(QUEUE_CAPACITY);
         let queries = Arc::new(Mutex::new(queries));
         for _ in 0..READERS {
-            let (report, queries) = (report.clone(), Arc::clone(&queries));
+            let (mut source, queries) = (source.clone(), Arc::clone(&queries));
             let thread = thread::Builder::new().name("history".to_owned());
             thread
-                .spawn(move || serve_queries(&report, &queries))
+                .spawn(move || serve_queries(&mut source, &queries))
                 .context("cannot start a thread")?;
         }
         Ok(ReaderPool(sender))
@@ -71,17 +108,17 @@ impl HistoryLink for ReaderPool {
     }
 }
 
-fn serve_queries(report: &Target, queries: &Mutex<Receiver<QueuedQuery>>) {
+fn serve_queries(source: &mut Source, queries: &Mutex<Receiver<QueuedQuery>>) {
     lower_priority();
     let mut kept = None;
     loop {
         // The thread that holds the lock waits for the next query.
         let next = queries.lock().unwrap_or_else(PoisonError::into_inner).recv();
         let Ok((reader, deadline)) = next else { return };
-        match kept.take().map_or_else(|| open(report, deadline), Ok) {
+        match kept.take().map_or_else(|| open(&source.report, deadline), Ok) {
             Ok(history) => {
                 let mut connection =
-                    QueryConnection { report, history, deadline, is_broken: false };
+                    QueryConnection { source, history, deadline, is_broken: false };
                 reader(Ok(&mut connection));
                 // A connection that failed is not used again.
                 kept = (!connection.is_broken).then_some(connection.history);
@@ -113,7 +150,7 @@ fn read_error(error: &read::Error) -> HistoryError {
 
 /// One query's use of a connection.
 struct QueryConnection<'a> {
-    report: &'a Target,
+    source: &'a mut Source,
     history: History,
     deadline: Instant,
     is_broken: bool,
@@ -125,18 +162,24 @@ impl QueryConnection<'_> {
         &mut self,
         read: impl Fn(&mut History) -> Result<T, read::Error>,
     ) -> Result<T, HistoryError> {
+        // The fingerprint comes last, so that it covers every row that was read.
+        let read = |history: &mut History| Ok((read(history)?, history.fingerprint()?));
         let outcome = match read(&mut self.history) {
-            Err(read::Error::Report(error)) if error.is_transient() => read::history(self.report)
-                .and_then(|history| {
+            Err(read::Error::Report(error)) if error.is_transient() => {
+                read::history(&self.source.report).and_then(|history| {
                     self.history = history;
                     read(&mut self.history)
-                }),
+                })
+            }
             outcome => outcome,
         };
-        outcome.map_err(|error| {
-            self.is_broken = true;
-            read_error(&error)
-        })
+        let outcome =
+            outcome.map_err(|error| read_error(&error)).and_then(|(rows, fingerprint)| {
+                fingerprint.map_or(Ok(()), |it| self.source.check(it, self.deadline))?;
+                Ok(rows)
+            });
+        self.is_broken |= outcome.is_err();
+        outcome
     }
 }
 

@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Result, ensure};
+use bus::{EventReader, Readers, SavedViews};
 use cli_support::Signals;
 use node::Node;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use store::leftovers;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 use super::early::EarlyViews;
 use super::planning::StartupPlan;
@@ -72,6 +73,9 @@ impl Startup<'_> {
         if recovered.sequence > 0 {
             info!("{recovered}");
         }
+        if !self.check_saved_views(&node.readers())? {
+            early = None;
+        }
         let planned = match self.plan(&VenueState::of(node.apply.engine())) {
             Ok(planned) => planned,
             Err(error) => {
@@ -106,5 +110,22 @@ impl Startup<'_> {
             feed,
             is_new_demo,
         })
+    }
+
+    /// Sets saved views aside that are damaged or of another log. Returns false if there were any.
+    fn check_saved_views(&mut self, readers: &Readers) -> Result<bool> {
+        let problems = SavedViews::set_unusable_aside(self.data(), readers)?;
+        problems.iter().for_each(|it| warn!("{it}: it is renamed to *.unusable"));
+        if !problems.is_empty() && SavedViews::newest(self.data(), readers).is_none() {
+            // Only the log has the history now, so all of it is read.
+            self.config.local.replay_bytes_max = u64::MAX;
+            if EventReader::from_start(readers)?.position() > 0 {
+                error!(
+                    "the saved views had the only copy of the fills, closed orders and candles that retention has \
+                     removed from the log. The API lacks that history until you restore a backup"
+                );
+            }
+        }
+        Ok(problems.is_empty())
     }
 }

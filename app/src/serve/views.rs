@@ -95,7 +95,7 @@ impl Rebuild<'_> {
             if load_order_books(saved, models).is_none() {
                 self.derive_order_books(&folder, begins_at, &saved.facts, models)?;
             }
-            return EventReader::from_position(self.readers, saved.facts.events_position);
+            return saved.reader(self.readers);
         }
         // With an engine snapshot of the same command, nothing is missing.
         let matching = saved.as_ref().filter(|saved| saved.parts().accounts.is_some());
@@ -221,25 +221,20 @@ pub(super) fn stored_order_books(
     data: &Path,
     readers: &Readers,
 ) -> Result<(OrderBooks, Sequence, EventReader)> {
-    let saved =
-        SavedViews::newest(data, readers).and_then(|it| Some((saved_order_books(&it)?, it.facts)));
+    if let Some(saved) = SavedViews::newest(data, readers)
+        && let Some(books) = saved_order_books(&saved)
+    {
+        return Ok((books, Sequence(saved.facts.sequence), saved.reader(readers)?));
+    }
     let folder = Folder::open(data)?;
-    let (books, facts) = match (saved, begins_at(&folder)?) {
-        (Some(saved), _) => saved,
-        (None, 0) => {
-            return Ok((OrderBooks::default(), Sequence(0), EventReader::from_start(readers)?));
-        }
-        (None, first) => {
-            let (facts, engine) =
-                snapshot(&folder, first, first)?.with_context(|| no_snapshot_reaches(first))?;
-            (order_books(&engine), facts)
-        }
-    };
-    Ok((
-        books,
-        Sequence(facts.sequence),
-        EventReader::from_position(readers, facts.events_position)?,
-    ))
+    let first = begins_at(&folder)?;
+    if first == 0 {
+        return Ok((OrderBooks::default(), Sequence(0), EventReader::from_start(readers)?));
+    }
+    let (facts, engine) =
+        snapshot(&folder, first, first)?.with_context(|| no_snapshot_reaches(first))?;
+    let reader = EventReader::from_position(readers, facts.events_position)?;
+    Ok((order_books(&engine), Sequence(facts.sequence), reader))
 }
 
 fn load_order_counts(parts: &ViewParts<'_>, models: &mut ReadModels) {

@@ -55,10 +55,7 @@ impl Views {
         if let Some(kept) = SavedViews::newest(&bus.data, &bus.readers)
             && let Some(views) = Views::load(&kept, seed)
         {
-            return Ok(Some((
-                views,
-                EventReader::from_position(&bus.readers, kept.facts.events_position)?,
-            )));
+            return Ok(Some((views, kept.reader(&bus.readers)?)));
         }
         let (market, accounts) =
             (Market::new(History::default()), Accounts::new(KEPT, seed).unpacked());

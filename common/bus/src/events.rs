@@ -258,6 +258,6 @@ impl EventReader {
 }
 
 /// Whether this record begins a command after `sequence`.
-fn begins_after(view: &RecordView<'_>, sequence: u64) -> Result<bool> {
+pub(crate) fn begins_after(view: &RecordView<'_>, sequence: u64) -> Result<bool> {
     Ok(view.kind == CommandBegan::KIND && view.decode::<CommandBegan>()?.sequence.0 > sequence)
 }

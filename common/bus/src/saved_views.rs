@@ -7,8 +7,10 @@ use std::sync::Arc;
 use anyhow::Result;
 use protocol::{Event, Records};
 use store::snapshot::Payload;
-use store::{Disk, SnapshotFacts, Snapshots};
+use store::{Cursor, Disk, Error, SnapshotFacts, Snapshots};
 
+use crate::data_dir::NodeFile;
+use crate::fingerprint::{Fingerprint, LogMatch};
 use crate::{DataDir, EventReader, Readers};
 
 /// Schema ids of files with one to six parts. Each part but the last has a length prefix.
@@ -68,13 +70,40 @@ impl<'a> ViewParts<'a> {
 impl SavedViews {
     /// The newest snapshot that matches this log and from which the log continues.
     pub fn newest(data: &Path, readers: &Readers) -> Option<SavedViews> {
-        let matches_log = |facts: &SnapshotFacts| {
-            let reader = || EventReader::from_position(readers, facts.events_position);
-            SCHEMAS.contains(&facts.schema)
-                && reader().is_ok_and(|it| it.hash() == facts.events_hash)
+        let matches_log = |it: &SavedViews| {
+            Fingerprint::of(&it.facts).compare(readers).is_ok_and(|it| it == LogMatch::Same)
         };
-        let newest = files(data).ok()?.newest_good(u64::MAX, matches_log).ok()?;
-        newest.good.map(|(facts, bytes)| SavedViews { facts, bytes })
+        let sequences = files(data).ok()?.list().ok()?;
+        sequences.into_iter().rev().filter_map(|it| SavedViews::after(data, it)).find(matches_log)
+    }
+
+    /// Returns a reader of the events after this snapshot.
+    pub fn reader(&self, readers: &Readers) -> Result<EventReader> {
+        let SnapshotFacts { events_position, events_hash: hash, sequence, .. } = self.facts;
+        match EventReader::from_position(readers, events_position) {
+            Ok(reader) if reader.hash() == hash => Ok(reader),
+            // A regenerated event log has the same events at other positions.
+            _ => EventReader::after(readers, Cursor { sequence, hash }),
+        }
+    }
+
+    /// Renames the newest files as long as they are damaged or do not match the log, and says what is wrong with each.
+    /// They would otherwise take the place of good ones.
+    pub fn set_unusable_aside(data: &Path, readers: &Readers) -> Result<Vec<String>> {
+        let (files, mut problems) = (files(data)?, Vec::new());
+        for sequence in files.list()?.into_iter().rev() {
+            let path = files.path(sequence);
+            let problem = match files.read(sequence) {
+                Ok((facts, _)) => Fingerprint::of(&facts).compare(readers)?.mismatch(),
+                Err(Error::Foreign { .. }) => LogMatch::OtherExchange.mismatch(),
+                Err(Error::Corrupt { .. } | Error::Truncated { .. }) => Some("is damaged"),
+                Err(error) => return Err(error.into()),
+            };
+            let Some(problem) = problem else { break };
+            std::fs::rename(&path, path.with_extension("unusable"))?;
+            problems.push(format!("{} {problem}", path.display()));
+        }
+        Ok(problems)
     }
 
     /// The snapshot that was taken after this command, if there is one.
@@ -113,8 +142,8 @@ impl SavedViews {
 }
 
 fn files(data: &Path) -> Result<Snapshots> {
-    let (data_dir, file) = DataDir::existing(data)?;
-    Ok(Snapshots::open(Arc::new(Disk), &data_dir.views, file.identity)?)
+    let file = NodeFile::read(&Disk, data)?;
+    Ok(Snapshots::open(Arc::new(Disk), &DataDir::of(data, &file).views, file.identity)?)
 }
 
 #[cfg(test)]

@@ -121,14 +121,19 @@ impl Default for Tail {
 }
 
 impl Tail {
+    /// The last command that has begun. A log that starts here has all later ones completely.
+    pub fn last_begun(&self) -> u64 {
+        self.sequence + u64::from(!self.ends_command)
+    }
+
     #[inline]
-    pub(crate) fn seed(&self) -> Seed {
+    pub fn seed(&self) -> Seed {
         Seed { checksum: self.checksum, hash: self.hash }
     }
 
     /// The tail after one more frame.
     #[inline]
-    pub(crate) fn after(&self, frame: &FrameHeader) -> Tail {
+    pub fn after(&self, frame: &FrameHeader) -> Tail {
         Tail {
             position: self.position.saturating_add(u64::from(frame.length)),
             index: frame.index,
@@ -222,7 +227,7 @@ impl SegmentHeader {
     }
 
     /// Whether this segment begins exactly where `tail` ends.
-    pub(crate) fn follows(&self, tail: &Tail) -> bool {
+    pub fn follows(&self, tail: &Tail) -> bool {
         self.first_position == tail.position && self.previous_checksum == tail.checksum
     }
 

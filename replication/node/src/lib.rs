@@ -23,7 +23,7 @@ mod shared;
 mod snapshot;
 pub mod venue;
 
-pub use bus::{DataDir, NodeFile, runtime_folder};
+pub use bus::{DataDir, Fingerprint, LogMatch, NodeFile, runtime_folder};
 pub use cluster::config::ClusterConfig;
 pub use cluster::health::{Health, NodeStatus};
 pub use cluster::links::Links;

@@ -5,12 +5,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
-use bus::{DataDir, NodeFile, runtime_folder};
+use bus::{DataDir, Fingerprint, LogMatch, NodeFile, Readers, runtime_folder};
 use engine::{Engine, RULES_VERSION};
 use protocol::Sequenced;
 use store::reader::ReadFrom;
 use store::segment::{self, LogKind, SegmentHeader};
-use store::{CacheReader, Disk, Durable, Frame, Reader, SnapshotFacts, Snapshots, Storage};
+use store::{
+    CacheReader, CursorKind, Cursors, CursorsReader, Disk, Durable, Frame, Reader, SnapshotFacts,
+    Snapshots, Storage, Tail,
+};
 
 use crate::pipeline::frames::{apply_each, each_command};
 use crate::pipeline::hashing::EventsHash;
@@ -118,6 +121,51 @@ impl Folder {
         Ok(committed)
     }
 
+    /// Compares a fingerprint with the log, without scanning all of it.
+    pub fn compare(&self, fingerprint: Fingerprint) -> Result<LogMatch> {
+        let cursors = Cursors::anonymous()?;
+        cursors.publish(CursorKind::Published, self.last_tail(LogKind::Events)?.position, 0);
+        Ok(match fingerprint.compare(&self.readers(cursors.reader())?)? {
+            // The next start makes those events again.
+            LogMatch::Ahead
+                if self.last_tail(LogKind::Commands)?.sequence >= fingerprint.sequence =>
+            {
+                LogMatch::Unknown
+            }
+            found => found,
+        })
+    }
+
+    /// Readers of the logs up to these cursors. Retention does not wait for them.
+    pub fn readers(&self, cursors: CursorsReader) -> Result<Readers> {
+        Ok(Readers {
+            name: "offline".to_owned(),
+            storage: Arc::clone(&self.storage),
+            log: self.data_dir.log.clone(),
+            cursors,
+            event_cache: self.event_cache.clone(),
+            node: u8::try_from(self.node.identity.node)?,
+            slots: None,
+        })
+    }
+
+    /// The end of the valid frames in a log's last segment.
+    fn last_tail(&self, kind: LogKind) -> Result<Tail> {
+        let Some(last) = self.segments(kind)?.last() else { return Ok(Tail::default()) };
+        let (storage, from) = (Arc::clone(&self.storage), ReadFrom::Position(last.first_position));
+        let mut reader = Reader::open_cached(
+            self.cache(kind),
+            storage,
+            &self.data_dir.log,
+            kind,
+            from,
+            u64::MAX,
+            true,
+        )?;
+        while let Ok(Some(_)) = reader.next(u64::MAX) {}
+        Ok(*reader.tail())
+    }
+
     /// The commands from this position on that an operator has skipped.
     pub fn skips(&self, from: u64) -> Skips {
         let mut skips = Skips::default();
@@ -131,14 +179,14 @@ impl Folder {
 
     /// An upper limit for the end of the command log, found without reading its last segment.
     pub fn commands_end_max(&self) -> Result<u64> {
-        let last = self.command_segments()?.last();
+        let last = self.segments(LogKind::Commands)?.last();
         Ok(last.map_or(0, |header| header.first_position.saturating_add(header.segment_bytes)))
     }
 
-    fn command_segments(&self) -> Result<impl Iterator<Item = SegmentHeader> + use<>> {
+    fn segments(&self, kind: LogKind) -> Result<impl Iterator<Item = SegmentHeader> + use<>> {
         let segments = store::inspect(self.storage.as_ref(), &self.data_dir.log)?.segments;
         let headers = segments.into_iter().filter_map(|segment| segment.header.ok());
-        Ok(headers.filter(|header| header.kind == LogKind::Commands))
+        Ok(headers.filter(move |header| header.kind == kind))
     }
 
     /// How far a log is known to be on disk; nothing of a log in memory is.
@@ -172,7 +220,7 @@ impl Folder {
 
     /// The beginning of the log, or the oldest snapshot if retention has removed the beginning.
     pub fn beginning(&self) -> Result<ReplayStart> {
-        let first = self.command_segments()?.next();
+        let first = self.segments(LogKind::Commands)?.next();
         let begins_at = first.map_or(0, |header| header.first_position);
         if begins_at == 0 {
             return Ok(ReplayStart { engine: Engine::new(), facts: SnapshotFacts::default() });

@@ -1,5 +1,7 @@
 //! The reporter's errors, each with its next step.
 
+use bus::LogMatch;
+
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The database does not respond, is full or is busy. Retrying may help.
@@ -18,19 +20,9 @@ pub enum Error {
          run the build that wrote them, or report into another database"
     )]
     NewerSchema { database: String, found: u64, known: u32 },
-    /// The tables are those of another exchange.
-    #[error(
-        "{database} has the tables of another exchange (log {found}, not {expected}): report into \
-         another database, or give this exchange its own"
-    )]
-    OtherExchange { database: String, found: String, expected: String },
-    /// The tables contain commands that this log does not have.
-    #[error(
-        "{database} goes on from command {sequence}, and this log has another one there, or none: \
-         it was restored from a backup or lost its end. Report into an empty database; the log \
-         fills it again"
-    )]
-    OtherHistory { database: String, sequence: u64 },
+    /// The tables do not belong to the log.
+    #[error("{database} {}. Move it away, or set report.url to an empty database; the log fills it again", .found.mismatch().unwrap_or_default())]
+    Mismatch { database: String, found: LogMatch },
     /// The next commands are no longer in the log.
     #[error(
         "{database} ends with command {sequence}, and the log begins with command {first}: what \
@@ -56,6 +48,14 @@ pub enum Error {
 }
 
 impl Error {
+    /// Fails if the comparison of a database with the log has found a mismatch.
+    pub fn check(found: LogMatch, database: &str) -> Result<(), Error> {
+        match found.mismatch() {
+            Some(_) => Err(Error::Mismatch { database: database.to_owned(), found }),
+            None => Ok(()),
+        }
+    }
+
     /// Whether the error may clear up without any action here.
     pub fn is_transient(&self) -> bool {
         matches!(self, Error::Unavailable { .. } | Error::Overtaken { .. })

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use bus::{EventReader, HistoryMismatch, Readers};
+use bus::{EventReader, HistoryMismatch, LogMatch, Readers};
 use store::reader::Cursor;
 use store::{CursorKind, CursorsReader, Identity, ReaderSlot, Reporter};
 
@@ -43,6 +43,8 @@ pub struct Source {
     pub identity: Identity,
     /// Nobody writes the logs, so they are read to their end.
     pub is_over: bool,
+    /// The node may be recovering, or be behind another node that has written the tables.
+    pub may_lag: bool,
     /// The logs are in memory, so a power failure cannot leave only a part of them.
     pub in_memory: bool,
     /// `DIR/reporters`.
@@ -146,7 +148,9 @@ impl LogFollower<'_> {
         let is_of_log = matches!(error, Error::Log(_)) && !self.source.is_over;
         self.log_failures += u32::from(is_of_log);
         let is_denied = matches!(error, Error::Denied { .. });
+        let is_ahead = matches!(error, Error::Mismatch { found: LogMatch::Ahead, .. });
         error.is_transient()
+            || is_ahead && self.source.may_lag
             || is_denied && self.has_worked
             || is_of_log && self.log_failures <= LOG_FAILURES_MAX
     }
@@ -251,17 +255,9 @@ impl ReportState {
         let Some(progress) = save::progress(database)? else {
             return ReportState::begin(source, log_id, database, host);
         };
-        let name = || database.name().to_owned();
-        if progress.log_id != log_id {
-            let (found, expected) = (progress.log_id, log_id);
-            let (found, expected) = (format!("{found:032x}"), format!("{expected:032x}"));
-            return Err(Error::OtherExchange { database: name(), found, expected });
-        }
+        let found = progress.fingerprint().compare(&source.readers);
+        Error::check(found.map_err(|error| Error::Log(error.into()))?, database.name())?;
         let Progress { sequence, hash, .. } = progress;
-        let published = source.readers.cursors.load(CursorKind::Published).sequence;
-        if source.is_over && published < sequence {
-            return Err(Error::OtherHistory { database: name(), sequence });
-        }
         let reader = EventReader::after(&source.readers, Cursor { sequence, hash });
         let reader = reader.map_err(|error| {
             of_log(&*error, database.name(), sequence).unwrap_or_else(|| Error::Log(error.into()))
@@ -310,7 +306,7 @@ fn of_log(
             return Some(Error::Gap { database, sequence, first: *first_sequence });
         }
         if error.is::<HistoryMismatch>() {
-            return Some(Error::OtherHistory { database, sequence });
+            return Some(Error::Mismatch { database, found: LogMatch::OtherHistory });
         }
         cause = error.source();
     }

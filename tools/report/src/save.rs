@@ -1,6 +1,7 @@
 //! Writes a batch into the tables, and loads the state that the next batch builds on.
 
 use accounts::Order;
+use bus::Fingerprint;
 use marketdata::{Bar, Interval};
 use protocol::command::{OrderTerms, account_permission};
 use protocol::date::day_text;
@@ -30,6 +31,12 @@ pub struct Progress {
     pub sequence: u64,
     pub hash: u64,
     pub stamp: Stamp,
+}
+
+impl Progress {
+    pub(crate) fn fingerprint(&self) -> Fingerprint {
+        Fingerprint { log_id: self.log_id, sequence: self.sequence, hash: self.hash }
+    }
 }
 
 /// The tables' progress, or `None` if nothing was ever written to them.

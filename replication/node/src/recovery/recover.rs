@@ -5,8 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
-use anyhow::{Context, Result, anyhow, bail};
-use bus::Readers;
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use bus::{Fingerprint, LogMatch, Readers};
 use cli_support::progress::Progress;
 use engine::Engine;
 use protocol::{EVENT_SCHEMA, Event};
@@ -273,10 +273,17 @@ pub(crate) fn recover(
     }
     let (writer, events_cut_bytes) =
         open_event_log(shared, options, &facts, &commands.tail, durable_events_position)?;
+    let existing = readers_up_to(shared, &writer)?;
+    ensure!(
+        Fingerprint::of(&facts).compare(&existing).ok() != Some(LogMatch::OtherHistory),
+        "{} belongs to another copy of this exchange than the log does: move it away, or {}",
+        snapshots.path(facts.sequence).display(),
+        options.recovery_advice()
+    );
     let end = log.committed(writer.tail().sequence)?;
     // An event log that ends before some snapshot may not reach the state that its readers have saved.
     if !regenerates_events && snapshots.list()?.iter().all(|it| *it <= writer.tail().sequence) {
-        on_events(readers_up_to(shared, &writer)?);
+        on_events(existing);
     }
     let halt = Halt::open(shared, &facts, (end, &commands.tail), writer.tail().sequence)?;
     let engine = engine.finish()?;

@@ -6,6 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use accounts::{Fill, Order, OrderList};
+use bus::Fingerprint;
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::instrument::Symbol;
@@ -95,6 +96,11 @@ impl SortedRows<'_> {
 impl History {
     pub(crate) fn new(database: Box<dyn Database + Send>) -> History {
         History { database, ids: Ids::of(&Names::default()) }
+    }
+
+    /// Identifies the log that the rows are from. `None` if there are no rows.
+    pub fn fingerprint(&mut self) -> Result<Option<Fingerprint>, Error> {
+        Ok(save::progress(self.database.as_mut())?.map(|it| it.fingerprint()))
     }
 
     /// Waits until the tables hold all commands with earlier stamps, or all up to the sequence. Returns false if
