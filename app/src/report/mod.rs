@@ -15,7 +15,7 @@ use node::offline::Folder;
 use node::{DataDir, NodeFile, lower_priority, runtime_folder};
 use report::{Directive, InitialState, ReportHost, ReportStats, Source, Target, follow};
 use store::segment::LogKind;
-use store::{CursorKind, Cursors, Disk, Lock};
+use store::{CursorKind, Cursors, Disk, Lock, Reporter};
 use tracing::{info, warn};
 
 use crate::cli;
@@ -35,6 +35,7 @@ pub fn run(args: &cli::RunReport, signals: &Signals) -> Result<Option<ReportStat
     settings.url = args.url.clone().unwrap_or(settings.url);
     let data = &local.data_directory;
     let target = target(&settings, data)?;
+    register_after_move(data)?;
     if args.forget {
         return forget(data, &target).map(|()| None);
     }
@@ -72,6 +73,31 @@ fn forget(data: &Path, target: &Target) -> Result<()> {
     match store::reporters::forget(&Disk, &data_dir.reporters, name)? {
         true => eprintln!("outcry: the log of {path} waits for {name} no more"),
         false => eprintln!("outcry: the log of {path} does not wait for {name}"),
+    }
+    Ok(())
+}
+
+/// Registers the `report.db` of a renamed or copied data folder under its new path. Retention would wait for the old
+/// one forever.
+fn register_after_move(data: &Path) -> Result<()> {
+    let ((data_dir, file), own) = (DataDir::existing(data)?, Target::parse("", data, None)?);
+    for known in store::reporters::reporters(&Disk, &data_dir.reporters).unwrap_or_default() {
+        let (old, new) = (Path::new(known.name()), Path::new(own.name()));
+        let is_elsewhere = old.exists() && !old.parent().is_some_and(NodeFile::exists);
+        if old != new && old.file_name() == new.file_name() && new.exists() && !is_elsewhere {
+            let mut reporter = Reporter::register(
+                &Disk::shared(),
+                &data_dir.reporters,
+                file.identity,
+                own.name(),
+            )?;
+            reporter.set_position(
+                (known.events_position, known.commands_position),
+                known.sequence,
+                known.stamp,
+            )?;
+            store::reporters::forget(&Disk, &data_dir.reporters, known.name())?;
+        }
     }
     Ok(())
 }

@@ -44,6 +44,7 @@ impl RunningReport {
         settings: &ReportSettings,
         failure: Arc<OnceLock<String>>,
     ) -> Result<Option<RunningReport>> {
+        super::register_after_move(data)?;
         if !settings.is_enabled {
             return Ok(None);
         }

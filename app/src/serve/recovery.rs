@@ -1,14 +1,15 @@
 //! The first part of start-up: opens the event store and recovers the engine's state from it.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Result, ensure};
 use bus::{EventReader, Readers, SavedViews};
 use cli_support::Signals;
-use node::Node;
 use node::seal::Sealer;
 use node::venue::VenueState;
+use node::{Node, NodeFile, NodeOptions};
 use store::leftovers;
 use tracing::{error, info, warn};
 
@@ -54,12 +55,7 @@ impl Startup<'_> {
             let fetching = "starting: a snapshot is fetched from another node";
             during(port, fetching, || links.receive_snapshot(gap, &options, may_wait))?;
         }
-        let left = leftovers::find(&options.shared_memory);
-        if leftovers::remove(&left).is_ok() && !left.is_empty() {
-            let megabytes = left.iter().map(|it| it.bytes).sum::<u64>() >> 20;
-            let folder = options.shared_memory.display();
-            info!("removed from {folder} what deleted data folders had left: {megabytes} MB");
-        }
+        remove_leftovers(&options);
         // A stop during a recovery ends the process, which an embedded exchange must not do.
         let (clock, never) = (self.clock(), Signals::default());
         let signals_of_recovery = if self.embedding.is_some() { &never } else { signals };
@@ -127,5 +123,28 @@ impl Startup<'_> {
             }
         }
         Ok(problems.is_empty())
+    }
+}
+
+/// Frees the shared memory of deleted data folders.
+fn remove_leftovers(options: &NodeOptions) {
+    // The log of a renamed folder still has the old path as its owner.
+    let own = NodeFile::read(options.storage.as_ref(), &options.data).ok();
+    let own = own.filter(|it| !it.names_log_of_another(&options.data));
+    let mut left = leftovers::find(&options.shared_memory);
+    left.retain(|it| {
+        own.as_ref().and_then(NodeFile::memory_home).and_then(Path::file_name)
+            != it.folder.file_name()
+    });
+    for kept in left.extract_if(.., |it| it.has_log_of_a_crash()) {
+        let (folder, megabytes) = (kept.folder.display(), kept.bytes >> 20);
+        warn!(
+            "{folder} has the log of a data folder that was moved or deleted after a crash ({megabytes} MB): start that folder, or run `outcry clean`"
+        );
+    }
+    if leftovers::remove(&left).is_ok() && !left.is_empty() {
+        let megabytes = left.iter().map(|it| it.bytes).sum::<u64>() >> 20;
+        let folder = options.shared_memory.display();
+        info!("removed from {folder} what deleted data folders had left: {megabytes} MB");
     }
 }

@@ -14,7 +14,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use store::leftovers::belongs_to_another;
 use store::runtime::home_name;
 use store::segment::Identity;
@@ -46,7 +46,7 @@ pub struct DataDir {
 impl DataDir {
     pub fn of(data: &Path, file: &NodeFile) -> DataDir {
         let durable = data.join("log");
-        let log = file.memory_log.clone().unwrap_or_else(|| durable.clone());
+        let log = file.memory_home().unwrap_or(data).join("log");
         let in_memory = file.memory_log.is_some();
         let (snapshots, reporters) = (data.join("snapshots"), data.join("reporters"));
         let (views, archive) = (data.join("views"), data.join("archive"));
@@ -57,6 +57,12 @@ impl DataDir {
     pub fn existing(data: &Path) -> Result<(DataDir, NodeFile)> {
         let file = NodeFile::read(&store::Disk, data)?;
         let data_dir = DataDir::of(data, &file);
+        ensure!(
+            !file.names_log_of_another(data),
+            "{} is a copy, and the log in {} belongs to the original: start the copy once, and it gets its own",
+            data.display(),
+            data_dir.log.display()
+        );
         if !data_dir.log.exists() {
             bail!(
                 "the logs of {} are gone: there is no {}",
@@ -135,6 +141,20 @@ impl NodeFile {
                 path.display()
             )
         })
+    }
+
+    /// The folder in shared memory that has the logs. `None` if they are in the data folder, wherever that is now.
+    pub fn memory_home(&self) -> Option<&Path> {
+        let home = self.memory_log.as_deref()?.parent()?;
+        home.file_name()?
+            .to_str()?
+            .starts_with(&home_name(self.identity.cluster, None))
+            .then_some(home)
+    }
+
+    /// Whether `data`, the folder of this file, is a copy whose logs in memory belong to the original.
+    pub fn names_log_of_another(&self, data: &Path) -> bool {
+        self.memory_home().is_some_and(|home| belongs_to_another(home, data, self.identity.cluster))
     }
 
     /// The node's number if it belongs to a cluster.

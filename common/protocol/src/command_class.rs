@@ -1,7 +1,7 @@
 //! The classification of commands. Each match names every command, so a new one cannot be forgotten.
 
-use crate::{AccountId, MassCancelCause};
 use crate::command::{Command, MassCancel};
+use crate::{AccountId, MassCancelCause};
 
 enum Class {
     /// It places an order, or may give one another price or a larger quantity.

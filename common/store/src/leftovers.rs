@@ -1,8 +1,8 @@
-//! Cleanup of shared memory folders whose data folder was removed. They would use memory until the machine
-//! reboots.
+//! The ownership of folders in shared memory, and the cleanup of those whose data folder was removed. They would
+//! use memory until the machine reboots.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,6 +13,8 @@ const PREFIX: &str = "outcry-";
 /// The owner file in each folder. It holds the file system id and the path of the owning data folder.
 const OWNER_NAME: &str = "data";
 
+/// With a log in memory, both folders count the starts in this file.
+const STARTS_NAME: &str = "log/starts";
 /// A new folder has its owner file within this time.
 const OWNER_FILE_DELAY: Duration = Duration::from_secs(1);
 
@@ -31,7 +33,7 @@ pub(crate) fn write_owner_file(home: &Path, data: &Path) -> std::io::Result<()> 
     fs::write(home.join(OWNER_NAME), signature)
 }
 
-/// Whether the folder belongs to another data folder with the same log, of which `data` is a backup.
+/// Whether the folder belongs to another data folder with the same log, of which `data` is a copy or a backup.
 pub fn belongs_to_another(home: &Path, data: &Path, log_id: u128) -> bool {
     let signature = fs::read_to_string(home.join(OWNER_NAME)).unwrap_or_default();
     let Some(owner) = signature.split_once(' ').map(|(_, owner)| Path::new(owner)) else {
@@ -39,7 +41,47 @@ pub fn belongs_to_another(home: &Path, data: &Path, log_id: u128) -> bool {
     };
     let which = |folder: &Path| fs::metadata(folder).map(|it| (it.dev(), it.ino())).ok();
     let node = fs::read_to_string(owner.join("node")).unwrap_or_default();
-    which(owner) != which(data) && node.contains(&format!("{log_id:032x}"))
+    let has_owner = node.contains(&format!("{log_id:032x}")) && !is_outdated(owner, home);
+    has_owner && which(owner) != which(data) || is_outdated(data, home)
+}
+
+/// Whether the log in memory has been started since the data folder was copied.
+fn is_outdated(data: &Path, home: &Path) -> bool {
+    data.join("node").exists() && starts(data) < starts(home)
+}
+
+fn starts(folder: &Path) -> u64 {
+    fs::metadata(folder.join(STARTS_NAME)).map_or(0, |file| file.len())
+}
+
+/// Makes `data` the owner of the log in `home`, and all copies of `data` outdated.
+pub fn claim_log(home: &Path, data: &Path) -> std::io::Result<()> {
+    let count = starts(data).max(starts(home)) + 1;
+    // The data folder is first, so that a crash does not make it outdated. The count is the length of the file,
+    // which changes atomically and needs no space.
+    for folder in [data, home] {
+        Disk.create_directory(&folder.join("log"))?;
+        fs::File::options()
+            .append(true)
+            .create(true)
+            .mode(0o600)
+            .open(folder.join(STARTS_NAME))?
+            .set_len(count)?;
+    }
+    write_owner_file(home, data)
+}
+
+/// Makes a copy that has got a log of its own outdated for good.
+pub fn release_log(data: &Path) {
+    // A folder of an older version has no such file.
+    let _ = fs::remove_file(data.join(STARTS_NAME));
+}
+
+impl Leftover {
+    /// Whether it may have the only copy of acknowledged commands. Its data folder could have been moved.
+    pub fn has_log_of_a_crash(&self) -> bool {
+        self.folder.join("log").exists() && self.folder.join("run").exists()
+    }
 }
 
 /// Removes the folder if it contains only the owner file.
@@ -82,7 +124,7 @@ fn is_unused(folder: &Path, id: &str) -> bool {
         Some((disk, data)) => {
             let data = Path::new(data);
             match fs::read_to_string(data.join("node")) {
-                Ok(node) => node.contains(id),
+                Ok(node) => node.contains(id) && !is_outdated(data, folder),
                 // A lock without a `node` file means that a process is creating the folder. The disk may also be unmounted.
                 Err(_) => data.join("lock").exists() || disk_of(data).to_string() != disk,
             }

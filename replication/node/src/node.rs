@@ -65,10 +65,11 @@ impl Node {
     ) -> Result<(Node, RecoveryReport)> {
         let lock = match options.is_simulated {
             true => None,
-            false => Some(Arc::new(Lock::acquire_soon(&options.data)?)),
+            false => Some(Lock::acquire_soon(&options.data)?),
         };
         let storage = &options.storage;
-        let files::OpenedFolder { file, runtime, is_new } = files::open(storage.as_ref(), options)?;
+        let files::OpenedFolder { file, runtime, is_new, log_lock } =
+            files::open(storage.as_ref(), options)?;
         let identity = file.identity;
         let data_dir = DataDir::of(&options.data, &file);
         let simulated_cache = || FrameCache::anonymous(SIMULATED_CACHE_BYTES);
@@ -95,7 +96,7 @@ impl Node {
             event_cache,
             durability: options.durability,
             executed: ExecutedSlots::of(number_of(&identity)?),
-            _lock: lock,
+            _locks: Arc::new([log_lock, lock]),
             runtime,
         };
         if options.cluster_config.is_some() {

@@ -26,7 +26,7 @@ pub(crate) struct Shared {
     pub(crate) durability: Durability,
     pub(crate) executed: ExecutedSlots,
     /// Held until the last clone is dropped.
-    pub(crate) _lock: Option<Arc<Lock>>,
+    pub(crate) _locks: Arc<[Option<Lock>; 2]>,
     pub(crate) runtime: Option<Arc<Runtime>>,
 }
 

@@ -1,5 +1,6 @@
 //! Opens or creates a data folder at start-up.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -7,7 +8,8 @@ use bus::{NODE_NAME, NodeFile};
 use replication::Durability;
 use store::runtime::RuntimeOptions;
 use store::segment::Identity;
-use store::{Runtime, Storage};
+use store::{Lock, Runtime, Storage, leftovers};
+use tracing::warn;
 
 use crate::options::NodeOptions;
 
@@ -16,6 +18,8 @@ pub(crate) struct OpenedFolder {
     pub(crate) file: NodeFile,
     pub(crate) runtime: Option<Arc<Runtime>>,
     pub(crate) is_new: bool,
+    /// Held on a log in shared memory, which the lock of the data folder does not cover.
+    pub(crate) log_lock: Option<Lock>,
 }
 
 /// Reads the node's file, or makes it in an empty folder; finds or makes the runtime folder.
@@ -26,12 +30,22 @@ pub(crate) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<Opene
         let mut file = NodeFile::read(storage, data)?;
         check_durability(&file, options)?;
         check_node_number(&file, options)?;
+        if file.names_log_of_another(data) {
+            warn!(
+                "{} is a copy, and the log in memory belongs to the original: it starts a log of its own from its newest snapshot",
+                data.display()
+            );
+            file.memory_log = Some(std::path::absolute(data.join("log"))?);
+            file.write(storage, data)?;
+            leftovers::release_log(data);
+        }
+        let log_lock = claim_memory_log(&file, data)?;
         let runtime = open_runtime(options, file.identity, file.node_in_cluster())?;
         if file.shared_memory != options.shared_memory {
             file.shared_memory = options.shared_memory.clone();
             file.write(storage, data)?;
         }
-        return Ok(OpenedFolder { file, runtime, is_new: false });
+        return Ok(OpenedFolder { file, runtime, is_new: false, log_lock });
     }
     let log = data.join("log");
     if storage.list(&log).is_ok_and(|names| !names.is_empty()) {
@@ -49,6 +63,11 @@ pub(crate) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<Opene
     let memory_log = match options.durability {
         Durability::Memory => {
             let log = runtime.as_ref().map_or(log, |runtime| runtime.log_directory());
+            ensure!(
+                !Lock::is_held(&log),
+                "the node of a deleted folder still writes {}: stop it first",
+                log.display()
+            );
             // Left by an emptied folder that had the same node number.
             for name in storage.list(&log).unwrap_or_default() {
                 storage.unlink(&log.join(name))?;
@@ -60,7 +79,16 @@ pub(crate) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<Opene
     let shared_memory = options.shared_memory.clone();
     let file = NodeFile { identity, memory_log, shared_memory, in_cluster };
     file.write(storage, data).with_context(|| format!("cannot make {}", data.display()))?;
-    Ok(OpenedFolder { file, runtime, is_new: true })
+    let log_lock = claim_memory_log(&file, data)?;
+    Ok(OpenedFolder { file, runtime, is_new: true, log_lock })
+}
+
+fn claim_memory_log(file: &NodeFile, data: &Path) -> Result<Option<Lock>> {
+    let Some(home) = file.memory_home() else { return Ok(None) };
+    let lock = Lock::acquire_soon(&home.join("log"))?;
+    leftovers::claim_log(home, data)
+        .with_context(|| format!("cannot write into {}", home.display()))?;
+    Ok(Some(lock))
 }
 
 fn check_durability(file: &NodeFile, options: &NodeOptions) -> Result<()> {
