@@ -63,7 +63,7 @@ pub enum Error {
     /// A file shared between processes is missing or damaged. A restart does not need its contents.
     #[error(
         "the shared file {file} {what}: restart the node, then its attached processes, all of the \
-         same version; nothing acknowledged is lost"
+         same version"
     )]
     SharedFile { file: PathBuf, what: &'static str },
     /// Another process holds the data folder. The pid is 0 if that process has not written it yet.

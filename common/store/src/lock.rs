@@ -67,6 +67,22 @@ impl Lock {
         }
     }
 
+    /// Keeps retention from removing anything, while a whole log is read. `log` is the folder of its segments.
+    pub fn pause_retention(log: &Path) -> Result<Lock, Error> {
+        let file = File::open(log).map_err(Error::io("open", log))?;
+        // Some network file systems cannot lock a folder. The reader then fails if it loses a segment.
+        let _ = flock(&file, FlockOperation::LockShared);
+        Ok(Lock { file })
+    }
+
+    /// The lock that retention needs. `None` while it is [paused](Lock::pause_retention).
+    pub fn for_retention(log: &Path) -> Result<Option<Lock>, Error> {
+        let file = File::open(log).map_err(Error::io("open", log))?;
+        let is_paused =
+            flock(&file, FlockOperation::NonBlockingLockExclusive) == Err(Errno::WOULDBLOCK);
+        Ok((!is_paused).then_some(Lock { file }))
+    }
+
     /// Whether a running process holds the lock.
     pub fn is_held(directory: &Path) -> bool {
         // If this gets the lock, the drop releases it.

@@ -204,17 +204,21 @@ impl Snapshots {
 
     /// Removes all but the `count` newest snapshots and returns the number removed. Always keeps at least one.
     pub fn keep(&self, count: usize) -> Result<u64, Error> {
-        let sequences = self.list()?;
-        let surplus = sequences.len().saturating_sub(count.max(1));
-        for &sequence in sequences.iter().take(surplus) {
+        let mut surplus = self.list()?;
+        surplus.truncate(surplus.len().saturating_sub(count.max(1)));
+        self.remove(&surplus).map(|()| surplus.len() as u64)
+    }
+
+    pub fn remove(&self, sequences: &[u64]) -> Result<(), Error> {
+        for &sequence in sequences {
             let path = self.path(sequence);
             self.storage.unlink(&path).map_err(Error::io("remove", &path))?;
         }
-        if surplus > 0 {
+        if !sequences.is_empty() {
             let synced = self.storage.sync_directory(&self.directory);
             synced.map_err(Error::sync(&self.directory))?;
         }
-        Ok(surplus as u64)
+        Ok(())
     }
 
     fn check(&self, facts: &SnapshotFacts, sequence: u64, path: &Path) -> Result<(), Error> {

@@ -15,11 +15,13 @@ use protocol::event::CommandBegan;
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA, Records, RollingHash};
 use store::reader::ReadFrom;
 use store::segment::{self, Identity, LogKind, SEGMENT_HEADER_LENGTH};
+use store::snapshot::Payload;
 use store::writer::{LogOptions, Spares};
 use store::{
-    Disk, Durable, DurableFacts, Frame, FrameFlags, FrameMeta, SnapshotFacts, Snapshots, Storage,
-    Tail, Writer,
+    Disk, Durable, DurableFacts, Frame, FrameFlags, FrameMeta, Lock, SnapshotFacts, Snapshots,
+    Storage, Tail, Writer,
 };
+use tracing::warn;
 
 use crate::offline::Folder;
 use crate::seal::copy_key;
@@ -136,6 +138,9 @@ fn fill(
     let file = NodeFile { identity, memory_log: None, shared_memory, in_cluster: false };
     let data_dir = DataDir::of(into, &file);
     let storage = Disk::shared();
+    let _retention = Lock::pause_retention(&from.data_dir.log)?;
+    // They are opened first, because those that a running node saves meanwhile are after the end of the copy.
+    let (snapshots, views) = (intact(Some(&from.snapshots))?, intact(from.views()?.as_ref())?);
     let [commands_begin, events_begin] = begin(from, part.after)?;
     let log =
         |kind, start, end, last| copy_log(from, kind, (start, end), last, &data_dir.log, identity);
@@ -149,17 +154,21 @@ fn fill(
         (commands_begin.position..=commands.position).contains(&facts.commands_position)
             && (events_begin.position..=events.position).contains(&facts.events_position)
     };
-    let copied = copy_snapshots(&from.snapshots, &storage, &data_dir.snapshots, identity, &is_in)?;
+    let copied = copy_snapshots(&snapshots, &storage, &data_dir.snapshots, identity, &is_in)?;
     ensure!(
         commands_begin.position == 0 || copied > 0,
         "the log begins after command {}, and the oldest snapshot is of a later one than {}",
         commands_begin.sequence,
         part.last
     );
-    let views = &from.data_dir.views;
-    if views.exists() {
-        let views = Snapshots::open(Arc::clone(&from.storage), views, from.node.identity)?;
-        copy_snapshots(&views, &storage, &data_dir.views, identity, &is_in)?;
+    if from.data_dir.views.exists() {
+        let copied = copy_snapshots(&views, &storage, &data_dir.views, identity, &is_in)?;
+        if copied == 0 && events_begin.position > 0 && part.after == 0 {
+            warn!(
+                "the copy has no saved views, so it lacks the fills, closed orders and candles up to command {}",
+                events_begin.sequence
+            );
+        }
     }
     let durable = DurableFacts {
         identity,
@@ -271,22 +280,26 @@ fn events_up_to<'a>(
     )))
 }
 
+/// Opens the snapshots of a folder, and leaves out those that cannot be read.
+fn intact(files: Option<&Snapshots>) -> Result<Vec<(SnapshotFacts, Payload)>> {
+    let Some(files) = files else { return Ok(Vec::new()) };
+    let read =
+        |sequence| files.read(sequence).inspect_err(|error| warn!("not copied: {error}")).ok();
+    Ok(files.list()?.into_iter().filter_map(read).collect())
+}
+
 /// Returns the number of snapshots copied.
 fn copy_snapshots(
-    from: &Snapshots,
+    from: &[(SnapshotFacts, Payload)],
     storage: &Arc<dyn Storage>,
     into: &Path,
     identity: Identity,
     is_in: &dyn Fn(&SnapshotFacts) -> bool,
 ) -> Result<usize> {
     let (snapshots, mut count) = (Snapshots::open(Arc::clone(storage), into, identity)?, 0);
-    for sequence in from.list()? {
-        // A damaged snapshot can be skipped: the log has everything.
-        let Ok((facts, state)) = from.read(sequence) else { continue };
-        if is_in(&facts) {
-            snapshots.write(&SnapshotFacts { identity, term: TERM, ..facts }, &state)?;
-            count += 1;
-        }
+    for (facts, state) in from.iter().filter(|it| is_in(&it.0)) {
+        snapshots.write(&SnapshotFacts { identity, term: TERM, ..*facts }, state)?;
+        count += 1;
     }
     Ok(count)
 }

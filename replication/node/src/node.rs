@@ -27,6 +27,8 @@ use crate::recovery::files;
 use crate::recovery::recover::{self, RecoveryReport};
 use crate::recovery::set_aside::{self, is_event_log_damage};
 use crate::shared::Shared;
+use crate::snapshot::files::SnapshotFiles;
+use crate::snapshot::retention::{Retention, Urgency};
 
 /// So small that the frame caches of a simulated node wrap and fill up all the time.
 const SIMULATED_CACHE_BYTES: usize = 8 << 10;
@@ -102,6 +104,7 @@ impl Node {
         if options.cluster_config.is_some() {
             received_snapshot::install(&shared, options)?;
         }
+        free_full_disk(&shared, options).unwrap_or_else(|error| warn!("retention: {error:#}"));
         let set_aside = |why: &str| -> Result<()> {
             let folder = set_aside::move_away(&shared, &[LogKind::Events])?;
             warn!(
@@ -227,3 +230,19 @@ fn number_of(identity: &Identity) -> Result<u8> {
 
 /// How long a shutdown waits for proposals. One sent to a lost leader may never be executed.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Applies retention if recovery may lack the room for a segment of each log.
+fn free_full_disk(shared: &Shared, options: &NodeOptions) -> Result<()> {
+    let free =
+        rustix::fs::statvfs(&shared.data_dir.log).map_or(u64::MAX, |it| it.f_bavail * it.f_frsize);
+    if options.retention_bytes_max > 0 && free < 2 * options.segment_bytes {
+        let snapshots = Snapshots::open(
+            Arc::clone(&shared.storage),
+            &shared.data_dir.snapshots,
+            shared.identity,
+        )?;
+        Retention::new(SnapshotFiles::new(shared, snapshots), options)
+            .run(Urgency::DiskFull, &false.into())?;
+    }
+    Ok(())
+}

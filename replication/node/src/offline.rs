@@ -121,6 +121,13 @@ impl Folder {
         Ok(committed)
     }
 
+    /// The saved views. `None` if the folder was never served.
+    pub fn views(&self) -> Result<Option<Snapshots>> {
+        let open =
+            || Snapshots::open(Arc::clone(&self.storage), &self.data_dir.views, self.node.identity);
+        Ok(self.data_dir.views.exists().then(open).transpose()?)
+    }
+
     /// Compares a fingerprint with the log, without scanning all of it.
     pub fn compare(&self, fingerprint: Fingerprint) -> Result<LogMatch> {
         let cursors = Cursors::anonymous()?;

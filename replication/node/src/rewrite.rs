@@ -17,7 +17,7 @@ use tracing::info;
 
 use crate::copy::{CopyRange, StagingFolder, TERM, copy_as};
 use crate::offline::Folder;
-use crate::snapshot::writer::state;
+use crate::snapshot::files::state;
 
 /// Makes a folder that is in no cluster, such as a restored backup, the folder of this node. Every frame is
 /// tied to the node's number, so the logs are rewritten.

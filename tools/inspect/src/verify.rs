@@ -7,39 +7,17 @@ use anyhow::{Context, Result};
 use protocol::{COMMAND_SCHEMA, Command, EVENT_SCHEMA, FeedEvent, Records, RollingHash};
 use store::reader::ReadFrom;
 use store::segment::{LogKind, SegmentHeader};
-use store::{CursorKind, CursorsReader, ReaderSlots};
+use store::{CursorKind, CursorsReader, Lock, ReaderSlots};
 
 use crate::replay::{check_records, replay};
 use node::offline::{Folder, load};
 use node::{commands_in, runtime_folder};
 
-/// A node that runs on the folder may remove segments during the check, which is then repeated.
-const ATTEMPTS: usize = 3;
-
 /// Checks every frame, record, checksum and snapshot, and prints a line per check. Returns true if all is
 /// intact.
 pub fn verify(data: &Path, out: &mut dyn Write) -> Result<bool> {
-    let folder = Folder::open(data)?;
-    for _ in 1..ATTEMPTS {
-        let (before, mut report) = (first_segments(&folder)?, Vec::new());
-        let is_intact = verify_once(data, &folder, &mut report);
-        if matches!(is_intact, Ok(true)) || first_segments(&folder)? == before {
-            out.write_all(&report)?;
-            return is_intact;
-        }
-    }
-    verify_once(data, &folder, out)
-}
-
-/// The start of both logs.
-fn first_segments(folder: &Folder) -> Result<[Option<u64>; 2]> {
-    let (storage, log) = (folder.storage.as_ref(), &folder.data_dir.log);
-    let [commands, events] =
-        [LogKind::Commands, LogKind::Events].map(|kind| store::segment::list(storage, log, kind));
-    Ok([commands?.first().copied(), events?.first().copied()])
-}
-
-fn verify_once(data: &Path, folder: &Folder, out: &mut dyn Write) -> Result<bool> {
+    let folder = &Folder::open(data)?;
+    let _retention = Lock::pause_retention(&folder.data_dir.log)?;
     let mut is_intact = verify_identity(folder, out)?;
     for kind in [LogKind::Commands, LogKind::Events] {
         let durable = folder.durable_position(kind)?;

@@ -1,8 +1,8 @@
 //! The control block: flags shared between a node and its external producers, the processes attached to it.
 //!
 //! ```text
-//!   0        128           256        384     512      520       528    536        544
-//!   | header | node sleeps | sleepers | rings | starts | is open | disk | snapshot | durability |
+//!   0        128           256        384     512      520       528    536        544          552      560
+//!   | header | node sleeps | sleepers | rings | starts | is open | disk | snapshot | durability | market | history |
 //! ```
 //! `sleepers` and `rings` have a bit for each slot.
 
@@ -31,12 +31,16 @@ pub enum StatusWord {
     Starts,
     /// 1 once the node has recovered and set up its venue. A killed node leaves it set.
     IsOpen,
-    /// 1: the disk has room only for cancels; 2: it is full; 3: it hangs.
+    /// 1: the disk has room only for cancels; 2: it is full; 3: it hangs; 4: the data is missing.
     Disk,
     /// 1: an external producer requests a snapshot.
     Snapshot,
     /// 0: memory, 1: async, 2: sync.
     Durability,
+    /// 1: the node mirrors live markets; 2: it plays a recording.
+    Market,
+    /// 1: the node writes a history database.
+    History,
 }
 
 /// The control block of a runtime folder. Clones share the same memory.

@@ -1,7 +1,7 @@
 //! The second stage: committed commands → engine → event log.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result};
 use engine::Engine;
@@ -17,6 +17,7 @@ use super::times::{ApplyTimes, StageTimes, monotonic_ns};
 use crate::cluster::status::ClusterStatus;
 use crate::flags::Flags;
 use crate::shared::Shared;
+use crate::snapshot::retention::Urgency;
 use crate::snapshot::writer::SnapshotWriter;
 
 /// Applies what is committed.
@@ -131,7 +132,7 @@ impl Apply {
             self.snapshot_if_rules_changed()?;
             if self.flags.needs_live_snapshot.load(Ordering::Relaxed) && !self.is_stalled {
                 self.flags.needs_live_snapshot.store(false, Ordering::Relaxed);
-                self.snapshot()?;
+                self.write_snapshot()?;
             }
         }
         Ok(applied)
@@ -193,7 +194,7 @@ impl Apply {
         let rules = self.engine.rules();
         let before = std::mem::replace(&mut self.rules, rules);
         if before != 0 && before != rules && !self.is_stalled {
-            self.snapshot()?;
+            self.write_snapshot()?;
         }
         Ok(())
     }
@@ -201,11 +202,17 @@ impl Apply {
     /// The snapshot metadata for the current state.
     pub(crate) fn facts(&self) -> SnapshotFacts {
         let events = (self.events.position(), self.events.hash());
-        self.snapshot_writer.facts(&self.engine, self.commands.tail(), events)
+        self.snapshot_writer.files.facts(&self.engine, self.commands.tail(), events)
     }
 
-    /// Writes a snapshot while the engine is paused, once both logs are durable up to it.
+    /// Writes a snapshot while the engine is paused, and applies retention.
     pub fn snapshot(&mut self) -> Result<SnapshotFacts> {
+        let facts = self.write_snapshot()?;
+        self.snapshot_writer.retention.run(Urgency::Quick, &AtomicBool::new(false))?;
+        Ok(facts)
+    }
+
+    pub(crate) fn write_snapshot(&mut self) -> Result<SnapshotFacts> {
         anyhow::ensure!(!self.is_stalled, "no snapshot: the disk is full; make room and try again");
         let facts = self.facts();
         self.snapshot_writer.write(&facts, &self.engine)?;

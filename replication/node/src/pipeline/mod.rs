@@ -24,6 +24,7 @@ pub(crate) mod idle;
 pub(crate) mod ingest;
 pub(crate) mod panics;
 pub(crate) mod skips;
+mod snapshot_thread;
 pub(crate) mod stage;
 pub(crate) mod threads;
 pub(crate) mod times;

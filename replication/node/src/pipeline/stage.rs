@@ -22,6 +22,8 @@ pub(crate) const INGEST: u8 = 1;
 pub(crate) const APPLY: u8 = 2;
 /// The same bits, shifted by this much, are set while the stage has space only for cancels.
 const LOW_SPACE_SHIFT: u8 = 2;
+/// All of those bits.
+pub(crate) const FULL: u8 = 0b1111;
 /// The disk hangs.
 pub(crate) const HUNG: u8 = 1 << 4;
 

@@ -2,24 +2,23 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::thread::{self, JoinHandle};
+use std::thread::JoinHandle;
 
 use anyhow::{Result, anyhow};
 use bus::Waker;
 use replication::Durability;
-use store::{CursorKind, CursorsReader, Error};
-use tracing::{error, warn};
+use store::{CursorKind, CursorsReader};
 
 use super::apply::Apply;
 use super::fused::FusedStages;
 use super::handle::NodeHandle;
 use super::idle::IdleWaiter;
 use super::ingest::Ingest;
-use super::stage::{APPLY, INGEST, OnSnapshot, PARK_TIMEOUT, Requests, Stage, Threads};
+use super::snapshot_thread::SnapshotThread;
+use super::stage::{APPLY, INGEST, PARK_TIMEOUT, Requests, Stage, Threads};
 use super::watchdog;
 use crate::cluster::snapshot_transfer::{SnapshotSender, SnapshotSource};
 use crate::cluster::status::ClusterStatus;
-use crate::flags::Flags;
 use crate::node::Node;
 use crate::shared::Shared;
 use crate::snapshot::snapshot_engine::{ReplayMismatch, SnapshotEngine};
@@ -99,7 +98,8 @@ impl RunningNode {
         let on_snapshot = threads.on_snapshot.clone();
         let flags = Arc::clone(&shared.flags);
         let run = move |stage: &Stage| {
-            make_snapshots(&snapshot_engine, stage, &flags, on_snapshot.as_ref())
+            lower_priority();
+            SnapshotThread { engine: &snapshot_engine, stage, flags: &flags, on_snapshot }.run()
         };
         let snapshots = Some(background.spawn(run)?);
         let flags = Arc::clone(&shared.flags);
@@ -201,51 +201,6 @@ fn join<T>(stage: JoinHandle<Result<T>>) -> Result<T> {
     stage
         .join()
         .map_err(|_| anyhow!("a stage panicked: this is a bug; the data folder is intact"))?
-}
-
-/// Takes a snapshot whenever one is requested.
-fn make_snapshots(
-    snapshot_engine: &SnapshotEngine,
-    stage: &Stage,
-    flags: &Flags,
-    on_snapshot: Option<&OnSnapshot>,
-) -> Result<()> {
-    lower_priority();
-    while !stage.is_stopped() {
-        if !stage.take_snapshot_request() {
-            let is_wanted = || stage.requests.snapshot.load(Ordering::Relaxed);
-            stage.waker.sleep(|| is_wanted() || stage.is_stopped(), thread::park);
-            continue;
-        }
-        if stage.requests.disk.load(Ordering::Relaxed) != 0 {
-            warn!("no snapshot: the disk is full or hangs; try again when /readyz is 200");
-            continue;
-        }
-        let stop = &stage.requests.stop;
-        let made = match snapshot_engine.snapshot(stop) {
-            Err(error) if error.downcast_ref().is_some_and(Error::is_retryable) => {
-                error!("{error:#}");
-                continue;
-            }
-            Err(error) if error.downcast_ref().is_some_and(is_damage) => {
-                error!("{error:#}; the engine pauses to write a snapshot after the damage");
-                flags.needs_live_snapshot.store(true, Ordering::Relaxed);
-                continue;
-            }
-            made => made?,
-        };
-        if let Some((callback, (facts, engine))) = on_snapshot.zip(made)
-            && let Err(error) = callback(&facts, &engine, stop)
-            && !stage.is_stopped()
-        {
-            error!("{error:#}");
-        }
-    }
-    Ok(())
-}
-
-fn is_damage(error: &Error) -> bool {
-    matches!(error, Error::Corrupt { .. } | Error::MissingSegment { .. } | Error::Truncated { .. })
 }
 
 /// Lowers the priority of a background thread, so that threads that serve clients win a shared core.

@@ -318,7 +318,7 @@ pub(crate) fn recover(
     }
     if regenerates_events {
         // The next start begins here.
-        apply.snapshot()?;
+        apply.write_snapshot()?;
     }
     let sequence = apply.engine().last_sequence().0;
     let recovered = RecoveryReport {

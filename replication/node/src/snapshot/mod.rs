@@ -5,6 +5,7 @@
 //! form.
 
 pub(crate) mod archive;
-mod retention;
+pub(crate) mod files;
+pub(crate) mod retention;
 pub(crate) mod snapshot_engine;
 pub(crate) mod writer;

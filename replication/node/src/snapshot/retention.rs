@@ -1,23 +1,40 @@
-//! Log retention. A segment is removed when the oldest kept snapshot, the other nodes, the reports and the
-//! readers have all passed it.
+//! Log retention. It removes the oldest segments until the logs fit their limit, as far as the kept snapshots, the
+//! other nodes, the reports and the readers have passed them.
+//!
+//! A replay needs the state at the start of the remaining log, so retention keeps one more snapshot there.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use anyhow::Result;
-use store::segment::{LogKind, first_tail};
-use store::{CursorKind, SnapshotFacts, Snapshots};
+use engine::Engine;
+use store::segment::first_tail;
+use store::{CursorKind, Lock, LogKind, SnapshotFacts, Snapshots, Tail};
 use tracing::warn;
 
 use super::archive::Archive;
+use super::files::SnapshotFiles;
 use crate::cluster::status::ClusterStatus;
 use crate::options::NodeOptions;
 use crate::shared::Shared;
 
 /// While a node of the cluster is down, the logs may grow to this multiple of their usual limit.
 const ABSENT_FACTOR: u64 = 2;
+/// The most commands that [`Urgency::Quick`] replays, which takes about a second.
+const QUICK_COMMANDS_MAX: u64 = 1_000_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Urgency {
+    Normal,
+    /// The engine waits, so long work is left for a later run.
+    Quick,
+    /// Only the newest snapshot has to stay, and no other node is waited for.
+    DiskFull,
+}
 
 #[derive(Clone)]
 pub(crate) struct Retention {
+    files: SnapshotFiles,
     snapshots_kept: usize,
     bytes_max: u64,
     reader_behind_bytes_max: u64,
@@ -27,6 +44,13 @@ pub(crate) struct Retention {
     pub(crate) cluster_status: Option<ClusterStatus>,
 }
 
+/// A segment that is not the last of its log.
+struct ClosedSegment {
+    kind: LogKind,
+    bytes: u64,
+    end: Tail,
+}
+
 /// A reader that needs the event log from a position on.
 struct Holder {
     name: String,
@@ -34,9 +58,10 @@ struct Holder {
 }
 
 impl Retention {
-    pub(crate) fn new(options: &NodeOptions) -> Retention {
+    pub(crate) fn new(files: SnapshotFiles, options: &NodeOptions) -> Retention {
         Retention {
-            snapshots_kept: options.snapshots_kept,
+            files,
+            snapshots_kept: options.snapshots_kept.max(1),
             bytes_max: options.retention_bytes_max,
             reader_behind_bytes_max: options.reader_behind_bytes_max,
             archive: options.archive,
@@ -45,56 +70,184 @@ impl Retention {
         }
     }
 
-    /// Removes old snapshots and, if the logs are too large, the segments below the remaining snapshots.
-    pub(crate) fn retire(&self, shared: &Shared, snapshots: &Snapshots) -> Result<()> {
-        snapshots.keep(self.snapshots_kept)?;
-        let Some(oldest) = self.superfluous_below(shared, snapshots)? else { return Ok(()) };
-        let (storage, log) = (shared.storage.as_ref(), &shared.data_dir.log);
-        let begins_at = || first_tail(storage, log, LogKind::Events).map(|tail| tail.position);
-        let (began_at, published) = (begins_at()?, shared.cursors.position(CursorKind::Published));
-        let holders = readers(shared).into_iter().chain(saved_views(shared));
-        let (near, far): (Vec<_>, Vec<_>) = holders
-            .filter(|it| it.position >= began_at)
-            .partition(|it| published.saturating_sub(it.position) <= self.reader_behind_bytes_max);
-        let (commands, events) = reported(shared, &oldest);
-        let events = near.iter().map(|it| it.position).fold(events, u64::min);
-        let snapshot = snapshots.path(oldest.sequence);
-        for (kind, below) in [(LogKind::Commands, commands), (LogKind::Events, events)] {
-            let below = self.archive.archive_below(&shared.data_dir, kind, below, &snapshot)?;
-            store::retire(storage, log, kind, below)?;
+    /// Removes old segments and snapshots. Returns false if a backup has put that off.
+    pub(crate) fn run(&self, urgency: Urgency, stop: &AtomicBool) -> Result<bool> {
+        let mut start = None;
+        if let Some(last) = self.surplus(urgency)?.last() {
+            start = self.new_start(last.end.last_begun(), urgency, stop)?;
         }
-        let begins_at = begins_at()?;
-        for Holder { name, position } in far.iter().filter(|it| it.position < begins_at) {
+        let shared = &self.files.shared;
+        let lock = shared.data.as_ref().map(|_| Lock::for_retention(&shared.data_dir.log));
+        let lock = lock.transpose()?;
+        if matches!(lock, Some(None)) {
+            return Ok(false);
+        }
+        if let Some((facts, unsaved)) = start {
+            self.remove_segments(&facts, unsaved.as_ref(), urgency)?;
+        }
+        self.remove_snapshots()?;
+        Ok(true)
+    }
+
+    pub(crate) fn is_above_limit(&self) -> Result<bool> {
+        Ok(self.bytes_max > 0 && self.segments()?.1 > self.bytes_max)
+    }
+
+    /// The closed segments of both logs, the oldest first, and the size of all segments.
+    fn segments(&self) -> Result<(Vec<ClosedSegment>, u64)> {
+        let shared = &self.files.shared;
+        let all = store::inspect(shared.storage.as_ref(), &shared.data_dir.log)?.segments;
+        let closed = all.iter().zip(all.iter().skip(1)).filter_map(|(segment, next)| {
+            let next = next.header.ok().filter(|it| it.kind.is_segment_file(&segment.path))?;
+            Some(ClosedSegment { kind: next.kind, bytes: segment.length, end: next.tail() })
+        });
+        let mut closed: Vec<_> = closed.collect();
+        closed.sort_by_key(|it| it.end.last_begun());
+        Ok((closed, all.iter().map(|it| it.length).sum()))
+    }
+
+    /// The segments that are above the limit and that nobody needs, the oldest first.
+    fn surplus(&self, urgency: Urgency) -> Result<Vec<ClosedSegment>> {
+        if !self.is_above_limit()? {
+            return Ok(Vec::new());
+        }
+        let is_full = urgency == Urgency::DiskFull;
+        let kept = if is_full { 1 } else { self.snapshots_kept };
+        let oldest_kept = self.files.snapshots.list()?.into_iter().rev().take(kept).min();
+        let ((segments, mut bytes), (commands, events)) = (self.segments()?, self.read_by_all());
+        let waits_for_nodes = !is_full && bytes / ABSENT_FACTOR <= self.bytes_max;
+        let nodes = self.cluster_status.as_ref().filter(|_| waits_for_nodes);
+        let is_surplus = |it: &ClosedSegment| {
+            let is_read = match it.kind {
+                LogKind::Commands => {
+                    it.end.position <= commands
+                        && nodes.is_none_or(|nodes| nodes.others_have(self.others, it.end.index))
+                }
+                _ => it.end.position <= events,
+            };
+            let is_above_limit = bytes > self.bytes_max;
+            bytes -= it.bytes;
+            is_above_limit && is_read && Some(it.end.last_begun()) <= oldest_kept
+        };
+        Ok(segments.into_iter().take_while(is_surplus).collect())
+    }
+
+    /// How far both logs were read by all reports, whether they run or not, and by the readers that are waited for.
+    fn read_by_all(&self) -> (u64, u64) {
+        let shared = &self.files.shared;
+        let published = shared.cursors.position(CursorKind::Published);
+        let is_near = |it: &u64| published.saturating_sub(*it) <= self.reader_behind_bytes_max;
+        let events = holders(shared).iter().map(|it| it.position).filter(is_near).min();
+        match store::reporters::reporters(shared.storage.as_ref(), &shared.data_dir.reporters) {
+            Ok(reporters) => reporters.iter().fold(
+                (u64::MAX, events.unwrap_or(u64::MAX)),
+                |(commands, events), it| {
+                    (commands.min(it.commands_position), events.min(it.events_position))
+                },
+            ),
+            Err(error) => {
+                warn!("nothing of the log is removed: {error}");
+                (0, 0)
+            }
+        }
+    }
+
+    /// The state at or soon after a command, with its engine if it is not saved yet. `None` if it cannot be had now.
+    fn new_start(
+        &self,
+        sequence: u64,
+        urgency: Urgency,
+        stop: &AtomicBool,
+    ) -> Result<Option<(SnapshotFacts, Option<Engine>)>> {
+        let snapshots = &self.files.snapshots;
+        let (earlier, later): (Vec<u64>, Vec<u64>) =
+            snapshots.list()?.into_iter().partition(|it| *it < sequence);
+        // `verify` reports damaged snapshots.
+        let Some((next, _)) = later.into_iter().find_map(|it| snapshots.read(it).ok()) else {
+            return Ok(None);
+        };
+        let is_between =
+            |it: &ClosedSegment| (sequence + 1..=next.sequence).contains(&it.end.last_begun());
+        if !self.segments()?.0.iter().any(is_between) {
+            return Ok(Some((next, None)));
+        }
+        if urgency == Urgency::Quick && sequence - earlier.last().unwrap_or(&0) > QUICK_COMMANDS_MAX
+        {
+            return Ok(None);
+        }
+        Ok(match self.files.replay_to_frame_end(sequence, &next, stop) {
+            Ok(replayed) => replayed.map(|(facts, engine)| (facts, Some(engine))),
+            Err(error) => {
+                warn!("{error:#}; replays will begin after command {}", next.sequence);
+                Some((next, None))
+            }
+        })
+    }
+
+    fn remove_segments(
+        &self,
+        start: &SnapshotFacts,
+        unsaved: Option<&Engine>,
+        urgency: Urgency,
+    ) -> Result<()> {
+        let SnapshotFiles { shared, snapshots, .. } = &self.files;
+        // A reader may have registered during the replay.
+        let (surplus, before) = (self.surplus(urgency)?, holders(shared));
+        let remove = |kind| {
+            let last =
+                surplus.iter().rfind(|it| it.kind == kind && it.end.last_begun() <= start.sequence);
+            let (below, snapshot) =
+                (last.map_or(0, |it| it.end.position), snapshots.path(start.sequence));
+            let below = self.archive.archive_below(&shared.data_dir, kind, below, &snapshot)?;
+            anyhow::Ok(store::retire(shared.storage.as_ref(), &shared.data_dir.log, kind, below)?)
+        };
+        let save = || unsaved.map_or(Ok(()), |engine| self.files.save(start, engine));
+        match save() {
+            // Events can be made again from the commands, so they make room for the snapshot.
+            Err(error) if error.is_retryable() => {
+                remove(LogKind::Events)?;
+                save()?;
+            }
+            saved => saved?,
+        }
+        remove(LogKind::Commands)?;
+        remove(LogKind::Events)?;
+        let begins_at = log_start(shared, LogKind::Events).position;
+        for Holder { name, position } in before.iter().filter(|it| it.position < begins_at) {
             warn!(
                 "{name} is {} bytes behind, more than limits.reader_behind_bytes_max, and is \
                  dropped: it has to begin again at a snapshot",
-                published - position
+                shared.cursors.position(CursorKind::Published).saturating_sub(*position)
             );
         }
         Ok(())
     }
 
-    /// The oldest snapshot, if the logs are too large and no node needs the segments below it.
-    fn superfluous_below(
-        &self,
-        shared: &Shared,
-        snapshots: &Snapshots,
-    ) -> Result<Option<SnapshotFacts>> {
-        let oldest = snapshots.list()?.first().copied();
-        let Some(oldest) = oldest.filter(|_| self.bytes_max > 0) else { return Ok(None) };
-        let segments = store::inspect(shared.storage.as_ref(), &shared.data_dir.log)?.segments;
-        let bytes: u64 = segments.iter().map(|segment| segment.length).sum();
-        if bytes <= self.bytes_max {
-            return Ok(None);
-        }
-        // If the snapshot is damaged, nothing is removed and nothing fails. `verify` reports the damage.
-        let Ok((facts, _)) = snapshots.read(oldest) else { return Ok(None) };
-        // Keep the log for a node that is down, unless that takes too much space.
-        let is_needed = |it: &ClusterStatus| !it.others_have(self.others, facts.index);
-        let waits = bytes / ABSENT_FACTOR <= self.bytes_max
-            && self.cluster_status.as_ref().is_some_and(is_needed);
-        Ok((!waits).then_some(facts))
+    /// Keeps the newest snapshots, and the first one that both logs continue.
+    fn remove_snapshots(&self) -> Result<()> {
+        let SnapshotFiles { shared, snapshots, .. } = &self.files;
+        let [commands, events] =
+            [LogKind::Commands, LogKind::Events].map(|it| log_start(shared, it).last_begun());
+        let (begins_after, mut old) = (commands.max(events), snapshots.list()?);
+        let first = old.iter().copied().find(|it| begins_after > 0 && *it >= begins_after);
+        old.truncate(old.len().saturating_sub(self.snapshots_kept));
+        old.retain(|it| Some(*it) != first);
+        Ok(snapshots.remove(&old)?)
     }
+}
+
+fn log_start(shared: &Shared, kind: LogKind) -> Tail {
+    first_tail(shared.storage.as_ref(), &shared.data_dir.log, kind).unwrap_or_default()
+}
+
+/// The readers that have not been dropped.
+fn holders(shared: &Shared) -> Vec<Holder> {
+    let begins_at = log_start(shared, LogKind::Events).position;
+    readers(shared)
+        .into_iter()
+        .chain(saved_views(shared))
+        .filter(|it| it.position >= begins_at)
+        .collect()
 }
 
 /// The running readers, in any process.
@@ -120,20 +273,4 @@ fn saved_views(shared: &Shared) -> Option<Holder> {
         None => 0,
     };
     Some(Holder { name: format!("the history in {}", folder.display()), position })
-}
-
-/// How far all reports have read both logs, whether they run or not; at most up to the snapshot.
-fn reported(shared: &Shared, oldest: &SnapshotFacts) -> (u64, u64) {
-    let reporters =
-        match store::reporters::reporters(shared.storage.as_ref(), &shared.data_dir.reporters) {
-            Ok(reporters) => reporters,
-            Err(error) => {
-                warn!("nothing of the log is removed: {error}");
-                return (0, 0);
-            }
-        };
-    let at_snapshot = (oldest.commands_position, oldest.events_position);
-    reporters.iter().fold(at_snapshot, |(commands, events), it| {
-        (commands.min(it.commands_position), events.min(it.events_position))
-    })
 }
