@@ -11,19 +11,21 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
 use bus::{DataDir, NodeFile};
+use protocol::command::{Envelope, SkipCommand};
 use protocol::event::CommandBegan;
-use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA, Records, RollingHash};
+use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA, Records, RollingHash, Sequence};
 use store::reader::ReadFrom;
 use store::segment::{self, Identity, LogKind, SEGMENT_HEADER_LENGTH};
 use store::snapshot::Payload;
 use store::writer::{LogOptions, Spares};
 use store::{
-    Disk, Durable, DurableFacts, Frame, FrameFlags, FrameMeta, Lock, SnapshotFacts, Snapshots,
-    Storage, Tail, Writer,
+    Disk, Durable, DurableFacts, Frame, FrameFlags, FrameKind, FrameMeta, Lock, SnapshotFacts,
+    Snapshots, Storage, Tail, Writer,
 };
 use tracing::warn;
 
 use crate::offline::Folder;
+use crate::pipeline::panics;
 use crate::seal::copy_key;
 
 /// Bytes of frames between two writes.
@@ -146,9 +148,10 @@ fn fill(
         |kind, start, end, last| copy_log(from, kind, (start, end), last, &data_dir.log, identity);
     let commands = log(LogKind::Commands, commands_begin, from.committed()?, part.last);
     let commands = commands.context("command log")?;
+    let last = commands.sequence.min(part.last);
     // If a node is writing, there may be events of later commands by now.
     let end = from.end(LogKind::Events)?;
-    let events = log(LogKind::Events, events_begin, end, commands.sequence);
+    let events = log(LogKind::Events, events_begin, end, last);
     let events = events.context("event log")?;
     let is_in = |facts: &SnapshotFacts| {
         (commands_begin.position..=commands.position).contains(&facts.commands_position)
@@ -179,11 +182,12 @@ fn fill(
         ..DurableFacts::default()
     };
     Durable::create(storage.as_ref(), &data_dir.durable, &durable)?;
+    panics::copy(data, into)?;
     if part.has_key {
         copy_key(data, into)?;
     }
     file.write(storage.as_ref(), into)?;
-    Ok(commands.sequence)
+    Ok(last)
 }
 
 /// Returns the end of the copy.
@@ -210,20 +214,49 @@ fn copy_log(
     options.start = Tail { term: TERM, ..start };
     let (mut writer, _) = Writer::open(Disk::shared(), into, options)?;
     let mut reader = from.reader(kind, ReadFrom::Position(start.position), end)?;
+    let mut copied_to = start.position;
     while let Some(frame) = reader.next(end)? {
         let part = match kind {
             LogKind::Commands => commands_up_to(&frame, last)?,
             _ => events_up_to(&frame, last, writer.tail())?,
         };
         let Some((meta, payload)) = part else { break };
+        if payload.len() == frame.payload.len() {
+            copied_to = frame.end();
+        }
         writer.append(&FrameMeta { term: TERM, ..meta }, payload);
         if writer.unwritten_bytes() >= BATCH_BYTES {
             writer.write()?;
         }
     }
+    if kind == LogKind::Commands {
+        for skipped in from.skips(copied_to).between(start.sequence, writer.tail().sequence) {
+            append_skip(&mut writer, skipped);
+        }
+    }
     writer.write()?;
     writer.sync()?;
     Ok(*writer.tail())
+}
+
+/// Repeats a decision that comes after the end of the copy, whose command would be executed otherwise.
+fn append_skip(writer: &mut Writer, skipped: u64) {
+    let (mut record, Tail { sequence, stamp, .. }) = (Vec::new(), *writer.tail());
+    protocol::record::encode(
+        &SkipCommand { envelope: Envelope::INTERNAL, sequence: Sequence(skipped) },
+        &mut record,
+    );
+    let meta = FrameMeta {
+        kind: FrameKind::Commands,
+        flags: FrameFlags::ENDS_COMMAND,
+        count: 1,
+        term: TERM,
+        first_sequence: sequence + 1,
+        last_sequence: sequence + 1,
+        stamp,
+        hash: 0,
+    };
+    writer.append(&meta, &record);
 }
 
 /// The part of a frame up to the command `last`. `None` if the frame begins after it.

@@ -10,7 +10,7 @@ use replication::Clock;
 use store::activity::MonitoredStorage;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use store::segment::{Identity, LogKind};
-use store::{Cursors, FrameCache, Lock, SnapshotFacts, Snapshots};
+use store::{CursorKind, Cursors, FrameCache, Lock, SnapshotFacts, Snapshots};
 use tracing::warn;
 
 use crate::cluster::links::Links;
@@ -150,6 +150,7 @@ impl Node {
             executed,
             Arc::clone(&shared.flags),
         );
+        shared.cursors.publish(CursorKind::Committed, apply.position(), recovered.sequence);
         ingest.publish();
         received_snapshot::remove(storage.as_ref(), &options.data)?;
         Ok((Node { ingest, apply, shared }, recovered))

@@ -33,6 +33,7 @@
 
 use std::collections::BTreeMap;
 
+use raft::eraftpb::MessageType;
 use raft::{RawNode, Ready, StateRole};
 use store::sim::Random;
 use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Tail};
@@ -107,6 +108,8 @@ pub struct Cluster {
     now: ClockReading,
     pub(crate) faults: FaultInjector,
     committed: FrameEnd,
+    /// The leader's commit index in the first append message of its link.
+    catch_up_index: u64,
     election: Election,
     proposal_queues: ProposalQueues,
     proposal_base: ProposalBase,
@@ -136,6 +139,7 @@ impl Cluster {
             now,
             faults,
             committed: FrameEnd::default(),
+            catch_up_index: u64::MAX,
             election: Election::new(now.monotonic),
             proposal_queues: ProposalQueues::new(options.proposal_queue_bytes_max),
             proposal_base: ProposalBase::default(),
@@ -203,6 +207,8 @@ impl Cluster {
         }
         if !self.is_leader() {
             self.proposal_queues.clear();
+        } else if self.catch_up_index > 0 && self.raw.raft.commit_to_current_term() {
+            self.catch_up_index = 0;
         }
         self.fix_timeout();
     }
@@ -318,6 +324,15 @@ impl Cluster {
                 {
                     self.check_commit(&message)?;
                     self.check_history(&message)?;
+                    if message.msg_type == MessageType::MsgAppend
+                        && message.term >= self.raw.raft.term
+                        && !std::mem::replace(
+                            &mut self.peers.entry(from).or_default().has_appended,
+                            true,
+                        )
+                    {
+                        self.catch_up_index = message.commit;
+                    }
                     // An error only means that raft has no use for the message.
                     let _ = self.raw.step(*message);
                     self.fix_timeout();
@@ -423,7 +438,7 @@ impl Replication for Cluster {
         let known = self.peers.entry(peer).or_default();
         let was = known.member.take();
         (known.is_up, known.must_greet) = (is_up, is_up);
-        (known.rejection, known.rejected) = (None, None);
+        (known.rejection, known.rejected, known.has_appended) = (None, None, false);
         known.links += u64::from(is_up);
         let Some(member) = was.filter(|_| self.pending_ready.is_none()) else { return };
         self.raw.report_unreachable(member);
@@ -505,6 +520,7 @@ impl Replication for Cluster {
             tail_stamp,
             first_index,
             is_damaged,
+            is_catching_up: committed.index < self.catch_up_index,
             read,
             clock_steps,
         }

@@ -91,6 +91,8 @@ pub struct Status {
     pub first_index: u64,
     /// An older frame could not be read.
     pub is_damaged: bool,
+    /// It lacks frames that the leader had committed when their link came up, or has not heard from a leader yet.
+    pub is_catching_up: bool,
     pub read: ReadIndex,
     /// How often the wall clock was found more than a second away from log time.
     pub clock_steps: u64,

@@ -164,6 +164,7 @@ impl Replication for SingleNode {
             tail_stamp: self.log.tail().stamp,
             first_index: 0,
             is_damaged: false,
+            is_catching_up: false,
             read: ReadIndex { request_id: self.read_id, sequence: committed.sequence },
             clock_steps: self.log.clock_steps(),
         }

@@ -10,6 +10,7 @@ use protocol::{Envelope, Sequence};
 use replication::{Clock, FrameEnd, Leadership, ProposeError, Replication, Status};
 use sequencer::Sequencer;
 use store::ring::Consumer;
+use store::runtime::CursorPosition;
 use store::{CursorKind, Cursors};
 use tracing::warn;
 
@@ -241,8 +242,9 @@ impl Ingest {
         self.sequencer.has_unreleased() || self.sequencer.has_work()
     }
 
-    pub(crate) fn committed(&self) -> FrameEnd {
-        self.replication.status().committed
+    /// How far the engine may go.
+    pub(crate) fn committed(&self) -> CursorPosition {
+        self.cursors.load(CursorKind::Committed)
     }
 
     /// Proposes what the rings hold; false when there is nothing or it has to wait.
@@ -321,10 +323,13 @@ impl Ingest {
     }
 
     pub(crate) fn publish(&self) {
-        let Status { tail, committed, .. } = self.replication.status();
+        let Status { tail, committed, is_catching_up, .. } = self.replication.status();
         let cursors = &self.cursors;
         cursors.publish(CursorKind::Appended, tail.position, tail.sequence);
-        cursors.publish(CursorKind::Committed, committed.position, committed.sequence);
+        // The rest of the leader's log may have the decision to skip one of these commands.
+        if !is_catching_up {
+            cursors.publish(CursorKind::Committed, committed.position, committed.sequence);
+        }
         cursors.publish(CursorKind::Durable, self.replication.durable_position(), 0);
     }
 

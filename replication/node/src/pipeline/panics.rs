@@ -71,3 +71,8 @@ pub(crate) fn clear(data: &Path) {
     // If this fails, the file names a command that the node has passed, which a start ignores.
     let _ = fs::remove_file(data.join(NAME));
 }
+
+/// Makes the copy of a halted folder halt too.
+pub(crate) fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
+    fs::read(from.join(NAME)).map_or(Ok(()), |text| fs::write(to.join(NAME), text))
+}

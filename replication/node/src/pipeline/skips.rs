@@ -15,6 +15,11 @@ impl Skips {
         self.0.contains(&sequence)
     }
 
+    /// The skipped commands after one command, up to another.
+    pub(crate) fn between(self, after: u64, last: u64) -> impl Iterator<Item = u64> {
+        self.0.into_iter().filter(move |it| after < *it && *it <= last)
+    }
+
     /// Is a command of this frame skipped?
     #[inline]
     pub(crate) fn touch(&self, frame: &Frame<'_>) -> bool {

@@ -286,6 +286,12 @@ pub(crate) fn recover(
         on_events(existing);
     }
     let halt = Halt::open(shared, &facts, (end, &commands.tail), writer.tail().sequence)?;
+    // A member executes new commands once it has caught up, because a decision to skip one may still be on its way.
+    let last = if options.cluster_config.is_some() && !regenerates_events {
+        writer.tail().sequence
+    } else {
+        u64::MAX
+    };
     let engine = engine.finish()?;
     let mut events = EventLog::new(writer, facts.events_hash, facts.sequence);
     if !options.is_simulated {
@@ -308,7 +314,7 @@ pub(crate) fn recover(
         SnapshotWriter::new(shared, snapshots, log.log_syncer()?, events.syncer(), options);
     let mut apply = Apply::new(engine, events, reader, shared, snapshot_writer, halt);
     let mut progress = Progress::always("outcry: replay");
-    while apply.apply_frame(end)? {
+    while apply.engine().last_sequence().0 < last && apply.apply_frame(end)? {
         apply.publish_if_full()?;
         progress.show(apply.position(), end, apply.engine().last_sequence().0);
     }

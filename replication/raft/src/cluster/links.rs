@@ -40,7 +40,9 @@ impl Cluster {
 
     /// Greets all peers again, after this node's member id or history has changed.
     pub(super) fn greet_all(&mut self) {
-        self.peers.values_mut().for_each(|peer| peer.must_greet = true);
+        self.peers
+            .values_mut()
+            .for_each(|peer| (peer.must_greet, peer.has_appended) = (true, false));
         self.proposal_base = ProposalBase::default();
         self.fix_timeout();
     }

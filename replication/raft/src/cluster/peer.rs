@@ -11,6 +11,8 @@ pub(super) struct Peer {
     pub(super) is_up: bool,
     /// The number of links established so far.
     pub(super) links: u64,
+    /// It has sent entries as the leader over this link.
+    pub(super) has_appended: bool,
     /// Whether our greeting has to be sent, and when it was last sent.
     pub(super) must_greet: bool,
     pub(super) greeted_at: u64,
