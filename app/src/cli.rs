@@ -201,6 +201,9 @@ pub enum Command {
     Verify {
         #[command(flatten)]
         data: DataFolder,
+        /// Also check this history database, in the format of the setting `report.url`
+        #[arg(long, value_name = "URL")]
+        url: Option<String>,
     },
     /// Rebuild a corrupt event log from the command log
     ///

@@ -26,3 +26,4 @@ pub mod report_query;
 pub mod serve;
 pub mod snapshot_state;
 pub mod top;
+pub mod verify;

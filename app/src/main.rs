@@ -145,7 +145,7 @@ fn run(command: Command) -> Result<u8> {
             explain::explain(data.folder(), &order.to_string_lossy(), options, out)
                 .map(|()| true)?
         }
-        Command::Verify { data } => verify::verify(bundle::open(&data.path())?.folder(), out)?,
+        Command::Verify { data, url } => outcry::verify::verify(&data.path(), url.as_deref(), out)?,
         Command::Repair { data, clock: false } => {
             repair::repair(&data.path(), out).map(|()| true)?
         }

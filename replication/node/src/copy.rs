@@ -199,20 +199,16 @@ fn copy_log(
     into: &Path,
     identity: Identity,
 ) -> Result<Tail> {
-    let (storage, log) = (from.storage.as_ref(), &from.data_dir.log);
-    let schema = if kind == LogKind::Commands { COMMAND_SCHEMA } else { EVENT_SCHEMA };
-    let mut options = LogOptions::new(kind, identity, schema);
-    let segments = store::inspect(storage, log)?.segments.into_iter();
-    let sizes = segments.filter_map(|it| Some(it.header.ok()?.segment_bytes));
+    let largest = from.segments(kind)?.map(|it| it.segment_bytes).max();
     // Every frame fits into the largest source segment, and into a segment that holds the entire range.
     let all = (end - start.position + 2 * SEGMENT_HEADER_LENGTH as u64)
         .next_multiple_of(SEGMENT_HEADER_LENGTH as u64);
-    options.segment_bytes = sizes.max().unwrap_or(options.segment_bytes).min(all);
-    options.payload_length_max = usize::MAX;
-    options.spares = Spares::Inline;
-    options.zero_filled = false;
-    options.start = Tail { term: TERM, ..start };
-    let (mut writer, _) = Writer::open(Disk::shared(), into, options)?;
+    let mut writer = create_log(
+        into,
+        (kind, identity),
+        largest.unwrap_or(all).min(all),
+        Tail { term: TERM, ..start },
+    )?;
     let mut reader = from.reader(kind, ReadFrom::Position(start.position), end)?;
     let mut copied_to = start.position;
     while let Some(frame) = reader.next(end)? {
@@ -224,10 +220,7 @@ fn copy_log(
         if payload.len() == frame.payload.len() {
             copied_to = frame.end();
         }
-        writer.append(&FrameMeta { term: TERM, ..meta }, payload);
-        if writer.unwritten_bytes() >= BATCH_BYTES {
-            writer.write()?;
-        }
+        append(&mut writer, &FrameMeta { term: TERM, ..meta }, payload)?;
     }
     if kind == LogKind::Commands {
         for skipped in from.skips(copied_to).between(start.sequence, writer.tail().sequence) {
@@ -237,6 +230,33 @@ fn copy_log(
     writer.write()?;
     writer.sync()?;
     Ok(*writer.tail())
+}
+
+pub(crate) fn create_log(
+    into: &Path,
+    (kind, identity): (LogKind, Identity),
+    segment_bytes: u64,
+    start: Tail,
+) -> Result<Writer> {
+    let schema = if kind == LogKind::Commands { COMMAND_SCHEMA } else { EVENT_SCHEMA };
+    let options = LogOptions {
+        segment_bytes,
+        payload_length_max: usize::MAX,
+        spares: Spares::Inline,
+        zero_filled: false,
+        start,
+        ..LogOptions::new(kind, identity, schema)
+    };
+    Ok(Writer::open(Disk::shared(), into, options)?.0)
+}
+
+/// Appends a frame, and writes the batch if it is full.
+pub(crate) fn append(writer: &mut Writer, meta: &FrameMeta, payload: &[u8]) -> Result<()> {
+    writer.append(meta, payload);
+    if writer.unwritten_bytes() >= BATCH_BYTES {
+        writer.write()?;
+    }
+    Ok(())
 }
 
 /// Repeats a decision that comes after the end of the copy, whose command would be executed otherwise.

@@ -190,7 +190,10 @@ impl Folder {
         Ok(last.map_or(0, |header| header.first_position.saturating_add(header.segment_bytes)))
     }
 
-    fn segments(&self, kind: LogKind) -> Result<impl Iterator<Item = SegmentHeader> + use<>> {
+    pub(crate) fn segments(
+        &self,
+        kind: LogKind,
+    ) -> Result<impl Iterator<Item = SegmentHeader> + use<>> {
         let segments = store::inspect(self.storage.as_ref(), &self.data_dir.log)?.segments;
         let headers = segments.into_iter().filter_map(|segment| segment.header.ok());
         Ok(headers.filter(move |header| header.kind == kind))

@@ -9,13 +9,11 @@ use std::path::Path;
 use anyhow::{Result, ensure};
 use bus::{DataDir, NodeFile};
 use engine::Engine;
-use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
-use store::segment::{Identity, LogKind};
-use store::writer::{LogOptions, Spares};
-use store::{Disk, Durable, DurableFacts, Lock, SnapshotFacts, Snapshots, Storage, Writer};
+use store::segment::{Identity, LogKind, SEGMENT_BYTES};
+use store::{Disk, Durable, DurableFacts, Lock, SnapshotFacts, Snapshots, Storage};
 use tracing::info;
 
-use crate::copy::{CopyRange, StagingFolder, TERM, copy_as};
+use crate::copy::{CopyRange, StagingFolder, TERM, copy_as, create_log};
 use crate::offline::Folder;
 use crate::snapshot::files::state;
 
@@ -70,17 +68,10 @@ pub fn restart_from_snapshot(
 
 fn fill(into: &Path, file: &NodeFile, facts: &SnapshotFacts, engine: &Engine) -> Result<()> {
     let (data_dir, identity) = (DataDir::of(into, file), file.identity);
-    for (kind, schema, start) in [
-        (LogKind::Commands, COMMAND_SCHEMA, facts.commands_tail()),
-        (LogKind::Events, EVENT_SCHEMA, facts.events_tail()),
-    ] {
-        let options = LogOptions {
-            spares: Spares::Inline,
-            zero_filled: false,
-            start,
-            ..LogOptions::new(kind, identity, schema)
-        };
-        Writer::open(Disk::shared(), &data_dir.log, options)?.0.sync()?;
+    for (kind, start) in
+        [(LogKind::Commands, facts.commands_tail()), (LogKind::Events, facts.events_tail())]
+    {
+        create_log(&data_dir.log, (kind, identity), SEGMENT_BYTES, start)?.sync()?;
     }
     Snapshots::open(Disk::shared(), &data_dir.snapshots, identity)?.write(facts, &state(engine))?;
     let durable = DurableFacts {
@@ -96,7 +87,7 @@ fn fill(into: &Path, file: &NodeFile, facts: &SnapshotFacts, engine: &Engine) ->
 }
 
 /// Swaps the parts. The node file is replaced last and is never absent, or a start would see a new folder.
-fn swap_parts(data: &Path, new: &Path, old: &Path) -> Result<()> {
+pub(crate) fn swap_parts(data: &Path, new: &Path, old: &Path) -> Result<()> {
     Disk.create_directory(old)?;
     for name in ["log", "snapshots", "views", "node"] {
         let (current, replacement) = (data.join(name), new.join(name));

@@ -3,19 +3,29 @@
 use std::io::Write;
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
+use node::{Fingerprint, commands_in, runtime_folder};
 use protocol::{COMMAND_SCHEMA, Command, EVENT_SCHEMA, FeedEvent, Records, RollingHash};
 use store::reader::ReadFrom;
 use store::segment::{LogKind, SegmentHeader};
-use store::{CursorKind, CursorsReader, Lock, ReaderSlots};
+use store::snapshot::Payload;
+use store::{CursorKind, CursorsReader, Lock, ReaderSlots, SnapshotFacts, Snapshots};
 
 use crate::replay::{check_records, replay};
 use node::offline::{Folder, load};
-use node::{commands_in, runtime_folder};
 
 /// Checks every frame, record, checksum and snapshot, and prints a line per check. Returns true if all is
 /// intact.
 pub fn verify(data: &Path, out: &mut dyn Write) -> Result<bool> {
+    verify_with(data, |_, _| Ok(true), out)
+}
+
+/// As [`verify`], with one more check.
+pub fn verify_with(
+    data: &Path,
+    check: impl FnOnce(&Folder, &mut dyn Write) -> Result<bool>,
+    out: &mut dyn Write,
+) -> Result<bool> {
     let folder = &Folder::open(data)?;
     let _retention = Lock::pause_retention(&folder.data_dir.log)?;
     let mut is_intact = verify_identity(folder, out)?;
@@ -24,7 +34,9 @@ pub fn verify(data: &Path, out: &mut dyn Write) -> Result<bool> {
         is_intact &= verify_log(folder, kind, durable, out)?;
     }
     is_intact &= verify_snapshots(folder, out)?;
-    if is_intact {
+    let can_replay = is_intact;
+    is_intact &= verify_views(folder, out)? & verify_archive(folder, out)? & check(folder, out)?;
+    if can_replay {
         // Replays everything, which checks the engine's totals and compares both logs.
         let mut quietly = Vec::new();
         match replay(data, u64::MAX, true, &mut quietly) {
@@ -130,21 +142,52 @@ fn check_feed(payload: &[u8]) -> Result<u32> {
 fn verify_snapshots(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
     let mut is_intact = true;
     for sequence in folder.snapshots.list()? {
-        let read = folder.snapshots.read(sequence).map_err(anyhow::Error::from);
-        match read.and_then(|(facts, state)| load(&facts, &state)) {
-            Ok(engine) => writeln!(
-                out,
-                "snapshot {sequence}: whole, {} open orders, state {:016x}",
-                engine.open_orders_count(),
-                engine.state_hash()
-            )?,
-            Err(error) => {
-                is_intact = false;
-                writeln!(out, "snapshot {sequence}: {error:#}")?;
-            }
+        let engine = read_matching(folder, &folder.snapshots, sequence)
+            .and_then(|(facts, state)| load(&facts, &state));
+        let line = engine.map(|it| {
+            format!("whole, {} open orders, state {:016x}", it.open_orders_count(), it.state_hash())
+        });
+        is_intact &= print_result(&format!("snapshot {sequence}"), line, out)?;
+    }
+    Ok(is_intact)
+}
+
+fn verify_views(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
+    let Some(views) = folder.views()? else { return Ok(true) };
+    let mut is_intact = true;
+    for sequence in views.list()? {
+        let line = read_matching(folder, &views, sequence).map(|_| "whole".to_owned());
+        // A running node may have replaced it.
+        if views.path(sequence).exists() {
+            is_intact &= print_result(&format!("views {sequence}"), line, out)?;
         }
     }
     Ok(is_intact)
+}
+
+fn verify_archive(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
+    let line = || node::verify_archive(folder).map(|files| format!("whole, {files} files"));
+    Ok(!folder.data_dir.archive.is_dir() || print_result("archive", line(), out)?)
+}
+
+/// Reads a snapshot file, and checks that it belongs to the log.
+fn read_matching(
+    folder: &Folder,
+    files: &Snapshots,
+    sequence: u64,
+) -> Result<(SnapshotFacts, Payload)> {
+    let (facts, payload) = files.read(sequence)?;
+    match folder.compare(Fingerprint::of(&facts))?.mismatch() {
+        Some(problem) => bail!("{} {problem}: move it away", files.path(sequence).display()),
+        None => Ok((facts, payload)),
+    }
+}
+
+/// Prints the line of a check. Returns whether it has passed.
+pub fn print_result(name: &str, result: Result<String>, out: &mut dyn Write) -> Result<bool> {
+    let has_passed = result.is_ok();
+    writeln!(out, "{name}: {}", result.unwrap_or_else(|error| format!("{error:#}")))?;
+    Ok(has_passed)
 }
 
 /// Prints the content of a folder: its identity, segments, durable facts, snapshots and live cursors.

@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use bus::Waker;
 use protocol::command::SkipCommand;
 use protocol::{Envelope, Sequence};
-use replication::{Clock, FrameEnd, Leadership, ProposeError, Replication, Status};
+use replication::{Clock, Leadership, ProposeError, Replication, Status};
 use sequencer::Sequencer;
 use store::ring::Consumer;
 use store::runtime::CursorPosition;

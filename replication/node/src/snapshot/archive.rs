@@ -6,7 +6,7 @@ use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use bus::DataDir;
 use store::segment::{self, HeaderCheck, LogKind};
 use store::{Disk, SegmentHeader, Storage};
@@ -14,7 +14,7 @@ use tracing::warn;
 
 /// The fastest of the usual levels: it has to keep up with the exchange.
 const LEVEL: i32 = 1;
-const EXTENSION: &str = "zst";
+pub(super) const EXTENSION: &str = "zst";
 
 /// Whether segments are archived before they are removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,37 +65,6 @@ impl Archive {
     }
 }
 
-/// Restores the archived files of a folder on which no node is running, and passes each to `on_file`. Returns
-/// the command after which the log then begins.
-///
-/// The newest segment comes first, so an interruption leaves no gap in the log.
-pub fn unarchive(data: &Path, on_file: &mut dyn FnMut(&Path)) -> Result<u64> {
-    let (data_dir, _) = DataDir::existing(data)?;
-    let archive = data_dir.archive.display();
-    ensure!(data_dir.archive.is_dir(), "there is no {archive}: `log.archive` makes one");
-    let _lock = store::Lock::acquire_soon(data)?;
-    for kind in [LogKind::Events, LogKind::Commands] {
-        let first = segment::list(&Disk, &data_dir.log, kind)?.first().copied().unwrap_or(0);
-        for number in (2..=first).rev() {
-            let files = header(&data_dir, kind, number)?.map(|next| before(&data_dir, &next));
-            let Some((plain, packed)) = files.filter(|it| it.1.exists()) else { break };
-            on_file(&packed);
-            unpack(&packed, &plain)?;
-        }
-    }
-    let begins = |kind| segment::first_tail(&Disk, &data_dir.log, kind).map(|tail| tail.sequence);
-    let begins = begins(LogKind::Commands)?.max(begins(LogKind::Events)?);
-    for name in Disk.list(&data_dir.archive)? {
-        let (packed, plain) = (data_dir.archive.join(&name), Path::new(&name).with_extension(""));
-        let sequence = plain.to_str().and_then(store::snapshot::sequence_of);
-        if sequence.is_some_and(|sequence| sequence >= begins) {
-            on_file(&packed);
-            unpack(&packed, &data_dir.snapshots.join(plain))?;
-        }
-    }
-    Ok(begins)
-}
-
 fn header(data_dir: &DataDir, kind: LogKind, number: u64) -> Result<Option<SegmentHeader>> {
     Ok(match segment::open_header(&Disk, &data_dir.log, kind, number)? {
         HeaderCheck::Good(header) => Some(header),
@@ -121,7 +90,7 @@ fn pack(plain: &Path, packed: &Path) -> Result<()> {
     written.with_context(|| format!("cannot write {}", packed.display()))
 }
 
-fn unpack(packed: &Path, plain: &Path) -> Result<()> {
+pub(super) fn unpack(packed: &Path, plain: &Path) -> Result<()> {
     let written =
         write_atomically(plain, |file| zstd::stream::copy_decode(File::open(packed)?, file));
     written.with_context(|| {

@@ -5,7 +5,9 @@
 //! form.
 
 pub(crate) mod archive;
+pub(crate) mod archived;
 pub(crate) mod files;
 pub(crate) mod retention;
 pub(crate) mod snapshot_engine;
+pub(crate) mod unarchive;
 pub(crate) mod writer;
