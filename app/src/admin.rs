@@ -106,10 +106,15 @@ fn status_text(state: &Value) -> String {
         }
         text = text.trim_end().to_owned() + "\n";
     }
-    let all = members.len();
+    // A rejected node is listed even if it is no member.
+    let all = members.iter().filter(|it| it["isVoter"] == true || it["refusal"].is_null()).count();
+    for problem in state["problems"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+        let _ = writeln!(text, "{problem}");
+    }
     let is_halted = |it: &Value| it["link"] != "up" || !it["haltedAt"].is_null();
     let _ = match up.cmp(&(all / 2 + 1)) {
         _ if state["hasQuorum"] != true => writeln!(text, "no majority: nobody trades"),
+        _ if !state["nextStep"].is_null() => Ok(()),
         _ if members.iter().all(is_halted) => writeln!(text, "the engine is halted: nobody trades"),
         Ordering::Less => writeln!(text, "{up} of {all} nodes can write: nobody trades"),
         Ordering::Equal => writeln!(text, "{up} of {all} nodes: one more loss stops trading"),

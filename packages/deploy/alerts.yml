@@ -30,6 +30,15 @@ groups:
         expr: outcry_disk_stalled == 1
         annotations:
           summary: "{{ $labels.instance }}: a write to the disk has hung for 5 seconds; check the disk"
+      - alert: OutcryDataMissing
+        expr: outcry_data_missing == 1
+        annotations:
+          summary: "{{ $labels.instance }}: the data folder or the log was deleted; /readyz has the next step"
+      - alert: OutcryNodeWarning
+        expr: outcry_node_warnings > 0
+        for: 10m
+        annotations:
+          summary: "{{ $labels.instance }}: the node trades, but needs attention; see the problems in /readyz"
       - alert: OutcryDiskLow
         expr: outcry_disk_free_bytes / outcry_disk_size_bytes < 0.1
         for: 5m
@@ -64,6 +73,15 @@ groups:
         for: 5s
         annotations:
           summary: "{{ $labels.instance }}: the cluster has no leader; no order is executed"
+      - alert: OutcryClusterSplit
+        expr: outcry_cluster_split == 1
+        annotations:
+          summary: "{{ $labels.instance }}: two parts have different histories; stop one and empty its folders"
+      - alert: OutcryNodeRejected
+        expr: outcry_cluster_rejected_nodes > 0
+        for: 10s
+        annotations:
+          summary: "{{ $labels.instance }}: a node is a duplicate or does not fit; run `outcry cluster status`"
       - alert: OutcryLinkDown
         expr: outcry_cluster_link_up == 0
         for: 1m

@@ -16,6 +16,7 @@ use protocol::rules::{RULES_BNB, RULES_FUTURES};
 use protocol::{Bytes, Command, KeyKind, RollingHash, Stamp};
 use tracing::{info, warn};
 
+use super::pending_changes::{applicable, set_deadline};
 use super::start::Startup;
 use super::views;
 use super::views::ReadModels;
@@ -25,9 +26,6 @@ const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How long start-up waits for the other nodes to report their configuration.
 const AGREEMENT_TIMEOUT: Duration = Duration::from_millis(1_500);
-
-/// A change of the configuration that has not been executed by then is dropped.
-const CHANGES_TIMEOUT_NS: u64 = 10_000_000_000;
 
 /// Links a node to the other configured nodes, and finds out their cluster's id. An error of `may_wait` ends
 /// the wait.
@@ -96,7 +94,7 @@ impl ViewLoader<'_> {
     }
 
     /// Waits until the venue is set up. The first leader sets it up. Later, a starting node applies its
-    /// configuration if all nodes have the same one.
+    /// configuration if all nodes have the same one. Returns the slot if changes have to wait for that.
     pub(super) fn set_up_venue(
         &mut self,
         start: &Startup<'_>,
@@ -104,7 +102,7 @@ impl ViewLoader<'_> {
         node: &NodeHandle,
         admin: Slot,
         may_wait: &mut dyn FnMut() -> Result<()>,
-    ) -> Result<()> {
+    ) -> Result<Option<Slot>> {
         node.set_venue_hashes(venue_hash(start, sealer)?, secrets_hash(start, sealer)?);
         let mut missing = loop {
             self.catch_up_with_cluster(node, may_wait)?;
@@ -115,34 +113,16 @@ impl ViewLoader<'_> {
         };
         if self.state.rules.is_some() && !missing.is_empty() {
             let is_agreed = wait_for_agreement(node, may_wait)?;
-            let has_contracts = start.config.venue.contracts().next().is_some();
-            let knows_futures = node.common_rules() >= RULES_FUTURES;
-            if has_contracts && !knows_futures && self.state.rules < Some(RULES_FUTURES) {
-                warn!("the contracts are not defined yet: upgrade all nodes, then restart one");
-                missing = start.missing(self.state, sealer, false)?;
-            }
-            // Older nodes cannot read these. After an upgrade the leader sets the rules, and the next start records.
-            let is_bookkeeping =
-                |it: &Command| matches!(it, Command::SetRules(_) | Command::RecordConfiguration(_));
-            if !is_agreed || node.common_rules() < engine::RULES_VERSION {
-                missing.retain(|it| !is_bookkeeping(it));
-            }
-            if node.common_rules() < RULES_BNB {
-                missing.retain(|it| {
-                    !matches!(it, Command::SetBnbBurn(_) | Command::SetSyntheticHistory(_))
-                });
-            }
+            missing = applicable(start, (self.state, sealer), node, is_agreed)?;
             if !is_agreed && !missing.is_empty() {
                 warn!(
-                    "the venue differs from this configuration, by {} commands: they are \
-                     proposed by the node that starts when all others have the same configuration",
+                    "the venue differs from this configuration, by {} commands: they apply when all members have the same configuration",
                     missing.len()
                 );
-                return Ok(());
+                return Ok(Some(admin));
             }
             self.catch_up()?;
-            let deadline = Stamp(self.models.views.stamp.0 + CHANGES_TIMEOUT_NS);
-            missing.iter_mut().for_each(|it| it.envelope_mut().deadline = deadline);
+            set_deadline(&mut missing, self.models.views.stamp);
         }
         if !missing.is_empty() {
             match venue::set_up(admin, u64::from_le_bytes(random_bytes()?), &missing, may_wait) {
@@ -150,7 +130,7 @@ impl ViewLoader<'_> {
                 outcome => outcome?,
             }
         }
-        self.catch_up()
+        self.catch_up().map(|()| None)
     }
 }
 

@@ -22,6 +22,7 @@ use marketdata::Past;
 use node::seal::Sealer;
 use node::venue::VenueState;
 use parking_lot::Mutex;
+use protocol::command::Origin;
 use store::Lock;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpListener;
@@ -111,6 +112,7 @@ pub(super) struct GatewayThread {
     /// What the venue lacks before anyone can trade.
     lacks: Option<&'static str>,
     pub(super) address: SocketAddr,
+    pub(super) origin: Origin,
     fix_addresses: FixAddresses,
     pub(super) gateway: Weak<Gateway>,
 }
@@ -145,6 +147,7 @@ impl GatewayThread {
         }
         let (stop, stopping) = watch::channel(false);
         port.set_host(gateway_options(start), &host);
+        let origin = joined.slot.origin();
         let apis = joined.into_apis(start, stopping)?;
         let faults = start.config.local.injects_faults.then(|| fault_injection(start, &apis));
         let faults = faults.transpose()?;
@@ -180,6 +183,7 @@ impl GatewayThread {
             contracts: state.contracts.values().map(|it| it.name.to_string()).collect(),
             lacks,
             address,
+            origin,
             fix_addresses,
             gateway,
         })

@@ -1,7 +1,7 @@
 //! The gateway's [`Host`]: this process's implementation of each of its parts.
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -53,10 +53,12 @@ pub(super) fn with_node(
             durability,
             data: data.clone(),
             report_failure: Arc::clone(&start.report_failure),
+            has_pending_changes: Arc::clone(&start.has_pending_changes),
         }),
         store: Box::new(DataFolder {
             node,
             performance: PerformanceReader::new(&data, readers),
+            started: Instant::now(),
             data,
             mirror_status: mirror_status.clone(),
         }),
@@ -101,10 +103,14 @@ struct NodeMonitor {
     /// The folder of the logs.
     data: PathBuf,
     report_failure: Arc<OnceLock<String>>,
+    has_pending_changes: Arc<AtomicBool>,
 }
 
 const DAMAGED_SEGMENT: &str = "an old segment of the command log is damaged: trading goes on; `outcry verify` \
                                names the file";
+
+const PENDING_CHANGES: &str = "configuration: its changes are not applied, so old keys and secrets stay valid: \
+                               start every member with it, or run `outcry cluster remove` for one that is retired";
 
 impl NodeStatus for NodeMonitor {
     fn state(&self) -> NodeState {
@@ -138,16 +144,22 @@ impl NodeStatus for NodeMonitor {
         let node = match &self.node {
             NodeLink::InProcess(node) => node,
             NodeLink::External { bus, .. } => {
-                return NodeFaults { is_disk_hung: bus.is_disk_hung(), ..NodeFaults::default() };
+                return NodeFaults {
+                    is_disk_hung: bus.is_disk_hung(),
+                    is_data_missing: bus.is_data_missing(),
+                    ..NodeFaults::default()
+                };
             }
         };
         let warnings = [
             self.report_failure.get().map(String::as_str),
             node.lacks_descriptors().then_some(descriptors::SHORTAGE),
             node.is_log_damaged().then_some(DAMAGED_SEGMENT),
+            self.has_pending_changes.load(Ordering::Relaxed).then_some(PENDING_CHANGES),
         ];
         NodeFaults {
             is_disk_hung: node.is_disk_hung(),
+            is_data_missing: node.is_data_missing(),
             disk_busy_for: node.disk_busy_for(),
             halted_at: node.halted_at(),
             warnings: warnings.into_iter().flatten().map(str::to_owned).collect(),
@@ -178,6 +190,7 @@ struct DataFolder {
     node: NodeLink,
     data: PathBuf,
     performance: PerformanceReader,
+    started: Instant,
     /// Provides the clock of a recorded market, by which the lag of a report is measured.
     mirror_status: Option<Arc<MirrorStatus>>,
 }
@@ -211,7 +224,12 @@ impl EventStore for DataFolder {
         let state = |it: &store::ReporterPosition| ReportState {
             name: it.name().to_owned(),
             behind_commands: published.saturating_sub(it.sequence),
-            behind: Duration::from_nanos(now.saturating_sub(it.stamp)),
+            // A new database has no stamp yet.
+            behind: if it.stamp == 0 {
+                self.started.elapsed()
+            } else {
+                Duration::from_nanos(now.saturating_sub(it.stamp))
+            },
         };
         found.unwrap_or_default().iter().map(state).collect()
     }
@@ -260,6 +278,7 @@ impl Cluster for Member {
             log_end: (view.status.tail_term, view.status.tail.index),
             is_disk_full: node.is_low_on_space(),
             is_disk_hung: node.is_disk_hung(),
+            is_data_missing: node.is_data_missing(),
             ..node::NodeStatus::default()
         };
         let status_of = |node| if node == view.own { Some(&own) } else { view.statuses.get(&node) };
@@ -283,6 +302,9 @@ impl Cluster for Member {
             committed: (committed.index, committed.sequence),
             applied,
             members: view.members.iter().map(member).collect(),
+            rejections: view.lasting_rejections().map(|(node, reason)| (node.0, reason)).collect(),
+            split_from: view.split_from().map(|it| it.0),
+            is_duplicate: view.is_duplicate,
             encryption: view.encryption.as_str(),
             election_timeout: view.election_timeout,
             clock_error_ms: view.clock_error / 1_000_000,
@@ -315,7 +337,8 @@ impl Cluster for Member {
 }
 
 fn member_health(status: &node::NodeStatus) -> MemberHealth {
-    let disk_fault = status.is_disk_hung.then_some("stalled");
+    let disk_fault =
+        status.is_data_missing.then_some("missing").or(status.is_disk_hung.then_some("stalled"));
     MemberHealth {
         log_end: status.log_end,
         executed: status.executed,

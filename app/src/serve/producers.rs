@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use bus::{Slot, Waker};
+use bus::{EventReader, Slot, Waker};
 use cli_support::Signals;
 use config::START_SLOT;
 use node::Node;
@@ -15,6 +15,7 @@ use super::early::EarlyViews;
 use super::gateway_thread::{JoinedGateway, gateway_options};
 use super::link::NodeLink;
 use super::mirroring::{JoinedMirrors, MirrorSlot};
+use super::pending_changes::PendingChanges;
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
 use super::sources::Sources;
@@ -43,6 +44,7 @@ pub(super) struct JoinedProducers {
     pub(super) supervisor: Option<Supervisor>,
     pub(super) mirrors: Option<JoinedMirrors>,
     pub(super) gateway: Option<JoinedGateway>,
+    pub(super) pending_changes: Option<PendingChanges>,
 }
 
 impl Producers {
@@ -99,7 +101,13 @@ impl Producers {
         let mirrors = mirrors.transpose()?;
         let gateway =
             self.gateway.map(|it| it.join(start, pipeline, cluster_set_up, port, signals));
-        Ok(JoinedProducers { supervisor, mirrors, gateway: gateway.transpose()? })
+        let (gateway, pending_changes) = gateway.transpose()?.unzip();
+        Ok(JoinedProducers {
+            supervisor,
+            mirrors,
+            gateway,
+            pending_changes: pending_changes.flatten(),
+        })
     }
 }
 
@@ -112,7 +120,7 @@ impl GatewaySlot {
         cluster_set_up: Option<Slot>,
         port: Option<&Port>,
         signals: &Signals,
-    ) -> Result<JoinedGateway> {
+    ) -> Result<(JoinedGateway, Option<PendingChanges>)> {
         let GatewaySlot { mut slot, early_views } = self;
         let Pipeline { running, readers, host, sealer, .. } = pipeline;
         let mut pause = || pipeline.pause(signals);
@@ -126,10 +134,20 @@ impl GatewaySlot {
         };
         let mut loader =
             ViewLoader { reader, models: &mut models, state: &mut state, stop: &signals.stop };
+        let mut pending = None;
         if let Some(set_up) = cluster_set_up {
-            during(port, "starting: it catches up with the other nodes", || {
+            let unused = during(port, "starting: it catches up with the other nodes", || {
                 loader.set_up_venue(start, sealer, &running.handle(), set_up, &mut pause)
             })?;
+            if let Some(mut slot) = unused {
+                slot.read_with(EventReader::from_position(readers, loader.reader.position())?);
+                pending = Some(PendingChanges::new(
+                    start,
+                    slot,
+                    (loader.state.clone(), loader.models.views.stamp),
+                    sealer,
+                ));
+            }
         }
         slot.join(u64::from_le_bytes(sealer.generate(&[b"gateway"])?), pause)?;
         loader.catch_up()?;
@@ -138,7 +156,7 @@ impl GatewaySlot {
             models.views.market.set_past(symbol, past);
         }
         host.served(models.views.sequence);
-        Ok(JoinedGateway {
+        let joined = JoinedGateway {
             slot: slot.without_reader(),
             node: NodeLink::InProcess(running.handle()),
             readers: readers.clone(),
@@ -147,6 +165,7 @@ impl GatewaySlot {
             state,
             wake_signals: pipeline.gateway_signals.clone(),
             wake_pipe: None,
-        })
+        };
+        Ok((joined, pending))
     }
 }

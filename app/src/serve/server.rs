@@ -1,11 +1,12 @@
 //! The components of a serving process: started, supervised and stopped in order.
 
+use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
 use fanout::Fanout;
 use gateway::Apis;
@@ -18,6 +19,7 @@ use super::embedded::Handles;
 use super::gateway_thread::{GatewayThread, JoinedGateway};
 use super::itch_feed::{self, PreparedItch};
 use super::mirroring::MirrorRunner;
+use super::pending_changes::PendingChanges;
 use super::pipeline::{Pipeline, may_go_on};
 use super::port::Port;
 use super::producers::JoinedProducers;
@@ -36,6 +38,18 @@ use crate::report::serving::RunningReport;
 /// How often the main thread checks signals and the other threads.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
+const FOLDER_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Error: the engine rejects this gateway's commands, until it joins again.
+#[derive(Debug)]
+pub(super) struct SlotTakenOver;
+
+impl fmt::Display for SlotTakenOver {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a duplicate of this node has been in the cluster meanwhile: keep it switched off. This node joins again")
+    }
+}
+
 /// All running parts of the process.
 pub(super) struct Server {
     running: RunningNode,
@@ -43,6 +57,7 @@ pub(super) struct Server {
     client_gateway: Option<GatewayThread>,
     /// `None` in a cluster, whose nodes accept no external producers.
     supervisor: Option<Supervisor>,
+    pending_changes: Option<PendingChanges>,
     view_snapshots: ViewSnapshots,
     feed_adapter: Option<RunningFeed>,
     mirrors: Option<MirrorRunner>,
@@ -65,7 +80,7 @@ impl Server {
             start.recover(port.as_ref(), signals)?;
         // The sequencer, replication, the order manager and the matching engine.
         let pipeline = Pipeline::start(start, node, sequence, sealer)?;
-        let JoinedProducers { supervisor, mirrors, gateway } =
+        let JoinedProducers { supervisor, mirrors, gateway, pending_changes } =
             match producers.join(start, &pipeline, port.as_ref(), signals) {
                 Ok(joined) => joined,
                 Err(error) => return Err(pipeline.abort(error)),
@@ -83,6 +98,7 @@ impl Server {
             reporter: start_reporter(start, &pipeline)?,
             running: pipeline.running,
             supervisor,
+            pending_changes,
             is_new_demo,
         })
     }
@@ -140,7 +156,12 @@ impl Server {
         let newest = Folder::open(start.data())?.snapshots.list()?.last().copied().unwrap_or(0);
         let interval = start.config.local.snapshot_interval;
         let mut snapshots = SnapshotSchedule::new(interval, newest, Instant::now());
+        let mut checked_at = Instant::now();
         loop {
+            if checked_at.elapsed() >= FOLDER_CHECK_INTERVAL {
+                self.running.check_folder();
+                checked_at = Instant::now();
+            }
             let applied = self.running.cursors().load(CursorKind::Applied).sequence;
             if snapshots.is_due(applied, Instant::now()) {
                 self.running.request_snapshot();
@@ -150,6 +171,16 @@ impl Server {
             }
             ensure!(self.running.is_running(), "the node failed");
             self.client_gateway.as_mut().map_or(Ok(()), GatewayThread::supervise)?;
+            if self
+                .client_gateway
+                .as_ref()
+                .is_some_and(|it| self.running.incarnation(it.origin.slot) > it.origin.incarnation)
+            {
+                bail!(SlotTakenOver);
+            }
+            if let Some(pending) = self.pending_changes.take() {
+                self.pending_changes = pending.poll(start, &self.running, signals)?;
+            }
             for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
                 self.client_gateway.iter().for_each(|it| it.set_past(symbol, past.clone()));
             }
@@ -168,7 +199,10 @@ impl Server {
     /// Shuts down in order: stops accepting requests, completes those in flight, and takes a snapshot.
     pub(super) fn stop(mut self, start: &Startup<'_>, outcome: Result<()>) -> Result<()> {
         remove_ready_file(start.args);
-        if outcome.is_err() {
+        self.running.check_folder();
+        let is_data_missing = self.running.handle().is_data_missing();
+        // If a log in memory was deleted with the shared files, only the last snapshot can save its commands.
+        if outcome.is_err() && !is_data_missing {
             // Without the shared files nothing more can be completed, so the process ends as in a crash.
             self.supervisor.as_ref().map_or(Ok(()), Supervisor::check)?;
         }
@@ -180,7 +214,8 @@ impl Server {
         drop(self.supervisor);
         // A failure of the node is the root cause of the other errors, so it is reported first.
         let mut node = self.running.stop()?;
-        let gateway = gateway.and_then(|gateway| outcome.map(|()| gateway))?;
+        let gateway = gateway.and_then(|gateway| outcome.map(|()| gateway));
+        let gateway = gateway.inspect_err(|_| drop(is_data_missing.then(|| node.drain())))?;
         let drained = node.drain();
         // Only a log that is complete on disk lets the next start continue the session.
         if let Some(itch) = self.itch_publisher.filter(|_| drained.is_ok()) {

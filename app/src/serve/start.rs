@@ -1,7 +1,7 @@
 //! The arguments and the configuration with which a serving process starts.
 
 use std::path::Path;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, ensure};
@@ -43,6 +43,8 @@ pub(super) struct Startup<'a> {
     pub(super) sources: Option<Sources>,
     /// Why the report has ended while the exchange goes on.
     pub(super) report_failure: Arc<OnceLock<String>>,
+    /// In a cluster: the configuration has changes that are not applied yet.
+    pub(super) has_pending_changes: Arc<AtomicBool>,
     /// The number of requests of clients to move the clock of a recorded market.
     pub(super) clock_requests: Arc<AtomicU64>,
     /// Set if the exchange runs inside `outcry backtest`.
@@ -118,6 +120,7 @@ impl<'a> Startup<'a> {
             itch: None,
             sources: None,
             report_failure: Arc::default(),
+            has_pending_changes: Arc::default(),
             clock_requests: Arc::default(),
             embedding: None,
         })

@@ -63,7 +63,8 @@ impl Supervisor {
     ) -> Result<()> {
         let control = &self.bus.control;
         let fullness = u64::from(node.is_low_on_space()) + u64::from(node.is_stalled());
-        control.put(StatusWord::Disk, if node.is_disk_hung() { 3 } else { fullness });
+        let disk = if node.is_disk_hung() { 3 } else { fullness };
+        control.put(StatusWord::Disk, if node.is_data_missing() { 4 } else { disk });
         if control.put(StatusWord::Snapshot, 0) != 0 {
             node.request_snapshot();
         }

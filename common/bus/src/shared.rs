@@ -52,6 +52,10 @@ impl Bus {
         self.control.read(StatusWord::Disk) == 3
     }
 
+    pub fn is_data_missing(&self) -> bool {
+        self.control.read(StatusWord::Disk) == 4
+    }
+
     /// Does the node wait for its disk, which is full or hangs?
     pub fn is_stalled(&self) -> bool {
         self.control.read(StatusWord::Disk) >= 2

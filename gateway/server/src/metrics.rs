@@ -11,10 +11,10 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::latency::{STAGES, Totals};
-use gateway_core::state::Views;
 use gateway_core::state::cluster::ClusterState;
 use gateway_core::state::host::{FanoutState, ItchState, NodeState, ReportState};
 use gateway_core::state::venues::LogState;
+use gateway_core::state::{NodeFaults, Views};
 use gateway_core::wire::http;
 use gateway_fix::metrics::Counts;
 use prometheus_client::collector::Collector;
@@ -319,11 +319,21 @@ fn node(metrics: &mut MetricSet, gateway: &Gateway) {
     let build = std::iter::once((version, 1_u64));
     metrics.each("build_info", "The version that runs", false, build);
     metrics.gauge("up", "1 while the node runs, 0 after it has failed", state.is_running);
-    let is_hung = host.node.faults().is_disk_hung;
+    let NodeFaults { is_disk_hung: is_hung, is_data_missing, warnings, .. } = host.node.faults();
+    metrics.gauge(
+        "data_missing",
+        "1 while the data folder or the log is deleted or moved",
+        is_data_missing,
+    );
+    metrics.gauge(
+        "node_warnings",
+        "Faults of the node that /readyz lists while it is ready",
+        warnings.len() as u64,
+    );
     metrics.gauge(
         "disk_full",
         "1 while nothing can be written",
-        host.node.is_stalled() && !is_hung,
+        host.node.is_stalled() && !is_hung && !is_data_missing,
     );
     metrics.gauge("disk_stalled", "1 while a write or sync has hung for 5 seconds", is_hung);
     metrics.gauge("disk_short", "1 while there is room for cancels alone", host.node.is_disk_low());
@@ -386,6 +396,14 @@ fn cluster(metrics: &mut MetricSet, state: &ClusterState) {
     );
     let behind = state.committed.1.saturating_sub(state.applied);
     metrics.gauge("cluster_behind_commands", "Committed and not yet executed here", behind);
+    metrics.gauge(
+        "cluster_split",
+        "1 while another node has another history and leader",
+        state.split_from.is_some(),
+    );
+    let about =
+        "Nodes that are duplicates, have another history, or are rejected for another reason";
+    metrics.gauge("cluster_rejected_nodes", about, state.rejections.len() as u64);
     let others = || state.members.iter().filter(|member| member.node != state.node);
     let links = others().map(|it| (vec![("node", it.node.to_string())], it.is_linked));
     metrics.each("cluster_link_up", "1 while the link to that node is up", false, links);

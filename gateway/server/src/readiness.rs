@@ -18,6 +18,9 @@ const BEHIND_MAX: u64 = 50_000;
 const DISK_HANGS: &str =
     "halted: a write to the disk hangs; it goes on when that ends: check the disk";
 
+const DATA_MISSING: &str = "halted: the data folder or its log was deleted or moved. Move it back; or stop the \
+                            exchange with SIGTERM, and start it again, from a backup if the folder is gone";
+
 /// The current problems, the worst first.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Problems {
@@ -83,8 +86,10 @@ pub(crate) fn handle(gateway: &Gateway, faults: Option<&Faults>) -> Response {
 
 impl Problems {
     fn of_host(&mut self, host: &Host) {
-        let NodeFaults { is_disk_hung, halted_at, warnings, .. } = host.node.faults();
+        let NodeFaults { is_disk_hung, is_data_missing, halted_at, warnings, .. } =
+            host.node.faults();
         let disk = match (is_disk_hung, host.node.is_stalled(), host.node.is_disk_low()) {
+            _ if is_data_missing => Some(DATA_MISSING),
             (true, ..) => Some(DISK_HANGS),
             (_, true, _) => Some("halted: the disk is full; it goes on when there is room"),
             (.., true) => Some("halted: the disk is full; cancels and queries go on"),
@@ -103,6 +108,7 @@ impl Problems {
     fn of_cluster(&mut self, host: &Host) {
         let Some(cluster) = host.cluster_state() else { return };
         self.errors.extend(cluster.not_ready_reason());
+        self.warnings.extend(cluster.problems());
         if host.node.is_leaderless() {
             self.warnings.push(cluster.next_step());
         }

@@ -16,6 +16,8 @@ pub(crate) struct Flags {
     pub(crate) needs_live_snapshot: AtomicBool,
     pub(crate) is_disk_full: AtomicBool,
     pub(crate) is_disk_hung: AtomicBool,
+    pub(crate) is_data_missing: AtomicBool,
+    pub(crate) has_history_database: AtomicBool,
     pub(crate) lacks_descriptors: AtomicBool,
     pub(crate) disk: std::sync::Arc<DiskActivity>,
 }

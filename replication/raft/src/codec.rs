@@ -78,7 +78,7 @@ impl PeerRejection {
             PeerRejection::Copy => "a folder is a copy or a backup: empty it and start again",
             PeerRejection::Removed => "another has taken its place",
             PeerRejection::OtherHistory => {
-                "their logs began apart: empty the folder that is to join"
+                "it has another history: empty the folder that is to join, except for secret.key"
             }
         }
     }

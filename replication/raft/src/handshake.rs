@@ -82,6 +82,10 @@ pub enum LinkRejection {
     /// This node requires encryption, and the peer has it off or is too old for it.
     EncryptionOffThere,
     TlsFailed,
+    /// The peer has a link to another process with this node's number.
+    DuplicateHere,
+    /// A second process has the number of the peer.
+    DuplicateThere,
 }
 
 impl LinkRejection {
@@ -108,6 +112,12 @@ impl LinkRejection {
             LinkRejection::EncryptionOffThere => {
                 "it does not encrypt, and this node requires that: restart it with \
                  cluster.encryption = \"preferred\", after an upgrade if it lacks that setting"
+            }
+            LinkRejection::DuplicateHere => {
+                "it is linked to a duplicate of this node: stop the machine that was replaced, or correct cluster.node"
+            }
+            LinkRejection::DuplicateThere => {
+                "a duplicate has its number too: stop the machine that was replaced, or correct cluster.node there"
             }
             LinkRejection::TlsFailed => {
                 "the TLS handshake failed: check for a proxy or firewall that changes the traffic"

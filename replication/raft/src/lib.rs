@@ -109,6 +109,7 @@ pub struct MemberStatus {
     pub matched_index: Option<u64>,
     /// The reason why one of the two nodes rejects the other.
     pub rejection: Option<&'static str>,
+    pub has_other_history: bool,
 }
 
 /// The reason why a batch was not accepted. None of it is in the log: keep it and propose it again.

@@ -173,7 +173,14 @@ impl Replication for SingleNode {
     fn members(&self) -> Vec<MemberStatus> {
         let matched_index = Some(self.log.tail().index);
         let (node, rejection) = (self.node, None);
-        vec![MemberStatus { node, has_vote: true, is_linked: true, matched_index, rejection }]
+        vec![MemberStatus {
+            node,
+            has_vote: true,
+            is_linked: true,
+            matched_index,
+            rejection,
+            has_other_history: false,
+        }]
     }
 
     fn durable_position(&self) -> u64 {

@@ -15,6 +15,7 @@
 //! - Messages sent over a link that closes may be lost. On one link, messages keep their order.
 //! - A link on which nothing is received for a second is closed and made again. Both ends send heartbeats
 //!   while they are idle.
+//! - A working link is never replaced, so a second process with the number of a node cannot take its place.
 //! - Links are authenticated. They are encrypted if neither node has [`Encryption::Off`].
 
 use std::collections::VecDeque;
@@ -62,6 +63,11 @@ const REDIAL_DELAY_WITH_DNS: Duration = Duration::from_millis(250);
 const REDIAL_DELAY_AFTER_REJECTION: Duration = Duration::from_millis(500);
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The only message of a link that is closed because another process has that node's link.
+const NUMBER_TAKEN: u8 = 255;
+/// A conflict about a node's number is over when it has not been seen for this long.
+const CONFLICT_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Clone)]
 pub struct TransportOptions {
@@ -113,6 +119,8 @@ struct Peer {
     link: Option<Link>,
     dial_at: Instant,
     rejection: Option<LinkRejection>,
+    /// When a conflict about the number of the dialing node was first and last seen.
+    conflict: Option<(Instant, Instant)>,
 }
 
 impl Transport {
@@ -128,6 +136,7 @@ impl Transport {
             link: None,
             dial_at: Instant::now(),
             rejection: None,
+            conflict: None,
         };
         Ok(Transport {
             peers: options.peers.iter().map(peer).collect(),
@@ -158,7 +167,16 @@ impl Transport {
 
     /// Why there is no link to that node, as far as it can be known.
     pub fn rejection(&self, node: NodeId) -> Option<LinkRejection> {
-        self.peers.iter().find(|peer| peer.node == node)?.rejection
+        let peer = self.peers.iter().find(|peer| peer.node == node)?;
+        // A shorter conflict may be with a dead link of the same process.
+        let is_lasting = |(first, last): (Instant, Instant)| {
+            last - first > IDLE_TIMEOUT && last.elapsed() < CONFLICT_TIMEOUT
+        };
+        match peer.conflict.is_some_and(is_lasting) {
+            true if node > self.options.node => Some(LinkRejection::DuplicateThere),
+            true => Some(LinkRejection::DuplicateHere),
+            false => peer.rejection,
+        }
     }
 
     /// Whether the link to that node is up and encrypted.
@@ -286,7 +304,7 @@ impl Transport {
         }
     }
 
-    /// Installs an authenticated link, which replaces an older one.
+    /// Installs an authenticated link, unless that node has one.
     fn install_link<E>(
         &mut self,
         pending: PendingLink,
@@ -300,11 +318,13 @@ impl Transport {
         let is_ours = theirs.cluster == *cluster || theirs.cluster == 0;
         let peer = self.peers.iter_mut().find(|peer| peer.node == theirs.node);
         let Some(peer) = peer.filter(|_| is_ours) else { return Ok(()) };
-        if peer.link.take().is_some() {
-            take(peer.node, LinkEvent::Ended)?;
+        let mut link = Link::new(pending.stream, pending.handshake.into_channel(), now);
+        if peer.link.is_some() {
+            link.send(&[NUMBER_TAKEN], now);
+            peer.record_conflict(now);
+            return Ok(());
         }
-        peer.rejection = None;
-        peer.link = Some(Link::new(pending.stream, pending.handshake.into_channel(), now));
+        (peer.link, peer.rejection) = (Some(link), None);
         take(peer.node, LinkEvent::Linked)?;
         // Messages that were read together with the proof would not end a wait.
         peer.receive(now, &mut self.chunk, take)
@@ -333,6 +353,11 @@ fn begin_to_connect(address: &SocketAddr) -> io::Result<TcpStream> {
 }
 
 impl Peer {
+    fn record_conflict(&mut self, now: Instant) {
+        let current = self.conflict.filter(|(_, last)| now - *last < CONFLICT_TIMEOUT);
+        self.conflict = Some((current.map_or(now, |(first, _)| first), now));
+    }
+
     fn receive<E>(
         &mut self,
         now: Instant,
@@ -346,6 +371,11 @@ impl Peer {
         loop {
             match split_message(rest) {
                 Split::Message([], remainder) => rest = remainder,
+                Split::Message([NUMBER_TAKEN], _) => {
+                    self.record_conflict(now);
+                    (self.link, self.dial_at) = (None, now + REDIAL_DELAY_AFTER_REJECTION);
+                    return take(self.node, LinkEvent::Ended);
+                }
                 Split::Message(message, remainder) => {
                     take(self.node, LinkEvent::Message(message))?;
                     rest = remainder;

@@ -20,6 +20,12 @@ pub struct ClusterState {
     /// The last command that was executed here.
     pub applied: u64,
     pub members: Vec<MemberState>,
+    /// The configured nodes that this one has been rejecting, or rejected by, for a while; each with the reason.
+    pub rejections: Vec<(u32, &'static str)>,
+    /// A node that has a leader too, and another history.
+    pub split_from: Option<u32>,
+    /// Another process has this node's number, and has its place in the cluster.
+    pub is_duplicate: bool,
     /// This node's `cluster.encryption`.
     pub encryption: &'static str,
     pub election_timeout: Duration,
@@ -52,7 +58,7 @@ pub struct MemberHealth {
     /// Its engine's last command.
     pub executed: u64,
     pub halted_at: Option<u64>,
-    /// `full` or `stalled`.
+    /// `full`, `stalled` or `missing`.
     pub disk_fault: Option<&'static str>,
 }
 
@@ -76,7 +82,8 @@ const CLOCK_ERROR_MAX_MS: u64 = 1_000;
 
 impl ClusterState {
     fn differs(&self) -> bool {
-        let report = self.members.iter().filter_map(|member| member.report.as_ref());
+        let report =
+            self.members.iter().filter(|it| it.is_linked).filter_map(|it| it.report.as_ref());
         report.filter_map(|report| report.state).any(|(_, is_equal)| !is_equal)
     }
 
@@ -84,6 +91,13 @@ impl ClusterState {
     pub fn not_ready_reason(&self) -> Option<String> {
         let behind = self.committed.1.saturating_sub(self.applied);
         match self {
+            ClusterState { is_duplicate: true, node, .. } => Some(format!(
+                "duplicate: another process runs as node {node}; stop the machine that was replaced"
+            )),
+            ClusterState { split_from: Some(node), .. } => Some(format!(
+                "split: node {node} has another history and another leader, so new orders get -1008. Stop the nodes \
+                 of the side that you give up, empty their folders except for secret.key, and start them"
+            )),
             ClusterState { leader: None, .. } => Some("no majority: nobody leads".to_owned()),
             ClusterState { has_vote: false, .. } => Some("joining: it has no vote yet".to_owned()),
             _ if behind > BEHIND_MAX => Some(format!("behind by {behind} commands")),
@@ -99,6 +113,22 @@ impl ClusterState {
             }
             _ => None,
         }
+    }
+
+    /// Describes what is wrong with other nodes, each with the next step.
+    pub fn problems(&self) -> impl Iterator<Item = String> {
+        let lacks_data = self
+            .members
+            .iter()
+            .filter(|it| it.health.is_some_and(|it| it.disk_fault == Some("missing")));
+        let lacks_data = lacks_data.map(|it| {
+            (it.node, "its data was deleted: restart it with a folder that has only secret.key")
+        });
+        self.rejections
+            .iter()
+            .copied()
+            .chain(lacks_data)
+            .map(|(node, what)| format!("cluster: node {node}: {what}"))
     }
 
     /// Whether the linked voters are enough to elect a leader.

@@ -311,6 +311,8 @@ pub struct NodeFaults {
     pub is_disk_hung: bool,
     /// How long the oldest one has been in progress.
     pub disk_busy_for: Duration,
+    /// The data folder or the log was deleted or moved.
+    pub is_data_missing: bool,
     /// The engine is halted before this command, which made it panic.
     pub halted_at: Option<u64>,
     /// Descriptions of faults that do not stop the node from serving.

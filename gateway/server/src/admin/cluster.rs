@@ -61,6 +61,11 @@ impl Admin<'_> {
     pub(super) async fn remove_node(&self) -> AdminResult {
         let OneNode { node } = self.read()?;
         let (state, host) = (self.cluster_state()?, &self.gateway.host);
+        if !state.has_majority_of_votes() {
+            let text = "a removal needs a majority of the members: start one that is down, or run \
+                        `outcry cluster recover --force` to go on without those";
+            return Err(rejection(409, text));
+        }
         check_leads(&state)?;
         let member = state.members.iter().find(|member| member.node == node);
         let member = member.ok_or_else(|| rejection(404, format!("node {node} is no member")))?;
@@ -148,9 +153,12 @@ fn write_state(state: &ClusterState, json: &mut Json) {
     json.number_field("applied", state.applied);
     json.number_field("electionTimeoutMs", state.election_timeout.as_millis() as u64);
     json.text_field("encryption", state.encryption);
-    if state.leader.is_none() {
-        json.text_field("nextStep", &state.next_step());
+    let needs_operator = state.is_duplicate || state.split_from.is_some();
+    let step = state.not_ready_reason().filter(|_| needs_operator);
+    if let Some(step) = step.or_else(|| state.leader.is_none().then(|| state.next_step())) {
+        json.text_field("nextStep", &step);
     }
+    json.array_field("problems", |json| state.problems().for_each(|it| json.text(&it)));
     json.array_field("members", |json| {
         for member in &state.members {
             json.object(|json| {

@@ -39,6 +39,10 @@ pub struct NodeStatus {
     pub secrets: u64,
     pub is_disk_full: bool,
     pub is_disk_hung: bool,
+    /// Its data folder or its log was deleted while it runs.
+    pub is_data_missing: bool,
+    pub has_leader: bool,
+    pub has_history_database: bool,
 }
 
 /// The range of frames that a node can send to others.

@@ -194,7 +194,7 @@ impl Links {
             self.transport.send(node, &echo);
         }
         log.set_election_timeout(self.election_timeout().as_nanos() as u64);
-        let Status { first_index, tail, tail_term, .. } = log.status();
+        let Status { first_index, tail, tail_term, leadership, .. } = log.status();
         let own = || NodeStatus {
             rules: engine::RULES_VERSION,
             executed,
@@ -203,6 +203,9 @@ impl Links {
             secrets: self.cluster_status.secrets(),
             is_disk_full: flags.is_disk_full.load(Ordering::Relaxed),
             is_disk_hung: flags.is_disk_hung.load(Ordering::Relaxed),
+            is_data_missing: flags.is_data_missing.load(Ordering::Relaxed),
+            has_leader: leadership.leader.is_some(),
+            has_history_database: flags.has_history_database.load(Ordering::Relaxed),
         };
         if let Some(ping) = self.statuses.ping(now, own) {
             self.others.iter().for_each(|node| self.transport.send(*node, &ping));
@@ -255,6 +258,19 @@ impl Links {
         for member in view.members.iter_mut().filter(|it| it.rejection.is_none()) {
             member.rejection = self.transport.rejection(member.node).map(LinkRejection::as_str);
         }
+        let rejection = |node: &NodeId| {
+            let of_member =
+                view.members.iter().find(|it| it.node == *node).and_then(|it| it.rejection);
+            let reason =
+                of_member.or_else(|| self.transport.rejection(*node).map(LinkRejection::as_str))?;
+            let known = view.rejections.get(node).filter(|it| it.0 == reason);
+            Some((*node, known.copied().unwrap_or((reason, Instant::now()))))
+        };
+        view.rejections = self.others.iter().filter_map(rejection).collect();
+        view.is_duplicate = self
+            .others
+            .iter()
+            .any(|it| self.transport.rejection(*it) == Some(LinkRejection::DuplicateHere));
     }
 
     /// Asks another node to begin a new history from its log.
@@ -294,7 +310,9 @@ impl Links {
             if !self.rejections.contains(&(node, rejection)) {
                 self.rejections.retain(|logged| logged.0 != node);
                 self.rejections.push((node, rejection));
-                warn!("no link to node {}: {}", node.0, rejection.as_str());
+                let state =
+                    if rejection == LinkRejection::DuplicateThere { "second link" } else { "link" };
+                warn!("no {state} to node {}: {}", node.0, rejection.as_str());
             }
         }
     }

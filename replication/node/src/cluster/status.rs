@@ -36,6 +36,7 @@ pub(super) struct SharedStatus {
     pub(super) read_completed: AtomicU64,
     pub(super) sequence: AtomicU64,
     pub(super) is_leaderless: AtomicBool,
+    pub(super) is_split: AtomicBool,
     /// The hash of this node's configuration of the venue.
     venue: AtomicU64,
     secrets: AtomicU64,
@@ -135,6 +136,11 @@ impl ClusterStatus {
     /// Whether there has been no leader for at least a second.
     pub fn is_leaderless(&self) -> bool {
         self.shared.is_leaderless.load(Ordering::Relaxed)
+    }
+
+    /// Whether this node and another one follow different leaders, with different histories.
+    pub fn is_split(&self) -> bool {
+        self.shared.is_split.load(Ordering::Relaxed)
     }
 
     /// Requests a leadership transfer. The view shows whether it took effect.

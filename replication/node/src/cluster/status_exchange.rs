@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   0     1      9       17         25          33          41           49        57     58
-//!   | 131 | sent | rules | executed | halted at | last term | last index | secrets | disk |   ping
+//!   | 131 | sent | rules | executed | halted at | last term | last index | secrets | bits |   ping
 //!   | 132 | sent |                                                                            echo
 //!   | 133 |                                                                                   recover
 //! ```
@@ -26,6 +26,9 @@ const PERIOD: Duration = Duration::from_millis(200);
 const ROUND_TRIPS: usize = 4;
 const DISK_FULL: u8 = 1;
 const DISK_HUNG: u8 = 2;
+const DATA_MISSING: u8 = 4;
+const HAS_LEADER: u8 = 8;
+const HAS_HISTORY_DATABASE: u8 = 16;
 
 #[derive(Default)]
 struct Peer {
@@ -66,9 +69,12 @@ impl StatusExchange {
         let (own, sent) = (own(), (now - self.zero).as_nanos() as u64);
         let NodeStatus { rules, executed, halted_at, log_end: (term, index), secrets, .. } = own;
         let words = [sent, rules.into(), executed, halted_at, term, index, secrets];
-        let disk =
-            (u8::from(own.is_disk_full) * DISK_FULL) | (u8::from(own.is_disk_hung) * DISK_HUNG);
-        Some([&[PING][..], &words.map(u64::to_le_bytes).concat(), &[disk]].concat())
+        let bits = (u8::from(own.is_disk_full) * DISK_FULL)
+            | (u8::from(own.is_disk_hung) * DISK_HUNG)
+            | (u8::from(own.is_data_missing) * DATA_MISSING)
+            | (u8::from(own.has_leader) * HAS_LEADER)
+            | (u8::from(own.has_history_database) * HAS_HISTORY_DATABASE);
+        Some([&[PING][..], &words.map(u64::to_le_bytes).concat(), &[bits]].concat())
     }
 
     pub(super) fn is_status_message(message: &[u8]) -> bool {
@@ -94,15 +100,18 @@ impl StatusExchange {
         let (words, rest) = rest.split_first_chunk::<48>()?;
         let words: [[u8; 8]; 6] = words.as_chunks().0.try_into().ok()?;
         let [rules, executed, halted_at, term, index, secrets] = words.map(u64::from_le_bytes);
-        let disk = *rest.first()?;
+        let bits = *rest.first()?;
         peer.status = Some(NodeStatus {
             rules: u32::try_from(rules).ok()?,
             executed,
             halted_at,
             log_end: (term, index),
             secrets,
-            is_disk_full: disk & DISK_FULL != 0,
-            is_disk_hung: disk & DISK_HUNG != 0,
+            is_disk_full: bits & DISK_FULL != 0,
+            is_disk_hung: bits & DISK_HUNG != 0,
+            is_data_missing: bits & DATA_MISSING != 0,
+            has_leader: bits & HAS_LEADER != 0,
+            has_history_database: bits & HAS_HISTORY_DATABASE != 0,
         });
         Some([&[ECHO][..], sent].concat())
     }

@@ -7,13 +7,10 @@ use replication::{MemberStatus, NodeId};
 use tracing::{info, warn};
 
 use super::config::ClusterConfig;
-use super::view::ClusterView;
+use super::view::{ClusterView, LASTING};
 
 /// The progress of a joining node is logged this often.
 const PROGRESS: Duration = Duration::from_secs(1);
-
-/// A rejection is logged once it has lasted this long.
-const LASTING: Duration = Duration::from_secs(1);
 
 pub(super) struct StatusLogger {
     own: NodeId,

@@ -68,13 +68,17 @@ impl StatusPublisher {
         Ok(())
     }
 
-    /// The node that should lead instead of this one, whose disk hangs or is full.
+    /// The node that should lead instead of this one, whose disk hangs, is full or has lost the data.
     fn successor(&self, flags: &Flags) -> Option<NodeId> {
         let has_disk_fault = flags.is_disk_hung.load(Ordering::Relaxed)
-            || flags.is_disk_full.load(Ordering::Relaxed);
+            || flags.is_disk_full.load(Ordering::Relaxed)
+            || flags.is_data_missing.load(Ordering::Relaxed);
         let view = has_disk_fault.then(|| try_lock(&self.cluster_status.shared.view))??;
-        let is_healthy =
-            |node| view.statuses.get(&node).is_some_and(|it| !it.is_disk_full && !it.is_disk_hung);
+        let is_healthy = |node| {
+            view.statuses
+                .get(&node)
+                .is_some_and(|it| !it.is_disk_full && !it.is_disk_hung && !it.is_data_missing)
+        };
         let healthy =
             view.members.iter().filter(|it| it.has_vote && it.is_linked && is_healthy(it.node));
         healthy
@@ -123,6 +127,10 @@ impl StatusPublisher {
             view.members = log.members();
             self.logger.log_members(&view, now);
             links.complete(&mut view);
+            self.cluster_status
+                .shared
+                .is_split
+                .store(view.split_from().is_some(), Ordering::Relaxed);
         }
         if is_new_leader {
             // A silent leader still counts as the leader for a while, so the pause begins at its last message.

@@ -28,4 +28,29 @@ pub struct ClusterView {
     pub election_timeout: Duration,
     /// How far this node's clock is ahead of the majority's, in nanoseconds; 0 while it agrees.
     pub clock_error: i64,
+    /// For each configured node that this one rejects or is rejected by: the reason, and since when.
+    pub(super) rejections: BTreeMap<NodeId, (&'static str, Instant)>,
+    /// Another process has this node's number, and has its place in the cluster.
+    pub is_duplicate: bool,
+}
+
+/// Some rejections end by themselves within this time. The others need an operator.
+pub(super) const LASTING: Duration = Duration::from_secs(1);
+
+impl ClusterView {
+    pub fn lasting_rejections(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
+        self.rejections
+            .iter()
+            .filter(|it| it.1.1.elapsed() >= LASTING)
+            .map(|(node, it)| (*node, it.0))
+    }
+
+    /// Returns a node with another history, if both histories have a leader.
+    pub fn split_from(&self) -> Option<NodeId> {
+        self.status.leadership.leader?;
+        self.lasting_rejections().map(|it| it.0).find(|node| {
+            self.members.iter().any(|it| it.node == *node && it.has_other_history)
+                && self.statuses.get(node).is_some_and(|it| it.has_leader)
+        })
+    }
 }

@@ -208,7 +208,9 @@ impl Apply {
     /// Writes a snapshot while the engine is paused, and applies retention.
     pub fn snapshot(&mut self) -> Result<SnapshotFacts> {
         let facts = self.write_snapshot()?;
-        self.snapshot_writer.retention.run(Urgency::Quick, &AtomicBool::new(false))?;
+        if !self.flags.is_data_missing.load(Ordering::Relaxed) {
+            self.snapshot_writer.retention.run(Urgency::Quick, &AtomicBool::new(false))?;
+        }
         Ok(facts)
     }
 

@@ -9,7 +9,7 @@ use bus::Waker;
 use replication::NodeId;
 use store::{CursorKind, CursorsReader};
 
-use super::stage::{APPLY, HUNG, INGEST, Requests};
+use super::stage::{APPLY, FULL, HUNG, INGEST, MISSING, Requests};
 use crate::cluster::health::Health;
 use crate::cluster::status::{ClusterStatus, Request};
 use crate::cluster::view::ClusterView;
@@ -114,9 +114,24 @@ impl NodeHandle {
         self.waker.wake();
     }
 
-    /// Does a stage wait for the disk, which is full or hangs?
+    /// Does a stage wait for the disk, which is full or hangs, or is the data missing?
     pub fn is_stalled(&self) -> bool {
-        self.requests.disk.load(Ordering::Relaxed) & (INGEST | APPLY | HUNG) != 0
+        self.requests.disk.load(Ordering::Relaxed) & (INGEST | APPLY | HUNG | MISSING) != 0
+    }
+
+    /// Whether the data folder or the log was deleted or moved.
+    pub fn is_data_missing(&self) -> bool {
+        self.flags.is_data_missing.load(Ordering::Relaxed)
+    }
+
+    /// Whether this node and another one follow different leaders, with different histories.
+    pub fn is_split(&self) -> bool {
+        self.cluster_status.as_ref().is_some_and(ClusterStatus::is_split)
+    }
+
+    /// Tells the other nodes that this one serves history from a database.
+    pub fn announce_history_database(&self) {
+        self.flags.has_history_database.store(true, Ordering::Relaxed);
     }
 
     pub fn is_disk_hung(&self) -> bool {
@@ -139,7 +154,7 @@ impl NodeHandle {
 
     /// Whether the disk is full and the remaining space is reserved for cancels.
     pub fn is_low_on_space(&self) -> bool {
-        self.requests.disk.load(Ordering::Relaxed) & !HUNG != 0
+        self.requests.disk.load(Ordering::Relaxed) & FULL != 0
     }
 
     /// False when a stage has ended.

@@ -15,6 +15,7 @@ mod disk_full;
 pub(crate) mod event_log;
 pub(crate) mod executed;
 pub(crate) mod external_rings;
+mod folder_watch;
 pub(crate) mod frames;
 mod fused;
 pub(crate) mod halt;

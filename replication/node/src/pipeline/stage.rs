@@ -26,6 +26,8 @@ const LOW_SPACE_SHIFT: u8 = 2;
 pub(crate) const FULL: u8 = 0b1111;
 /// The disk hangs.
 pub(crate) const HUNG: u8 = 1 << 4;
+/// The data folder or the log is missing.
+pub(crate) const MISSING: u8 = 1 << 5;
 
 /// Called when events were published; it must be quick and must not wait.
 pub type OnPublished = Arc<dyn Fn() + Send + Sync>;
@@ -59,7 +61,7 @@ pub(crate) struct Requests {
     pub(crate) snapshot: AtomicBool,
     /// Set by a stage that has ended.
     pub(crate) ended: AtomicBool,
-    /// The disk status: two bits for each stage, and [`HUNG`].
+    /// The disk status: two bits for each stage, [`HUNG`] and [`MISSING`].
     pub(crate) disk: AtomicU8,
 }
 

@@ -10,6 +10,7 @@ use replication::Durability;
 use store::{CursorKind, CursorsReader};
 
 use super::apply::Apply;
+use super::folder_watch::FolderWatch;
 use super::fused::FusedStages;
 use super::handle::NodeHandle;
 use super::idle::IdleWaiter;
@@ -34,6 +35,7 @@ pub struct RunningNode {
     /// The background thread that takes snapshots.
     snapshots: Option<JoinHandle<Result<()>>>,
     watchdog: JoinHandle<Result<()>>,
+    folder_watch: FolderWatch,
     shared: Shared,
     cluster_status: Option<ClusterStatus>,
 }
@@ -117,6 +119,7 @@ impl RunningNode {
             stages: Some(stages),
             snapshots,
             watchdog,
+            folder_watch: FolderWatch::new(&shared),
             shared,
             cluster_status,
         })
@@ -142,6 +145,16 @@ impl RunningNode {
             cursors: self.cursors.clone(),
             cluster_status: self.cluster_status.clone(),
         }
+    }
+
+    /// Checks that the data folder and the log are still there. It must be called periodically, and may block.
+    pub fn check_folder(&mut self) {
+        self.folder_watch.check(&self.shared, &self.requests);
+    }
+
+    /// The incarnation that has joined one of this node's slots last.
+    pub fn incarnation(&self, slot: u8) -> u32 {
+        self.shared.executed.slot(slot).incarnation
     }
 
     /// False when a stage has ended, by a failure.

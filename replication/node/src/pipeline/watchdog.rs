@@ -8,7 +8,7 @@ use std::time::Duration;
 use store::descriptors;
 use tracing::{error, info};
 
-use super::stage::{HUNG, Stage};
+use super::stage::{FULL, HUNG, Stage};
 use crate::flags::Flags;
 
 const PERIOD: Duration = Duration::from_millis(100);
@@ -23,7 +23,7 @@ pub(super) fn run(stage: &Stage, flags: &Flags) {
             true => disk.fetch_or(HUNG, Ordering::Relaxed),
             false => disk.fetch_and(!HUNG, Ordering::Relaxed),
         };
-        flags.is_disk_full.store(before & !HUNG != 0, Ordering::Relaxed);
+        flags.is_disk_full.store(before & FULL != 0, Ordering::Relaxed);
         let hangs = "a write to the disk has hung for 5 s: new requests get -1008 until it ends; check the disk";
         report(&flags.is_disk_hung, is_hung, [hangs, "the disk responds again"]);
         let lacks = !descriptors::refill();

@@ -128,6 +128,7 @@ impl Cluster {
                 is_linked: node == self.node || peer.is_up && peer.member.is_some(),
                 matched_index: progress.map(|progress| progress.matched),
                 rejection: peer.rejection.map(PeerRejection::as_str),
+                has_other_history: peer.rejection == Some(PeerRejection::OtherHistory),
             }
         };
         nodes.into_iter().map(of).collect()

@@ -293,14 +293,21 @@ fn silence_ends_a_link_and_having_nothing_to_say_does_not() {
 }
 
 #[test]
-fn a_newer_link_takes_the_place_of_an_older_one() {
-    let (listeners, mut nodes) = first_node_only();
-    let mut links = [0, 1].map(|_| RawPeer::dial(&listeners[0]));
-    links.iter_mut().for_each(|link| link.link(&mut nodes));
-    let expected =
-        [OwnedEvent::Linked, OwnedEvent::Ended, OwnedEvent::Linked].map(|events| (2, events));
-    until(&mut nodes, "both links", |nodes| nodes[0].events == expected);
-    assert_eq!(links[0].read(&mut nodes, 1), None);
+fn a_second_process_with_a_nodes_number_is_reported_and_links_when_the_first_has_ended() {
+    let (listeners, mut nodes) = linked(2, Encryption::Off);
+    nodes.push(node(&listeners, 1, 7, "secret"));
+    // On a busy machine the link may time out and go to the other one.
+    let is_duplicate =
+        |it: &Node| it.transport.rejection(NodeId(1)) == Some(LinkRejection::DuplicateHere);
+    until(&mut nodes, "both sides report it", |nodes| {
+        nodes[0].transport.rejection(NodeId(2)) == Some(LinkRejection::DuplicateThere)
+            && nodes[1..].iter().any(is_duplicate)
+    });
+    nodes.remove(1);
+    until(&mut nodes, "the other one has the link", |nodes| {
+        nodes[0].transport.rejection(NodeId(2)).is_none()
+            && nodes[0].events.last() == Some(&(2, OwnedEvent::Linked))
+    });
 }
 
 #[test]

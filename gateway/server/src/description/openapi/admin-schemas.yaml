@@ -93,7 +93,8 @@
         applied: { type: integer }
         electionTimeoutMs: { type: integer }
         encryption: { enum: ["off", preferred, required] }
-        nextStep: { type: string, description: Only while there is no leader }
+        nextStep: { type: string, description: "Only without a leader, in a split cluster, and on a duplicate" }
+        problems: { type: array, items: { type: string } }
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         sockets: { type: integer }
         socketsEver: { type: integer }
@@ -115,7 +116,7 @@
         matched: { type: [integer, "null"] }
         refusal: { type: string }
         lastFrame: { $ref: "#/components/schemas/LastFrame" }
-        disk: { enum: [full, stalled] }
+        disk: { enum: [full, stalled, missing] }
         haltedAt: { type: integer }
         clockApartMs: { type: number }
         version: { type: string }

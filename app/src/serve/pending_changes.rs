@@ -1,0 +1,118 @@
+//! Changes of the configuration in a cluster. They are applied only when all members have them, which may be long
+//! after a node's start.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use bus::Slot;
+use cli_support::Signals;
+use node::seal::{Sealer, random_bytes};
+use node::venue::{self, VenueState};
+use node::{NodeHandle, RunningNode};
+use protocol::rules::{RULES_BNB, RULES_FUTURES};
+use protocol::{Command, Stamp};
+use tracing::{error, info, warn};
+
+use super::pipeline::may_go_on;
+use super::start::Startup;
+
+/// A change that has not been executed by then is dropped.
+const CHANGES_TIMEOUT: Duration = Duration::from_secs(10);
+/// The members must agree for this long, because a node that is starting applies the changes itself.
+const AGREEMENT_MIN: Duration = Duration::from_secs(3);
+
+/// Changes that wait while the node serves.
+pub(super) struct PendingChanges {
+    /// Its reader is at the end of the events that `state` has.
+    slot: Slot,
+    state: VenueState,
+    stamp: Stamp,
+    sealer: Arc<Sealer>,
+    check_at: Instant,
+}
+
+impl PendingChanges {
+    pub(super) fn new(
+        start: &Startup<'_>,
+        slot: Slot,
+        (state, stamp): (VenueState, Stamp),
+        sealer: &Arc<Sealer>,
+    ) -> PendingChanges {
+        start.has_pending_changes.store(true, Ordering::Relaxed);
+        PendingChanges { slot, state, stamp, sealer: Arc::clone(sealer), check_at: Instant::now() }
+    }
+
+    /// Follows the venue, and lets the leader apply the changes once the members agree. Returns itself until then.
+    pub(super) fn poll(
+        mut self,
+        start: &Startup<'_>,
+        running: &RunningNode,
+        signals: &Signals,
+    ) -> Result<Option<PendingChanges>> {
+        self.slot.poll(|seen| {
+            self.state.apply(seen.event);
+            self.stamp = seen.command.stamp;
+            Ok(())
+        })?;
+        let (node, now) = (running.handle(), Instant::now());
+        let is_due = now >= self.check_at;
+        let is_agreed = node.is_same_venue();
+        if is_due || !is_agreed {
+            self.check_at = now + AGREEMENT_MIN;
+        }
+        if !is_due || !is_agreed {
+            return Ok(Some(self));
+        }
+        let leads = node.cluster_view().is_some_and(|it| it.status.is_leader);
+        let applied = match applicable(start, (&self.state, &self.sealer), &node, leads) {
+            Ok(changes) if changes.is_empty() => Ok(()),
+            Ok(_) if !leads => return Ok(Some(self)),
+            Ok(mut changes) => {
+                info!("all members have the same configuration now, so it is applied");
+                set_deadline(&mut changes, self.stamp);
+                venue::set_up(self.slot, u64::from_le_bytes(random_bytes()?), &changes, || {
+                    thread::sleep(Duration::from_millis(1));
+                    ensure!(now.elapsed() < CHANGES_TIMEOUT, venue::SetUpExpired);
+                    may_go_on(running, signals)
+                })
+            }
+            Err(error) => Err(error),
+        };
+        start.has_pending_changes.store(applied.is_err(), Ordering::Relaxed);
+        applied.unwrap_or_else(|error| error!("the configuration is not applied: {error:#}"));
+        Ok(None)
+    }
+}
+
+/// The missing commands that every member can execute. `records` adds those that only record the configuration.
+pub(super) fn applicable(
+    start: &Startup<'_>,
+    (state, sealer): (&VenueState, &Sealer),
+    node: &NodeHandle,
+    records: bool,
+) -> Result<Vec<Command>> {
+    let rules = node.common_rules();
+    let has_contracts = start.config.venue.contracts().next().is_some();
+    let lacks_futures = has_contracts && rules < RULES_FUTURES && state.rules < Some(RULES_FUTURES);
+    if lacks_futures {
+        warn!("the contracts are not defined yet: upgrade all nodes, then restart one");
+    }
+    let mut missing = start.missing(state, sealer, !lacks_futures)?;
+    // Older nodes cannot read these. After an upgrade the leader sets the rules, and the next start records.
+    if !records || rules < engine::RULES_VERSION {
+        missing.retain(|it| !matches!(it, Command::SetRules(_) | Command::RecordConfiguration(_)));
+    }
+    if rules < RULES_BNB {
+        missing
+            .retain(|it| !matches!(it, Command::SetBnbBurn(_) | Command::SetSyntheticHistory(_)));
+    }
+    Ok(missing)
+}
+
+pub(super) fn set_deadline(changes: &mut [Command], now: Stamp) {
+    let deadline = Stamp(now.0 + CHANGES_TIMEOUT.as_nanos() as u64);
+    changes.iter_mut().for_each(|it| it.envelope_mut().deadline = deadline);
+}
