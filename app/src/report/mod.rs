@@ -22,7 +22,7 @@ use crate::cli;
 use crate::commands::load;
 
 /// The report's name as a reader of the log.
-const NAME: &str = "report";
+pub(crate) const NAME: &str = "report";
 
 /// Progress is shown only while at least this much remains to be read.
 const PROGRESS_BYTES_MIN: u64 = 64 << 20;

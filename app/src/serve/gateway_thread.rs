@@ -78,7 +78,8 @@ impl JoinedGateway {
         let shared =
             SharedState::new(gateway_options(start), Arc::clone(&views.host), limits, link::now);
         let mut shared = shared.map_err(|it| anyhow!(it))?;
-        shared.history = history_pool::link(start.data(), &start.config.local.report, &readers)?;
+        shared.history =
+            Some(history_pool::link(start.data(), &start.config.local.report, &node, &readers)?);
         // A recorded market must send the same messages in every run, and a `lag` fault rule copies the books.
         let may_drop_books =
             shared.options.time == Time::Machine && !start.config.local.injects_faults;

@@ -1,6 +1,6 @@
 //! The gateway's access to the report database, for history that its views no longer hold.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
@@ -20,6 +20,7 @@ use protocol::{AccountId, Price, Stamp};
 use report::read::history::{self, History};
 use report::{Target, read};
 
+use super::link::NodeLink;
 use crate::report::target;
 
 /// The number of queries that run concurrently.
@@ -36,20 +37,42 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 type QueuedQuery = (HistoryCallback, Instant);
 
 /// Threads that read the database.
-struct ReaderPool(SyncSender<QueuedQuery>);
+struct ReaderPool {
+    queries: SyncSender<QueuedQuery>,
+    is_enabled: bool,
+    /// The default database, unless `report.url` names another.
+    default_file: Option<PathBuf>,
+    node: NodeLink,
+    readers: Readers,
+}
 
-/// Starts the readers of the history database. `None` if no database is configured.
+const ELSEWHERE: &str = "another node or process has its database. Ask there, or give this one the same report.* settings.";
+
+/// Starts the readers of the history database. They end when the link is dropped.
 pub(super) fn link(
     data: &Path,
     settings: &ReportSettings,
+    node: &NodeLink,
     readers: &Readers,
-) -> Result<Option<Box<dyn HistoryLink>>> {
-    if !settings.is_enabled {
-        return Ok(None);
-    }
+) -> Result<Box<dyn HistoryLink>> {
     let source =
         Source { report: target(settings, data)?, readers: readers.clone(), matched: None };
-    Ok(Some(Box::new(ReaderPool::start(&source)?)))
+    let (queries, receiver) = sync_channel(QUEUE_CAPACITY);
+    let receiver = Arc::new(Mutex::new(receiver));
+    for _ in 0..READERS {
+        let (mut source, receiver) = (source.clone(), Arc::clone(&receiver));
+        let thread = thread::Builder::new().name("history".to_owned());
+        thread
+            .spawn(move || serve_queries(&mut source, &receiver))
+            .context("cannot start a thread")?;
+    }
+    Ok(Box::new(ReaderPool {
+        queries,
+        is_enabled: settings.is_enabled,
+        default_file: settings.url.is_empty().then(|| source.report.name().into()),
+        node: node.clone(),
+        readers: source.readers,
+    }))
 }
 
 /// The database, and the log that it must belong to.
@@ -83,24 +106,28 @@ impl Source {
 }
 
 impl ReaderPool {
-    /// Starts the threads. They end when the sender is dropped.
-    fn start(source: &Source) -> Result<ReaderPool> {
-        let (sender, queries) = sync_channel(QUEUE_CAPACITY);
-        let queries = Arc::new(Mutex::new(queries));
-        for _ in 0..READERS {
-            let (mut source, queries) = (source.clone(), Arc::clone(&queries));
-            let thread = thread::Builder::new().name("history".to_owned());
-            thread
-                .spawn(move || serve_queries(&mut source, &queries))
-                .context("cannot start a thread")?;
-        }
-        Ok(ReaderPool(sender))
+    fn knows_database(&self) -> bool {
+        self.is_enabled || self.default_file.as_ref().is_none_or(|it| it.exists())
     }
 }
 
 impl HistoryLink for ReaderPool {
+    fn exists(&self) -> bool {
+        let has_writer = || {
+            self.readers
+                .slots
+                .iter()
+                .flat_map(|it| it.list())
+                .any(|it| it.name == crate::report::NAME && it.process.is_alive())
+        };
+        self.is_enabled || self.node.has_history_database() || has_writer() && self.knows_database()
+    }
+
     fn read(&self, reader: HistoryCallback) {
-        let sent = self.0.try_send((reader, Instant::now() + QUERY_TIMEOUT));
+        if !self.knows_database() {
+            return reader(Err(HistoryError::Unreadable(ELSEWHERE.to_owned())));
+        }
+        let sent = self.queries.try_send((reader, Instant::now() + QUERY_TIMEOUT));
         if let Err(TrySendError::Full((reader, _)) | TrySendError::Disconnected((reader, _))) = sent
         {
             reader(Err(HistoryError::Busy));

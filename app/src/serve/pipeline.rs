@@ -70,6 +70,9 @@ impl Pipeline {
         }));
         let running = RunningNode::start(node, &threads)?;
 
+        if local.report.is_enabled {
+            running.handle().announce_history_database();
+        }
         let fanout_metrics = start.fanout.is_some().then(Arc::default);
         let link = (NodeLink::InProcess(running.handle()), &readers);
         let host = host::with_node(start, &sealer, link, threads.times, fanout_metrics.clone());

@@ -40,6 +40,7 @@ impl Supervisor {
         let durability = DURABILITIES.iter().position(|it| *it == local.durability);
         control.put(StatusWord::Durability, durability.unwrap_or_default() as u64);
         control.put(StatusWord::Disk, 0);
+        control.put(StatusWord::History, local.report.is_enabled.into());
         control.put(StatusWord::IsOpen, 1);
         let bus =
             Bus::find(start.data(), "node")?.context("the runtime folder is gone: start again")?;

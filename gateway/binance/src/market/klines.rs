@@ -37,7 +37,7 @@ pub fn candles_of(
     }
     let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
     let page = || candles.older_page(interval, span, limit, now, offset);
-    let Some(page) = call.shared.history.as_ref().and_then(|_| page()) else {
+    let Some(page) = page().filter(|_| call.shared.has_history()) else {
         let (start, end) = span;
         let candles = candles.candles(interval, start, end, limit, now, offset);
         return Ok(HistoryResponse::Complete(candle_rows(unit, &candles)));

@@ -58,7 +58,7 @@ pub fn trades_of(
     let first = trades.first().map(|first| (first.id.0, first.stamp));
     let is_complete = is_complete(first, from) || from.is_none() && kept.len() == limit;
     let format = Format::of(call, instrument);
-    if is_complete || call.shared.history.is_none() {
+    if is_complete || !call.shared.has_history() {
         return HistoryResponse::Complete(rows(format, kept));
     }
     let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
@@ -142,7 +142,7 @@ pub fn aggregates_of(
         || first.is_some_and(|(_, stamp)| start.is_some_and(|start| start > stamp))
         || from.is_none() && start.is_none() && kept.len() == limit;
     let format = Format::of(call, instrument);
-    if is_complete || call.shared.history.is_none() {
+    if is_complete || !call.shared.has_history() {
         return Ok(HistoryResponse::Complete(aggregate_rows(format, kept)));
     }
     let page = Page {

@@ -95,9 +95,9 @@ pub(super) fn order(views: &Views, call: &Call<'_>) -> HistoryResult {
     };
     let evicted =
         accounts.account(owner.account).map(|account| account.gone(owner.instrument).closed);
-    let evicted = evicted.filter(|evicted| *evicted > Stamp(0) && call.shared.history.is_some());
+    let evicted = evicted.filter(|evicted| *evicted > Stamp(0));
     match (&found, id, evicted) {
-        (None, Some(OrderId(from)), Some(evicted)) => {
+        (None, Some(OrderId(from)), Some(evicted)) if call.shared.has_history() => {
             let (start, end) = (Stamp(0), Stamp::NEVER);
             let page = Page { from, start, end, is_from_start: true, limit: 1 };
             let moment = point_after(views, evicted);
@@ -138,7 +138,7 @@ pub(super) fn all_orders(views: &Views, call: &Call<'_>) -> HistoryResult {
     let write = move |json: &mut Json, order: &Order| {
         executions::order(json, symbol.as_str(), order);
     };
-    if is_complete || call.shared.history.is_none() {
+    if is_complete || !call.shared.has_history() {
         return Ok(HistoryResponse::Complete(list(unit, kept.iter().map(Cow::as_ref), write)));
     }
     let kept: Vec<Order> = kept.into_iter().map(Cow::into_owned).collect();
@@ -181,7 +181,7 @@ pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
     let write = |json: &mut Json, (list, symbol): &(OrderList, Symbol)| {
         executions::order_list(json, symbol.as_str(), list);
     };
-    if is_complete || call.shared.history.is_none() {
+    if is_complete || !call.shared.has_history() {
         return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
     }
     // A list that has changed since it was stored may no longer be in the time span.
@@ -227,7 +227,7 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
         || !page.is_from_start && kept.len() == page.limit;
     let unit = call.unit;
     let write = fill_writer(views, &owner);
-    if is_complete || call.shared.history.is_none() {
+    if is_complete || !call.shared.has_history() {
         return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
     }
     let order = order.map_or(0, |order| order.0);

@@ -103,6 +103,11 @@ pub struct FeedPollResult {
 
 /// Access to the history that the views no longer keep.
 pub trait HistoryLink: Send + Sync {
+    /// Whether the exchange has such a history now. Another node or process may be its writer.
+    fn exists(&self) -> bool {
+        true
+    }
+
     /// Calls `reader` exactly once: on a thread that may block, after the readers queued before it. If the
     /// queue is full, it calls it at once with an error.
     fn read(&self, reader: HistoryCallback);

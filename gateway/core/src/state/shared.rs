@@ -84,6 +84,11 @@ impl SharedState {
     }
 
     #[inline]
+    /// Whether there is history beyond the views.
+    pub fn has_history(&self) -> bool {
+        self.history.as_ref().is_some_and(|it| it.exists())
+    }
+
     pub fn system_time(&self) -> Stamp {
         (self.clock)()
     }

@@ -250,6 +250,13 @@ impl Links {
     pub(super) fn complete(&mut self, view: &mut ClusterView) {
         let status = |node: &NodeId| Some((*node, self.statuses.status_of(*node)?));
         view.statuses = self.others.iter().filter_map(status).collect();
+        let has_database = |node: &NodeId| {
+            view.statuses
+                .get(node)
+                .map_or(view.history_databases.contains(node), |it| it.has_history_database)
+        };
+        view.history_databases =
+            view.members.iter().map(|it| it.node).filter(has_database).collect();
         view.encrypted =
             self.others.iter().copied().filter(|node| self.transport.is_encrypted(*node)).collect();
         (view.election_timeout, view.clock_error) = (self.election_timeout(), self.clock_error);

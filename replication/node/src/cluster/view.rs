@@ -32,6 +32,8 @@ pub struct ClusterView {
     pub(super) rejections: BTreeMap<NodeId, (&'static str, Instant)>,
     /// Another process has this node's number, and has its place in the cluster.
     pub is_duplicate: bool,
+    /// The other members that had a history database when they last reported.
+    pub history_databases: BTreeSet<NodeId>,
 }
 
 /// Some rejections end by themselves within this time. The others need an operator.
