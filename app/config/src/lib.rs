@@ -167,6 +167,16 @@ impl Config {
         self.effective.iter().any(|it| it.key == key && it.source != Source::Default)
     }
 
+    /// The keys of the local settings that differ from their defaults.
+    pub fn changed_settings(&self) -> impl Iterator<Item = &'static str> {
+        let changed = SETTINGS.iter().filter(|setting| {
+            self.effective
+                .iter()
+                .any(|it| it.key == setting.key && it.value != setting.shown(setting.default))
+        });
+        changed.map(|it| it.key)
+    }
+
     /// Every value in force. Secrets are `***`.
     pub fn effective(&self) -> &[EffectiveValue] {
         &self.effective

@@ -12,8 +12,7 @@ use config::{Material, plan};
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{ClusterView, Links, NodeFile, NodeHandle, NodeOptions, venue};
-use protocol::rules::{RULES_BNB, RULES_FUTURES};
-use protocol::{Bytes, Command, KeyKind, RollingHash, Stamp};
+use protocol::{Bytes, Command, KeyKind, RollingHash};
 use tracing::{info, warn};
 
 use super::pending_changes::{applicable, set_deadline};

@@ -24,7 +24,7 @@ use super::ready_file::{remove_ready_file, write_ready_file};
 use super::start::Startup;
 use super::supervisor::DURABILITIES;
 use super::views::ReadModels;
-use super::{demo, host, views};
+use super::{demo, host, modes, views};
 use crate::cli;
 use crate::logging::banner;
 
@@ -44,6 +44,11 @@ pub fn run_gateway(args: &cli::RunGateway, signals: &Signals) -> Result<()> {
         cli::Role::Api => Role::Api,
         cli::Role::Streams => Role::Streams,
     };
+    ensure!(
+        start.is_single_node(),
+        "with cluster.node, a node has its gateway inside: run it with `outcry serve`"
+    );
+    modes::warn_of_unused_settings(&start, false);
     let port = Port::take(&mut start)?;
     if let Some(bus) = find_node(&start, signals)?.map(Arc::new) {
         let served = serve(&mut start, port, &bus, args.slot, signals);
@@ -80,6 +85,7 @@ fn serve(
     slot: Option<u8>,
     signals: &Signals,
 ) -> Result<()> {
+    modes::check_attachment(bus)?;
     let producer = Arc::new(ExternalProducer::take(bus, slot)?);
     let durability = DURABILITIES.get(bus.control.read(StatusWord::Durability) as usize);
     start.config.local.durability = *durability.context("the node is of another version")?;

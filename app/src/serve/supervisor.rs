@@ -11,6 +11,7 @@ use node::NodeHandle;
 use store::runtime::{ControlBlock, StatusWord, Watch};
 use tracing::{info, warn};
 
+use super::modes::MarketKind;
 use super::start::Startup;
 
 /// In the order in which the control block numbers them.
@@ -40,6 +41,7 @@ impl Supervisor {
         let durability = DURABILITIES.iter().position(|it| *it == local.durability);
         control.put(StatusWord::Durability, durability.unwrap_or_default() as u64);
         control.put(StatusWord::Disk, 0);
+        control.put(StatusWord::Market, MarketKind::of(start) as u64);
         control.put(StatusWord::History, local.report.is_enabled.into());
         control.put(StatusWord::IsOpen, 1);
         let bus =

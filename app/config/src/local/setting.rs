@@ -142,7 +142,7 @@ impl Setting {
     }
 
     /// As TOML, for `config show`.
-    pub(super) fn shown(&self, text: &str) -> String {
+    pub(crate) fn shown(&self, text: &str) -> String {
         let plain = matches!(text, "true" | "false")
             || !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         match (self.key, plain) {

@@ -85,6 +85,12 @@ fn name_of(source: &FeedSource) -> String {
 
 /// `mirror`: one object for each mirror.
 fn mirror(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    if views.host.mirrors.is_none() && !views.controls.mirrors.is_empty() {
+        return Err(ApiError::new(
+            -1020,
+            "Only the process that runs with --mirror or --market has the state of its mirrors.",
+        ));
+    }
     let mut mirrors = views.host.fidelity();
     if let Some(symbol) = call.params.get("symbol") {
         mirrors.retain(|it| it.symbol.as_str().eq_ignore_ascii_case(symbol));

@@ -135,6 +135,9 @@ mod tests {
     fn a_ping_carries_the_status_and_one_slow_echo_does_not_raise_the_round_trip_time() {
         let (mut here, mut there) = (StatusExchange::new(), StatusExchange::new());
         let status = NodeStatus {
+            is_data_missing: true,
+            has_leader: false,
+            has_history_database: true,
             rules: 4,
             executed: 5,
             halted_at: 6,
