@@ -34,11 +34,14 @@ pub struct FixOptions {
     pub comp_id: String,
     /// The number of messages that each standard session keeps for resend requests.
     pub resend_messages: usize,
+    /// The seconds after midnight UTC from which a standard session may start its numbers again each day.
+    pub reset_time_s: u32,
 }
 
 impl Default for FixOptions {
     fn default() -> FixOptions {
         FixOptions {
+            reset_time_s: 0,
             order_entry: None,
             drop_copy: None,
             market_data: None,

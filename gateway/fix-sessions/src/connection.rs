@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use accounts::Order;
-use fix::Message;
+use fix::{Message, msg_type};
 use protocol::fix_session::{CompId, FixSessionAction, FixSessionUpdate};
 use protocol::{AccountId, RejectReason, Stamp};
 
@@ -12,8 +12,8 @@ use crate::logon::Logon;
 use crate::message::{CompIds, Outgoing};
 use crate::rejection::Rejection;
 use crate::request::{Request, RequestIds};
-use crate::session::{Clocks, Output, Session};
-use crate::store::{SESSIONS_PER_ACCOUNT_MAX, Store, is_same_kind};
+use crate::session::{Clocks, Output, Session, too_low};
+use crate::store::{SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession, is_same_kind};
 use crate::transmitter::{Transmit, Transmitter};
 
 #[derive(Debug)]
@@ -25,6 +25,8 @@ enum State {
         messages_max: Option<u32>,
     },
     LoggedOn(Box<(Session, Transmitter)>),
+    /// A reset is on its way through the log. Until then the messages are those of this earlier id.
+    Resetting(Box<(Session, Transmitter)>, ConnectionId),
     Closed {
         is_replaced: bool,
     },
@@ -46,20 +48,26 @@ pub struct Connection {
     name: CompId,
     pub comp_ids: CompIds,
     state: State,
+    /// Its Logon has a number that was already received.
+    pub is_rejected: bool,
+    /// Why it has ended, if its session has decided that.
+    pub end_reason: Option<String>,
 }
 
 impl Connection {
     /// Begins a connection whose credentials were checked. Returns it with its first update.
     ///
+    /// With `starts_anew`, the numbers start at 1 although the Logon does not ask for that.
+    ///
     /// Errors: the text of the Logout that rejects it.
     pub fn log_on(
         (id, account, name): (ConnectionId, AccountId, CompId),
         comp_ids: CompIds,
-        logon: &Logon<'_>,
+        (logon, starts_anew): (&Logon<'_>, bool),
         store: &Store,
         messages_max: Option<u32>,
     ) -> Result<(Connection, Update), String> {
-        let mut response = logon.response();
+        let mut response = Outgoing::logon(logon.heartbeat, logon.resets);
         if store.session(account, &name).is_none() {
             let connected = store
                 .of_account(account)
@@ -82,10 +90,18 @@ impl Connection {
                 response.action = FixSessionAction::LogonWithReset;
             }
         }
+        if starts_anew {
+            response.action = FixSessionAction::LogonWithReset;
+        }
         let Logon { number, heartbeat, .. } = *logon;
+        let is_rejected = response.action == FixSessionAction::Logon
+            && store.session(account, &name).is_some_and(|it| number < it.next_inbound);
         let state = State::LoggingOn { number, heartbeat, messages_max };
         let update = (number, response.update(account, name));
-        Ok((Connection { id, account, name, comp_ids, state }, update))
+        Ok((
+            Connection { id, account, name, comp_ids, state, is_rejected, end_reason: None },
+            update,
+        ))
     }
 
     /// The session layer, while the connection is logged on. Messages must wait until then.
@@ -102,6 +118,30 @@ impl Connection {
             State::LoggedOn(it) => it.0.received(),
             _ => 0,
         }
+    }
+
+    /// The number that it expects next, if it is a connection of this session and has not ended.
+    pub fn expects(&self, name: &CompId) -> Option<u32> {
+        match &self.state {
+            _ if self.name != *name || self.is_rejected => None,
+            State::LoggingOn { number, .. } => Some(number + 1),
+            State::LoggedOn(it) | State::Resetting(it, _) => {
+                it.0.logout_reason().is_none().then(|| it.0.received() + 1)
+            }
+            State::Closed { .. } => None,
+        }
+    }
+
+    /// Carries out a reset that its session [wants](Session::wants_reset). The connection gets a new id, because its
+    /// numbers repeat.
+    pub fn reset(&mut self, id: ConnectionId) -> Option<Update> {
+        let response = self.session()?.reset(2);
+        if let State::LoggedOn(it) =
+            std::mem::replace(&mut self.state, State::Closed { is_replaced: false })
+        {
+            self.state = State::Resetting(it, std::mem::replace(&mut self.id, id));
+        }
+        Some((1, response.update(self.account, self.name)))
     }
 
     pub fn is_resending(&self) -> bool {
@@ -142,7 +182,7 @@ impl Connection {
     }
 
     /// Handles the result of a request: the number of orders that it closed, or its rejection. `order` is the
-    /// result of [`RequestIds::order`], and is needed only for a rejection.
+    /// result of [`crate::Orders::of`], and is needed only for a rejection.
     pub fn handle_result(
         &mut self,
         request: &RequestIds,
@@ -190,18 +230,17 @@ impl Connection {
         mut write: impl FnMut(&Transmit<'_>) -> bool,
     ) {
         let owned = store.owned_by(self.account, self.id);
-        if let (State::LoggingOn { number, heartbeat, messages_max }, Some(stored)) =
-            (&self.state, owned)
-        {
-            let numbers = (*number, stored.next_inbound);
-            let session = Session::new(self.comp_ids, *heartbeat, numbers, *messages_max, now);
-            let first = stored.owner.map_or(stored.next_outbound, |it| it.first_outbound);
-            self.state = State::LoggedOn(Box::new((session, Transmitter::new(first))));
-        }
-        let State::LoggedOn(logged_on) = &mut self.state else { return };
+        owned.into_iter().for_each(|stored| self.complete_logon(stored, now));
+        let (logged_on, owned) = match &mut self.state {
+            State::LoggedOn(it) => (it, owned),
+            State::Resetting(it, earlier) => (it, store.owned_by(self.account, *earlier)),
+            _ => return,
+        };
         let (session, transmitter) = &mut **logged_on;
         let Some(stored) = owned else {
             self.state = State::Closed { is_replaced: true };
+            self.end_reason
+                .get_or_insert_with(|| "another connection has logged on to its session".into());
             return;
         };
         while let Some(transmit) = transmitter.poll(stored) {
@@ -212,11 +251,40 @@ impl Connection {
         }
         if transmitter.is_finished() {
             self.close();
+            self.end_reason
+                .get_or_insert_with(|| "it reads too slowly for fix.resend_messages".into());
         }
+    }
+
+    /// Handles the arrival of its Logon or reset in the store.
+    fn complete_logon(&mut self, stored: &StoredSession, now: Instant) {
+        let first = stored.owner.map_or(stored.next_outbound, |it| it.first_outbound);
+        let logged_on = |session| State::LoggedOn(Box::new((session, Transmitter::new(first))));
+        self.state = match std::mem::replace(&mut self.state, State::Closed { is_replaced: false })
+        {
+            State::LoggingOn { number, heartbeat, messages_max } => {
+                self.is_rejected = stored
+                    .message(first)
+                    .is_some_and(|it| it.msg_type.as_str() == msg_type::LOGOUT);
+                self.end_reason = self.is_rejected.then(|| too_low(stored.next_inbound, number));
+                logged_on(Session::new(
+                    self.comp_ids,
+                    heartbeat,
+                    (number, stored.next_inbound),
+                    messages_max,
+                    now,
+                ))
+            }
+            State::Resetting(it, _) => logged_on(it.0),
+            state => state,
+        };
     }
 
     /// Ends the connection without a Logout. It sends nothing more but [`Connection::last_update`].
     pub fn close(&mut self) {
+        if let Some(reason) = self.session().and_then(|it| it.logout_reason()) {
+            self.end_reason = Some(reason.to_owned());
+        }
         self.state = State::Closed { is_replaced: self.is_replaced() };
     }
 

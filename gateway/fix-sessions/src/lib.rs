@@ -12,8 +12,10 @@
 
 mod connection;
 mod connection_id;
+mod executed;
 mod logon;
 mod message;
+mod orders;
 mod rejection;
 mod reports;
 mod request;
@@ -24,10 +26,12 @@ mod transmitter;
 
 pub use connection::{Connection, Update};
 pub use connection_id::ConnectionId;
+pub use executed::id_hash;
 pub use logon::Logon;
 pub use message::{CompIds, Outgoing, StoredMessage};
+pub use orders::Orders;
 pub use rejection::Rejection;
 pub use request::{Modification, Parameters, Request, RequestIds, RequestKind};
-pub use session::{Clocks, Output, Session};
+pub use session::{Clocks, Output, Session, sequence_number, too_low};
 pub use store::{Owner, SESSIONS_PER_ACCOUNT_MAX, Store, StoredSession};
 pub use transmitter::Transmit;

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use fix::{Message, Reject, msg_type, tag};
-use protocol::fix_session::{CompId, FixSessionAction};
+use protocol::fix_session::CompId;
 
-use crate::message::Outgoing;
 use crate::session::{Clocks, sequence_number};
 use crate::store::DROP_COPY_SUFFIX;
 
@@ -79,19 +78,5 @@ impl<'a> Logon<'a> {
     pub fn session_name(&self, is_drop_copy: bool) -> CompId {
         let suffix = if is_drop_copy { DROP_COPY_SUFFIX } else { "" };
         CompId::new(&format!("{}{suffix}", self.comp_id)).unwrap_or(self.comp_id)
-    }
-
-    /// Returns the Logon that confirms this one.
-    pub fn response(&self) -> Outgoing {
-        let response = Outgoing::new(msg_type::LOGON, |fields| {
-            fields.char(tag::ENCRYPT_METHOD, b'0');
-            fields.number(tag::HEART_BT_INT, self.heartbeat.as_secs());
-            if self.resets {
-                fields.flag(tag::RESET_SEQ_NUM_FLAG, true);
-            }
-        });
-        let action =
-            if self.resets { FixSessionAction::LogonWithReset } else { FixSessionAction::Logon };
-        Outgoing { action, ..response }
     }
 }

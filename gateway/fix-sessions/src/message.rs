@@ -1,6 +1,7 @@
 //! Messages that a session sends, before and after they have a number.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use fix::time::Precision;
 use fix::{Fields, Header, Reject, msg_type, tag};
@@ -29,6 +30,20 @@ impl Outgoing {
         write(&mut Fields(&mut body));
         debug_assert!(body.len() <= FIX_BODY_LENGTH_MAX, "{}", fix::shown(&body));
         Outgoing { action: FixSessionAction::Send, msg_type, body, responds_to: 0 }
+    }
+
+    /// The Logon that confirms the client's.
+    pub fn logon(heartbeat: Duration, resets: bool) -> Outgoing {
+        let response = Outgoing::new(msg_type::LOGON, |fields| {
+            fields.char(tag::ENCRYPT_METHOD, b'0');
+            fields.number(tag::HEART_BT_INT, heartbeat.as_secs());
+            if resets {
+                fields.flag(tag::RESET_SEQ_NUM_FLAG, true);
+            }
+        });
+        let action =
+            if resets { FixSessionAction::LogonWithReset } else { FixSessionAction::Logon };
+        Outgoing { action, ..response }
     }
 
     pub fn logout(text: &str) -> Outgoing {

@@ -144,12 +144,10 @@ impl Reporter<'_> {
         if let Some(fill) = change.fill {
             self.write_fill(fill, fields);
         }
-        let consumed = order.executed.0.saturating_add(order.prevented.0);
-        let leaves = if order.is_open() { order.quantity.0.saturating_sub(consumed) } else { 0 };
         // The first fill gives the exact price, which a rounded quote quantity may not.
         let first_fill = change.fill.filter(|it| it.quantity == order.executed);
         fields
-            .decimal(tag::LEAVES_QTY, Quantity(leaves))
+            .decimal(tag::LEAVES_QTY, leaves(order))
             .decimal(tag::CUM_QTY, order.executed)
             .decimal(tag::AVG_PX, first_fill.map_or_else(|| average_price(order), |it| it.price))
             .time(tag::TRANSACT_TIME, self.command.stamp, Precision::Milliseconds);
@@ -177,23 +175,13 @@ impl Reporter<'_> {
     /// Responds to an OrderStatusRequest with exactly one report.
     pub(crate) fn order_status(
         &self,
-        account: AccountId,
+        order: Option<&Order>,
         request: &Message<'_>,
         send: &mut dyn FnMut(&[u8]),
     ) {
         let text = |tag| request.text(tag).ok().flatten();
-        let find = || {
-            let instrument = self.market.by_symbol(text(tag::SYMBOL)?)?.id;
-            match request.number(tag::ORDER_ID).ok().flatten() {
-                Some(id) => self.accounts.find(account, instrument, OrderId(id)),
-                None => {
-                    let name = ClientOrderId::new(text(tag::CL_ORD_ID)?).ok()?;
-                    self.accounts.find_named(account, instrument, &name)
-                }
-            }
-        };
         let mut body = Vec::new();
-        self.status(find().as_deref(), request, "Unknown order.", &mut Fields(&mut body));
+        self.status(order, request, "Unknown order.", &mut Fields(&mut body));
         Fields(&mut body).text(tag::ORD_STATUS_REQ_ID, text(tag::ORD_STATUS_REQ_ID).unwrap_or(""));
         send(&body);
     }
@@ -250,17 +238,29 @@ impl Reporter<'_> {
             .text(tag::SYMBOL, request.get(tag::SYMBOL).unwrap_or(b"[N/A]"))
             // 7 is "undisclosed".
             .text(tag::SIDE, request.get(tag::SIDE).unwrap_or(b"7"));
-        write_rejected_state(fields).text(tag::TEXT, none);
+        write_state(None, fields).text(tag::TEXT, none);
     }
 }
 
 /// The OrderID of an order that does not exist.
 pub(crate) const NO_ORDER_ID: &str = "NONE";
 
-/// Writes the status and the quantities of an order that does not exist.
-pub(crate) fn write_rejected_state<'f, 'b>(fields: &'f mut Fields<'b>) -> &'f mut Fields<'b> {
-    fields.char(tag::ORD_STATUS, ord_status(OrderStatus::Rejected));
-    fields.char(tag::LEAVES_QTY, b'0').char(tag::CUM_QTY, b'0').char(tag::AVG_PX, b'0')
+/// Writes the status and the quantities of an order, or of one that does not exist.
+pub(crate) fn write_state<'f, 'b>(
+    order: Option<&Order>,
+    fields: &'f mut Fields<'b>,
+) -> &'f mut Fields<'b> {
+    let Some(order) = order else {
+        fields.char(tag::ORD_STATUS, ord_status(OrderStatus::Rejected));
+        return fields.char(tag::LEAVES_QTY, b'0').char(tag::CUM_QTY, b'0').char(tag::AVG_PX, b'0');
+    };
+    fields.char(tag::ORD_STATUS, ord_status(order.status)).decimal(tag::LEAVES_QTY, leaves(order));
+    fields.decimal(tag::CUM_QTY, order.executed).decimal(tag::AVG_PX, average_price(order))
+}
+
+fn leaves(order: &Order) -> Quantity {
+    let consumed = order.executed.0.saturating_add(order.prevented.0);
+    Quantity(if order.is_open() { order.quantity.0.saturating_sub(consumed) } else { 0 })
 }
 
 /// Execution ids count per instrument, so the instrument's id comes first.

@@ -66,6 +66,19 @@ pub struct RequestIds {
     pub(crate) quantity: Option<Quantity>,
 }
 
+impl RequestIds {
+    pub fn is_status(&self) -> bool {
+        matches!(
+            self.msg_type,
+            msg_type::ORDER_STATUS_REQUEST | msg_type::ORDER_MASS_STATUS_REQUEST
+        )
+    }
+
+    pub(crate) fn is_mass_cancel(&self) -> bool {
+        self.msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST
+    }
+}
+
 /// What an OrderCancelReplaceRequest repeats of its order, and cannot change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Modification {
@@ -77,8 +90,7 @@ pub struct Modification {
 }
 
 impl Modification {
-    /// Checks that only the price and the quantity differ from the order. That is `None` if it is unknown, or not
-    /// acknowledged yet.
+    /// Checks that only the price and the quantity differ from the order. That is `None` if it is unknown.
     pub fn check(&self, order: Option<&Order>) -> Result<(), Rejection> {
         let Some(order) = order else {
             let is_plain = self.stop_price.is_none() && self.iceberg.is_none();

@@ -1,57 +1,21 @@
 //! Responses that the events alone cannot give, because they repeat fields of the request: rejections, and the report
 //! of a mass cancel.
 
-use std::borrow::Cow;
-
-use accounts::{Accounts, Order};
+use accounts::Order;
 use fix::time::Precision;
 use fix::{Fields, msg_type, tag};
-use marketdata::Market;
-use protocol::command::{ClientOrderId, MassCancel};
+use protocol::command::MassCancel;
 use protocol::event::CommandBegan;
-use protocol::fix_session::FixSessionAction;
-use protocol::{AccountId, OrderId, OrderStatus, Record, Stamp};
+use protocol::{OrderStatus, Record, RejectReason, Stamp};
 
 use crate::connection_id::ConnectionId;
 use crate::message::{Outgoing, write_text};
 use crate::rejection::{Rejection, UNKNOWN_SYMBOL, UNSUPPORTED};
-use crate::reports::{NO_ORDER_ID, exec_type, ord_status, write_rejected_state};
+use crate::reports::{NO_ORDER_ID, exec_type, ord_status, side, write_state};
 use crate::request::{FOR_ALL, FOR_SYMBOL, RequestIds};
 
 impl RequestIds {
-    pub(crate) fn is_mass_cancel(&self) -> bool {
-        self.msg_type == msg_type::ORDER_MASS_CANCEL_REQUEST
-    }
-
-    /// Returns the order that the request refers to, or for a new order the one that has its ClOrdID.
-    pub fn order<'a>(
-        &self,
-        account: AccountId,
-        accounts: &'a Accounts,
-        market: &Market,
-    ) -> Option<Cow<'a, Order>> {
-        let instrument = market.by_symbol(self.symbol.as_str())?.id;
-        let named =
-            |id: &str| accounts.find_named(account, instrument, &ClientOrderId::new(id).ok()?);
-        match self.order_id {
-            _ if self.msg_type == msg_type::NEW_ORDER_SINGLE => {
-                named(self.client_order_id.as_str())
-            }
-            Some(id) => accounts.find(account, instrument, OrderId(id)),
-            None => named(self.original_id.as_str()),
-        }
-    }
-
-    /// Returns a request for the status of the order that has this request's ClOrdID.
-    pub fn status_request(&self) -> Outgoing {
-        let request = Outgoing::new("", |fields| {
-            fields.text(tag::CL_ORD_ID, self.client_order_id.as_bytes());
-            fields.text(tag::SYMBOL, self.symbol.as_bytes());
-        });
-        Outgoing { action: FixSessionAction::OrderStatus, ..request }
-    }
-
-    /// Returns the message that rejects this request. `order` is the result of [`RequestIds::order`].
+    /// Returns the message that rejects this request. `order` is the order that it names.
     pub(crate) fn rejected(
         &self,
         rejection: &Rejection,
@@ -61,7 +25,7 @@ impl RequestIds {
     ) -> Outgoing {
         let text = format!("{} {}", rejection.code, rejection.text);
         let mut response = match self.msg_type {
-            msg_type::NEW_ORDER_SINGLE => self.rejected_order(rejection, connection),
+            msg_type::NEW_ORDER_SINGLE => self.rejected_order(rejection, order, connection),
             msg_type::ORDER_CANCEL_REQUEST | msg_type::ORDER_CANCEL_REPLACE_REQUEST => {
                 self.cancel_reject(rejection, order)
             }
@@ -84,20 +48,27 @@ impl RequestIds {
         Outgoing { responds_to: self.number, ..response }
     }
 
-    fn rejected_order(&self, rejection: &Rejection, connection: ConnectionId) -> Outgoing {
+    /// A client applies the report to the order that has its ClOrdID, so it has the state of that order if there is one.
+    fn rejected_order(
+        &self,
+        rejection: &Rejection,
+        order: Option<&Order>,
+        connection: ConnectionId,
+    ) -> Outgoing {
+        let is_duplicate = rejection.reason == Some(RejectReason::DuplicateClientOrderId);
+        let order = order.filter(|it| it.is_open() || is_duplicate);
         Outgoing::new(msg_type::EXECUTION_REPORT, |fields| {
-            fields
-                .text(tag::ORDER_ID, NO_ORDER_ID)
+            write_order_id(order, fields)
                 .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
                 .text(tag::EXEC_ID, unique_id(connection, self.number))
                 .char(tag::EXEC_TYPE, exec_type::REJECTED)
                 .number(tag::ORD_REJ_REASON, rejection.order_reason())
                 .text(tag::SYMBOL, self.symbol.as_bytes())
-                .char(tag::SIDE, self.code);
-            if let Some(quantity) = self.quantity {
+                .char(tag::SIDE, order.map_or(self.code, |it| side(it.side)));
+            if let Some(quantity) = order.map(|it| it.quantity).or(self.quantity) {
                 fields.decimal(tag::ORDER_QTY, quantity);
             }
-            write_rejected_state(fields);
+            write_state(order, fields);
         })
     }
 
@@ -109,11 +80,7 @@ impl RequestIds {
         };
         let is_cancel = self.msg_type == msg_type::ORDER_CANCEL_REQUEST;
         Outgoing::new(msg_type::ORDER_CANCEL_REJECT, |fields| {
-            match order {
-                Some(order) => fields.number(tag::ORDER_ID, order.id.0),
-                None => fields.text(tag::ORDER_ID, NO_ORDER_ID),
-            };
-            fields
+            write_order_id(order, fields)
                 .text(tag::CL_ORD_ID, self.client_order_id.as_bytes())
                 .text(tag::ORIG_CL_ORD_ID, original_id)
                 .char(
@@ -174,4 +141,11 @@ pub(crate) fn lost_mass_cancel_report(command: &CommandBegan, closed_orders: u32
 fn unique_id(connection: ConnectionId, request: u32) -> String {
     let ConnectionId { node, slot, incarnation, number } = connection;
     format!("R{node}.{slot}.{incarnation}.{number:x}-{request}")
+}
+
+fn write_order_id<'f, 'b>(order: Option<&Order>, fields: &'f mut Fields<'b>) -> &'f mut Fields<'b> {
+    match order {
+        Some(order) => fields.number(tag::ORDER_ID, order.id.0),
+        None => fields.text(tag::ORDER_ID, NO_ORDER_ID),
+    }
 }

@@ -3,13 +3,14 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
+use fix::frame::FrameError;
 use fix::{Message, Reject, RejectReason, msg_type, tag};
 use protocol::{SECOND_NS, Stamp};
 
 use crate::message::{CompIds, ECHO_LENGTH_MAX, Outgoing};
 
 /// How far SendingTime may be from the exchange's time, in seconds.
-const SENDING_TIME_TOLERANCE_S: u64 = 120;
+pub(crate) const SENDING_TIME_TOLERANCE_S: u64 = 120;
 /// The highest sequence number. Many engines store one in 31 bits.
 const NUMBER_MAX: u64 = i32::MAX as u64;
 /// A ResendRequest that brings nothing is repeated after this long.
@@ -53,9 +54,11 @@ pub enum Output {
 #[derive(Debug)]
 enum Phase {
     Active,
-    /// This Logout is sent when no request is in flight.
-    LoggingOut(Outgoing),
+    /// A Logout is sent when no request is in flight.
+    LoggingOut,
     LoggedOut,
+    /// The client has asked to start both numbers again.
+    Resetting,
 }
 
 /// A session that is logged on.
@@ -67,6 +70,8 @@ enum Phase {
 pub struct Session {
     comp_ids: CompIds,
     phase: Phase,
+    /// The text of its Logout, which is empty if the client has logged out.
+    logout_text: Option<String>,
     /// The MsgSeqNum of the next message.
     expected: u32,
     /// `expected` at the last ResendRequest, and the time of that request.
@@ -95,6 +100,7 @@ impl Session {
         Session {
             comp_ids,
             phase: Phase::Active,
+            logout_text: None,
             expected,
             resend_requested: (logon_number > expected).then_some((expected, now)),
             heartbeat,
@@ -115,7 +121,8 @@ impl Session {
 
     /// Handles a message. Returns its number if it is an application message that the caller must run.
     pub fn handle_message(&mut self, message: &Message<'_>, clocks: Clocks) -> Option<u32> {
-        if !matches!(self.phase, Phase::Active) {
+        let is_garbled = message.fields.get(2).map(|it| it.tag) != Some(tag::MSG_TYPE);
+        if !self.is_active() || is_garbled && message.error.is_none() {
             return None;
         }
         (self.last_received, self.has_sent_test_request) = (clocks.instant, false);
@@ -127,6 +134,16 @@ impl Session {
         let number = sequence_number(message, tag::MSG_SEQ_NUM);
         let number = number.inspect_err(|reject| self.logout(&reject.text)).ok()?;
         let kind = message.msg_type();
+        if kind == msg_type::LOGON
+            && number == 1
+            && message.flag(tag::RESET_SEQ_NUM_FLAG) == Ok(Some(true))
+        {
+            match self.check_header(message, clocks) {
+                Ok(()) => self.phase = Phase::Resetting,
+                Err(reject) => self.logout(&reject.text),
+            }
+            return None;
+        }
         let is_reset =
             kind == msg_type::SEQUENCE_RESET && message.flag(tag::GAP_FILL_FLAG) != Ok(Some(true));
         if !is_reset && number != self.expected {
@@ -134,17 +151,68 @@ impl Session {
             return None;
         }
         self.expected += u32::from(!is_reset);
-        match self.check_header(message, clocks).and_then(|()| self.run(kind, message)) {
-            Ok(is_application) => is_application.then_some(number),
-            Err(reject) => {
-                self.send(Outgoing::reject(number, kind, &reject));
-                use RejectReason::{CompIdProblem, SendingTimeAccuracyProblem};
-                if matches!(reject.reason, CompIdProblem | SendingTimeAccuracyProblem) {
-                    self.logout(&reject.text);
-                }
-                None
-            }
+        let is_application =
+            self.check_header(message, clocks).and_then(|()| self.run(kind, message));
+        is_application.inspect_err(|it| self.reject(number, kind, it)).ok()?.then_some(number)
+    }
+
+    fn reject(&mut self, number: u32, kind: &str, reject: &Reject) {
+        self.send(Outgoing::reject(number, kind, reject));
+        if matches!(
+            reject.reason,
+            RejectReason::CompIdProblem | RejectReason::SendingTimeAccuracyProblem
+        ) {
+            self.logout(&reject.text);
         }
+    }
+
+    /// Handles bytes that are not a message. Most are ignored, and the next message shows the gap.
+    pub fn handle_garbled(&mut self, error: FrameError, bytes: &[u8]) {
+        match error {
+            FrameError::BeginString
+                if bytes.starts_with(b"8=FIX") && !bytes.starts_with(b"8=FIX.4.4\x01") =>
+            {
+                self.logout("BeginString (8) must be FIX.4.4.")
+            }
+            FrameError::TooLong if self.is_active() => {
+                let (start, text) =
+                    (Message::parse(bytes), "The message is longer than server.request_bytes_max.");
+                // It counts as received, or each Logon would request it again.
+                if sequence_number(&start, tag::MSG_SEQ_NUM) == Ok(self.expected) {
+                    self.reject(
+                        self.expected,
+                        start.msg_type(),
+                        &Reject::new(tag::BODY_LENGTH, RejectReason::ValueIsIncorrect, text),
+                    );
+                    self.expected += 1;
+                }
+                self.logout(text);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether it takes messages.
+    pub const fn is_active(&self) -> bool {
+        matches!(self.phase, Phase::Active)
+    }
+
+    /// Why it has logged out, if it has.
+    pub fn logout_reason(&self) -> Option<&str> {
+        self.logout_text
+            .as_deref()
+            .map(|it| if it.is_empty() { "the client has logged out" } else { it })
+    }
+
+    /// Whether the client has sent a Logon with ResetSeqNumFlag, and all its requests have their responses.
+    pub fn wants_reset(&self) -> bool {
+        matches!(self.phase, Phase::Resetting) && self.requests_in_flight == 0
+    }
+
+    /// Continues with this inbound number after a reset. Returns the Logon that confirms the reset.
+    pub fn reset(&mut self, expected: u32) -> Outgoing {
+        (self.phase, self.expected, self.resend_requested) = (Phase::Active, expected, None);
+        Outgoing::logon(self.heartbeat, true)
     }
 
     /// Counts a message. Returns the limit if this one is above it.
@@ -162,6 +230,8 @@ impl Session {
         if number < expected {
             if message.flag(tag::POSS_DUP_FLAG) != Ok(Some(true)) {
                 self.logout(&too_low(expected, number));
+            } else if let Err(reject) = check_duplicate(message) {
+                self.reject(number, message.msg_type(), &reject);
             }
             return;
         }
@@ -188,25 +258,22 @@ impl Session {
                 return Err(Reject { reason, ..Reject::value(tag, id.as_str()) });
             }
         }
-        if message.fields.get(2).map(|it| it.tag) != Some(tag::MSG_TYPE) {
-            let text = "MsgType (35) must be the third field.";
-            return Err(Reject::new(tag::MSG_TYPE, RejectReason::TagOutOfRequiredOrder, text));
+        let once = [
+            tag::MSG_SEQ_NUM,
+            tag::MSG_TYPE,
+            tag::SENDER_COMP_ID,
+            tag::SENDING_TIME,
+            tag::TARGET_COMP_ID,
+        ];
+        if let Some(tag) = once.into_iter().find(|it| message.all(*it).nth(1).is_some()) {
+            return Err(Reject::new(
+                tag,
+                RejectReason::TagAppearsMoreThanOnce,
+                format!("Tag {tag} appears more than once."),
+            ));
         }
         clocks.check_sending_time(message)?;
-        if message.flag(tag::POSS_DUP_FLAG)? == Some(true)
-            && message.msg_type() != msg_type::SEQUENCE_RESET
-        {
-            let first_sent = message.time(tag::ORIG_SENDING_TIME)?;
-            if first_sent.is_none() {
-                return Err(Reject::missing(tag::ORIG_SENDING_TIME));
-            }
-            if first_sent > message.time(tag::SENDING_TIME)? {
-                let reason = RejectReason::SendingTimeAccuracyProblem;
-                let text = "OrigSendingTime (122) is after SendingTime (52).";
-                return Err(Reject::new(tag::ORIG_SENDING_TIME, reason, text));
-            }
-        }
-        Ok(())
+        check_duplicate(message)
     }
 
     /// Runs a session message. Returns `true` for any other.
@@ -248,9 +315,9 @@ impl Session {
                 let text = "The session is already logged on.".into();
                 return Err(Reject { tag: None, reason: RejectReason::Other, text });
             }
-            _ if kind.is_empty() || !kind.bytes().all(|it| it.is_ascii_alphanumeric()) => {
+            _ if !is_defined(kind) => {
                 let reason = RejectReason::InvalidMsgType;
-                return Err(Reject { reason, ..Reject::value(tag::MSG_TYPE, "letters or digits") });
+                return Err(Reject { reason, ..Reject::value(tag::MSG_TYPE, "a type of FIX 4.4") });
             }
             _ => return Ok(true),
         }
@@ -265,7 +332,7 @@ impl Session {
     /// Ends the session once the requests in flight have their responses. Later messages are not received.
     pub fn logout(&mut self, text: &str) {
         if matches!(self.phase, Phase::Active) {
-            self.phase = Phase::LoggingOut(Outgoing::logout(text));
+            (self.phase, self.logout_text) = (Phase::LoggingOut, Some(text.to_owned()));
         }
     }
 
@@ -318,35 +385,61 @@ impl Session {
         }
     }
 
-    /// Whether [`Session::poll_output`] has something.
+    /// Whether [`Session::poll_output`] has something, or a reset is due.
     pub fn has_output(&self) -> bool {
         !self.output.is_empty()
-            || self.requests_in_flight == 0 && matches!(self.phase, Phase::LoggingOut(_))
+            || self.requests_in_flight == 0
+                && matches!(self.phase, Phase::LoggingOut | Phase::Resetting)
     }
 
     pub fn poll_output(&mut self) -> Option<Output> {
         if let Some(output) = self.output.pop_front() {
             return Some(output);
         }
-        if self.requests_in_flight > 0 || !matches!(self.phase, Phase::LoggingOut(_)) {
+        if self.requests_in_flight > 0 || !matches!(self.phase, Phase::LoggingOut) {
             return None;
         }
-        match std::mem::replace(&mut self.phase, Phase::LoggedOut) {
-            Phase::LoggingOut(logout) => Some(Output::Send(logout)),
-            _ => None,
-        }
+        self.phase = Phase::LoggedOut;
+        Some(Output::Send(Outgoing::logout(self.logout_text.as_deref()?)))
     }
 }
 
+/// Whether FIX 4.4 defines this MsgType, or leaves it to the parties.
+fn is_defined(msg_type: &str) -> bool {
+    match msg_type.as_bytes() {
+        [b'U', _, ..] | [b'A', b'A'..=b'Z'] | [b'B', b'A'..=b'H'] => true,
+        [only] => only.is_ascii_alphanumeric() && !b"IOU".contains(only),
+        _ => false,
+    }
+}
+
+/// Checks the OrigSendingTime of a message with PossDupFlag.
+fn check_duplicate(message: &Message<'_>) -> Result<(), Reject> {
+    if message.flag(tag::POSS_DUP_FLAG)? == Some(true)
+        && message.msg_type() != msg_type::SEQUENCE_RESET
+    {
+        let first_sent = message.time(tag::ORIG_SENDING_TIME)?;
+        if first_sent.is_none() {
+            return Err(Reject::missing(tag::ORIG_SENDING_TIME));
+        }
+        if first_sent > message.time(tag::SENDING_TIME)? {
+            let reason = RejectReason::SendingTimeAccuracyProblem;
+            let text = "OrigSendingTime (122) is after SendingTime (52).";
+            return Err(Reject::new(tag::ORIG_SENDING_TIME, reason, text));
+        }
+    }
+    Ok(())
+}
+
 /// The text of the Logout after a number that was already received.
-pub(crate) fn too_low(expected: u32, received: u32) -> String {
+pub fn too_low(expected: u32, received: u32) -> String {
     format!(
         "MsgSeqNum too low, expecting {expected} but received {received}. To start again, log on with \
          ResetSeqNumFlag (141)."
     )
 }
 
-pub(crate) fn sequence_number(message: &Message<'_>, tag: u32) -> Result<u32, Reject> {
+pub fn sequence_number(message: &Message<'_>, tag: u32) -> Result<u32, Reject> {
     match message.number(tag)? {
         None => Err(Reject::missing(tag)),
         Some(number @ 1..=NUMBER_MAX) => Ok(number as u32),

@@ -5,26 +5,32 @@
 
 mod saved;
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 
-use accounts::Accounts;
-use fix::{Message, msg_type};
+use accounts::{Accounts, Order};
+use fix::{Message, msg_type, tag};
 use marketdata::Market;
 use protocol::command::{
     CancelAllOrders, CancelNamedOrder, CancelOrder, ClientOrderId, MassCancel, ModifyOrder,
+    OrderRequest,
 };
 use protocol::event::CommandBegan;
 use protocol::fix_session::{
     CompId, FixSessionAction, FixSessionUpdate, UpdateFixSession, is_fix_connection,
 };
-use protocol::{AccountId, Event, Record, RejectReason, Sequence, Stamp};
+use protocol::{
+    AccountId, Event, InstrumentId, OrderId, Record, RejectReason, SECOND_NS, Sequence, Stamp,
+};
 use rustc_hash::FxHashMap;
 
 use crate::connection_id::ConnectionId;
+use crate::executed::{Executed, ExecutedIds};
 use crate::message::{Outgoing, StoredMessage};
+use crate::orders::Orders;
 use crate::reports::{self, Reporter};
 use crate::responses::lost_mass_cancel_report;
-use crate::session::too_low;
+use crate::session::{SENDING_TIME_TOLERANCE_S, too_low};
 
 /// The limit on an account's sessions for order entry, and on those for drop copy. One more replaces the session that
 /// was unused for the longest time.
@@ -54,6 +60,8 @@ pub struct StoredSession {
     pub next_outbound: u32,
     /// The command of the last Logon or disconnect.
     last_used: Sequence,
+    /// When its numbers last started at 1.
+    started: Stamp,
     /// The newest messages. The last has the number before `next_outbound`.
     messages: VecDeque<StoredMessage>,
     /// Results that only the gateway can report, because it has the request. Each has the request's number, and the
@@ -62,16 +70,25 @@ pub struct StoredSession {
 }
 
 impl StoredSession {
-    fn new(comp_id: CompId) -> StoredSession {
+    fn new(comp_id: CompId, started: Stamp) -> StoredSession {
         StoredSession {
             comp_id,
             owner: None,
             next_inbound: 1,
             next_outbound: 1,
             last_used: Sequence(0),
+            started,
             messages: VecDeque::new(),
             unreported: Vec::new(),
         }
+    }
+
+    /// Whether the daily reset time, in seconds after midnight, has come since its numbers started at 1. The client's
+    /// clock may be ahead.
+    pub fn is_of_earlier_day(&self, reset_time_s: u32, now: Stamp) -> bool {
+        const DAY_S: u64 = 86_400;
+        let day = |second: u64| (second + DAY_S - u64::from(reset_time_s)) / DAY_S;
+        day(self.started.0 / SECOND_NS) < day(now.0 / SECOND_NS + SENDING_TIME_TOLERANCE_S)
     }
 
     /// The number of the oldest message that is kept.
@@ -126,6 +143,7 @@ pub struct Store {
     sessions: FxHashMap<AccountId, Vec<StoredSession>>,
     /// The account of each connection that owns a session.
     owners: FxHashMap<ConnectionId, AccountId>,
+    executed: FxHashMap<AccountId, ExecutedIds>,
     /// The store began at a snapshot of the engine, so it may lack sessions that other nodes have.
     pub is_incomplete: bool,
     command: CommandState,
@@ -140,6 +158,7 @@ impl Store {
             kept_max: kept_max.max(1),
             sessions: FxHashMap::default(),
             owners: FxHashMap::default(),
+            executed: FxHashMap::default(),
             is_incomplete: false,
             command: CommandState::default(),
             changed: [AccountId::NONE; 2],
@@ -162,6 +181,15 @@ impl Store {
         self.of_account(account).iter().find(|it| is_owner(connection, it))
     }
 
+    pub fn orders<'a>(
+        &'a self,
+        account: AccountId,
+        accounts: &'a Accounts,
+        market: &'a Market,
+    ) -> Orders<'a> {
+        Orders { account, accounts, market, executed: self.executed.get(&account) }
+    }
+
     /// Returns the accounts whose sessions the last event has changed.
     #[inline]
     pub fn changed(&self) -> impl Iterator<Item = AccountId> {
@@ -179,8 +207,76 @@ impl Store {
     ) {
         if !self.sessions.is_empty() || matches!(event, Event::FixSessionUpdated(_)) {
             self.changed = [AccountId::NONE; 2];
+            self.remember_ids(event, command);
             self.apply_to_sessions(event, command, Reporter { accounts, market, command });
         }
+    }
+
+    /// Remembers the ClOrdID of a request, and one that an order loses.
+    fn remember_ids(&mut self, event: &Event, command: &CommandBegan) {
+        let accepted =
+            |it: &OrderRequest, order| (it.account, it.instrument, order, it.client_order_id, None);
+        let (account, instrument, order, id, before) = match event {
+            Event::OrderAccepted(it) => accepted(&it.request, it.order),
+            Event::OrderAcceptedWithTerms(it) => accepted(&it.request, it.order),
+            Event::OrderClosed(it) => {
+                (it.account, it.instrument, it.order, it.cancel_client_order_id, None)
+            }
+            Event::OrderAmended(it) => (
+                it.account,
+                it.instrument,
+                it.order,
+                it.client_order_id,
+                Some(it.client_order_id_before),
+            ),
+            Event::OrderRenamed(it) => (
+                it.account,
+                it.instrument,
+                it.order,
+                it.client_order_id,
+                Some(it.client_order_id_before),
+            ),
+            _ => return,
+        };
+        let is_request = is_fix_connection(command.session) && !id.is_empty();
+        if (is_request || before.is_some()) && self.sessions.contains_key(&account) {
+            let ids = self.executed.entry(account).or_default();
+            if let Some(before) =
+                before.filter(|it| ids.get(it.as_bytes()).is_none_or(|it| it.order != order))
+            {
+                ids.insert(before.as_bytes(), Executed { instrument, order, number: 0 });
+            }
+            if is_request {
+                ids.insert(id.as_bytes(), Executed { instrument, order, number: command.request });
+            }
+        }
+    }
+
+    /// Only its report brings the ClOrdID of a mass cancel into the log.
+    fn remember_mass_cancel(&mut self, update: &FixSessionUpdate) {
+        let report = Message::parse(update.body.as_bytes());
+        if let Some(id) = report
+            .get(tag::CL_ORD_ID)
+            .filter(|_| report.get(tag::MASS_CANCEL_RESPONSE) != Some(b"0"))
+        {
+            let executed = Executed {
+                instrument: InstrumentId::NONE,
+                order: OrderId::NONE,
+                number: update.responds_to,
+            };
+            self.executed.entry(update.account).or_default().insert(id, executed);
+        }
+    }
+
+    /// The order that an OrderStatusRequest asks for.
+    fn requested_order(&self, update: &FixSessionUpdate, reporter: Reporter<'_>) -> Option<Order> {
+        let request = Message::parse(update.body.as_bytes());
+        let [symbol, name] =
+            [tag::SYMBOL, tag::CL_ORD_ID].map(|it| request.required(it).unwrap_or_default());
+        let id = request.number(tag::ORDER_ID).ok().flatten().filter(|it| *it > 0);
+        self.orders(update.account, reporter.accounts, reporter.market)
+            .find(symbol, id, name)
+            .map(Cow::into_owned)
     }
 
     fn apply_to_sessions(&mut self, event: &Event, command: &CommandBegan, reporter: Reporter<'_>) {
@@ -266,13 +362,18 @@ impl Store {
             }
             return;
         }
+        if update.msg_type.as_str() == msg_type::ORDER_MASS_CANCEL_REPORT {
+            self.remember_mass_cancel(update);
+        }
+        let is_status = update.action == FixSessionAction::OrderStatus;
+        let order = is_status.then(|| self.requested_order(update, reporter)).flatten();
         let Some(session) = self.owned_mut(command) else { return };
         session.next_inbound = session.next_inbound.max(command.request.saturating_add(1));
         session.unreported.retain(|(number, _)| *number != update.responds_to);
         let mut report = |body: &[u8]| session.push(execution_report(body, stamp), kept_max);
         match update.action {
             FixSessionAction::OrderStatus => {
-                reporter.order_status(update.account, &Message::parse(body), &mut report);
+                reporter.order_status(order.as_ref(), &Message::parse(body), &mut report);
             }
             FixSessionAction::MassStatus => {
                 reporter.mass_status(update.account, &Message::parse(body), &mut report);
@@ -310,7 +411,8 @@ impl Store {
             self.owners.remove(&owner.connection);
         }
         let continued = replaced.filter(|_| is_known && !resets);
-        let mut session = continued.unwrap_or_else(|| StoredSession::new(update.comp_id));
+        let mut session =
+            continued.unwrap_or_else(|| StoredSession::new(update.comp_id, command.stamp));
         let connection = ConnectionId::new(command.origin, command.session);
         session.owner = Some(Owner { connection, first_outbound: session.next_outbound });
         session.last_used = command.sequence;

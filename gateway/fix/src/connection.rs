@@ -31,7 +31,7 @@ use crate::framing::FRAMING;
 use crate::input::Input;
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
-use crate::{Role, dialect};
+use crate::{Role, dialect, session_log};
 
 /// The maximum number of reads while waiting for a client to close, in case it keeps sending.
 const CLOSE_READS_MAX: usize = 64;
@@ -145,6 +145,18 @@ impl<'a> Task<'a> {
 
     async fn serve(mut self) {
         let Err(reason) = self.run().await;
+        match (reason.filter(|_| !self.client.outbox.is_closed()), &mut self.session) {
+            (Some(reason), Some((session, _))) => {
+                if session
+                    .begin_logout(&mut self.gateway.orders(self.placement.order_thread), reason)
+                {
+                    (self.progress, self.incomplete_until) = (ReadProgress::Some, None);
+                    let _ = timeout(CLOSE_TIMEOUT, self.run()).await;
+                }
+            }
+            (Some(reason), None) => session_log::logon_failed(&self.client, "", reason.frame().1),
+            (None, _) => {}
+        }
         if let Some((mut session, counts)) = self.session.take() {
             let mut core = self.gateway.orders(self.placement.order_thread);
             session.closed(&mut core, reason);
@@ -265,7 +277,7 @@ impl<'a> Task<'a> {
 
     /// Passes the next frame to the session. All input passes here. Returns `false` if more is needed.
     fn handle_next_frame(&mut self, core: &mut OrderGuard<'_>) -> Result<bool, EndReason> {
-        let is_sbe = self.input.is_sbe();
+        let (is_sbe, unread) = (self.input.is_sbe(), self.input.unread());
         let held = self.interceptor.as_mut().and_then(|it| it.next_message(core));
         let frame = held.as_deref().map(Ok).or_else(|| self.input.next_frame());
         let Some(frame) = frame else { return Ok(false) };
@@ -287,20 +299,25 @@ impl<'a> Task<'a> {
             counts.received.increment();
         }
         let is_injected = core.request_faults.rejection.is_some();
-        let fault = match (&message, frame) {
-            (Some(message), _) => session.handle_message(core, message, self.received_at),
+        let mut garbled = None;
+        let is_too_long = frame == Err(FrameError::TooLong);
+        let fault = match (message, frame) {
+            (Some(message), _) => session.handle_message(core, &message, self.received_at),
             (None, Err(error)) if !is_sbe => {
-                session.handle_garbled(core, error);
+                garbled = Some(error);
                 Some(Fault::Invalid)
             }
             (None, frame) => session.handle_sbe_frame(core, frame, self.received_at),
         };
+        if let Some(error) = garbled {
+            session.handle_garbled(core, error, self.input.taken_since(unread));
+        }
         // The client is not at fault for an injected error.
         let fault = fault.filter(|_| !is_injected);
         if held.is_some() {
             core.request_faults = RequestFaults::default();
         }
-        if matches!(frame, Err(FrameError::TooLong)) {
+        if is_too_long {
             return Err(Some(Close::Unreadable));
         }
         // A valid message after a valid one changes nothing.

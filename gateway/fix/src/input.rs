@@ -75,6 +75,11 @@ impl Input {
         }))
     }
 
+    /// The bytes that were taken or skipped since this many were unread.
+    pub(crate) fn taken_since(&self, unread: usize) -> &[u8] {
+        &self.bytes[self.bytes.len() - unread..self.start]
+    }
+
     pub(crate) fn unread(&self) -> usize {
         self.bytes.len() - self.start
     }

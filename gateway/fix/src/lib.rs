@@ -15,6 +15,7 @@ pub mod market_data;
 pub mod metrics;
 mod role;
 pub mod session;
+mod session_log;
 mod standard;
 
 pub use connection::accept;

@@ -79,7 +79,7 @@ pub trait Session: Send {
 
     /// Handles bytes that are not a message. They have been skipped. After [`FrameError::TooLong`] the
     /// connection ends.
-    fn handle_garbled(&mut self, core: &mut OrderGuard<'_>, error: FrameError);
+    fn handle_garbled(&mut self, core: &mut OrderGuard<'_>, error: FrameError, skipped: &[u8]);
 
     /// Handles a frame of FIX SBE, or the error in its framing header. Only Binance FIX gets these.
     fn handle_sbe_frame(
@@ -112,6 +112,11 @@ pub trait Session: Send {
     /// Returns the MsgSeqNum of its last message, if fault rules may number its messages again.
     fn last_seq_num(&self) -> Option<u32> {
         None
+    }
+
+    /// Begins a Logout that cannot be queued at once. If it returns `true`, the connection runs until that is sent.
+    fn begin_logout(&mut self, _core: &mut OrderGuard<'_>, _reason: Close) -> bool {
+        false
     }
 
     /// Called once, at the end. `reason` is `None` if the client has disconnected or does not read. Otherwise

@@ -1,17 +1,19 @@
 //! The store as a part of the saved views (docs/internals/format.md). Messages have any length, so the part is a
 //! sequence of little-endian numbers and length-prefixed bytes, not of records.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
 use protocol::saved::LoadError;
-use protocol::{AccountId, Sequence, Stamp, Text};
+use protocol::{AccountId, InstrumentId, OrderId, Sequence, Stamp, Text};
 use rustc_hash::FxHashMap;
 
 use super::{ConnectionId, Owner, Store, StoredSession};
+use crate::executed::{Executed, ExecutedIds};
 use crate::message::StoredMessage;
 
-const FORMAT: u32 = 1;
+/// Format 1 lacks the start of each session, and the executed ClOrdIDs.
+const FORMAT: u32 = 2;
 
 #[derive(Default)]
 struct Writer {
@@ -61,6 +63,19 @@ impl Writer {
             self.number(*request);
             self.message(message);
         }
+        self.bytes.extend(session.started.0.to_le_bytes());
+    }
+
+    fn executed(&mut self, account: AccountId, ids: &ExecutedIds) {
+        self.number(account.0);
+        for generation in &ids.generations {
+            self.number(generation.len() as u32);
+            for (hash, Executed { instrument, order, number }) in BTreeMap::from_iter(generation) {
+                self.bytes.extend([hash.to_le_bytes(), order.0.to_le_bytes()].as_flattened());
+                self.number(instrument.0);
+                self.number(*number);
+            }
+        }
     }
 }
 
@@ -102,7 +117,7 @@ impl<'a> Reader<'a> {
         Some(Owner { connection: ConnectionId { node, slot, incarnation, number }, first_outbound })
     }
 
-    fn session(&mut self, kept_max: usize) -> Option<(AccountId, StoredSession)> {
+    fn session(&mut self, format: u32, kept_max: usize) -> Option<(AccountId, StoredSession)> {
         let (account, comp_id) = (AccountId(self.number()?), self.text()?);
         let (next_inbound, next_outbound) = (self.number()?, self.number()?);
         let last_used = Sequence(u64::from_le_bytes(self.array()?));
@@ -116,7 +131,12 @@ impl<'a> Reader<'a> {
         messages.drain(..messages.len().saturating_sub(kept_max));
         let unreported = (0..self.number()?).map(|_| Some((self.number()?, self.message()?)));
         let unreported = unreported.collect::<Option<_>>()?;
+        let started = match format {
+            1 => messages.front().map_or(Stamp(0), |it| it.stamp),
+            _ => Stamp(u64::from_le_bytes(self.array()?)),
+        };
         let session = StoredSession {
+            started,
             comp_id,
             owner,
             next_inbound,
@@ -128,12 +148,35 @@ impl<'a> Reader<'a> {
         Some((account, session))
     }
 
-    fn store(&mut self, kept_max: usize) -> Option<Store> {
+    fn executed(&mut self) -> Option<HashMap<u64, Executed>> {
+        (0..self.number()?)
+            .map(|_| {
+                let [hash, order] = [self.array()?, self.array()?].map(u64::from_le_bytes);
+                Some((
+                    hash,
+                    Executed {
+                        order: OrderId(order),
+                        instrument: InstrumentId(self.number()?),
+                        number: self.number()?,
+                    },
+                ))
+            })
+            .collect()
+    }
+
+    fn store(&mut self, format: u32, kept_max: usize) -> Option<Store> {
         let mut store = Store { is_incomplete: self.number()? != 0, ..Store::new(kept_max) };
         for _ in 0..self.number()? {
-            let (account, session) = self.session(store.kept_max)?;
+            let (account, session) = self.session(format, store.kept_max)?;
             store.owners.extend(session.owner.map(|it| (it.connection, account)));
             store.sessions.entry(account).or_default().push(session);
+        }
+        let accounts = if format == 1 { 0 } else { self.number()? };
+        for _ in 0..accounts {
+            store.executed.insert(
+                AccountId(self.number()?),
+                ExecutedIds { generations: [self.executed()?, self.executed()?] },
+            );
         }
         self.rest.is_empty().then_some(store)
     }
@@ -154,6 +197,10 @@ impl Store {
         for (account, sessions) in accounts {
             sessions.iter().for_each(|it| writer.session(*account, it));
         }
+        writer.number(self.executed.len() as u32);
+        for (account, ids) in BTreeMap::from_iter(&self.executed) {
+            writer.executed(*account, ids);
+        }
         writer.bytes
     }
 
@@ -162,7 +209,9 @@ impl Store {
         let mut reader = Reader { rest: saved, messages: Vec::new() };
         *self = match reader.number() {
             None if saved.is_empty() => Store::new(self.kept_max),
-            Some(FORMAT) => reader.store(self.kept_max).ok_or(LoadError::Incomplete)?,
+            Some(format @ 1..=FORMAT) => {
+                reader.store(format, self.kept_max).ok_or(LoadError::Incomplete)?
+            }
             format => return Err(LoadError::UnknownFormat { format, expected: FORMAT }),
         };
         Ok(())

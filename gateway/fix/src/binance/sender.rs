@@ -38,6 +38,8 @@ struct State {
     /// The same moment on the machine's clock.
     last_sent_at: Stamp,
     encoding: Encoding,
+    /// The text of the Logout, or of the Reject of the Logon.
+    end_reason: Option<String>,
 }
 
 /// The encoding of a session's responses.
@@ -65,6 +67,7 @@ impl Sender {
             last_sent: Instant::now(),
             last_sent_at: Stamp(0),
             encoding: Encoding::Text,
+            end_reason: None,
         });
         Sender(Arc::new(Shared { outbox, counts, state }))
     }
@@ -105,7 +108,19 @@ impl Sender {
     /// Sends a Logout and ends the connection. It does nothing if that has ended already.
     pub fn log_out(&self, text: &str) {
         self.send(msg_type::LOGOUT, |fields| _ = fields.text(tag::TEXT, text));
+        self.close(text);
+    }
+
+    /// Ends the connection without a Logout.
+    pub(super) fn close(&self, reason: &str) {
+        self.state().end_reason.get_or_insert_with(|| reason.to_owned());
         self.0.outbox.close(Close::LoggedOut);
+    }
+
+    /// Returns the client's SenderCompID, and why the session has ended the connection, if it has.
+    pub(super) fn end(&self) -> (String, Option<String>) {
+        let state = self.state();
+        (state.client_comp_id.clone(), state.end_reason.clone())
     }
 
     fn queue(&self, msg_type: &str, is_urgent: bool, body: &mut dyn FnMut(&mut Fields<'_>)) {

@@ -18,9 +18,7 @@ use gateway_core::wire::threads::Thread;
 use sbe::tag_value::FrameReader;
 use tokio::time::Instant;
 
-use super::COMP_ID;
 use super::api::BinanceFix;
-use super::encoding;
 use super::heartbeats::Heartbeats;
 use super::layout::{self, Layout, is_id};
 use super::limits::{Limits, Usage, write_indicators};
@@ -30,10 +28,11 @@ use super::requests::RequestKind;
 use super::responses::{PendingRequest, Response, allows_failure, needs_reject, repeated_fields};
 use super::sender::{Encoding, Sender};
 use super::sessions::{AwaitedCommand, Entry};
-use crate::Role;
+use super::{COMP_ID, encoding};
 use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
+use crate::{Role, session_log};
 
 const COMP_ID_LENGTH_MAX: usize = 8;
 
@@ -119,7 +118,7 @@ impl BinanceSession {
                 Ok(active) => self.active = Some(active),
                 Err(reject) => {
                     reject.send(&self.sender, Some(message));
-                    self.client.outbox.close(Close::LoggedOut);
+                    self.sender.close(&reject.text);
                 }
             }
             return None;
@@ -140,7 +139,7 @@ impl BinanceSession {
         reject.send(&self.sender, None);
         match self.active {
             Some(_) => self.sender.log_out(&reject.text),
-            None => self.client.outbox.close(Close::Unreadable),
+            None => self.sender.close(&reject.text),
         }
     }
 
@@ -266,7 +265,7 @@ impl Session for BinanceSession {
         self.handle(core, message, Ok(()), received_at)
     }
 
-    fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError) {
+    fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError, _: &[u8]) {
         self.end_garbled(&Reject::garbled(error));
     }
 
@@ -316,6 +315,10 @@ impl Session for BinanceSession {
     }
 
     fn closed(&mut self, core: &mut OrderGuard<'_>, reason: Option<Close>) {
+        let (name, own_reason) = self.sender.end();
+        let log =
+            if self.active.is_some() { session_log::ended } else { session_log::logon_failed };
+        log(&self.client, &name, own_reason.as_deref().unwrap_or(session_log::reason_of(reason)));
         let Some(Active { logon, comp_id, heartbeats, counts_attempts, is_logging_out, .. }) =
             self.active.take()
         else {

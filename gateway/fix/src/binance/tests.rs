@@ -149,7 +149,11 @@ fn a_lost_message_ends_the_session() {
     expect(&mut client, &["35=3|45=3|25016=-1179", "35=5"]);
     assert!(client.outbox.is_closed() && venue.link.take_sent().is_empty());
     let mut client = logged_on(&mut venue, Role::OrderEntry, "B", "");
-    client.session.handle_garbled(&mut venue.gateway.orders(0), FrameError::CheckSum { length: 9 });
+    client.session.handle_garbled(
+        &mut venue.gateway.orders(0),
+        FrameError::CheckSum { length: 9 },
+        b"",
+    );
     expect(&mut client, &["35=3|371=10|25016=-1177", "35=5"]);
 }
 

@@ -6,13 +6,15 @@ use fix_sessions::Store;
 use gateway_binance::endpoint::Caller;
 use gateway_core::Gateway;
 use gateway_core::state::{ClientApi, Views};
-use gateway_core::wire::outbox::{Close, Outbox};
+use gateway_core::wire::outbox::Close;
 use parking_lot::Mutex;
 use protocol::event::CommandBegan;
 use protocol::fix_session::FIX_CONNECTION_IDS;
 use protocol::{AccountId, ApiKey, Event, Stamp};
 use rustc_hash::FxHashMap;
 
+use super::log_budget::LogBudget;
+use super::market_data_sender::MarketDataSender;
 use super::shared::Shared;
 use crate::Role;
 use crate::market_data::Service;
@@ -35,6 +37,7 @@ impl StandardFix {
             store,
             by_account: FxHashMap::default(),
             market_data: FxHashMap::default(),
+            budgets: FxHashMap::default(),
             changed: Vec::new(),
             opened: 0,
         });
@@ -50,7 +53,9 @@ pub(crate) struct Connections {
     /// Order entry and drop copy. No list is empty.
     by_account: FxHashMap<AccountId, Vec<Arc<Shared>>>,
     /// Market data, by the gateway's number of the connection.
-    pub(super) market_data: FxHashMap<u64, (Caller, Arc<Outbox>)>,
+    pub(super) market_data: FxHashMap<u64, Arc<MarketDataSender>>,
+    /// For each account: that of its read-only keys, and that of the others.
+    pub(super) budgets: FxHashMap<(AccountId, bool), LogBudget>,
     /// The accounts whose sessions have changed since the last `settle`.
     changed: Vec<AccountId>,
     opened: u32,
@@ -76,6 +81,10 @@ impl Connections {
         }
     }
 
+    pub(super) fn of_account(&self, account: AccountId) -> &[Arc<Shared>] {
+        self.by_account.get(&account).map_or(&[], Vec::as_slice)
+    }
+
     fn all(&self) -> impl Iterator<Item = &Arc<Shared>> {
         self.by_account.values().flatten()
     }
@@ -91,15 +100,17 @@ impl Connections {
             self.all().filter(|it| is_revoked(&it.admitted.caller, it.admitted.client.role))
         {
             let mut state = shared.lock();
-            match state.connection.session() {
+            match state.connection.session().filter(|it| it.is_active()) {
                 Some(session) => session.logout(KEY_REVOKED),
                 None => shared.outbox().close(Close::KeyRevoked),
             }
             shared.request_updates(&mut state);
         }
-        let market_data =
-            self.market_data.values().filter(|it| is_revoked(&it.0, Role::MarketData));
-        market_data.for_each(|(_, outbox)| outbox.close(Close::KeyRevoked));
+        let market_data = self
+            .market_data
+            .values()
+            .filter(|it| is_revoked(&it.admitted.caller, Role::MarketData));
+        market_data.for_each(|it| it.log_out(KEY_REVOKED, Close::KeyRevoked));
     }
 }
 
@@ -141,6 +152,8 @@ impl ClientApi for Connections {
 
     fn shut_down(&mut self, _: Stamp) {
         self.all().for_each(|it| it.close(Close::ShuttingDown));
-        self.market_data.values().for_each(|(_, outbox)| outbox.close(Close::ShuttingDown));
+        self.market_data
+            .values()
+            .for_each(|it| it.log_out(Close::ShuttingDown.frame().1, Close::ShuttingDown));
     }
 }

@@ -18,9 +18,9 @@ use super::connections::StandardFix;
 use super::market_data::MarketDataSession;
 use super::shared::{Admitted, clocks};
 use super::trading::TradingSession;
-use crate::Role;
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
+use crate::{Role, session_log};
 
 /// The most messages of one connection in 10 s, if rate limits apply to its key.
 const MESSAGES_MAX: u32 = 10_000;
@@ -49,6 +49,7 @@ pub(crate) fn log_on(
         Ok(session) => return Some(session),
         Err(text) => text,
     };
+    session_log::logon_failed(client, comp_ids.client.as_str(), &text);
     // Engines count a Logout as the next message of their session, whatever its number. A client that continues a
     // session would then skip a report.
     let response =
@@ -92,7 +93,7 @@ fn start(
         messages_max: is_limited.then_some(MESSAGES_MAX),
     };
     Ok(match client.role {
-        Role::MarketData => Box::new(MarketDataSession::log_on(api, admitted, &logon)?),
+        Role::MarketData => Box::new(MarketDataSession::log_on(api, admitted, &logon)),
         Role::OrderEntry | Role::DropCopy => {
             Box::new(TradingSession::log_on(api, core, admitted, &logon)?)
         }

@@ -4,79 +4,40 @@
 use std::sync::Arc;
 
 use fix::frame::FrameError;
-use fix::{Fields, Message, msg_type};
-use fix_sessions::{Logon, Outgoing, Output, Transmit};
+use fix::{Message, msg_type, tag};
+use fix_sessions::{Logon, Outgoing, Output, Transmit, sequence_number};
 use gateway_core::gateway::OrderGuard;
 use gateway_core::wire::fairness::Fault;
-use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::Close;
 use gateway_core::wire::threads::Thread;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::connections::StandardFix;
+use super::market_data_sender::MarketDataSender;
 use super::shared::{Admitted, clocks};
 use crate::market_data::{self, Dialect};
-use crate::session::{Session, machine_time};
-
-/// Numbers and queues the session's messages.
-#[derive(Debug)]
-struct Sender {
-    admitted: Admitted,
-    /// Locked until the message is queued, because the view thread and the connection both send.
-    last_number: Mutex<u32>,
-}
-
-impl Sender {
-    fn next_number(&self) -> MutexGuard<'_, u32> {
-        self.admitted.counts.sent.increment();
-        let mut number = self.last_number.lock();
-        *number = number.wrapping_add(1);
-        number
-    }
-
-    fn write(&self, message: &Transmit<'_>) {
-        let Admitted { client, comp_ids, .. } = &self.admitted;
-        client.outbox.push_framed(true, None, |out| message.write(comp_ids, machine_time(), out));
-        if message.msg_type == msg_type::LOGOUT {
-            client.outbox.close(Close::LoggedOut);
-        }
-    }
-}
-
-impl market_data::Sender for Sender {
-    fn send(&self, msg_type: &str, body: &dyn Fn(&mut Fields<'_>), wake_list: &mut WakeList) {
-        let number = self.next_number();
-        let header = self.admitted.comp_ids.header(msg_type, *number, machine_time());
-        self.admitted.client.outbox.publish_framed(wake_list, |out| header.write(out, body));
-    }
-}
+use crate::session::Session;
+use crate::session_log;
 
 pub(super) struct MarketDataSession {
     api: StandardFix,
     session: fix_sessions::Session,
-    sender: Arc<Sender>,
+    sender: Arc<MarketDataSender>,
     subscriber: market_data::Session,
     /// The Logon, which has been handled, is still to be passed in.
     awaits_own_logon: bool,
+    /// The client wanted to continue its numbers, was told to reset them, and has sent nothing since.
+    is_reset_unasked: bool,
 }
 
 impl MarketDataSession {
-    /// Errors: the text of the rejection.
     pub(super) fn log_on(
         api: &StandardFix,
         admitted: Admitted,
         logon: &Logon<'_>,
-    ) -> Result<MarketDataSession, String> {
-        if logon.number != 1 {
-            return Err(
-                "Market data sessions start at MsgSeqNum 1. Log on with ResetSeqNumFlag (141)."
-                    .into(),
-            );
-        }
+    ) -> MarketDataSession {
         let (connection, now) = (admitted.client.peer.connection, std::time::Instant::now());
-        let entry = (admitted.caller, Arc::clone(&admitted.client.outbox));
-        api.connections.lock().market_data.insert(connection, entry);
         let session = fix_sessions::Session::new(
             admitted.comp_ids,
             logon.heartbeat,
@@ -84,25 +45,37 @@ impl MarketDataSession {
             admitted.messages_max,
             now,
         );
-        let sender = Arc::new(Sender { admitted, last_number: Mutex::new(0) });
-        sender.write(&Transmit::of(*sender.next_number(), logon.response()));
+        let sender = Arc::new(MarketDataSender { admitted, last_number: Mutex::new(0) });
+        let is_reset_unasked = logon.number != 1;
+        let response = Outgoing::logon(logon.heartbeat, logon.resets || is_reset_unasked);
+        sender.write(&Transmit::of(*sender.next_number(), response));
+        api.connections.lock().market_data.insert(connection, Arc::clone(&sender));
         let subscriber =
             market_data::Session { connection, dialect: Dialect::Standard, sender: sender.clone() };
-        Ok(MarketDataSession {
+        MarketDataSession {
             api: api.clone(),
             session,
             sender,
             subscriber,
             awaits_own_logon: true,
-        })
+            is_reset_unasked,
+        }
     }
 
     fn flush(&mut self) {
+        if self.session.wants_reset() {
+            let mut number = self.sender.next_number();
+            *number = 1;
+            self.sender.write(&Transmit::of(*number, self.session.reset(2)));
+        }
         while let Some(output) = self.session.poll_output() {
             match output {
                 Output::Send(message) => {
-                    let number = self.sender.next_number();
-                    self.sender.write(&Transmit::of(*number, message));
+                    let is_logout = message.msg_type == msg_type::LOGOUT;
+                    self.sender.write(&Transmit::of(*self.sender.next_number(), message));
+                    if is_logout {
+                        self.sender.admitted.client.outbox.close(Close::LoggedOut);
+                    }
                 }
                 Output::Resend { first, last } => {
                     let sent = self.sender.last_number.lock();
@@ -130,6 +103,13 @@ impl Session for MarketDataSession {
         if std::mem::take(&mut self.awaits_own_logon) {
             return None;
         }
+        // Engines differ: they confirm such a reset with a Logon, start at 1 without one, or keep counting.
+        if std::mem::take(&mut self.is_reset_unasked) {
+            if message.msg_type() == msg_type::LOGON {
+                return None;
+            }
+            self.session.reset(sequence_number(message, tag::MSG_SEQ_NUM).unwrap_or(1));
+        }
         let number = self.session.handle_message(message, clocks(core, received_at));
         let rejection = number.and_then(|number| match message.msg_type() {
             kind @ (msg_type::MARKET_DATA_REQUEST | msg_type::SECURITY_LIST_REQUEST) => {
@@ -151,7 +131,10 @@ impl Session for MarketDataSession {
         fault
     }
 
-    fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, _: FrameError) {}
+    fn handle_garbled(&mut self, _: &mut OrderGuard<'_>, error: FrameError, skipped: &[u8]) {
+        self.session.handle_garbled(error, skipped);
+        self.flush();
+    }
 
     fn next_timeout(&self) -> Option<Instant> {
         self.session.next_timeout().map(Instant::from_std)
@@ -165,6 +148,12 @@ impl Session for MarketDataSession {
     fn closed(&mut self, core: &mut OrderGuard<'_>, reason: Option<Close>) {
         self.api.connections.lock().market_data.remove(&self.subscriber.connection);
         self.api.market_data.disconnect(core, self.subscriber.connection);
+        let Admitted { client, comp_ids, .. } = &self.sender.admitted;
+        session_log::ended(
+            client,
+            comp_ids.client.as_str(),
+            self.session.logout_reason().unwrap_or(session_log::reason_of(reason)),
+        );
         if let Some(reason) = reason {
             self.session.logout(reason.frame().1);
             self.flush();

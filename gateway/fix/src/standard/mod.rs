@@ -2,8 +2,11 @@
 //! core, the REST endpoints and the send queue.
 
 mod connections;
+mod log_budget;
 mod logon;
 mod market_data;
+mod market_data_sender;
+mod numbers;
 mod orders;
 mod shared;
 mod trading;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use fix::{Message, tag};
-use fix_sessions::{Connection, Parameters, Rejection, Request, RequestIds, RequestKind};
+use fix::{Message, msg_type, tag};
+use fix_sessions::{Orders, Parameters, Rejection, Request, RequestIds, RequestKind, id_hash};
 use gateway_binance::endpoint::{Call, CommandResult, Endpoint};
 use gateway_binance::params::Params;
 use gateway_binance::request::of_method;
@@ -12,20 +12,21 @@ use gateway_binance::{Expect, ResponseKind, readers};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::latency::RequestTiming;
-use gateway_core::state::OrderState;
-use gateway_core::state::limits::ClientId;
-use gateway_core::state::limits::LimitScope;
-use gateway_core::state::{ExecutedCommand, Failure, Views};
+use gateway_core::state::limits::{ClientId, LimitScope};
+use gateway_core::state::{ExecutedCommand, Failure, OrderState, Views};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, PendingResponse};
-use protocol::Command;
-use protocol::Stamp;
-use protocol::command::{MassCancel, ModifyOrder};
+use parking_lot::Mutex;
+use protocol::command::{MassCancel, ModifyOrder, key_permission};
 use protocol::fix_session::FixSessionAction;
-use protocol::{AccountId, Event, InstrumentId, MassCancelCause, OrderId, OrderKind, Price, Side};
+use protocol::{
+    AccountId, Command, Event, InstrumentId, MassCancelCause, OrderId, OrderKind, Price, Side,
+    Stamp,
+};
 use tokio::time::Instant;
 
-use super::shared::Shared;
+use super::connections::Connections;
+use super::shared::{Shared, State};
 use crate::Role;
 
 /// The request weights of status requests: those of `GET order` and `GET openOrders` for one symbol.
@@ -41,33 +42,47 @@ static MODIFY: Endpoint = Endpoint::command(
 static CANCEL_EVERYTHING: Endpoint =
     Endpoint::command("openOrders.cancelAll", &[], &[], cancel_everything);
 
+/// The connection of a request, and the state that it is checked against.
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub(super) shared: &'a Arc<Shared>,
+    pub(super) connections: &'a Arc<Mutex<Connections>>,
+    pub(super) views: &'a Views,
+    pub(super) orders: Orders<'a>,
+}
+
 /// Runs a request. One that sends no command is responded to at once.
 pub(super) fn run(
     core: &mut OrderGuard<'_>,
-    views: &Views,
-    shared: &Arc<Shared>,
-    connection: &mut Connection,
+    from: &Context<'_>,
+    state: &mut State,
     message: &Message<'_>,
     Request { ids, kind }: Request<'_>,
     received_at: Instant,
 ) -> Option<Fault> {
-    let account = connection.account;
-    let find = |views: &Views| ids.order(account, &views.accounts, &views.market).is_some();
+    let (Context { views, shared, orders, .. }, connection) = (*from, &mut state.connection);
     let kind = match kind {
-        // PossResend: the client does not know whether it has sent this order before.
-        RequestKind::New(_) if message.flag(tag::POSS_RESEND) == Ok(Some(true)) && find(views) => {
-            RequestKind::Status(ids.status_request())
+        RequestKind::Status(_) if !shared.admitted.may(core, key_permission::USER_DATA) => {
+            RequestKind::Rejected(rejection(&ApiError::key()))
         }
-        kind => kind,
+        kind => orders.respond_to_repeat(&ids, message).map_or(kind, RequestKind::Status),
     };
     let outcome = match kind {
-        RequestKind::Status(request) => charge_status(core, shared, request.action).map(|()| {
-            connection.session().into_iter().for_each(|it| it.end_request(Some(request.clone())));
-        }),
+        RequestKind::Status(request) => {
+            // A request that was executed is never reported as rejected.
+            let charged =
+                if ids.is_status() { charge_status(core, shared, request.action) } else { Ok(()) };
+            charged.map(|()| {
+                connection
+                    .session()
+                    .into_iter()
+                    .for_each(|it| it.end_request(Some(request.clone())))
+            })
+        }
         _ if shared.admitted.client.role == Role::DropCopy => Err(Rejection::unsupported(
             "A drop copy session cannot trade. Use the order entry port.",
         )),
-        kind => endpoint_of(kind, &ids, account, views).and_then(|(endpoint, parameters)| {
+        kind => endpoint_of(kind, &ids, from).and_then(|(endpoint, parameters)| {
             let mut params = Params::with_capacity(parameters.len());
             parameters.into_iter().for_each(|(name, value)| params.add(name, value));
             let request = SessionRequest {
@@ -81,17 +96,43 @@ pub(super) fn run(
                 timing: Timing::Deadline(core.state.own_deadline()),
                 received_at: received_at.into_std(),
             };
-            let response = PendingResponse::of(shared.outbox());
-            let sent =
-                request.send(core, PendingOrder { shared: Arc::clone(shared), ids, response });
-            sent.map(drop).map_err(|error| rejection(&error))
+            let (response, connections) =
+                (PendingResponse::of(shared.outbox()), Arc::clone(from.connections));
+            let sent = request.send(
+                core,
+                PendingOrder { connections, shared: Arc::clone(shared), ids, response },
+            );
+            sent.map_err(|error| rejection(&error))?;
+            state.in_flight.push_back(id_hash(message.get(tag::CL_ORD_ID).unwrap_or_default()));
+            Ok(())
         }),
     };
     let rejection = outcome.err()?;
-    let order = ids.order(account, &views.accounts, &views.market);
-    connection.handle_result(&ids, Err(&rejection), order.as_deref(), core.state.now());
+    connection.handle_result(&ids, Err(&rejection), orders.of(&ids).as_deref(), core.state.now());
     shared.admitted.counts.rejects.increment();
     Fault::of(&ApiError::new(rejection.code, ""))
+}
+
+/// Whether a request has to wait, because its checks depend on one that the views do not have yet.
+pub(super) fn must_wait(
+    message: &Message<'_>,
+    own: &Arc<Shared>,
+    connections: &Connections,
+) -> bool {
+    if message.msg_type() == msg_type::ORDER_MASS_CANCEL_REQUEST
+        && (message.get(tag::SIDE).is_some() || is_resend(message))
+    {
+        return own.outbox().pending_count() > 0 || own.lock().has_updates;
+    }
+    let ids = [tag::CL_ORD_ID, tag::ORIG_CL_ORD_ID].map(|it| message.get(it).map(id_hash));
+    let has_it = |it: &Arc<Shared>| ids.iter().flatten().any(|id| it.lock().in_flight.contains(id));
+    has_it(own)
+        || is_resend(message)
+            && connections.of_account(own.admitted.caller.account).iter().any(has_it)
+}
+
+fn is_resend(message: &Message<'_>) -> bool {
+    message.get(tag::POSS_RESEND) == Some(b"Y")
 }
 
 fn rejection(error: &ApiError) -> Rejection {
@@ -125,19 +166,24 @@ fn charge_status(
 fn endpoint_of<'a>(
     kind: RequestKind<'a>,
     ids: &RequestIds,
-    account: AccountId,
-    views: &Views,
+    &Context { shared, views, orders, .. }: &Context<'_>,
 ) -> Result<(&'static Endpoint, Parameters<'a>), Rejection> {
     let (endpoint, parameters) = match kind {
         RequestKind::New(parameters) => (of_method("order.place"), parameters),
-        RequestKind::Cancel(parameters) => (of_method("order.cancel"), parameters),
+        RequestKind::Cancel(parameters) => {
+            orders.check_ids(ids)?;
+            (of_method("order.cancel"), parameters)
+        }
         RequestKind::Modify(parameters, modification) => {
-            modification.check(ids.order(account, &views.accounts, &views.market).as_deref())?;
+            orders.check_ids(ids)?;
+            modification.check(orders.of(ids).as_deref())?;
             (Some(&MODIFY), parameters)
         }
         RequestKind::MassCancel(parameters, side) => {
             let symbol = parameters.first().map(|it| it.1.as_ref());
-            side.map_or(Ok(()), |side| check_side(side, symbol, account, views))?;
+            side.map_or(Ok(()), |side| {
+                check_side(side, symbol, shared.admitted.caller.account, views)
+            })?;
             (
                 if symbol.is_some() {
                     of_method("openOrders.cancelAll")
@@ -231,6 +277,7 @@ fn cancel_everything(_: &OrderState, call: &Call<'_>) -> CommandResult {
 
 /// A request whose command is in flight.
 struct PendingOrder {
+    connections: Arc<Mutex<Connections>>,
     shared: Arc<Shared>,
     ids: RequestIds,
     response: PendingResponse,
@@ -268,8 +315,9 @@ impl PendingOrder {
         measured: Option<RequestTiming>,
         views: &Views,
     ) {
-        let PendingOrder { shared, ids, response } = self;
-        let mut state = shared.lock();
+        let PendingOrder { connections, shared, ids, response } = self;
+        let (connections, mut state) = (connections.lock(), shared.lock());
+        state.in_flight.pop_front();
         match result {
             Ok(closed) => {
                 state.connection.handle_result(&ids, Ok(closed), None, now);
@@ -277,12 +325,16 @@ impl PendingOrder {
                 response.respond_framed(measured, |_| {});
             }
             Err(rejection) => {
-                let order = ids.order(state.connection.account, &views.accounts, &views.market);
+                let order = connections
+                    .store
+                    .orders(state.connection.account, &views.accounts, &views.market)
+                    .of(&ids);
                 state.connection.handle_result(&ids, Err(&rejection), order.as_deref(), now);
                 shared.admitted.counts.rejects.increment();
             }
         }
-        if state.connection.session().is_none_or(|it| it.has_output()) {
+        if state.has_waiting_message || state.connection.session().is_none_or(|it| it.has_output())
+        {
             shared.request_updates(&mut state);
         }
     }

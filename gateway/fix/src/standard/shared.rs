@@ -1,6 +1,7 @@
 //! The state of one order entry or drop copy connection. Its task, the event log's reader and its pending requests
 //! all use it.
 
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use fix::msg_type;
@@ -27,6 +28,13 @@ pub(super) struct Admitted {
     pub(super) messages_max: Option<u32>,
 }
 
+impl Admitted {
+    /// Whether its key has this permission now.
+    pub(super) fn may(&self, core: &OrderCore, permission: u8) -> bool {
+        core.state.accounts.keys.get(&self.caller.key).is_some_and(|it| it.may(permission))
+    }
+}
+
 pub(super) fn clocks(core: &OrderCore, now: Instant) -> Clocks {
     let machine = core.state.shared.system_time();
     let exchange = match core.state.shared.options.time {
@@ -51,11 +59,21 @@ pub(super) struct State {
     pub(super) has_updates: bool,
     /// Messages of the store wait for room in the send queue.
     pub(super) has_backlog: bool,
+    /// The hash of the ClOrdID of each request in flight, the oldest first.
+    pub(super) in_flight: VecDeque<u64>,
+    /// A message waits for one of them.
+    pub(super) has_waiting_message: bool,
 }
 
 impl Shared {
     pub(super) fn new(admitted: Admitted, connection: Connection) -> Arc<Shared> {
-        let state = Mutex::new(State { connection, has_updates: false, has_backlog: false });
+        let state = Mutex::new(State {
+            connection,
+            has_updates: false,
+            has_backlog: false,
+            in_flight: VecDeque::new(),
+            has_waiting_message: false,
+        });
         Arc::new(Shared { admitted, state })
     }
 

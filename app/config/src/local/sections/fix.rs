@@ -1,5 +1,7 @@
 //! The `[fix]` settings: the ports of the FIX API, and standard FIX sessions.
 
+use gateway_core::calendar::{TIME_ALLOWED, parse_time};
+
 use super::itch::{ADDRESS, set_address};
 use crate::local::setting::Field::Usize;
 use crate::local::setting::Setting;
@@ -39,6 +41,14 @@ pub(super) const SETTINGS: &[Setting] = &[
         about: "TargetCompID that selects standard FIX 4.4. `SPOT` selects Binance FIX.",
         value: Text("1 to 16 letters, digits, _ and -, but not SPOT", |local, text| {
             is_comp_id(text).then(|| text.clone_into(&mut local.gateway.fix.comp_id))
+        }),
+    },
+    Setting {
+        key: "fix.reset_time",
+        default: "00:00:00",
+        about: "Daily end time of standard FIX sessions. After it, a Logon with MsgSeqNum 1 starts the numbers again.",
+        value: Text(TIME_ALLOWED, |local, text| {
+            parse_time(text).map(|it| local.gateway.fix.reset_time_s = it)
         }),
     },
     Setting {

@@ -143,7 +143,7 @@ impl Cluster {
         let exchange = CompId::new("OUTCRY").expect("it is short");
         let ids = (ConnectionId::new(*origin, number), ACCOUNT, logon.session_name(false));
         let comp_ids = CompIds { exchange, client: logon.comp_id };
-        let connection = Connection::log_on(ids, comp_ids, &logon, store, None).ok().map(
+        let connection = Connection::log_on(ids, comp_ids, (&logon, false), store, None).ok().map(
             |(it, (received, update))| {
                 self.send(
                     node,
@@ -288,7 +288,7 @@ impl Cluster {
             connection.handle_result(
                 &ids,
                 result,
-                ids.order(ACCOUNT, accounts, market).as_deref(),
+                store.orders(ACCOUNT, accounts, market).of(&ids).as_deref(),
                 command.stamp,
             );
         }
