@@ -45,7 +45,7 @@ def request(method: str, path: str, template: int, **params: object) -> Message:
     if method != "GET":
         query += f"&timestamp={time.time_ns() // 1_000_000}"
         query += "&signature=" + hmac.new(os.environ["SECRET_A"].encode(), query.encode(), hashlib.sha256).hexdigest()
-    headers = {"Accept": "application/sbe", "X-MBX-SBE": "3:5", "X-MBX-APIKEY": os.environ["KEY_A"]}
+    headers = {"Accept": "application/sbe", "X-MBX-SBE": "3:6", "X-MBX-APIKEY": os.environ["KEY_A"]}
     url = f"{os.environ['BASE_HTTP']}/api/v3/{path}?{query}"
     try:
         with urllib.request.urlopen(urllib.request.Request(url, method=method, headers=headers)) as response:

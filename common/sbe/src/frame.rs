@@ -57,6 +57,13 @@ pub fn finish(frame: &mut [u8], seq_num: u32, sending_time_us: i64) {
     frame[18..HEADER_BYTES].copy_from_slice(&sending_time_us.to_le_bytes());
 }
 
+/// Converts the frame that begins at `start` and ends `out` to the previous version of the schema.
+pub fn downgrade(out: &mut Vec<u8>, start: usize) {
+    FIX.downgrade(out, start + SOFH_BYTES);
+    let length = (out.len() - start) as u32;
+    out[start..start + 4].copy_from_slice(&length.to_le_bytes());
+}
+
 /// Returns a frame whose fields are given by their names in the schema.
 pub fn encode(
     template: u16,

@@ -4,7 +4,9 @@
 //! message and [`Schema::encode`] writes one from JSON. [`Writer`] writes a frequent message directly.
 #![deny(clippy::float_arithmetic)]
 
+mod additions;
 mod decode;
+mod downgrade;
 mod encode;
 mod error;
 mod float;

@@ -11,18 +11,21 @@
 
 use std::sync::{Arc, LazyLock};
 
+use crate::additions::{self, Additions};
 use crate::error::{Error, FieldError};
 
 /// REST, the WebSocket API and user data.
-pub static SPOT: LazyLock<Schema> =
-    LazyLock::new(|| Schema::parse(SchemaId::SPOT, false, include_str!("../tables/spot.txt")));
+pub static SPOT: LazyLock<Schema> = LazyLock::new(|| {
+    Schema::parse(SchemaId::SPOT, false, include_str!("../tables/spot.txt"), Some(&additions::SPOT))
+});
 /// Market streams.
 pub static STREAMS: LazyLock<Schema> = LazyLock::new(|| {
-    Schema::parse(SchemaId::STREAMS, false, include_str!("../tables/streams.txt"))
+    Schema::parse(SchemaId::STREAMS, false, include_str!("../tables/streams.txt"), None)
 });
 /// FIX SBE.
-pub static FIX: LazyLock<Schema> =
-    LazyLock::new(|| Schema::parse(SchemaId::FIX, true, include_str!("../tables/fix.txt")));
+pub static FIX: LazyLock<Schema> = LazyLock::new(|| {
+    Schema::parse(SchemaId::FIX, true, include_str!("../tables/fix.txt"), Some(&additions::FIX))
+});
 
 /// The id and version of a schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,9 +35,9 @@ pub struct SchemaId {
 }
 
 impl SchemaId {
-    pub const SPOT: SchemaId = SchemaId { id: 3, version: 5 };
+    pub const SPOT: SchemaId = SchemaId { id: 3, version: 6 };
     pub const STREAMS: SchemaId = SchemaId { id: 1, version: 0 };
-    pub const FIX: SchemaId = SchemaId { id: 1, version: 1 };
+    pub const FIX: SchemaId = SchemaId { id: 1, version: 2 };
 
     /// The size of a message header outside of FIX SBE.
     pub const HEADER_BYTES: usize = 8;
@@ -59,6 +62,8 @@ pub struct Block {
     pub msg_type: &'static str,
     /// The bytes of the fields of fixed size.
     pub length: usize,
+    /// The same in the previous version.
+    pub(crate) previous_length: usize,
     pub fields: Vec<Field>,
 }
 
@@ -117,6 +122,8 @@ pub struct Choices {
     /// The values are characters, and null is 0.
     pub is_char: bool,
     pub values: Vec<(&'static str, u8)>,
+    /// The codes that the previous version lacks.
+    pub(crate) added: Vec<u8>,
 }
 
 impl Choices {
@@ -191,24 +198,57 @@ impl Schema {
 
     /// # Panics
     /// If the table is invalid. It is part of the program.
-    fn parse(id: SchemaId, has_fix_header: bool, table: &'static str) -> Schema {
+    fn parse(
+        id: SchemaId,
+        has_fix_header: bool,
+        table: &'static str,
+        additions: Option<&Additions>,
+    ) -> Schema {
+        let table_version = id.version - u16::from(additions.is_some());
+        let Additions { values, fields } =
+            additions.unwrap_or(&Additions { values: &[], fields: &[] });
         let lines = table.lines().filter(|line| !line.starts_with("//"));
         let words: Vec<_> = lines.flat_map(str::split_ascii_whitespace).collect();
         let mut parser = Parser { words: words.into_iter(), types: Vec::new() };
         let mut templates = Vec::new();
         while let Some(word) = parser.words.next() {
             match word {
-                "schema" => assert_eq!(parser.word(), format!("{}:{}", id.id, id.version)),
+                "schema" => assert_eq!(parser.word(), format!("{}:{table_version}", id.id)),
                 "message" => {
                     let (id, name, msg_type) =
                         (number(parser.word()), parser.word(), parser.word());
                     templates.push(Block { id: id as u16, name, msg_type, ..parser.block() });
                 }
-                _ => parser.choices(word == "set"),
+                _ => parser.choices(word == "set", values),
+            }
+        }
+        for (paths, words) in *fields {
+            for path in *paths {
+                let block = find_block(&mut templates, path).expect("an addition names a block");
+                words.split(' ').for_each(|word| block.add_fixed(parser.field(word)));
             }
         }
         Schema { id, has_fix_header, templates }
     }
+}
+
+impl Block {
+    fn add_fixed(&mut self, field: Field) {
+        let last_fixed = self.fields.iter().rposition(|it| it.kind.size() > 0);
+        self.length += field.kind.size();
+        self.fields.insert(last_fixed.map_or(0, |it| it + 1), field);
+    }
+}
+
+fn find_block<'a>(templates: &'a mut [Block], path: &str) -> Option<&'a mut Block> {
+    let mut names = path.split('.');
+    let id = number(names.next()?) as u16;
+    names.try_fold(templates.iter_mut().find(|it| it.id == id)?, |block, name| {
+        match &mut block.fields.iter_mut().find(|it| it.name == name)?.kind {
+            Kind::Group { entry, .. } => Some(entry),
+            _ => None,
+        }
+    })
 }
 
 struct Parser {
@@ -231,15 +271,21 @@ impl Parser {
         }
     }
 
-    fn choices(&mut self, is_set: bool) {
+    fn choices(&mut self, is_set: bool, additions: &[(&str, &'static str)]) {
         let (name, encoding) = (self.word(), self.word());
         let is_char = encoding == "char";
         let mut values = Vec::new();
         while let Some((name, code)) = self.item().and_then(|it| it.split_once('=')) {
             values.push((name, if is_char { code.as_bytes()[0] } else { number(code) as u8 }));
         }
+        let mut added = Vec::new();
+        let words = additions.iter().filter(|it| it.0 == name).flat_map(|it| it.1.split(' '));
+        for (name, code) in words.filter_map(|it| it.split_once('=')) {
+            values.push((name, number(code) as u8));
+            added.push(number(code) as u8);
+        }
         let size = if is_char { 1 } else { size(encoding) };
-        self.types.push((name, is_set, Arc::new(Choices { size, is_char, values })));
+        self.types.push((name, is_set, Arc::new(Choices { size, is_char, values, added })));
     }
 
     fn block(&mut self) -> Block {
@@ -249,7 +295,7 @@ impl Parser {
             block.length += field.kind.size();
             block.fields.push(field);
         }
-        block
+        Block { previous_length: block.length, ..block }
     }
 
     fn field(&mut self, word: &'static str) -> Field {

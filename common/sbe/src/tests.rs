@@ -224,3 +224,31 @@ fn the_logon_gives_later_messages_their_header() {
     assert_eq!(problem(reader.read(&order(-9)).unwrap_err()), ("QtyExponent", FieldError::Invalid));
     assert_eq!((reader.message().number(34), reader.message().get(11)), (Ok(Some(2)), None));
 }
+
+#[test]
+fn a_downgraded_message_lacks_only_what_the_last_version_added() {
+    let mut order = json!({
+        "orderId": 7, "transactTime": 9, "price": "1", "origQty": "2", "executedQty": "0",
+        "cummulativeQuoteQty": "0", "origQuoteOrderQty": "0", "status": "EXPIRED", "timeInForce": "GTC",
+        "type": "LIMIT", "side": "BUY", "selfTradePreventionMode": "NONE", "fills": [],
+        "symbol": "AB", "clientOrderId": "c", "expiryReason": "NON_REPRESENTABLE",
+        "preventedMatches": [{"preventedMatchId": 1, "makerSymbol": "AB"}],
+    });
+    let response = |order: &Json| {
+        let (json, mut bytes) = (json!({"id": "a", "status": 200, "result": order}), Vec::new());
+        crate::spot::encode_socket_message(&json, spot::NEW_ORDER_ACK, true, &mut bytes).unwrap();
+        bytes
+    };
+    let expected = SPOT.decode(&response(&order)).unwrap().to_json();
+    order["expiryReason"] = "EXHAUSTED".into();
+    order["quoteNotionalLimit"] = "5".into();
+    order["preventedMatches"][0]["effectiveSelfTradePreventionMode"] = "DECREMENT".into();
+    let mut bytes = response(&order);
+    assert_eq!(SPOT.decode(&bytes).unwrap().to_json()["result"]["expiryReason"], "EXHAUSTED");
+
+    SPOT.downgrade(&mut bytes, 0);
+    let message = SPOT.decode(&bytes).unwrap();
+    assert_eq!(message.to_json(), expected);
+    let result = message.get("result").as_message().unwrap().header;
+    assert_eq!((message.header.version, result.version, result.block_length), (5, 5, 154));
+}

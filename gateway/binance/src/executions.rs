@@ -413,7 +413,7 @@ fn prevented_fields(json: &mut Json, order: &Order, prevention: &MatchPrevented,
 }
 
 /// Returns the mode of a prevented match, if it differs from the order's own mode.
-pub(crate) fn effective_mode(prevention: &MatchPrevented, order: &Order) -> Option<StpMode> {
+pub fn effective_mode(prevention: &MatchPrevented, order: &Order) -> Option<StpMode> {
     (prevention.mode != order.stp_mode).then_some(prevention.mode)
 }
 

@@ -68,7 +68,7 @@ impl SbeReply {
     ) {
         let SbeReply { outbox, id, with_limits, sbe } = self;
         outbox.respond_framed(measured, |out| {
-            binary::push_frame(out, |writer| {
+            sbe.push_frame(out, |writer| {
                 let writer = sbe.envelope(writer, id.as_str(), 200, with_limits.then_some(used));
                 writer.message32(|writer| writer.0.extend_from_slice(result));
             });

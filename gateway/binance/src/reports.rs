@@ -7,7 +7,7 @@ use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderClosed};
 use protocol::{Event, ExecutionId, OrderId, OrderStatus, Sequence, Stamp};
 
-pub use crate::executions::{Execution, ListStatus, expiry_reason, prevented_part};
+pub use crate::executions::{Execution, ListStatus, effective_mode, expiry_reason, prevented_part};
 use crate::ids::cancel_id;
 
 /// A message for the owner of an order or of an order list.

@@ -9,14 +9,15 @@ use gateway_core::wire::outbox::Outbox;
 use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 
+use crate::binary::Sbe;
 use crate::shutdown;
 use crate::users::Users;
 
 #[derive(Default)]
 pub(crate) struct Sessions {
     pub(crate) users: Users,
-    /// By number, each with whether it has SBE.
-    pub(crate) connections: HashMap<u64, (Arc<Outbox>, bool)>,
+    /// By number, each with its choice of SBE.
+    pub(crate) connections: HashMap<u64, (Arc<Outbox>, Option<Sbe>)>,
 }
 
 impl ClientApi<OrderState> for Sessions {
@@ -47,8 +48,6 @@ impl ClientApi<OrderState> for Sessions {
     }
 
     fn shut_down(&mut self, now: Stamp) {
-        self.connections
-            .values()
-            .for_each(|(outbox, is_sbe)| shutdown::shut_down(outbox, *is_sbe, now));
+        self.connections.values().for_each(|(outbox, sbe)| shutdown::shut_down(outbox, *sbe, now));
     }
 }

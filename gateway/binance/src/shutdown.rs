@@ -4,17 +4,18 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
 
+use crate::binary::Sbe;
 use crate::{binary, executions};
 
 /// Notifies a connection that the exchange stops, and closes it.
-pub(crate) fn shut_down(outbox: &Outbox, is_sbe: bool, stamp: Stamp) {
-    let unit = if is_sbe { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
+pub(crate) fn shut_down(outbox: &Outbox, sbe: Option<Sbe>, stamp: Stamp) {
+    let unit = if sbe.is_some() { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
     let event = Json::of(unit, |json| executions::server_shutdown(json, stamp));
-    match is_sbe {
-        true => {
-            outbox.push_framed(true, None, |out| binary::push_event(out, event.as_bytes(), None))
+    match sbe {
+        Some(sbe) => {
+            outbox.push_framed(true, None, |out| sbe.push_event(out, event.as_bytes(), None))
         }
-        false => outbox.push(&[b"{\"event\":", event.as_bytes(), b"}"]),
+        None => outbox.push(&[b"{\"event\":", event.as_bytes(), b"}"]),
     }
     outbox.close(Close::ShuttingDown);
 }

@@ -97,7 +97,7 @@ pub async fn serve(
         next_subscription: 0,
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
-    sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe.is_some()));
+    sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe));
     let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
         read(gateway, codec, &mut session, liveness, now)
     };
@@ -640,7 +640,7 @@ impl Session<'_> {
             connection: self.connect_params.connection,
             wrap: Wrapper::Subscription(id),
             unit: self.connect_params.unit,
-            is_sbe: self.sbe.is_some(),
+            sbe: self.sbe,
             key: caller.key,
             is_of_logon,
             filter,

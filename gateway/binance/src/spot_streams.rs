@@ -57,7 +57,7 @@ impl SpotStreams {
                 wrap: Wrapper::Stream { name: Arc::clone(&name.text), is_combined },
                 unit: subscriber.unit,
                 key,
-                is_sbe: false,
+                sbe: None,
                 is_of_logon: false,
                 filter: Filter::default(),
             };

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use gateway_core::error::ApiError;
-use gateway_core::json::Json;
-use gateway_core::json::TimeUnit;
+use gateway_core::json::{Json, TimeUnit};
 use gateway_core::options::{Options, OutboxLimits};
 use gateway_core::state::{Apis, ViewCore, Views, publish_event};
 use gateway_core::testing::wire::drain;
@@ -80,7 +79,7 @@ impl Venue {
             wrap: Wrapper::Stream { name: "listenKey".into(), is_combined: false },
             unit: TimeUnit::Millisecond,
             key: ApiKey::EMPTY,
-            is_sbe: false,
+            sbe: None,
             is_of_logon: false,
             filter: Filter::default(),
         };

@@ -28,6 +28,7 @@ use super::binary;
 use super::executions::{self, Execution, ListStatus};
 use super::reports::{Report, Reporter};
 use super::streams::combined_parts;
+use crate::binary::Sbe;
 use accounts::{Accounts, Key, OrderList};
 use filter::EventAttributes;
 
@@ -57,7 +58,7 @@ pub(crate) struct Listener {
     pub wrap: Wrapper,
     pub unit: TimeUnit,
     /// Only a subscription can have SBE, and then its unit is microseconds.
-    pub is_sbe: bool,
+    pub sbe: Option<Sbe>,
     /// The key that opened it. It ends when the key is deleted.
     pub key: ApiKey,
     /// Opened by `userDataStream.subscribe`: `session.logout` ends it.
@@ -73,11 +74,12 @@ impl Listener {
             Wrapper::Stream { name, is_combined: true } => {
                 self.outbox.push(&combined_parts(name, event));
             }
-            Wrapper::Subscription(id) if self.is_sbe => {
-                self.outbox
-                    .push_framed(false, None, |out| binary::push_event(out, event, Some(*id)));
-            }
             Wrapper::Subscription(id) => {
+                if let Some(sbe) = self.sbe {
+                    return self
+                        .outbox
+                        .push_framed(false, None, |out| sbe.push_event(out, event, Some(*id)));
+                }
                 let mut digits = itoa::Buffer::new();
                 let id = digits.format(*id).as_bytes();
                 self.outbox.push_framed(false, None, |out| {
@@ -292,12 +294,12 @@ impl Users {
             for listener in
                 listeners.iter().filter(|it| it.unit == unit && it.filter.accepts(&about))
             {
-                if let (&Wrapper::Subscription(id), true, Some(write)) =
-                    (&listener.wrap, listener.is_sbe, write_sbe)
+                if let (&Wrapper::Subscription(id), Some(sbe), Some(write)) =
+                    (&listener.wrap, listener.sbe, write_sbe)
                 {
-                    listener.outbox.push_framed(false, None, |out| {
-                        binary::push_frame(out, |it| write(it, id))
-                    });
+                    listener
+                        .outbox
+                        .push_framed(false, None, |out| sbe.push_frame(out, |it| write(it, id)));
                     continue;
                 }
                 let json = encoded.get_or_insert_with(|| {

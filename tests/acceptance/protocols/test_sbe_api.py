@@ -226,11 +226,11 @@ def test_the_response_to_an_older_version_can_be_decoded(public):
     assert public.call("GET", "time", "ServerTime", "3:4")["serverTime"]
 
 
-def test_a_newer_version_gets_the_newest_supported_one(market):
+def test_the_current_version_is_served(market):
     response = market.public.request("GET", "/api/v3/time", sbe_headers("3:6"))
     assert response.status == 200
     _, _, schema_id, version = struct.unpack_from("<4H", response.body)
-    assert (schema_id, version) in [(3, 5), (3, 6)]
+    assert (schema_id, version) == (3, 6)
 
 
 def test_the_websocket_api_wraps_results_and_errors(spot_schema, api, market, order_id):

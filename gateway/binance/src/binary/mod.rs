@@ -37,7 +37,7 @@ const NON_REPRESENTABLE: u8 = 254;
 /// A client's choice of SBE, and the template for the result of its request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sbe {
-    /// The client asked for an earlier version of the schema than ours.
+    /// The client asked for an earlier version of the schema than ours, and gets the previous one.
     pub is_deprecated: bool,
     template: u16,
 }
@@ -78,7 +78,8 @@ impl Sbe {
         self.with_body(to_http(ApiResponse { result: Ok(String::new()), used }), body)
     }
 
-    fn with_body(self, mut response: Response, body: Vec<u8>) -> Response {
+    fn with_body(self, mut response: Response, mut body: Vec<u8>) -> Response {
+        self.convert(&mut body, 0);
         *response.body_mut() = Body::from(body);
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(sbe::spot::MEDIA_TYPE));
@@ -98,7 +99,35 @@ impl Sbe {
                 .envelope(writer, id, error.status, used)
                 .message32(|it| write_error(it, &error)),
         };
+        self.convert(&mut message, 0);
         message
+    }
+
+    /// Appends a binary frame with a user data event that is given as JSON.
+    pub(crate) fn push_event(self, out: &mut Vec<u8>, event: &[u8], subscription: Option<u32>) {
+        let event = serde_json::from_slice(event).unwrap_or_default();
+        self.push_frame(out, |writer| {
+            if sbe::spot::encode_event(event, subscription.map(u64::from), writer.0).is_err() {
+                writer.header(SchemaId::SPOT, spot::NON_REPRESENTABLE, 0);
+            }
+        });
+    }
+
+    /// Appends a binary frame with the message that `write` writes.
+    #[inline]
+    pub(crate) fn push_frame(self, out: &mut Vec<u8>, write: impl FnOnce(&mut Writer<'_>)) {
+        let start = out.len();
+        out.extend_from_slice(&[0x82, 126, 0, 0]);
+        write(&mut Writer(out));
+        self.convert(out, start + 4);
+        finish_frame(out, start);
+    }
+
+    /// Converts the message at the end of `out` to the client's version.
+    fn convert(self, out: &mut Vec<u8>, start: usize) {
+        if self.is_deprecated {
+            SPOT.downgrade(out, start);
+        }
     }
 
     /// Writes a `WebSocketResponse` up to its result.
@@ -169,25 +198,6 @@ fn write_error(writer: &mut Writer<'_>, error: &ApiError) {
         // Any other data fail to encode, and are left out.
         let _ = SPOT.encode(spot::CANCEL_REPLACE, &data, writer.0);
     });
-}
-
-/// Appends a binary frame with a user data event that is given as JSON.
-pub(crate) fn push_event(out: &mut Vec<u8>, event: &[u8], subscription: Option<u32>) {
-    let event = serde_json::from_slice(event).unwrap_or_default();
-    push_frame(out, |writer| {
-        if sbe::spot::encode_event(event, subscription.map(u64::from), writer.0).is_err() {
-            writer.header(SchemaId::SPOT, spot::NON_REPRESENTABLE, 0);
-        }
-    });
-}
-
-/// Appends a binary frame with the message that `write` writes.
-#[inline]
-pub(crate) fn push_frame(out: &mut Vec<u8>, write: impl FnOnce(&mut Writer<'_>)) {
-    let start = out.len();
-    out.extend_from_slice(&[0x82, 126, 0, 0]);
-    write(&mut Writer(out));
-    finish_frame(out, start);
 }
 
 /// Sets the length of the frame at `start`, whose header has room for 16 bits (RFC 6455, section 5.2).

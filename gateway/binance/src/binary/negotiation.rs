@@ -11,7 +11,7 @@ use sbe::SchemaId;
 use super::Sbe;
 
 const SCHEMA_HEADER: &str = "x-mbx-sbe";
-/// The versions that a client may ask for. Their decoders can all read our version.
+/// The versions that a client may ask for. The decoders of the earlier ones can all read 3:5.
 const VERSIONS: RangeInclusive<u32> = 2..=6;
 
 impl Sbe {

@@ -21,6 +21,9 @@ const EXCHANGE: u8 = 1;
 const AUTO_MATCH: u8 = 1;
 const PRICE_LEVEL: u8 = 1;
 
+/// No symbol allows `quoteNotionalLimit`.
+const NO_QUOTE_LIMIT: Option<i64> = None;
+
 /// A new order, with the fills and prevented matches that its response lists.
 pub(crate) struct Placed<'a> {
     pub order: &'a Order,
@@ -37,10 +40,10 @@ pub(crate) fn placed(writer: &mut Writer<'_>, symbol: &str, it: &Placed<'_>, kin
     match kind {
         ResponseKind::Ack => writer.header(SchemaId::SPOT, spot::NEW_ORDER_ACK, 24),
         ResponseKind::Result => {
-            exponents(writer.header(SchemaId::SPOT, spot::NEW_ORDER_RESULT, 154), prices)
+            exponents(writer.header(SchemaId::SPOT, spot::NEW_ORDER_RESULT, 162), prices)
         }
         ResponseKind::Full => {
-            exponents(writer.header(SchemaId::SPOT, spot::NEW_ORDER_FULL, 154), prices)
+            exponents(writer.header(SchemaId::SPOT, spot::NEW_ORDER_FULL, 162), prices)
         }
     };
     placed_order(writer, symbol, it, kind, prices);
@@ -57,8 +60,8 @@ pub(crate) fn placed_list(
         Scale::fitting(orders.iter().map(|it| it.order.executed_quote.0).max().unwrap_or(0));
     let (template, length, entry_length) = match kind {
         ResponseKind::Ack => (spot::NEW_ORDER_LIST_ACK, 19, 24),
-        ResponseKind::Result => (spot::NEW_ORDER_LIST_RESULT, 21, 152),
-        ResponseKind::Full => (spot::NEW_ORDER_LIST_FULL, 21, 152),
+        ResponseKind::Result => (spot::NEW_ORDER_LIST_RESULT, 21, 160),
+        ResponseKind::Full => (spot::NEW_ORDER_LIST_FULL, 21, 160),
     };
     list_state(writer.header(SchemaId::SPOT, template, length), list);
     if kind != ResponseKind::Ack {
@@ -72,7 +75,7 @@ pub(crate) fn placed_list(
 /// Writes the response to the cancel of an order.
 pub(crate) fn canceled(writer: &mut Writer<'_>, symbol: &str, it: &Canceled<'_>) {
     let prices = Scale::fitting(it.0.executed_quote.0);
-    exponents(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER, 137), prices);
+    exponents(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER, 145), prices);
     canceled_order(writer, symbol, it, prices);
 }
 
@@ -84,7 +87,7 @@ pub(crate) fn canceled_list(
 ) {
     let prices = Scale::fitting(orders.iter().map(|it| it.0.executed_quote.0).max().unwrap_or(0));
     list_state(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER_LIST, 21), list);
-    legs(exponents(writer, prices), symbol, list).group16(135, orders.len() as u16);
+    legs(exponents(writer, prices), symbol, list).group16(143, orders.len() as u16);
     orders.iter().for_each(|it| canceled_order(writer, symbol, it, prices));
     writer.text8(list.client_order_id.as_str()).text8(symbol);
 }
@@ -97,7 +100,7 @@ pub(crate) fn amended(
     event: &OrderAmended,
 ) {
     let prices = Scale::fitting(order.executed_quote.0);
-    writer.header(SchemaId::SPOT, spot::AMEND_KEEP_PRIORITY, 145);
+    writer.header(SchemaId::SPOT, spot::AMEND_KEEP_PRIORITY, 153);
     exponents(writer.i64(time(order.updated)).i64(event.execution.0 as i64), prices);
     writer.i64(order.id.0 as i64).optional_i64(self::list(order));
     writer.i64(prices.mantissa(order.price.0)).i64(order.quantity.0 as i64);
@@ -108,13 +111,13 @@ pub(crate) fn amended(
         .optional_i64(order.working.map(time));
     labels(writer, order);
     peg(writer.flag(false), order, prices);
-    writer.group16(10, list.is_some().into());
+    writer.optional_i64(NO_QUOTE_LIMIT).group16(10, list.is_some().into());
     if let Some(list) = list {
         writer.i64(list.id.0 as i64).u8(contingency(list)).u8(list_status(list));
         legs(writer, symbol, list).text8(list.client_order_id.as_str()).text8(symbol);
     }
     // As in JSON, there are no related orders.
-    writer.group16(127, 0).text8(symbol);
+    writer.group16(135, 0).text8(symbol);
     writer.text8(event.client_order_id_before.as_str()).text8(order.client_order_id.as_str());
 }
 
@@ -134,7 +137,7 @@ fn placed_order(
         labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
         writer.optional_i64(it.prevented.iter().find_map(|it| nonzero(it.trade_group.into())));
         prevented_and_peg(writer, order, prices);
-        writer.optional_u8(expiry_reason(order));
+        writer.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
     }
     if kind == ResponseKind::Full {
         fills_and_prevented_matches(writer, symbol, it, prices);
@@ -155,11 +158,12 @@ fn fills_and_prevented_matches(
         writer.i64(fill.quantity.0 as i64).i64(commission.mantissa(fill.commission.0));
         writer.i64(fill.trade.0 as i64).optional_i64(None).text8(commission_asset.as_str());
     }
-    writer.group32(40, placed.prevented.len());
+    writer.group32(41, placed.prevented.len());
     for it in &placed.prevented {
         writer.i64(it.prevented_match.0 as i64).i64(it.maker_order.0 as i64);
         writer.i64(prices.mantissa(it.price.0)).optional_i64(nonzero(it.taker_prevented.0 as i64));
-        writer.optional_i64(nonzero(it.maker_prevented.0 as i64)).text8(symbol);
+        writer.optional_i64(nonzero(it.maker_prevented.0 as i64));
+        writer.optional_u8(effective_mode(it, placed.order)).text8(symbol);
     }
 }
 
@@ -174,6 +178,7 @@ fn canceled_order(
     order_state(writer, order, prices);
     labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
     prevented_and_peg(writer, order, prices);
+    writer.optional_i64(NO_QUOTE_LIMIT);
     writer.text8(symbol).text8(order.client_order_id.as_str()).text8(id.as_str());
 }
 
@@ -228,7 +233,7 @@ fn status_and_trigger(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
 /// The fields from `strategyId` to `selfTradePreventionMode`.
 fn labels(writer: &mut Writer<'_>, order: &Order) {
     writer.optional_i64(nonzero(order.strategy_id)).optional_i32(strategy_type(order));
-    writer.u8(PRINCIPAL).u8(EXCHANGE).u8(stp_mode(order));
+    writer.u8(PRINCIPAL).u8(EXCHANGE).u8(stp_mode(order.stp_mode));
 }
 
 /// The fields from `preventedQuantity` to `peggedPrice`.
@@ -265,7 +270,7 @@ pub(crate) fn execution(
     let commission = fill.map_or(0, |it| it.commission.0);
     let commissions = Scale::fitting(commission);
 
-    writer.header(SchemaId::SPOT, spot::EXECUTION_REPORT, 282);
+    writer.header(SchemaId::SPOT, spot::EXECUTION_REPORT, 291);
     writer.i64(time(report.stamp)).i64(time(report.stamp));
     writer.i8(prices.exponent).i8(EXPONENT).i8(commissions.exponent);
     writer.i64(time(order.created)).optional_i64(order.working.map(time));
@@ -281,7 +286,7 @@ pub(crate) fn execution(
     writer.i64(fill.map_or(0, |it| prices.mantissa(it.price.0)));
     writer.i64(prices.mantissa(last_quote)).i64(commissions.mantissa(commission));
     writer.flag(report.is_on_book()).flag(fill.is_some_and(|it| it.is_maker)).flag(fill.is_some());
-    writer.u8(AUTO_MATCH).u8(stp_mode(order)).u8(PRINCIPAL).u8(EXCHANGE).flag(false);
+    writer.u8(AUTO_MATCH).u8(stp_mode(order.stp_mode)).u8(PRINCIPAL).u8(EXCHANGE).flag(false);
     writer.optional_i64(None);
     writer.optional_u64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
     writer.optional_i64(trailing_time(order));
@@ -296,8 +301,9 @@ pub(crate) fn execution(
     writer.optional_i32(strategy_type(order)).optional_i64(nonzero(order.strategy_id));
     writer.optional_i64(prevented.map(|(_, (_, counter))| counter.0 as i64));
     peg(writer.u16(subscription as u16), order, prices);
-    writer.optional_u8(expiry_reason(order));
+    writer.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
 
+    writer.optional_u8(report.prevention.and_then(|it| effective_mode(it, order)));
     writer.text8(symbol.as_str()).text8(report.client_order_id.as_str());
     writer.text8(report.original_client_order_id.as_str());
     writer.text8(report.fill.map_or("", |it| it.commission_asset.as_str()));
@@ -388,8 +394,12 @@ const fn status(order: &Order) -> u8 {
     }
 }
 
-const fn stp_mode(order: &Order) -> u8 {
-    match order.stp_mode {
+fn effective_mode(prevention: &MatchPrevented, order: &Order) -> Option<u8> {
+    executions::effective_mode(prevention, order).map(stp_mode)
+}
+
+const fn stp_mode(mode: StpMode) -> u8 {
+    match mode {
         StpMode::None => 1,
         StpMode::ExpireTaker => 2,
         StpMode::ExpireMaker => 3,
@@ -422,6 +432,7 @@ fn expiry_reason(order: &Order) -> Option<u8> {
         "UNFILLED_FOK_ORDER_EXPIRED" => 6,
         "INSUFFICIENT_LIQUIDITY" => 7,
         "EXECUTION_RULE_PRICE_RANGE_EXCEEDED" => 8,
+        "EXHAUSTED" => 9,
         _ => NON_REPRESENTABLE,
     })
 }

@@ -114,10 +114,10 @@ fn only_our_own_methods_lack_a_template() {
 fn headers_choose_the_format() {
     let (both, only) = ("application/sbe, application/json", "application/sbe");
     for (accept, schema, expected) in [
-        (only, "3:5", Ok(Some(false))),
+        (only, "3:5", Ok(Some(true))),
         (only, "3:6", Ok(Some(false))),
         ("text/html, Application/SBE;q=0.5", "3:2", Ok(Some(true))),
-        (both, "3:5", Ok(Some(false))),
+        (both, "3:5", Ok(Some(true))),
         (both, "3:1", Ok(None)),
         (both, "", Ok(None)),
         ("*/*", "3:5", Ok(None)),
@@ -169,7 +169,7 @@ fn a_frame_has_the_shortest_header_for_its_length() {
     for length in [0, 125, 126, 65_535, 65_536] {
         let (payload, mut frames, mut expected) = (vec![7; length], Vec::new(), Vec::new());
         for _ in 0..2 {
-            push_frame(&mut frames, |writer| writer.0.extend(&payload));
+            Sbe::CURRENT.push_frame(&mut frames, |writer| writer.0.extend(&payload));
             push_binary(&mut expected, &[&payload]);
         }
         assert!(frames == expected && frames_of(&frames).len() == 2, "{length}");

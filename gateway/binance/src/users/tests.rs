@@ -24,7 +24,7 @@ fn a_listen_key_is_a_stream_of_its_connection() {
         wrap: Wrapper::Stream { name: "listenKey".into(), is_combined: false },
         unit: TimeUnit::Millisecond,
         key: ApiKey::EMPTY,
-        is_sbe: false,
+        sbe: None,
         is_of_logon: false,
         filter: Filter::default(),
     };

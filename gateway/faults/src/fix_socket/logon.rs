@@ -25,6 +25,8 @@ pub(super) struct Logon {
     pub(super) has_reports: bool,
     /// The encoding of what the server sends.
     pub(super) encoding: Encoding,
+    /// The client gets the previous version of FIX SBE.
+    pub(super) is_deprecated: bool,
     /// In FIX SBE, the RecvWindow of the Logon applies to all orders.
     pub(super) recv_window: String,
 }
@@ -38,6 +40,7 @@ impl Logon {
         standard_comp_id: &str,
     ) -> Logon {
         let server_comp_id = text(message, tag::TARGET_COMP_ID);
+        let version = message.number(tag::SBE_SCHEMA_VERSION).ok().flatten();
         let wants_sbe = message.get(tag::SBE_SCHEMA_ID).is_some();
         Logon {
             is_standard: server_comp_id == standard_comp_id,
@@ -47,6 +50,7 @@ impl Logon {
             has_reports: port != FixPort::MarketData
                 && text(message, tag::RESPONSE_MODE) != ONLY_ACKS,
             encoding: if wants_sbe { Encoding::Sbe } else { encoding },
+            is_deprecated: version.is_some_and(|it| it < sbe::SchemaId::FIX.version.into()),
             recv_window: match encoding {
                 Encoding::Sbe => text(message, tag::RECV_WINDOW).chars().take(20).collect(),
                 Encoding::Text => String::new(),

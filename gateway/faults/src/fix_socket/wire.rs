@@ -80,7 +80,11 @@ pub(super) fn error(logon: &Logon, request: &FixRequest, number: u32, error: &Ap
             false => fields.number(tag::ERROR_CODE, error.code).text(tag::TEXT, &*error.message),
         };
     });
-    encode(message, logon.encoding)
+    let mut bytes = encode(message, logon.encoding);
+    if logon.is_deprecated && encoding(&bytes) == Encoding::Sbe {
+        sbe::frame::downgrade(&mut bytes, 0);
+    }
+    bytes
 }
 
 /// Returns a TestRequest with the header of a client's message.

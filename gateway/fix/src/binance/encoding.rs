@@ -8,8 +8,6 @@ use super::reject::{GARBLED, Reject};
 use super::sender::Encoding;
 use crate::Role;
 
-/// The latest version that a client may ask for. It only adds fields at the ends of blocks.
-const VERSION_MAX: u64 = 2;
 const INVALID_HEADER: i32 = -1152;
 const INVALID_FIELD: i32 = -1221;
 
@@ -38,7 +36,7 @@ pub(super) fn of_logon(logon: &Message<'_>, role: Role) -> Result<Encoding, Reje
 /// Returns the version, if we support it.
 fn check_schema(id: Option<u64>, version: Option<u64>) -> Result<u64, Reject> {
     let is_ours = id == Some(SchemaId::FIX.id.into());
-    version.filter(|it| is_ours && *it <= VERSION_MAX).ok_or_else(invalid_schema)
+    version.filter(|it| is_ours && *it <= SchemaId::FIX.version.into()).ok_or_else(invalid_schema)
 }
 
 fn invalid_schema() -> Reject {

@@ -37,6 +37,7 @@ fn check_field(tag: u32, value: &[u8]) -> Result<(), Reject> {
         | tag::PRICE
         | tag::MAX_FLOOR
         | tag::CASH_ORDER_QTY
+        | tag::QUOTE_NOTIONAL_LIMIT
         | tag::TRIGGER_PRICE
         | tag::PEG_OFFSET_VALUE => format(is_decimal(value), "a decimal number without a sign"),
         tag::ORDER_ID

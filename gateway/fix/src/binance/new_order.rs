@@ -19,6 +19,7 @@ macro_rules! order_fields {
             tag::SELF_TRADE_PREVENTION_MODE,
             tag::MAX_FLOOR,
             tag::CASH_ORDER_QTY,
+            tag::QUOTE_NOTIONAL_LIMIT,
             tag::TARGET_STRATEGY,
             tag::STRATEGY_ID,
             tag::TRIGGER_TYPE,
@@ -123,6 +124,7 @@ pub(super) fn parameter<'a>(field: &Field<'a>) -> Option<(&'static str, &'a str)
         tag::CL_ORD_ID => ("newClientOrderId", text),
         tag::ORDER_QTY => ("quantity", text),
         tag::CASH_ORDER_QTY => ("quoteOrderQty", text),
+        tag::QUOTE_NOTIONAL_LIMIT => ("quoteNotionalLimit", text),
         tag::PRICE => ("price", text),
         tag::TRIGGER_PRICE => ("stopPrice", text),
         tag::TRIGGER_TRAILING_DELTA_BIPS => ("trailingDelta", text),
@@ -154,10 +156,11 @@ pub(super) fn parameter<'a>(field: &Field<'a>) -> Option<(&'static str, &'a str)
 /// Returns the tag of the order field that has this name in REST, with or without a list's prefix.
 pub(super) fn tag_of_parameter(name: &str) -> Option<u32> {
     // Longer names come before those that they end with.
-    const TAGS: [(&str, u32); 12] = [
+    const TAGS: [(&str, u32); 13] = [
         ("stopprice", tag::TRIGGER_PRICE),
         ("price", tag::PRICE),
         ("quoteorderqty", tag::CASH_ORDER_QTY),
+        ("quotenotionallimit", tag::QUOTE_NOTIONAL_LIMIT),
         ("icebergqty", tag::MAX_FLOOR),
         ("newqty", tag::ORDER_QTY),
         ("quantity", tag::ORDER_QTY),

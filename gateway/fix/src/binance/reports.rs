@@ -3,7 +3,9 @@
 use accounts::{Accounts, Leg, Order, OrderList};
 use fix::time::Precision::Microseconds;
 use fix::{Fields, tag};
-use gateway_binance::reports::{Execution, ListStatus, expiry_reason, prevented_part};
+use gateway_binance::reports::{
+    Execution, ListStatus, effective_mode, expiry_reason, prevented_part,
+};
 use gateway_core::facts::FillFacts;
 use protocol::event::MatchPrevented;
 use protocol::{OrderKind, OrderStatus, Quantity, Side, Stamp};
@@ -12,7 +14,7 @@ use super::new_order::{peg_price, stp_mode, time_in_force};
 use super::order_list::{instructions, other_of_pair};
 
 /// The values of ExpiryReason from 1 on, by their names in REST.
-const EXPIRY_REASONS: [&str; 8] = [
+const EXPIRY_REASONS: [&str; 9] = [
     "REJECTED",
     "EXCHANGE_CANCELED",
     "OCO_TRIGGER",
@@ -21,6 +23,7 @@ const EXPIRY_REASONS: [&str; 8] = [
     "UNFILLED_FOK_ORDER_EXPIRED",
     "INSUFFICIENT_LIQUIDITY",
     "EXECUTION_RULE_PRICE_RANGE_EXCEEDED",
+    "EXHAUSTED",
 ];
 
 pub(super) fn execution_report(fields: &mut Fields<'_>, report: &Execution<'_>, symbol: &str) {
@@ -164,6 +167,9 @@ fn prevented_match(
         .number(tag::COUNTER_ORDER_ID, counter.0)
         .decimal(tag::PREVENTED_QTY, order.prevented)
         .decimal(tag::LAST_PREVENTED_QTY, last);
+    if let Some(mode) = effective_mode(prevention, order) {
+        fields.char(tag::EFFECTIVE_SELF_TRADE_PREVENTION_MODE, stp_mode(mode));
+    }
     if prevention.trade_group != 0 {
         fields.number(tag::TRADE_GROUP_ID, prevention.trade_group);
     }

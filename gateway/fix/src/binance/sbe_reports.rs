@@ -1,7 +1,7 @@
 //! ExecutionReport and ExecutionReportAck in FIX SBE, written directly. They have the values of the tag-value report.
 
 use accounts::Order;
-use gateway_binance::reports::{Execution, prevented_part};
+use gateway_binance::reports::{Execution, effective_mode, prevented_part};
 use gateway_core::facts::FillFacts;
 use protocol::{OrderKind, Stamp};
 use sbe::template::fix as template;
@@ -32,7 +32,7 @@ pub(super) fn acknowledgment(out: &mut Vec<u8>, report: &Execution<'_>, symbol: 
 /// Appends a frame for [`frame::finish`] to complete.
 pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol: &str) {
     let (order, prices) = (report.order, Scale::fitting(report.order.executed_quote.0));
-    frame::begin(out, template::EXECUTION_REPORT, 281);
+    frame::begin(out, template::EXECUTION_REPORT, 290);
     let writer = &mut Writer(out);
     writer.i8(prices.exponent).i8(EXPONENT).i64(report.execution.0 as i64).i64(order.id.0 as i64);
     writer.optional_i64(nonzero(order.shown_quantity().0)).u8(ord_type(order)).u8(side(order));
@@ -51,6 +51,9 @@ pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol
     prevented_match(writer, report, prices);
     // SOR, OrdRejReason and ErrorCode.
     writer.optional_u8(None).optional_u8(None).optional_i32(None).optional_u8(expiry_code(order));
+    // No symbol allows a QuoteNotionalLimit.
+    writer.optional_i64(None);
+    writer.u8(report.prevention.and_then(|it| effective_mode(it, order)).map_or(NO_CHAR, stp_mode));
     fee(writer, report.fill);
     writer.text8(report.client_order_id.as_str()).text8(report.original_client_order_id.as_str());
     writer.text8(symbol).text8("").text8(report.prevention.map_or("", |_| symbol)).text16("");

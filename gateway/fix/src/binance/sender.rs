@@ -49,13 +49,17 @@ pub(super) enum Encoding {
     Sbe {
         /// ExecutionReportAck takes the place of ExecutionReport.
         is_mini: bool,
-        /// The client asked for an earlier version of the schema than ours.
+        /// The client asked for an earlier version of the schema than ours, and gets the previous one.
         is_deprecated: bool,
     },
 }
 
 impl Encoding {
-    pub(super) const SBE: Encoding = Encoding::Sbe { is_mini: false, is_deprecated: false };
+    /// SBE for a client that names this version, until its Logon is accepted.
+    pub(super) fn sbe(version: Option<u64>) -> Encoding {
+        let is_deprecated = version.is_none_or(|it| it < sbe::SchemaId::FIX.version.into());
+        Encoding::Sbe { is_mini: false, is_deprecated }
+    }
 }
 
 impl Sender {
@@ -158,6 +162,9 @@ impl Sender {
     fn write_sbe(&self, state: &mut State, out: &mut Vec<u8>, append: impl FnOnce(&mut Vec<u8>)) {
         let start = out.len();
         append(out);
+        if let Encoding::Sbe { is_deprecated: true, .. } = state.encoding {
+            frame::downgrade(out, start);
+        }
         let (number, sending_time) = self.next_message(state);
         frame::finish(&mut out[start..], number, (sending_time.0 / 1_000) as i64);
     }

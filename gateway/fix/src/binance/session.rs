@@ -150,7 +150,8 @@ impl BinanceSession {
         now: Instant,
     ) -> Result<Active, Reject> {
         if encoding::wants_sbe(message) {
-            self.sender.set_encoding(Encoding::SBE);
+            let version = message.number(tag::SBE_SCHEMA_VERSION).ok().flatten();
+            self.sender.set_encoding(Encoding::sbe(version));
         }
         // Among SBE messages, only a Logon has a SenderCompID.
         if self.has_sbe_requests && message.msg_type() != msg_type::LOGON {
@@ -276,7 +277,9 @@ impl Session for BinanceSession {
         received_at: Instant,
     ) -> Option<Fault> {
         if !std::mem::replace(&mut self.has_sbe_requests, true) {
-            self.sender.set_encoding(Encoding::SBE);
+            let header =
+                frame.ok().and_then(|it| sbe::FIX.header(it.get(sbe::frame::SOFH_BYTES..)?).ok());
+            self.sender.set_encoding(Encoding::sbe(header.map(|it| it.version.into())));
         }
         let Ok(frame) = frame.inspect_err(|error| self.end_garbled(&encoding::garbled(*error)))
         else {

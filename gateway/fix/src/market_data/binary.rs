@@ -1,4 +1,4 @@
-//! The bodies of snapshots and updates in Binance's FIX SBE schema 1:1, written directly.
+//! The bodies of snapshots and updates in Binance's FIX SBE schema, written directly.
 //!
 //! ```text
 //! block    update ids or transaction time i64 … | price exponent i8 | quantity exponent i8

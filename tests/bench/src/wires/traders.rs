@@ -66,7 +66,7 @@ impl Trader {
         let path = match protocol {
             Protocol::Json => Some("/ws-api/v3?returnRateLimits=false"),
             Protocol::Sbe => Some(
-                "/ws-api/v3?returnRateLimits=false&responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=5",
+                "/ws-api/v3?returnRateLimits=false&responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=6",
             ),
             _ => None,
         };

@@ -15,21 +15,18 @@ use super::http::Http;
 use super::socket::Socket;
 
 const JSON_PATH: &str = "/ws-api/v3?timeUnit=MICROSECOND";
-const SBE_PATH: &str = "/ws-api/v3?responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=5";
-const SBE_HEADERS: [(&str, &str); 2] = [("Accept", "application/sbe"), ("X-MBX-SBE", "3:5")];
+const SBE_PATH: &str = "/ws-api/v3?responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=6";
+const SBE_HEADERS: [(&str, &str); 2] = [("Accept", "application/sbe"), ("X-MBX-SBE", "3:6")];
 const SYMBOL: &str = "LTCUSDT";
 const ROUNDS: usize = 4;
 const COMMANDS_PER_ROUND: usize = 80;
 
-/// The fields of JSON for which schema 3:5 has no place, each after the path of its object.
+/// The fields of JSON for which schema 3:6 has no place, each after the path of its object.
 const JSON_ONLY: &[&str] = &[
     "exchangeInfo.result.timezone",
     "exchangeInfo.result.serverTime",
     "symbols.quotePrecision",
     "symbols.permissions",
-    "symbols.opoAllowed",
-    "symbols.marketQuoteNotionalLimitAllowed",
-    "symbols.limitQuoteNotionalLimitAllowed",
     "account.status.result.makerCommission",
     "account.status.result.takerCommission",
     "account.status.result.buyerCommission",
@@ -44,8 +41,6 @@ const JSON_ONLY: &[&str] = &[
     "amendedOrder.preventedQuantity",
     "amendedOrder.quoteOrderQty",
     "amendedOrder.expiryReason",
-    ".effectiveSelfTradePreventionMode",
-    "event.eV",
 ];
 /// Times that differ between two queries.
 const CURRENT_TIMES: [&str; 6] =

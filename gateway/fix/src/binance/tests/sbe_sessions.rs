@@ -6,7 +6,7 @@ use sbe::frame::{HEADER_BYTES, SOFH_BYTES};
 use super::*;
 use crate::binance::testing::sbe_frame;
 
-const SBE_RESPONSES: &str = "|25050=1|25051=1";
+const SBE_RESPONSES: &str = "|25050=1|25051=2";
 /// The places of the template, the schema and the version in a frame.
 const TEMPLATE: usize = SOFH_BYTES + 2;
 const SCHEMA: usize = SOFH_BYTES + 4;
@@ -100,6 +100,7 @@ fn mini_reports_need_sbe_and_only_acks() {
 fn the_logon_checks_the_schema_and_marks_an_earlier_version() {
     for (schema, expected) in [
         ("25050=1|25051=0", "35=A|25052=Y"),
+        ("25050=1|25051=1", "35=A|25052=Y"),
         ("25050=1|25051=2", "35=A|25052=N"),
         ("25050=1|25051=3", "35=3|25016=-1153"),
         ("25050=2|25051=1", "35=3|25016=-1153"),

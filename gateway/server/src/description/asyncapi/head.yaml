@@ -9,8 +9,8 @@ info:
 
     `timeUnit=MICROSECOND` in the URL makes all times microseconds. The server sends a ping every 20 s.
 
-    With `responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=5` in the URL of the WebSocket API, responses and user
-    data events are binary frames in SBE, by Binance's schema 3:5. Requests stay JSON.
+    With `responseFormat=sbe&sbeSchemaId=3&sbeSchemaVersion=6` in the URL of the WebSocket API, responses and user
+    data events are binary frames in SBE, by Binance's schema 3:6. Requests stay JSON.
 defaultContentType: application/json
 servers:
   exchange:

@@ -11,8 +11,8 @@ info:
     - A signed request has the header `X-MBX-APIKEY`, the parameter `timestamp`, and at its end `signature`: the
       HMAC-SHA256 of all other parameters as they are sent, in hexadecimal. Ed25519 and RSA keys sign in base64.
     - The header `X-MBX-TIME-UNIT: MICROSECOND` makes all times in a response microseconds.
-    - With `Accept: application/sbe` and `X-MBX-SBE: 3:5`, Binance's endpoints below `/api/v3` respond in SBE, by
-      Binance's schema 3:5. If the request names an earlier version, the response has `X-MBX-SBE-DEPRECATED`.
+    - With `Accept: application/sbe` and `X-MBX-SBE: 3:6`, Binance's endpoints below `/api/v3` respond in SBE, by
+      Binance's schema 3:6. If the request names an earlier version, the response has `X-MBX-SBE-DEPRECATED`.
     - Besides the listed responses, any request may get 406 if it accepts only SBE and the endpoint has no SBE
       response, 408 or 413 if its body comes too slowly or is too large, 414 if its query is too long, and 503
       while the exchange starts or stops.
