@@ -48,7 +48,9 @@ pub(super) fn respond(
             fields.text(tag::INSTRUMENT_REQ_ID, id).number(tag::NO_RELATED_SYM, instruments.len());
             instruments.iter().for_each(|instrument| binance_entry(fields, instrument));
         }),
-        _ => send(msg_type::REJECT, &|fields| unknown_symbol(fields, message)),
+        _ => send(msg_type::REJECT, &|fields| {
+            Rejection::unknown_symbol().write_as_reject(fields, message)
+        }),
     }
     Ok(())
 }
@@ -68,14 +70,6 @@ fn select<'m>(
         _ if is_standard => Ok((ListResult::Unsupported, Vec::new())),
         _ => Err(Reject::value(TYPE, "0 or 4")),
     }
-}
-
-/// Binance's list has no result, so an unknown symbol gets a Reject (3).
-fn unknown_symbol(fields: &mut Fields<'_>, request: &Message<'_>) {
-    let Rejection { code, text, .. } = Rejection::unknown_symbol();
-    fields.text(tag::REF_SEQ_NUM, request.get(tag::MSG_SEQ_NUM).unwrap_or_default());
-    fields.text(tag::REF_MSG_TYPE, msg_type::SECURITY_LIST_REQUEST);
-    fields.number(tag::ERROR_CODE, code).text(tag::TEXT, text);
 }
 
 /// The fields are in the order of Binance's dictionary. Those of a filter that the instrument lacks are omitted.

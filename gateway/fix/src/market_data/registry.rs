@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fix::{Message, Reject, msg_type, tag};
+use fix::{Message, Reject, msg_type};
 use gateway_core::state::{ClientApi, Views};
 use gateway_core::wire::fan_out::WakeList;
 use marketdata::{Instrument, Market};
@@ -11,7 +11,7 @@ use protocol::{Event, InstrumentId, Stamp};
 
 use super::entries::{SIDES, TradeEntry};
 use super::instruments;
-use super::rejection::Rejection;
+use super::rejection::{Reason, Rejection};
 use super::request::{self, Content, Error, Request};
 use super::session::{Dialect, Session};
 use super::subscription::{Output, Recipient, SBE_INTERVAL_NS, Subscription};
@@ -54,12 +54,17 @@ impl MarketData {
                 &mut self.wake_list,
             );
         }
-        let id = request::request_id(message, tag::MD_REQ_ID)?;
+        let id = request::subscription_id(message, session.dialect)?;
         let rejection = match self.execute(session, id, message, market) {
             Ok(()) => return Ok(()),
             Err(Error::Malformed(reject)) => return Err(reject),
             Err(Error::Rejected(rejection)) => rejection,
         };
+        if session.dialect != Dialect::Standard && rejection.reason == Some(Reason::UnknownSymbol) {
+            let body = &|fields: &mut fix::Fields<'_>| rejection.write_as_reject(fields, message);
+            session.sender.send(msg_type::REJECT, body, &mut self.wake_list);
+            return Ok(());
+        }
         let body = &|fields: &mut fix::Fields<'_>| rejection.write(fields, session.dialect, id);
         session.sender.send(msg_type::MARKET_DATA_REQUEST_REJECT, body, &mut self.wake_list);
         Ok(())

@@ -1,6 +1,6 @@
 //! The reasons why a well-formed MarketDataRequest is rejected, and the MarketDataRequestReject (Y).
 
-use fix::{Fields, tag};
+use fix::{Fields, Message, tag};
 
 use super::session::Dialect;
 
@@ -64,6 +64,13 @@ impl Rejection {
 
     pub(super) fn too_many(text: String) -> Rejection {
         Rejection { reason: Some(Reason::TooManySubscriptions), code: -1191, text }
+    }
+
+    /// Writes a Reject (3), which Binance FIX sends for an unknown symbol.
+    pub(super) fn write_as_reject(&self, fields: &mut Fields<'_>, request: &Message<'_>) {
+        fields.text(tag::REF_SEQ_NUM, request.get(tag::MSG_SEQ_NUM).unwrap_or_default());
+        fields.text(tag::REF_MSG_TYPE, request.msg_type());
+        fields.number(tag::ERROR_CODE, self.code).text(tag::TEXT, &self.text);
     }
 
     pub(super) fn write(&self, fields: &mut Fields<'_>, dialect: Dialect, request_id: &str) {

@@ -4,6 +4,7 @@ use fix::{Message, Reject, RejectReason, tag};
 
 use super::rejection::{Reason, Rejection};
 use super::session::Dialect;
+use crate::binance::layout::is_id;
 
 /// FIX SBE has one byte for the length of an id.
 const ID_BYTES_MAX: usize = 255;
@@ -67,6 +68,18 @@ pub(super) fn request_id<'a>(message: &Message<'a>, tag: u32) -> Result<&'a str,
     match id.len() <= ID_BYTES_MAX {
         true => Ok(id),
         false => Err(Reject::value(tag, &format!("at most {ID_BYTES_MAX} bytes long"))),
+    }
+}
+
+/// Returns MDReqID, which in Binance FIX has the form of a client order id.
+pub(super) fn subscription_id<'a>(
+    message: &Message<'a>,
+    dialect: Dialect,
+) -> Result<&'a str, Reject> {
+    let id = request_id(message, tag::MD_REQ_ID)?;
+    match dialect == Dialect::Standard || is_id(id.as_bytes(), 36) {
+        true => Ok(id),
+        false => Err(Reject::value(tag::MD_REQ_ID, "1 to 36 letters, digits, '-' or '_'")),
     }
 }
 
