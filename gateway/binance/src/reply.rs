@@ -10,7 +10,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 pub use crate::api_response::ApiResponse;
-use crate::binary::{self, Sbe};
+use crate::binary::Sbe;
 
 /// The id of a request as it is echoed: JSON, a short text or a number.
 pub(crate) type RequestId = protocol::Text<160>;

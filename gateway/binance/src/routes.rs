@@ -106,7 +106,7 @@ fn stream_encoding(uri: &Uri, headers: &HeaderMap) -> Encoding {
 }
 
 /// Checks that a connection for SBE streams names an Ed25519 key. The key needs no permission.
-fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<(), ApiError> {
+fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<ApiKey, ApiError> {
     let rejection = |error: ApiError| {
         let text = format!("{} SBE streams need an Ed25519 key in X-MBX-APIKEY.", error.message);
         ApiError::new(error.code, text).with_status(401)
@@ -115,7 +115,7 @@ fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<(), ApiError>
     let key = key.ok_or_else(|| rejection(ApiError::new(-2014, "API-key format invalid.")))?;
     let core = gateway.current_views().map_err(|_| ApiError::shutting_down())?;
     match core.views.accounts.keys.get(&key) {
-        Some(key) if key.kind == KeyKind::Ed25519 => Ok(()),
+        Some(it) if it.kind == KeyKind::Ed25519 => Ok(key),
         _ => Err(rejection(ApiError::key())),
     }
 }
@@ -261,12 +261,14 @@ async fn streams_route(
         Err(response) => return *response,
     };
     let encoding = stream_encoding(&uri, &headers);
-    if encoding == Encoding::Sbe
-        && let Err(error) = check_sbe_key(&api.gateway, &headers)
+    let sbe_key = match (encoding == Encoding::Sbe)
+        .then(|| check_sbe_key(&api.gateway, &headers))
+        .transpose()
     {
-        return *reject(error);
-    }
-    let start = streams::socket::Start { is_combined, names, unit, encoding };
+        Ok(key) => key,
+        Err(error) => return *reject(error),
+    };
+    let start = streams::socket::Start { is_combined, names, unit, sbe_key };
     let has_listen_keys = api.gateway.options.listen_keys && encoding == Encoding::Json;
     let route = Route {
         stream_of: |name| name.stream.clone(),

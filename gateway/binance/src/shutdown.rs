@@ -5,7 +5,7 @@ use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;
 
 use crate::binary::Sbe;
-use crate::{binary, executions};
+use crate::executions;
 
 /// Notifies a connection that the exchange stops, and closes it.
 pub(crate) fn shut_down(outbox: &Outbox, sbe: Option<Sbe>, stamp: Stamp) {

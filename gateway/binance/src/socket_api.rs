@@ -559,7 +559,11 @@ impl Session<'_> {
                     return Err(no_cancel_on_disconnect());
                 }
                 let caller = sign_in(core, &LOGON, params, credentials, self.connect_params.peer)?;
-                self.protection.logged_on(caller.account, requested);
+                if session_key(&core.state, caller)?.may(key_permission::TRADE) {
+                    self.protection.logged_on(caller.account, requested);
+                } else if requested == Some(true) {
+                    return Err(ApiError::key());
+                }
                 self.logged_on = Some((caller, now));
                 Ok(self.status(core))
             }

@@ -11,7 +11,7 @@ use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::mirror::Fidelity;
 use marketdata::{FeedSource, Instrument, Market};
 use protocol::event::InstrumentDefined;
-use protocol::{Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
+use protocol::{ApiKey, Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
 use super::control::{self, Control, Request};
 use super::dialect::{Dialect, SPOT, shown_symbol};
@@ -45,6 +45,8 @@ pub(super) struct Connection {
     pub(super) unit: TimeUnit,
     is_combined: bool,
     encoding: Encoding,
+    /// The key that opened it, if it needed one.
+    key: Option<ApiKey>,
     /// Returns the stream that a name stands for on this connection.
     stream_of: fn(&Name) -> Option<Stream>,
     /// Each with its position in the order of subscribing.
@@ -239,6 +241,7 @@ impl Streams {
         self.publisher.sequence = sequence;
         match event {
             Event::InstrumentDefined(defined) => self.instrument_defined(defined, market),
+            Event::KeyRemoved(removed) => self.key_removed(removed.key),
             _ if self.is_idle() => {}
             Event::Trade(trade) => {
                 let id = trade.instrument;
@@ -462,11 +465,14 @@ impl Streams {
     pub fn connect_sbe(
         &mut self,
         outbox: Arc<Outbox>,
+        key: ApiKey,
         unit: TimeUnit,
         is_combined: bool,
     ) -> ConnectionId {
         let id = self.connect(outbox, unit, is_combined);
-        self.connections.entry(id).and_modify(|connection| connection.encoding = Encoding::Sbe);
+        self.connections
+            .entry(id)
+            .and_modify(|it| (it.encoding, it.key) = (Encoding::Sbe, Some(key)));
         self.read_names_with(id, Name::sbe_stream);
         self.sbe_connections += 1;
         id
@@ -486,6 +492,7 @@ impl Streams {
             unit,
             is_combined,
             encoding: Encoding::Json,
+            key: None,
             stream_of: |name| name.stream.clone(),
             names,
             subscribed: 0,
@@ -504,6 +511,14 @@ impl Streams {
         }
         if self.connections.remove(&id).is_some_and(|it| it.encoding == Encoding::Sbe) {
             self.sbe_connections -= 1;
+        }
+    }
+
+    fn key_removed(&self, key: ApiKey) {
+        for connection in self.connections.values().filter(|it| it.key == Some(key)) {
+            if let Sink::Socket(outbox) = &connection.sink {
+                outbox.close(Close::KeyRevoked);
+            }
         }
     }
 

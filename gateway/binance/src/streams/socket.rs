@@ -12,7 +12,7 @@ use gateway_core::wire::socket::{
 };
 use gateway_core::wire::websocket::ClientSocket;
 use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
-use protocol::Stamp;
+use protocol::{ApiKey, Stamp};
 use tokio::time::Instant;
 
 use super::ccxt_symbols::CcxtSymbols;
@@ -20,7 +20,7 @@ use super::connected::ConnectionGuard;
 use super::control::{Rejection, Request, parse_control};
 use super::route::{Route, Subscriber};
 use super::subscribers::Sink;
-use super::{Encoding, Name, TooManyStreams};
+use super::{Name, TooManyStreams};
 use crate::api::Api;
 
 /// The parameters from a connection's URL.
@@ -30,7 +30,8 @@ pub struct Start {
     pub is_combined: bool,
     pub names: Vec<String>,
     pub unit: TimeUnit,
-    pub encoding: Encoding,
+    /// The key of a connection with SBE. One with JSON needs none.
+    pub sbe_key: Option<ApiKey>,
 }
 
 /// Serves one connection to its end.
@@ -83,8 +84,8 @@ fn connect(
     let core = api.gateway.current_views().ok()?;
     let (views, mut all) = (&core.views, api.streams.lock());
     let streams = all.market_streams();
-    let id = match start.encoding {
-        Encoding::Json => {
+    let id = match start.sbe_key {
+        None => {
             let sink = match CcxtSymbols::of(&start.names, streams.publisher.dialect, &views.market)
             {
                 Some(symbols) => Sink::CcxtSocket(Arc::clone(outbox), Arc::new(symbols)),
@@ -92,10 +93,13 @@ fn connect(
             };
             streams.add(sink, start.unit, start.is_combined)
         }
-        Encoding::Sbe => streams.connect_sbe(Arc::clone(outbox), start.unit, start.is_combined),
+        Some(key) => streams.connect_sbe(Arc::clone(outbox), key, start.unit, start.is_combined),
     };
-    if start.encoding == Encoding::Json {
-        streams.read_names_with(id, route.stream_of);
+    match start.sbe_key {
+        None => streams.read_names_with(id, route.stream_of),
+        // It was deleted during the handshake.
+        Some(key) if views.accounts.keys.get(&key).is_none() => outbox.close(Close::KeyRevoked),
+        Some(_) => {}
     }
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {
         close_for_too_many_streams(outbox, None);

@@ -17,7 +17,12 @@ fn subscribe(market: &mut TestMarket<SpotStreams>, encoding: Encoding, name: &st
     let outbox = Arc::new(Outbox::new(Options::default().outbox));
     let id = match encoding {
         Encoding::Json => streams.connect(Arc::clone(&outbox), TimeUnit::Microsecond, false),
-        Encoding::Sbe => streams.connect_sbe(Arc::clone(&outbox), TimeUnit::Millisecond, true),
+        Encoding::Sbe => streams.connect_sbe(
+            Arc::clone(&outbox),
+            Default::default(),
+            TimeUnit::Millisecond,
+            true,
+        ),
     };
     streams.subscribe(id, &[named(name)], &market.views.market).unwrap();
     Client { outbox, id }
