@@ -16,8 +16,8 @@ use tracing::{error, info, warn};
 use super::threads::spawn;
 
 /// The hosts of Binance and its testnet, for which the demo's certificate is valid too.
-pub(crate) const BINANCE_NAMES: [&str; 3] =
-    ["*.binance.com", "*.binance.vision", "*.testnet.binance.vision"];
+pub(crate) const BINANCE_NAMES: [&str; 4] =
+    ["*.binance.com", "*.binancefuture.com", "*.binance.vision", "*.testnet.binance.vision"];
 /// How often a certificate that expires soon gives a warning.
 const WARNING_INTERVAL: Duration = Duration::from_secs(12 * 3600);
 

@@ -33,7 +33,9 @@ const CA_FILE: &str = "ca.pem";
 const LOCK_FILE: &str = "lock";
 const LOOPBACK_NAMES: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
 const DAY: Duration = Duration::from_secs(24 * 3600);
-/// Apple's systems reject a certificate that is valid for more than 825 days.
+/// 2000-01-01, so that a client whose clock shows a recording's time accepts the certificate. Apple's limit of 825
+/// days applies only to certificates that begin after 2019-07-01.
+const VALID_FROM: Duration = Duration::from_secs(946_684_800);
 const VALID_DAYS: u32 = 800;
 
 /// The path of the certificate that clients of this data folder's server trust.
@@ -184,8 +186,7 @@ pub(crate) fn parameters(
     let mut parameters = CertificateParams::new(names)?;
     parameters.distinguished_name = DistinguishedName::new();
     parameters.distinguished_name.push(DnType::CommonName, subject);
-    // It is valid since yesterday, for clients whose clocks are behind.
-    parameters.not_before = (now - DAY).into();
+    parameters.not_before = (SystemTime::UNIX_EPOCH + VALID_FROM).into();
     parameters.not_after = (now + DAY * VALID_DAYS).into();
     Ok(parameters)
 }

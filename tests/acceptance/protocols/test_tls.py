@@ -110,6 +110,7 @@ def test_the_certificate_is_not_valid_for_other_names(env):
         "api.binance.com",
         "stream.binance.com",
         "fix-oe.binance.com",
+        "testnet.binancefuture.com",
         "testnet.binance.vision",
         "ws-api.testnet.binance.vision",
     ],
