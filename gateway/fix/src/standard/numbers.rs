@@ -8,7 +8,8 @@ use protocol::fix_session::CompId;
 
 use super::connections::Connections;
 
-/// Returns whether the Logon begins a new day: an engine then starts at 1 without ResetSeqNumFlag.
+/// Returns whether the Logon begins a new day: an engine then starts at 1 without ResetSeqNumFlag. Its first Logon
+/// may never arrive: QuickFIX numbers one while it closes the old connection.
 ///
 /// Errors: the session has a live connection, and has already received this number.
 pub(super) fn check(
@@ -37,11 +38,16 @@ pub(super) fn check(
             Err(too_low(expected, logon.number))
         }
         Some(_) => Ok(false),
-        // The days of a recording are not those of the client.
-        None if shared.options.time != Time::Machine => Ok(logon.number == 1),
-        None => Ok(logon.number == 1
-            && stored.is_some_and(|it| {
-                it.is_of_earlier_day(shared.options.fix.reset_time_s, shared.system_time())
-            })),
+        None => {
+            Ok(stored.filter(|it| logon.number < it.next_inbound).is_some_and(|it| {
+                match shared.options.time {
+                    Time::Machine => {
+                        it.is_of_earlier_day(shared.options.fix.reset_time_s, shared.system_time())
+                    }
+                    // The days of a recording are not those of the client.
+                    Time::Recorded { .. } => logon.number <= 2,
+                }
+            }))
+        }
     }
 }
