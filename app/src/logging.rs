@@ -32,6 +32,7 @@ const OWN_CRATES: &[&str] = &[
     "gateway",
     "gateway_core",
     "gateway_faults",
+    "gateway_fix",
     "itch",
     "mirror",
     "node",
