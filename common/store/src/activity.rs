@@ -96,6 +96,10 @@ impl Storage for MonitoredStorage {
     fn list(&self, directory: &Path) -> io::Result<Vec<String>> {
         self.storage.list(directory)
     }
+
+    fn free_bytes(&self, directory: &Path) -> Option<u64> {
+        self.storage.free_bytes(directory)
+    }
 }
 
 struct MonitoredFile {

@@ -316,6 +316,11 @@ fn keep_some_sectors(
 }
 
 impl Storage for SimDisk {
+    fn free_bytes(&self, _: &Path) -> Option<u64> {
+        let inner = self.lock();
+        Some(inner.faults.capacity?.saturating_sub(inner.used()))
+    }
+
     fn create_directory(&self, directory: &Path) -> io::Result<()> {
         let mut inner = self.lock();
         inner.operate()?;

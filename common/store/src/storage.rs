@@ -34,6 +34,11 @@ pub trait Storage: Send + Sync {
 
     /// The names of the files in a folder, in any order.
     fn list(&self, directory: &Path) -> io::Result<Vec<String>>;
+
+    /// The room for new files in a folder; `None` if it is unknown or unlimited.
+    fn free_bytes(&self, directory: &Path) -> Option<u64> {
+        rustix::fs::statvfs(directory).ok().map(|it| it.f_bavail * it.f_frsize)
+    }
 }
 
 /// An open file.

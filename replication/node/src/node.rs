@@ -234,8 +234,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Applies retention if recovery may lack the room for a segment of each log.
 fn free_full_disk(shared: &Shared, options: &NodeOptions) -> Result<()> {
-    let free =
-        rustix::fs::statvfs(&shared.data_dir.log).map_or(u64::MAX, |it| it.f_bavail * it.f_frsize);
+    let free = options.storage.free_bytes(&shared.data_dir.log).unwrap_or(u64::MAX);
     if options.retention_bytes_max > 0 && free < 2 * options.segment_bytes {
         let snapshots = Snapshots::open(
             Arc::clone(&shared.storage),

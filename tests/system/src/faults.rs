@@ -322,3 +322,26 @@ fn a_replay_to_a_sequence_is_a_prefix_of_the_full_replay() {
     assert!(common + 2 >= lines(&part), "only {common} of {} lines", lines(&part));
     assert!(part.lines().any(|line| line.starts_with("sequence 500 ")), "{part}");
 }
+
+#[test]
+fn a_start_with_a_retention_limit_frees_a_full_disk() {
+    let disk = SimDisk::new();
+    let mut options = simulated(disk.shared(), Durability::Sync);
+    (options.segment_bytes, options.frame_bytes_max) = (64 << 10, 16 << 10);
+    let mut lockstep = Lockstep::open(&small(1, u64::MAX), &options, None).unwrap();
+    while lockstep.sequence() < 3_000 {
+        lockstep.poll().unwrap();
+    }
+    lockstep.node.apply.snapshot().unwrap();
+    let segments = || {
+        store::inspect(disk.shared().as_ref(), Path::new("/node/log")).unwrap().segments.len()
+            as u64
+    };
+    let (sequence, before) = (lockstep.sequence(), segments());
+    drop(lockstep);
+    disk.set_capacity(Some(before * options.segment_bytes));
+    options.retention_bytes_max = before / 3 * options.segment_bytes;
+    let (_, recovered) = Node::open(&options, Box::new(VirtualClock::starting_at(0))).unwrap();
+    assert_eq!(recovered.sequence, sequence);
+    assert!(segments() <= before / 2, "{} of {before}", segments());
+}
