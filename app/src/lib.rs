@@ -22,6 +22,7 @@ pub mod nss;
 pub mod repair;
 pub mod repair_clock;
 pub mod report;
+mod report_check;
 pub mod report_query;
 pub mod serve;
 pub mod snapshot_state;

@@ -20,7 +20,7 @@ use story::plain::EscapingWriter;
 use tracing::warn;
 
 use crate::data_folder;
-use crate::report::check_belongs;
+use crate::report_check::check_belongs;
 
 #[derive(Debug, Args)]
 #[command(arg_required_else_help = true, args_conflicts_with_subcommands = true)]

@@ -9,7 +9,7 @@ use node::offline::Folder;
 use report::Target;
 use store::Disk;
 
-use crate::report::check_belongs;
+use crate::report_check::check_belongs;
 
 /// Returns true if everything is intact. `url` names a history database outside the folder.
 pub fn verify(data: &Path, url: Option<&str>, out: &mut dyn Write) -> Result<bool> {

@@ -6,7 +6,7 @@ pub(crate) mod serving;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use bus::Readers;
 use cli_support::Signals;
 use cli_support::progress::Progress;
@@ -14,7 +14,7 @@ use config::local::ReportSettings;
 use node::offline::Folder;
 use node::{DataDir, NodeFile, lower_priority, runtime_folder};
 use report::{Directive, InitialState, ReportHost, ReportStats, Source, Target, follow};
-use store::segment::{LogKind, first_tail};
+use store::segment::LogKind;
 use store::{CursorKind, Cursors, Disk, Lock, Reporter};
 use tracing::{info, warn};
 
@@ -57,17 +57,6 @@ pub fn run(args: &cli::RunReport, signals: &Signals) -> Result<Option<ReportStat
 
 pub(crate) fn target(settings: &ReportSettings, data: &Path) -> Result<Target> {
     Ok(Target::parse(&settings.url, data, settings.certificates.as_deref())?)
-}
-
-/// Fails if the database has rows that do not belong to the log of this data folder.
-pub(crate) fn check_belongs(target: &Target, folder: &Folder) -> Result<()> {
-    let Some(fingerprint) = report::read::history(target)?.fingerprint()? else { return Ok(()) };
-    let found = folder.compare(fingerprint)?;
-    let first = first_tail(&Disk, &folder.data_dir.log, LogKind::Events)?.last_begun() + 1;
-    report::Error::check(found, target.name())?;
-    let (database, sequence) = (target.name().to_owned(), fingerprint.sequence);
-    ensure!(sequence + 1 >= first, report::Error::Gap { database, sequence, first });
-    Ok(())
 }
 
 /// Stops retention from waiting for this report.
