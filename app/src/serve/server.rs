@@ -153,7 +153,11 @@ impl Server {
 
     /// Runs until a stop signal, or until a part fails.
     pub(super) fn wait(&mut self, start: &Startup<'_>, signals: &Signals) -> Result<()> {
-        let newest = Folder::open(start.data())?.snapshots.list()?.last().copied().unwrap_or(0);
+        // The loop reports a missing folder.
+        let newest = Folder::open(start.data())
+            .ok()
+            .and_then(|it| it.snapshots.list().ok()?.pop())
+            .unwrap_or(0);
         let interval = start.config.local.snapshot_interval;
         let mut snapshots = SnapshotSchedule::new(interval, newest, Instant::now());
         let mut checked_at = Instant::now();

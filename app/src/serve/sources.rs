@@ -228,9 +228,7 @@ fn prepare_recorded(args: &cli::Serve, markets: &Markets, config: &mut Config) -
         let candidates = (2..FOLDERS_MAX).map(|number| format!("{data}-{number}"));
         let new = candidates.take_while(|_| !is_named).find(|it| !Path::new(it).exists());
         let new = new.with_context(|| {
-            format!(
-                "{data} has a log, and a recorded market takes a new folder: name one with --data"
-            )
+            format!("{data} has a log, and --market takes a new folder: name one with --data")
         })?;
         info!("{data} has a log, so this recorded market is in {new}");
         local.data_directory = new.into();

@@ -207,7 +207,7 @@ fn the_logon_gives_later_messages_their_header() {
     assert_eq!(
         shown(&logon),
         "35=A|49=ME|56=SPOT|34=1|52=19700101-00:00:00.000000|25000=1.500|95=3|96=abc|553=key|108=30|\
-         98=0|141=Y|25035=2|25050=1|25051=1|"
+         98=0|141=Y|25035=2|25050=1|25051=2|"
     );
     let mut reader = tag_value::FrameReader::default();
     reader.read(&logon).unwrap();

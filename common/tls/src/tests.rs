@@ -85,8 +85,18 @@ fn a_file_that_cannot_be_used_is_named_with_the_cause() {
     }
     let [key, certificate, _] = issue(now - 801 * DAY);
     check(certificate, &key, "cert.pem: the certificate expired at 20");
-    let [key, certificate, _] = issue(now + 2 * DAY);
-    check(certificate, &key, "cert.pem: the certificate is not valid before 20");
+    let [key, certificate, _] =
+        issue(now).map(|it| PemFile::parse(Path::new("cert.pem"), it.as_bytes()).unwrap());
+    let in_year = |year: u32| {
+        Identity::new(&certificate, &key, SystemTime::UNIX_EPOCH + (year - 1970) * 365 * DAY)
+    };
+    assert!(in_year(2017).is_ok());
+    assert!(
+        in_year(1999)
+            .unwrap_err()
+            .to_string()
+            .starts_with("cert.pem: the certificate is not valid before 2000")
+    );
     let folder = tempfile::tempdir().unwrap();
     let problem = |path: &Path| PemFile::read(path).err().unwrap().problem;
     assert!(problem(folder.path()).starts_with("it is a folder"));

@@ -98,7 +98,7 @@ fn connect(
     match start.sbe_key {
         None => streams.read_names_with(id, route.stream_of),
         // It was deleted during the handshake.
-        Some(key) if views.accounts.keys.get(&key).is_none() => outbox.close(Close::KeyRevoked),
+        Some(key) if !views.accounts.keys.contains_key(&key) => outbox.close(Close::KeyRevoked),
         Some(_) => {}
     }
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {

@@ -17,6 +17,7 @@ use test_support::until;
 use super::api::{Trader, rows};
 use super::child::{Server, Setting, output};
 use super::cluster::{ELECTION_TIMEOUT_MS, begin, is_ready, peer_addresses, start_all};
+use super::http::Http;
 use crate::support::{attach, fused, on_disk};
 
 const VENUE: &str = r#"
@@ -129,6 +130,20 @@ fn a_followers_restart_undoes_nothing_and_brings_no_secret_of_its_own() {
         servers.iter().for_each(assert_decided);
         assert!(!key_works(&servers[0], "second-secret"));
     }
+
+    // The change waits for the node that is down, until that is removed.
+    servers[0].process.kill();
+    servers[1].process.kill();
+    servers[1] = setting(2, &VENUE.replace("first-secret", "second-secret")).start();
+    until("a problem", || {
+        Http::new(&servers[1].http).get("/readyz").text.contains("configuration")
+    });
+    until("the new secret", || {
+        for server in &servers[1..] {
+            server.admin("POST", "cluster/remove", &json!({"node": 1}));
+        }
+        key_works(&servers[1], "second-secret")
+    });
 }
 
 /// Writes a log as the releases did: the file's commands without a record of it, then those of the admin API.

@@ -161,3 +161,16 @@ fn ended_after(base: &str, sent: &str) -> Duration {
     }
     began.elapsed()
 }
+
+#[test]
+fn a_read_only_key_cannot_cancel_on_disconnect() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    let logon = server
+        .key("demo-a", &["USER_DATA"])
+        .signed(json!({"cancelOnDisconnect": true, "recvWindow": 60_000}), now_ms());
+    assert_eq!(
+        Socket::open(&server.ws, "/ws-api/v3").call("session.logon", &logon)["error"]["code"],
+        -2015
+    );
+}

@@ -200,3 +200,19 @@ fn the_shutdown_notice_is_json_without_a_wrapper() {
     market.api.lock().streams.shut_down(Stamp(BEGIN));
     assert_eq!(client.one(), json!({"e": "serverShutdown", "E": BEGIN / MS, "T": BEGIN / MS}));
 }
+
+#[test]
+fn only_a_connection_with_sbe_ends_with_its_key() {
+    let mut market = market();
+    let clients =
+        [Encoding::Sbe, Encoding::Json].map(|it| subscribe(&mut market, it, "btcusdt@trade"));
+    let removed =
+        protocol::event::KeyRemoved { account: Default::default(), key: Default::default() };
+    market.api.lock().streams.apply(
+        &removed.into(),
+        Stamp(BEGIN),
+        Default::default(),
+        &marketdata::Market::new(Default::default()),
+    );
+    assert_eq!(clients.map(|it| it.outbox.is_closed()), [true, false]);
+}

@@ -114,11 +114,6 @@ fn a_request_that_cannot_be_executed_is_rejected_with_its_reason() {
     for (fields, binance, standard) in [
         (format!("262=old|263=1|{BTC}{TRADES}"), "old|281=1|25016=-1190|", "old|281=1|58=-1190 "),
         ("263=2|".into(), "a|25016=-1190|", "a|58=-1190 "),
-        (
-            format!("263=1|146=2|55=BTCUSDT|55=NONE|{TRADES}"),
-            "a|25016=-1121|58=Invalid symbol.|",
-            "a|281=0|58=-1121 Invalid symbol.|",
-        ),
         (format!("263=1|146=2|55=BTCUSDT|55=BTCUSDT|{TRADES}"), "a|25016=-1189|", "a|58=-1189 "),
         (format!("263=1|{BTC}267=2|269=2|269=2|"), "a|25016=-1189|", "a|58=-1189 "),
         (format!("263=1|{BTC}267=1|269=7|"), "a|25016=-1130|", "a|281=8|"),
@@ -128,6 +123,11 @@ fn a_request_that_cannot_be_executed_is_rejected_with_its_reason() {
         check(Dialect::Binance, &fields, binance);
         check(Dialect::Standard, &fields, standard);
     }
+    let unknown = format!("263=1|146=2|55=BTCUSDT|55=NONE|{TRADES}");
+    check(Dialect::Standard, &unknown, "a|281=0|58=-1121 Invalid symbol.|");
+    let responses =
+        Client::new(1, Dialect::Binance).ask(&mut market(), &format!("35=V|34=2|262=a|{unknown}"));
+    assert_eq!(responses, ["35=3|45=2|372=V|25016=-1121|58=Invalid symbol.|"]);
     check(Dialect::Binance, &format!("263=1|264=1|{BTC}267=1|269=0|"), "a|25016=-1128|");
     check(Dialect::Binance, &format!("263=1|264=0|{BTC}{BOOK}"), "a|25016=-1130|");
     check(Dialect::Binance, &format!("263=1|264=5001|{BTC}{BOOK}"), "a|25016=-1130|");

@@ -104,7 +104,9 @@ fn with_header(fields: &[u8], number: u32, cluster: &Cluster) -> Vec<u8> {
     let header = client::encode("0", number, None, cluster.now, b"");
     let mut message = b"8=FIX.4.4\x019=0\x01".to_vec();
     message.extend_from_slice(fields);
-    for field in &Message::parse(&header).fields[2..] {
+    let given = Message::parse(fields);
+    for field in Message::parse(&header).fields[2..].iter().filter(|it| given.get(it.tag).is_none())
+    {
         fix::Fields(&mut message).text(field.tag, field.value);
     }
     message

@@ -17,6 +17,11 @@ const START: u64 = 1_723_075_200_000;
 
 /// One minute in Tardis' file format. In each second 1 of the 5 at the best bid is sold, and replaced.
 pub(in crate::serve) fn market(folder: &Path, more: &[&str]) -> Setting {
+    let [book, trades] = files(folder);
+    Setting::demo(folder).with(&["--market", &book, &trades]).with(more)
+}
+
+pub(in crate::serve) fn files(folder: &Path) -> [String; 2] {
     let head = "exchange,symbol,timestamp,local_timestamp";
     let row =
         |ms: u64, rest: &str| format!("binance,BTCUSDT,{0},{0},{rest}\n", (START + ms) * 1_000);
@@ -27,11 +32,10 @@ pub(in crate::serve) fn market(folder: &Path, more: &[&str]) -> Setting {
         trades += &row(ms, &format!("{ms},sell,100,1"));
         book += &(row(ms + 10, "false,bid,100,4") + &row(ms + 500, "false,bid,100,5"));
     }
-    let files = [("book.csv", book), ("trades.csv", trades)].map(|(name, text)| {
+    [("book.csv", book), ("trades.csv", trades)].map(|(name, text)| {
         fs::write(folder.join(name), text).unwrap();
         folder.join(name).to_str().unwrap().to_owned()
-    });
-    Setting::demo(folder).with(&["--market", &files[0], &files[1]]).with(more)
+    })
 }
 
 fn clock(server: &Server, body: &Value) -> Value {

@@ -101,12 +101,12 @@ fn tables_of_another_exchange_or_history_stay_as_they_are() {
     one.report(&[]).unwrap();
     let before = rows(&one.file(), &TRADES);
     let error = other.report(&["--url", &url]).unwrap_err();
-    assert!(error.contains("of another exchange"), "{error}");
+    assert!(error.contains("belongs to another exchange"), "{error}");
     fs::rename(one.path("data"), one.path("later")).unwrap();
     fs::rename(one.path("backup"), one.path("data")).unwrap();
     let url = format!("sqlite:{}", one.path("later/report.db"));
     let error = one.report(&["--url", &url]).unwrap_err();
-    assert!(error.contains("restored from a backup"), "{error}");
+    assert!(error.contains("as after a restore"), "{error}");
     assert!(rows(&target(&url), &TRADES) == before);
 }
 

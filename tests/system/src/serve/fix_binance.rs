@@ -1,7 +1,5 @@
 //! Tests of Binance FIX on a running server: orders with the engine, TLS, and the life of a connection.
 
-mod client;
-
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
@@ -9,9 +7,9 @@ use std::path::Path;
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 
-use self::client::{Client, now, value};
 use super::api::{Trader, rows};
 use super::child::{Server, Setting};
+use super::fix_client::{Client, now, value};
 use super::http::Http;
 use super::markets::recorded::market;
 

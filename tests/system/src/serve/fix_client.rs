@@ -1,4 +1,4 @@
-//! A blocking Binance FIX client. Messages are written as text, with `|` for the separator.
+//! A blocking FIX client. Messages are written as text, with `|` for the separator.
 
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Write};
@@ -6,6 +6,7 @@ use std::net::TcpStream;
 use std::path::Path;
 
 use base64::Engine as _;
+use client::Credentials;
 use fix::time::{self, Precision};
 use fix::{Header, frame};
 use protocol::{MILLISECOND_NS, Stamp};
@@ -44,8 +45,9 @@ impl Stream {
 pub(super) struct Client {
     stream: Stream,
     comp_id: &'static str,
-    sent: u32,
-    received: u32,
+    target: &'static str,
+    pub(super) sent: u32,
+    pub(super) received: u32,
     messages: VecDeque<String>,
     unread: Vec<u8>,
     sends_sbe: bool,
@@ -65,19 +67,7 @@ impl Client {
         more: &str,
         sends_sbe: bool,
     ) -> Client {
-        let socket = TcpStream::connect(&server.env[port]).unwrap();
-        socket.set_read_timeout(Some(TIMEOUT)).unwrap();
-        let config = server.env.get("CA_FILE").map(|ca| config_trusting(&[ca.into()]).unwrap());
-        let stream = match config {
-            Some(config) => {
-                let tls = ClientConnection::new(config, "localhost".try_into().unwrap()).unwrap();
-                Stream::Tls(Box::new(StreamOwned::new(tls, socket)))
-            }
-            None => Stream::Plain(BufReader::new(socket)),
-        };
-        let (messages, unread) = Default::default();
-        let mut client =
-            Client { stream, comp_id, sent: 0, received: 0, messages, unread, sends_sbe };
+        let mut client = Client { sends_sbe, ..Client::connect(server, port, comp_id) };
         let (now, mut payload) = (now(), format!("A\x01{comp_id}\x01SPOT\x011\x01").into_bytes());
         time::write(now, Precision::Milliseconds, &mut payload);
         let key = PemFile::read(Path::new(&server.env["PEM_ED"])).unwrap().key().unwrap();
@@ -92,12 +82,45 @@ impl Client {
         client
     }
 
+    fn connect(server: &Server, port: &str, comp_id: &'static str) -> Client {
+        let socket = TcpStream::connect(&server.env[port]).unwrap();
+        socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+        let config = server.env.get("CA_FILE").map(|ca| config_trusting(&[ca.into()]).unwrap());
+        let stream = match config {
+            Some(config) => {
+                let tls = ClientConnection::new(config, "localhost".try_into().unwrap()).unwrap();
+                Stream::Tls(Box::new(StreamOwned::new(tls, socket)))
+            }
+            None => Stream::Plain(BufReader::new(socket)),
+        };
+        let (messages, unread) = Default::default();
+        Client {
+            stream,
+            comp_id,
+            target: "SPOT",
+            sent: 0,
+            received: 0,
+            messages,
+            unread,
+            sends_sbe: false,
+        }
+    }
+
+    /// Connects with standard FIX, and does not log on.
+    pub(super) fn standard(server: &Server, port: &str, comp_id: &'static str) -> Client {
+        Client { target: "OUTCRY", ..Client::connect(server, port, comp_id) }
+    }
+
+    pub(super) fn send_logon(&mut self, key: &Credentials, more: &str) {
+        self.send("A", &format!("98=0|108=0|553={}|554={}|{more}", key.key, key.secret));
+    }
+
     pub(super) fn message(&mut self, msg_type: &str, body: &str, sending_time: Stamp) -> Vec<u8> {
         self.sent += 1;
         let header = Header {
             msg_type,
             sender_comp_id: self.comp_id,
-            target_comp_id: "SPOT",
+            target_comp_id: self.target,
             msg_seq_num: self.sent,
             sending_time,
             precision: Precision::Milliseconds,

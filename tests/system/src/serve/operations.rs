@@ -1,0 +1,116 @@
+//! Tests of what an operator may do wrong. `cargo xtask soak cluster` has more such actions, under load.
+
+use std::fs;
+
+use client::Signal;
+use outcry::copies;
+use serde_json::json;
+use test_support::until;
+
+use super::api::{Trader, rows};
+use super::child::{Server, Setting, output};
+use super::cluster::{copy_key, is_ready, start_all, three};
+use super::http::Http;
+
+const SYMBOL: &str = "LTCUSDT";
+
+#[track_caller]
+fn wait_for(server: &Server, path: &str, text: &str) {
+    until(text, || Http::new(&server.http).get(path).text.contains(text));
+}
+
+fn trade(server: &Server, price: &str, count: usize) -> Trader {
+    let [mut buyer, mut seller] = ["demo-a", "demo-b"].map(|it| server.trader(it));
+    for _ in 0..count {
+        seller.limit(SYMBOL, "SELL", "1", price).ok();
+        buyer.limit(SYMBOL, "BUY", "1", price).ok();
+    }
+    buyer
+}
+
+/// The number of fills, or the text of the error.
+fn fills(trader: &mut Trader) -> Result<usize, String> {
+    let reply = trader.call("GET", "/api/v3/myTrades", &[("symbol", SYMBOL)]);
+    if reply.status == 200 { Ok(rows(&reply.json()).len()) } else { Err(reply.text) }
+}
+
+#[test]
+fn a_history_database_that_outlives_a_restore_is_not_served() {
+    let folder = tempfile::tempdir().unwrap();
+    let (backup, url) =
+        (folder.path().join("backup"), format!("sqlite:{}/history.db", folder.path().display()));
+    let setting = Setting::quiet(folder.path(), "")
+        .set("report.enabled", "true")
+        .set("report.url", &url)
+        .set("history.fills", "2");
+    let server = setting.start();
+    output(|out| copies::backup(&setting.data(), &backup, out)).unwrap();
+    let mut buyer = trade(&server, "100", 5);
+    until("five fills", || fills(&mut buyer) == Ok(5));
+    server.stop();
+    fs::remove_dir_all(setting.data()).unwrap();
+    output(|out| copies::restore(&backup, &setting.data(), out)).unwrap();
+    let server = setting.start();
+    assert!(fills(&mut trade(&server, "101", 9)).is_err());
+    wait_for(&server, "/readyz", "as after a restore");
+    server.stop();
+    let verified =
+        super::child::command(&["verify", "--url", &url]).arg(setting.data()).output().unwrap();
+    assert_eq!(verified.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&verified.stdout).contains("as after a restore"));
+}
+
+#[test]
+fn a_node_without_the_history_database_returns_no_shorter_history() {
+    let folder = tempfile::tempdir().unwrap();
+    let has_report = |it: &Setting| it.data().ends_with("1/data").to_string();
+    let (_, servers) = three(folder.path(), |it| {
+        it.clone().set("report.enabled", &has_report(&it)).set("history.fills", "2")
+    });
+    let mut buyer = trade(&servers[0], "100", 5);
+    until("five fills", || fills(&mut buyer) == Ok(5));
+    let mut elsewhere = servers[1].trader("demo-a");
+    until("an error", || fills(&mut elsewhere).is_err_and(|it| it.contains("has its database")));
+}
+
+#[test]
+fn no_order_is_acknowledged_while_the_data_folder_is_missing() {
+    let folder = tempfile::tempdir().unwrap();
+    let (setting, moved) = (Setting::quiet(folder.path(), ""), folder.path().join("moved"));
+    let server = setting.start();
+    let mut trader = server.trader("demo-a");
+    fs::rename(setting.data(), &moved).unwrap();
+    wait_for(&server, "/readyz", "deleted or moved");
+    wait_for(&server, "/metrics", "\noutcry_data_missing 1");
+    assert_eq!(trader.limit(SYMBOL, "BUY", "1", "90").rejection(), (503, -1008));
+    fs::rename(&moved, setting.data()).unwrap();
+    until("an order", || trader.limit(SYMBOL, "BUY", "1", "90").status == 200);
+}
+
+#[test]
+fn two_histories_stop_trading_until_one_is_given_up() {
+    let folder = tempfile::tempdir().unwrap();
+    let (settings, mut servers) = three(folder.path(), |it| it);
+    let mut alone = servers.pop().unwrap();
+    drop(servers);
+    until("a forced recovery", || {
+        alone.admin("POST", "cluster/recover", &json!({"force": true})).status == 200
+    });
+    until("it leads", || is_ready(&alone));
+    alone.process.signal(Signal::STOP);
+    let kept = start_all(&settings[..2]);
+    until("they have a leader", || kept.iter().all(is_ready));
+    let mut trader = kept[0].trader("demo-a");
+    alone.process.signal(Signal::CONT);
+    for server in kept.iter().chain([&alone]) {
+        wait_for(server, "/readyz", "split:");
+        wait_for(server, "/metrics", "\noutcry_cluster_split 1");
+    }
+    until("a rejection", || trader.limit(SYMBOL, "BUY", "1", "90").json()["code"] == -1008);
+    drop(alone);
+    fs::remove_dir_all(settings[2].data()).unwrap();
+    copy_key(&settings[0], &settings[2]);
+    let emptied = settings[2].start();
+    until("all are ready", || kept.iter().chain([&emptied]).all(is_ready));
+    until("an order", || trader.limit(SYMBOL, "BUY", "1", "90").status == 200);
+}
