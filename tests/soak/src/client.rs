@@ -11,13 +11,14 @@ use anyhow::{Result, anyhow};
 use client::{Credentials, Rest, SocketError};
 use serde_json::{Value, json};
 
-use crate::history::{Call, History, Order, Outcome, WINDOW_MS};
+use crate::history::{Call, Fill, History, Order, Outcome, WINDOW_MS, is_futures};
 use crate::record::{Ms, Record, lock, seconds};
 use crate::verdicts::{Check, Verdicts};
 
 pub(crate) const NODES: [usize; 3] = [1, 2, 3];
 pub(crate) const TOKEN: &str = "the-admin-token-of-the-soak-test-on-loopback";
 pub(crate) const SYMBOL: &str = "BTCUSDT";
+pub(crate) const FUTURES_SYMBOL: &str = "XRPUSDT";
 pub(crate) const NOT_FOUND: i64 = -2013;
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// A read of a WebSocket returns after this time, so that its thread can stop.
@@ -38,6 +39,8 @@ pub(crate) struct Client(Arc<Shared>);
 
 pub(crate) struct Shared {
     addresses: Vec<SocketAddr>,
+    /// Empty if the version under test has neither FIX nor futures.
+    pub(crate) fix_addresses: Vec<SocketAddr>,
     pub(crate) record: Record,
     history: Mutex<History>,
     verdicts: Mutex<Verdicts>,
@@ -111,10 +114,22 @@ impl<'a> NewOrder<'a> {
 }
 
 impl Client {
-    pub(crate) fn new(addresses: Vec<SocketAddr>, record: Record) -> Client {
+    pub(crate) fn new(
+        addresses: Vec<SocketAddr>,
+        fix_addresses: Vec<SocketAddr>,
+        record: Record,
+    ) -> Client {
         let (history, verdicts, counter) = Default::default();
         let health = Mutex::new([Health::Good; 3]);
-        Client(Arc::new(Shared { addresses, record, history, verdicts, health, counter }))
+        Client(Arc::new(Shared {
+            addresses,
+            fix_addresses,
+            record,
+            history,
+            verdicts,
+            health,
+            counter,
+        }))
     }
 
     pub(crate) fn now(&self) -> Ms {
@@ -191,13 +206,31 @@ impl Client {
     /// Places an order over REST, and adds it to the history.
     pub(crate) fn place(&self, node: usize, new: NewOrder<'_>) -> (Order, Response) {
         let name = format!("o{}", self.unique());
-        let response = self.signed(node, "POST", new.key, &new.parameters(&name, WINDOW_MS));
+        let path = if new.symbol == FUTURES_SYMBOL { "/fapi/v1/order" } else { "/api/v3/order" };
+        let response =
+            self.signed(node, ("POST", path), new.key, &new.parameters(&name, WINDOW_MS));
         (self.note_order(name, new, WINDOW_MS, &response), response)
     }
 
     pub(crate) fn query(&self, node: usize, order: &Order) -> Response {
         let parameters = json!({ "symbol": SYMBOL, "origClientOrderId": order.name });
-        self.signed(node, "GET", &order.account, &parameters)
+        self.signed(node, ("GET", "/api/v3/order"), &order.account, &parameters)
+    }
+
+    /// An account's fills from a trade id on, or its newest ones. `None` after an error.
+    pub(crate) fn fills(&self, node: usize, account: &str, from: Option<u64>) -> Option<Vec<Fill>> {
+        let (path, symbol) = match is_futures(account) {
+            true => ("/fapi/v1/userTrades", FUTURES_SYMBOL),
+            false => ("/api/v3/myTrades", SYMBOL),
+        };
+        let mut parameters = json!({ "symbol": symbol, "limit": 30 });
+        if let Some(id) = from {
+            parameters["fromId"] = id.into();
+        }
+        let fills = self.signed(node, ("GET", path), account, &parameters).ok()?;
+        let fill =
+            |it: &Value| Some(Fill { trade: it["id"].as_u64()?, order: it["orderId"].as_u64()? });
+        fills.as_array()?.iter().map(fill).collect()
     }
 
     fn note_order(
@@ -220,9 +253,15 @@ impl Client {
         order
     }
 
-    fn signed(&self, node: usize, method: &str, key: &str, parameters: &Value) -> Response {
+    pub(crate) fn signed(
+        &self,
+        node: usize,
+        (method, path): (&str, &str),
+        key: &str,
+        parameters: &Value,
+    ) -> Response {
         let sent = self.now();
-        let (path, mut parameters) = ("/api/v3/order", parameters.clone());
+        let mut parameters = parameters.clone();
         parameters["timestamp"] = (self.record.start_unix_ms + sent).into();
         let fields = parameters.as_object().into_iter().flatten();
         let texts: Vec<(&str, String)> = fields.map(|(name, it)| (&**name, plain(it))).collect();

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -20,7 +21,8 @@ use serde_json::json;
 use tempfile::TempDir;
 use test_support::nats::Nats;
 
-use crate::client::{Client, Health, NODES, NewOrder, TOKEN};
+use crate::client::{Client, Health, NODES, NewOrder};
+use crate::configuration::FIX_PORT;
 use crate::history::Span;
 use crate::node::Node;
 use crate::record::{Ms, Record, seconds};
@@ -30,10 +32,9 @@ const POLL: Duration = Duration::from_millis(50);
 /// The timeout for everything that must happen eventually. It allows for a busy machine.
 pub(crate) const TIMEOUT_MS: Ms = 30_000;
 /// Small, so that a few thousand orders make retention remove segments.
-const RETENTION_BYTES: u64 = 512 << 10;
+pub(crate) const RETENTION_BYTES: u64 = 512 << 10;
+pub(crate) const NO_FULL_DISK: &str = "the full disk: it needs `unshare --map-root-user --mount`";
 const BACKGROUND_FAULTS_MAX: usize = 2;
-const ACCOUNTS: &str = "trader-1 trader-2 trader-3 probe filler resting marker session stranded \
-                        saver rotating leaked frozen limited";
 
 pub(crate) struct Setup {
     pub(crate) seed: u64,
@@ -94,7 +95,7 @@ pub(crate) struct Cluster {
     left_out: Vec<&'static str>,
     interrupted: Arc<AtomicBool>,
     _ports: Vec<ReservedPort>,
-    _memory: TempDir,
+    memory: TempDir,
     folder: TempDir,
 }
 
@@ -117,9 +118,15 @@ impl Cluster {
         };
         let (folder, memory) = (temporary(&std::env::temp_dir())?, temporary("/dev/shm".as_ref())?);
         let ports: Vec<ReservedPort> =
-            (0..6).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
+            (0..9).map(|_| ReservedPort::take()).collect::<Result<_, _>>()?;
         let addresses: Vec<_> = ports.iter().map(|it| it.address).collect();
-        let (public, private) = addresses.split_at(NODES.len());
+        let (public, private) = (&addresses[..3], &addresses[3..6]);
+        let help = Command::new(&setup.program).args(["serve", "--help"]).output()?.stdout;
+        let fix = if String::from_utf8_lossy(&help).contains("--futures") {
+            &addresses[6..]
+        } else {
+            &[]
+        };
         let links = Links::open(private)?;
         let store = folder.path().join("nats");
         let nats = Nats::program()
@@ -133,24 +140,23 @@ impl Cluster {
             if let Some(library) = FakeClock::library().ok().filter(|_| setup.has_faults) {
                 node.clock = Some(FakeClock::new(&library, &node.config.with_extension("time"))?);
             }
-            let peers =
-                peers(number, &ports[NODES.len()..], |peer| links.proxy_address(number, peer));
-            let settings = json!({
+            let peers = peers(number, &ports[3..6], |peer| links.proxy_address(number, peer));
+            node.settings = json!({
                 "server.listen": public[number - 1].to_string(),
                 "cluster.node": number,
                 "cluster.nodes": peers,
-                "data.directory": node.data,
-                "data.runtime_directory": node.runtime,
                 "limits.retention_bytes_max": if setup.has_faults { RETENTION_BYTES } else { 0 },
                 "log.archive": if number == witness { "must" } else { "off" },
                 "fanout.url": nats.as_ref().map_or(String::new(), |it| format!("nats://{}", it.address())),
             });
-            fs::write(&node.config, configuration(&settings))?;
+            if let Some(address) = fix.get(number - 1) {
+                node.settings[FIX_PORT] = address.to_string().into();
+            }
             nodes.push(node);
         }
         let record = Record::create(&folder.path().join("record.jsonl"))?;
         Ok(Cluster {
-            client: Client::new(public.to_vec(), record),
+            client: Client::new(public.to_vec(), fix.to_vec(), record),
             random,
             witness,
             nodes,
@@ -166,7 +172,7 @@ impl Cluster {
             counts: BTreeMap::new(),
             interrupted: Arc::clone(&setup.interrupted),
             _ports: ports,
-            _memory: memory,
+            memory,
             folder,
         })
     }
@@ -175,7 +181,7 @@ impl Cluster {
     fn begin(&mut self) -> Result<()> {
         let first = self.node(1);
         fs::create_dir(&first.runtime)?;
-        first.run(&["cluster", "begin", "--config"], &first.config)?;
+        first.configured(&["cluster", "begin"])?;
         copy_secret(&first.data, self.folder.path())?;
         for node in NODES {
             if node > 1 {
@@ -203,8 +209,18 @@ impl Cluster {
         items
     }
 
-    pub(crate) fn has_nats(&self) -> bool {
-        self.nats.is_some()
+    /// False if this machine lacks what the check needs.
+    pub(crate) fn can_check(&self, check: Check) -> bool {
+        match check {
+            Check::FanOut => self.nats.is_some(),
+            Check::FullDisk => !self.left_out.contains(&NO_FULL_DISK),
+            _ => true,
+        }
+    }
+
+    /// New folders on disk and in memory, for processes beside the nodes.
+    pub(crate) fn new_folders(&self) -> Result<(TempDir, TempDir)> {
+        Ok((tempfile::tempdir_in(&self.folder)?, tempfile::tempdir_in(&self.memory)?))
     }
 
     /// Notes a fault in the record, and counts it for the summary.
@@ -477,29 +493,4 @@ impl Cluster {
     pub(crate) fn make_leader(&mut self, node: usize) -> Result<()> {
         self.until(&format!("node {node} to lead"), |it| it.request_leadership(node).then_some(()))
     }
-}
-
-/// The configuration file of a node that has these settings of its own.
-fn configuration(own: &serde_json::Value) -> String {
-    let shared = json!({
-        "admin.token": TOKEN,
-        "server.rate_limits": false,
-        "log.segment_bytes": 64 << 10,
-        // The scenarios take the snapshots, at times when the witness cannot fall behind retention.
-        "log.snapshot_interval_s": 0,
-        "limits.frame_bytes_max": 16 << 10,
-        "limits.snapshots_kept": 1,
-        "report.enabled": true,
-    });
-    let settings = [own, &shared].into_iter().filter_map(|it| it.as_object()).flatten();
-    let mut text: String = settings.map(|(name, value)| format!("{name} = {value}\n")).collect();
-    text += include_str!("venue.toml");
-    for name in ACCOUNTS.split(' ') {
-        text += &format!(
-            "\n[[account]]\nname = \"{name}\"\npermissions = [\"TRADE\", \"DEPOSIT\", \"WITHDRAW\"]\n\
-             balances = {{ USDT = \"1000000000\", BTC = \"10000000\" }}\n\
-             [[account.key]]\nkey = \"{name}\"\nkind = \"hmac\"\nsecret = \"{name}\"\n"
-        );
-    }
-    text
 }

@@ -63,6 +63,25 @@ pub(crate) struct Disconnect {
     pub(crate) order: u64,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Fill {
+    pub(crate) trade: u64,
+    pub(crate) order: u64,
+}
+
+/// The response to a query of an account's fills.
+#[derive(Debug, Clone)]
+pub(crate) struct FillList {
+    pub(crate) node: usize,
+    pub(crate) account: String,
+    pub(crate) fills: Vec<Fill>,
+}
+
+/// Such an account trades only futures, and no other does.
+pub(crate) fn is_futures(account: &str) -> bool {
+    account.starts_with("futures")
+}
+
 /// A time in which a fault lasted.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Span {
@@ -77,6 +96,9 @@ pub(crate) struct History {
     /// By their ids.
     pub(crate) deposits: Vec<(String, Call)>,
     pub(crate) queries: Vec<Query>,
+    pub(crate) fill_lists: Vec<FillList>,
+    /// The ClOrdIDs of the FIX trader, each with the OrderID that it was told, if any.
+    pub(crate) fix_orders: Vec<(String, Option<u64>)>,
     pub(crate) streams: Vec<Stream>,
     /// Subscriptions that got a response, accepted or not.
     pub(crate) subscriptions: Vec<Call>,

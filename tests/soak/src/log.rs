@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use crate::history::{Fill, is_futures};
+
 /// The position of a command in the log, counted from 1.
 pub(crate) type Position = usize;
 
@@ -25,7 +27,10 @@ pub(crate) struct Log {
     pub(crate) disconnect_cancels: HashMap<u64, Position>,
     /// The first step of each revert, which cancels all orders.
     pub(crate) reverts: Vec<Position>,
+    /// The ids of the spot trades.
     pub(crate) trades: Vec<u64>,
+    /// By account.
+    pub(crate) fills: HashMap<String, Vec<Fill>>,
 }
 
 impl Log {
@@ -49,7 +54,8 @@ impl Log {
         match (words.as_slice(), number("#")) {
             (["accepted", _, account, ..], Some(id)) => {
                 let (account, name) = (account.to_string(), marked("id=").unwrap_or("").to_owned());
-                let is_restored = command.contains(" without_terms");
+                let is_restored = command.contains(" without_terms")
+                    || is_futures(&account) && !command.contains(" session=");
                 self.orders.insert(id, Accepted { position, account, name, is_restored });
             }
             (["canceled", ..], Some(id)) if command.contains(" disconnect") => {
@@ -63,9 +69,22 @@ impl Log {
                     self.deposits.entry(id.to_owned()).or_default().push(position);
                 }
             }
-            (["trade", ..], _) => self.trades.extend(number("$")),
+            (["trade", ..], _) => {
+                let orders = words.iter().filter_map(|it| it.strip_prefix('#')?.parse().ok());
+                self.add_trade(number("$").unwrap_or(0), orders);
+            }
             _ => {}
         }
+    }
+
+    fn add_trade(&mut self, trade: u64, orders: impl Iterator<Item = u64>) {
+        let mut is_spot = true;
+        for order in orders {
+            let Some(Accepted { account, .. }) = self.orders.get(&order) else { continue };
+            is_spot &= !is_futures(account);
+            self.fills.entry(account.clone()).or_default().push(Fill { trade, order });
+        }
+        self.trades.extend(is_spot.then_some(trade));
     }
 }
 

@@ -11,14 +11,20 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a tool talks to its terminal")]
 
 mod audit;
+mod branch;
+mod branch_actions;
 mod checks;
 mod client;
 mod cluster;
+mod configuration;
+mod fix_trader;
 mod history;
 mod log;
+mod memory;
 mod nats;
 mod neighbours;
 mod node;
+mod node_actions;
 mod probes;
 mod record;
 mod scenarios;
@@ -71,6 +77,15 @@ enum Test {
         #[arg(long, value_name = "BINARY")]
         program: PathBuf,
     },
+    /// Check that the memory of a demo levels off
+    Memory {
+        /// Run for so long, and at least until the histories are full
+        #[arg(long, default_value_t = 15)]
+        minutes: u32,
+        /// The binary of `outcry` to test
+        #[arg(long, value_name = "BINARY")]
+        program: PathBuf,
+    },
     /// Measure a good client beside each kind of bad one
     Neighbours {
         /// The binary of `outcry` to test
@@ -111,10 +126,19 @@ fn run(test: Test) -> Result<bool> {
         }
         Test::Upgrade { seed, from, program } => {
             let (from, program) = (binary(&from, "--from")?, binary(&program, "--program")?);
+            ensure!(
+                from != program,
+                "--from and --program are the same file: name a newer one with --program"
+            );
             let seed = seed_or_fresh(seed);
             let setup = Setup { seed, program: from, has_faults: false, interrupted };
             run_test(&setup, Load::UPGRADE, &Check::of_upgrade(), |it| upgrade::run(it, &program))
         }
+        Test::Memory { minutes, program } => memory::run(
+            &binary(&program, "--program")?,
+            Duration::from_secs(u64::from(minutes) * 60),
+            &interrupted,
+        ),
         Test::Neighbours { program } => {
             neighbours::run(&binary(&program, "--program")?, &interrupted)
         }
@@ -151,7 +175,7 @@ fn run_test(
     let outcome = audit::folders(&mut cluster);
     client.require(Check::FoldersIntact, outcome);
     let required: Vec<Check> =
-        required.iter().copied().filter(|it| *it != Check::FanOut || cluster.has_nats()).collect();
+        required.iter().copied().filter(|it| cluster.can_check(*it)).collect();
     let (table, is_passed) = client.verdicts().summary(&required);
     println!("\n{}\n{table}", cluster.summary());
     client.record.flush()?;

@@ -8,7 +8,9 @@ use std::process::{Command, ExitStatus, Stdio};
 use anyhow::{Context, Result, ensure};
 use client::{Process, Signal, cluster};
 use drill::FakeClock;
+use serde_json::{Value, json};
 
+use crate::configuration::{configuration, merge};
 use crate::log::number_after;
 
 pub(crate) struct Node {
@@ -17,6 +19,12 @@ pub(crate) struct Node {
     pub(crate) program: PathBuf,
     pub(crate) data: PathBuf,
     pub(crate) config: PathBuf,
+    /// Its own settings. They and its paths take effect at the next start.
+    pub(crate) settings: Value,
+    /// Its history database, which is outside of its data folder and so outlives it.
+    pub(crate) database: PathBuf,
+    /// The words before the program on its command line.
+    pub(crate) wrapper: Vec<String>,
     /// Its folder in shared memory.
     pub(crate) runtime: PathBuf,
     pub(crate) clock: Option<FakeClock>,
@@ -36,6 +44,9 @@ impl Node {
             data: path(""),
             config: path(".toml"),
             runtime: memory.join(number.to_string()),
+            settings: json!({}),
+            database: path(".db"),
+            wrapper: Vec::new(),
             clock: None,
             output: path(".log"),
             process: None,
@@ -47,8 +58,30 @@ impl Node {
         self.process.as_ref().filter(|_| self.is_running).map(Process::id)
     }
 
+    pub(crate) fn database_url(&self) -> String {
+        format!("sqlite:{}", self.database.display())
+    }
+
+    fn write_config(&self) -> Result<()> {
+        let mut settings = json!({
+            "data.directory": self.data,
+            "data.runtime_directory": self.runtime,
+            "report.url": self.database_url(),
+        });
+        merge(&mut settings, &self.settings);
+        Ok(fs::write(&self.config, configuration(&settings))?)
+    }
+
+    /// Runs `outcry WORDS… --config FILE`.
+    pub(crate) fn configured(&self, words: &[&str]) -> Result<String> {
+        self.write_config()?;
+        self.run(&[words, &["--config"]].concat(), &self.config)
+    }
+
     pub(crate) fn start(&mut self) -> Result<()> {
-        let mut command = Command::new(&self.program);
+        self.write_config()?;
+        let mut command = Command::new("env");
+        command.args(&self.wrapper).arg(&self.program);
         command.args(["serve", "--config"]).arg(&self.config);
         command.envs(self.clock.iter().flat_map(FakeClock::environment));
         self.process =
@@ -126,13 +159,13 @@ impl Node {
         segments.filter_map(|line| number_after("sequence", line)).min()
     }
 
-    /// The segments of its command log, the oldest first.
-    pub(crate) fn command_segments(&self) -> Result<Vec<PathBuf>> {
+    /// The segments of its log of `commands` or `events`, the oldest first.
+    pub(crate) fn segments(&self, log: &str) -> Result<Vec<PathBuf>> {
         let mut segments = Vec::new();
         for entry in fs::read_dir(self.data.join("log"))? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
-            if name.starts_with("commands-") && name.ends_with(".seg") {
+            if name.starts_with(log) && name.ends_with(".seg") {
                 segments.push(entry.path());
             }
         }

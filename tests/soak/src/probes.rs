@@ -1,11 +1,14 @@
 //! Checks that drive the exchange themselves and know the result at once.
 
+use std::fs;
+
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::client::{NewOrder, Socket};
+use crate::client::{NODES, NewOrder, Socket};
 use crate::cluster::{Cluster, TIMEOUT_MS};
 use crate::history::Outcome;
+use crate::node::Node;
 use crate::record::Ms;
 use crate::verdicts::Check;
 
@@ -124,7 +127,9 @@ pub(crate) fn check_disconnect(cluster: &mut Cluster, node: usize) -> Result<()>
 
 /// Queries a node's report database, and returns the rows as CSV without the header.
 pub(crate) fn query_report(cluster: &Cluster, node: usize, sql: &str) -> Result<Vec<String>> {
-    let csv = cluster.node(node).tool(&["report", "--csv", "--sql", sql, "--data"])?;
+    let url = cluster.node(node).database_url();
+    let csv =
+        cluster.node(node).tool(&["report", "--csv", "--url", &url, "--sql", sql, "--data"])?;
     Ok(csv.lines().skip(1).map(str::to_owned).collect())
 }
 
@@ -151,3 +156,57 @@ pub(crate) fn check_report(cluster: &mut Cluster, node: usize, may_end: bool) ->
     });
     Ok(follows == Some(true))
 }
+
+/// The two nodes that are not the witness.
+pub(crate) fn victim_and_source(cluster: &mut Cluster) -> (usize, usize) {
+    let next = |node: usize| node % NODES.len() + 1;
+    cluster.shuffled([next(cluster.witness), next(next(cluster.witness))]).into()
+}
+
+pub(crate) fn place_many(cluster: &Cluster, node: usize, order: NewOrder<'_>, count: usize) {
+    if let Ok(mut socket) = cluster.client.connect(node) {
+        socket.place_many(order, count);
+    }
+}
+
+/// A report that cannot continue is started over, or it would hold back retention for the rest of the run.
+pub(crate) fn check_and_renew_report(cluster: &mut Cluster, node: usize) -> Result<()> {
+    if check_report(cluster, node, true)? {
+        return Ok(());
+    }
+    cluster.stop(node)?;
+    let Node { data, database, .. } = cluster.node(node);
+    if data.join("reporters").exists() {
+        fs::remove_dir_all(data.join("reporters"))?;
+    }
+    let files = ["db", "db-wal", "db-shm"].map(|it| database.with_extension(it));
+    files.iter().filter(|it| it.exists()).try_for_each(fs::remove_file)?;
+    cluster.start_node(node)
+}
+
+pub(crate) fn last_sequence(cluster: &mut Cluster, node: usize) -> Result<u64> {
+    cluster.until("the end of the log", |it| {
+        it.client.admin_get(node, "state").body["sequence"].as_u64()
+    })
+}
+
+/// Trades and takes snapshots until retention has removed this command on `source` and the witness.
+pub(crate) fn remove_log_up_to(cluster: &mut Cluster, source: usize, sequence: u64) -> Result<()> {
+    let nodes = [source, cluster.witness];
+    let is_removed = |it: &Cluster| {
+        nodes.iter().all(|node| it.node(*node).first_sequence() > Some(sequence + 1))
+    };
+    cluster.until("retention, which a report that has ended holds back", |it| {
+        if is_removed(it) {
+            return Some(());
+        }
+        place_many(it, source, NewOrder::immediate("filler"), 2 * SEGMENT_ORDERS);
+        for node in nodes {
+            it.client.admin(node, "POST", "snapshot", &json!({}));
+        }
+        it.wait(700).ok().filter(|()| is_removed(it))
+    })
+}
+
+/// These fill one segment of the command log.
+pub(crate) const SEGMENT_ORDERS: usize = 470;

@@ -1,6 +1,6 @@
 //! The scenarios of `soak cluster`. They run in rounds; a round has each once, in a seeded order.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::thread;
@@ -14,14 +14,18 @@ use crate::checks::{ISOLATION_NOTICED_MS, LATE_MS};
 use crate::client::{NODES, NOT_FOUND, NewOrder};
 use crate::cluster::{Background, Cluster, Fault, TIMEOUT_MS};
 use crate::history::{Disconnect, Order, Outcome, Span};
-use crate::probes::{self, Decision};
+use crate::probes::{
+    self, Decision, SEGMENT_ORDERS, check_and_renew_report, last_sequence, place_many,
+    remove_log_up_to, victim_and_source,
+};
 use crate::record::{Ms, seconds};
 use crate::verdicts::Check;
 use crate::workload::SUBSCRIBE;
+use crate::{branch_actions, node_actions};
 
 type Scenario = fn(&mut Cluster) -> Result<()>;
 
-const SCENARIOS: [(&str, Scenario); 10] = [
+const SCENARIOS: [(&str, Scenario); 19] = [
     ("long partition", long_partition),
     ("paused successor", paused_successor),
     ("long absence", long_absence),
@@ -32,12 +36,19 @@ const SCENARIOS: [(&str, Scenario); 10] = [
     ("slow follower", slow_follower),
     ("restart of all nodes", restart_all),
     ("random faults", random_faults),
+    ("backup", node_actions::backup),
+    ("renamed folder", node_actions::rename),
+    ("replaced machine", node_actions::replace_machine),
+    ("changed retention", node_actions::change_retention),
+    ("restore", branch_actions::restore),
+    ("fork", branch_actions::fork),
+    ("copied folder", branch_actions::copy),
+    ("skipped command", branch_actions::skip),
+    ("full disk", branch_actions::fill_disk),
 ];
 
 /// More commands than a revert sends at a time.
 const REVERTED_ORDERS: usize = 300;
-/// These fill one segment of the command log.
-const SEGMENT_ORDERS: usize = 470;
 const DAMAGE_OFFSET: u64 = 40_000;
 /// Whether the log is still there depends on its size, and so on the speed of the machine.
 const DAMAGE_SETUPS_MAX: usize = 5;
@@ -156,42 +167,6 @@ fn wiped_disk(cluster: &mut Cluster) -> Result<()> {
     return_by_snapshot(cluster, node, source, 1)
 }
 
-fn last_sequence(cluster: &mut Cluster, node: usize) -> Result<u64> {
-    cluster.until("the end of the log", |it| {
-        it.client.admin_get(node, "state").body["sequence"].as_u64()
-    })
-}
-
-/// The two nodes that are not the witness.
-fn victim_and_source(cluster: &mut Cluster) -> (usize, usize) {
-    let next = |node: usize| node % NODES.len() + 1;
-    cluster.shuffled([next(cluster.witness), next(next(cluster.witness))]).into()
-}
-
-/// Trades and takes snapshots until retention has removed this command on `source` and the witness.
-fn remove_log_up_to(cluster: &mut Cluster, source: usize, sequence: u64) -> Result<()> {
-    let nodes = [source, cluster.witness];
-    let is_removed = |it: &Cluster| {
-        nodes.iter().all(|node| it.node(*node).first_sequence() > Some(sequence + 1))
-    };
-    cluster.until("retention, which a report that has ended holds back", |it| {
-        if is_removed(it) {
-            return Some(());
-        }
-        place_many(it, source, NewOrder::immediate("filler"), 2 * SEGMENT_ORDERS);
-        for node in nodes {
-            it.client.admin(node, "POST", "snapshot", &json!({}));
-        }
-        it.wait(700).ok().filter(|()| is_removed(it))
-    })
-}
-
-fn place_many(cluster: &Cluster, node: usize, order: NewOrder<'_>, count: usize) {
-    if let Ok(mut socket) = cluster.client.connect(node) {
-        socket.place_many(order, count);
-    }
-}
-
 /// Starts a node whose log ends at `end` or before, and queries it for orders that it never executed.
 fn return_by_snapshot(cluster: &mut Cluster, node: usize, source: usize, end: u64) -> Result<()> {
     cluster.set_background(Background::None, &[])?;
@@ -221,23 +196,6 @@ fn lead_from_disk(cluster: &mut Cluster, node: usize) -> Result<()> {
     cluster.make_leader(node)
 }
 
-/// A report that cannot continue is started over, or it would hold back retention for the rest of the run.
-fn check_and_renew_report(cluster: &mut Cluster, node: usize) -> Result<()> {
-    if probes::check_report(cluster, node, true)? {
-        return Ok(());
-    }
-    cluster.stop(node)?;
-    for entry in fs::read_dir(&cluster.node(node).data)? {
-        let entry = entry?;
-        match entry.file_name().to_str() {
-            Some("reporters") => fs::remove_dir_all(entry.path())?,
-            Some(name) if name.starts_with("report.db") => fs::remove_file(entry.path())?,
-            _ => {}
-        }
-    }
-    cluster.start_node(node)
-}
-
 /// One bit is wrong in an old segment of the leader, and a returning node needs that segment.
 fn damaged_segment(cluster: &mut Cluster) -> Result<()> {
     for _ in 0..DAMAGE_SETUPS_MAX {
@@ -259,7 +217,7 @@ fn try_damaged_segment(cluster: &mut Cluster) -> Result<bool> {
     let too_dear = NewOrder { price: u32::MAX, ..NewOrder::immediate("filler") };
     place_many(cluster, damaged, too_dear, 2 * SEGMENT_ORDERS);
     lead_from_disk(cluster, damaged)?;
-    let segments = cluster.node(damaged).command_segments()?;
+    let segments = cluster.node(damaged).segments("commands")?;
     let is_needed = cluster.node(damaged).first_sequence().is_some_and(|first| first <= end);
     let segment = segments.iter().nth_back(1).filter(|_| is_needed);
     if let Some(segment) = segment {

@@ -36,6 +36,18 @@ pub(crate) enum Check {
     Recovers,
     FoldersIntact,
     EventsEqual,
+    FixOnce,
+    Fills,
+    Backup,
+    ReadyTrades,
+    Retention,
+    Restore,
+    Archive,
+    Fork,
+    DamagedViews,
+    Copy,
+    Skip,
+    FullDisk,
     NoTradingGap,
     RulesWait,
     RulesRise,
@@ -49,7 +61,7 @@ enum Test {
 }
 
 /// Each check with the test that must exercise it.
-const CHECKS: [(Check, Test, &str); 31] = [
+const CHECKS: [(Check, Test, &str); 43] = [
     (Check::Durable, Test::Both, "an acknowledged command is in the log"),
     (Check::Once, Test::Both, "no command is executed twice"),
     (Check::RejectedStaysOut, Test::Both, "a rejected command is not executed"),
@@ -78,9 +90,21 @@ const CHECKS: [(Check, Test, &str); 31] = [
     (Check::Recovers, Test::Both, "all nodes trade again after a fault"),
     (Check::FoldersIntact, Test::Both, "each data folder is intact"),
     (Check::EventsEqual, Test::Both, "all nodes have equal events"),
+    (Check::FixOnce, Test::Faults, "a resent FIX order is executed once"),
+    (Check::Fills, Test::Both, "the fills of the API are those of the log"),
+    (Check::Backup, Test::Faults, "a backup succeeds while retention runs"),
+    (Check::ReadyTrades, Test::Faults, "a ready node trades after its old machine ran"),
+    (Check::Retention, Test::Faults, "retention keeps at least half of its limit"),
+    (Check::Restore, Test::Faults, "a restored exchange shows no lost fill"),
+    (Check::Archive, Test::Faults, "the archive fits a restored folder"),
+    (Check::Fork, Test::Faults, "a fork has the orders and fills up to its start"),
+    (Check::DamagedViews, Test::Faults, "`verify` finds damaged views"),
+    (Check::Copy, Test::Faults, "a started copy leaves the original alone"),
+    (Check::Skip, Test::Faults, "a skipped command stays skipped"),
+    (Check::FullDisk, Test::Faults, "a full disk rejects orders and accepts cancels"),
     (Check::NoTradingGap, Test::Upgrade, "trading never stops"),
     (Check::RulesWait, Test::Upgrade, "the rules stay while an old node is a member"),
-    (Check::RulesRise, Test::Upgrade, "the rules rise after the last upgrade"),
+    (Check::RulesRise, Test::Upgrade, "the new rules apply after the last upgrade"),
 ];
 
 impl Check {

@@ -10,8 +10,9 @@ use anyhow::{Result, anyhow};
 use protocol::random::Random;
 use serde_json::{Value, json};
 
-use crate::client::{Client, Health, NODES, NOT_FOUND, NewOrder, Response};
-use crate::history::{Outcome, Query, Stream};
+use crate::client::{Client, FUTURES_SYMBOL, Health, NODES, NOT_FOUND, NewOrder, Response};
+use crate::fix_trader::FixTrader;
+use crate::history::{FillList, Outcome, Query, Stream};
 
 use crate::verdicts::Check;
 
@@ -21,7 +22,7 @@ pub(crate) const SUBSCRIBE: &str = "userDataStream.subscribe.signature";
 pub(crate) struct Load {
     /// Between two orders of one trader.
     order_interval_ms: u64,
-    /// Tests guarantees of the admin API that the released version does not give.
+    /// Tests guarantees of the admin API and of FIX that the released version does not give.
     has_operator: bool,
 }
 
@@ -78,6 +79,15 @@ impl Workload {
             let stop = Arc::clone(&streams.stop);
             streams.repeat(client, 300, move |it| follow_user_stream(it, node, &stop));
         }
+        let mut random = Random::lane(seed, 3);
+        requests.repeat(client, 300, move |it| list_fills(it, &mut random));
+        if !client.fix_addresses.is_empty() {
+            let (mut random, mut placed) = (Random::lane(seed, 4), 0);
+            requests
+                .repeat(client, 250, move |it| trade_futures(it, random.pick(&NODES), &mut placed));
+            let mut trader = FixTrader::new(Random::lane(seed, 5), load.has_operator);
+            requests.repeat(client, 500, move |it| trader.step(it));
+        }
         if load.has_operator {
             let mut operator =
                 Operator { random: Random::lane(seed, 2), unknown_prices: Vec::new() };
@@ -102,6 +112,31 @@ fn trade(client: &Client, node: usize, buys: &mut bool) {
     let (order, _) =
         client.place(node, NewOrder { side, price: 100, ..NewOrder::resting(&account) });
     *buys ^= order.id.is_some();
+}
+
+/// Two accounts open a position against each other, and close it again.
+fn trade_futures(client: &Client, node: usize, placed: &mut usize) {
+    let (account, side) =
+        [("futures-1", "BUY"), ("futures-2", "SELL"), ("futures-1", "SELL"), ("futures-2", "BUY")]
+            [*placed % 4];
+    let order = NewOrder { symbol: FUTURES_SYMBOL, side, price: 100, ..NewOrder::resting(account) };
+    *placed += usize::from(client.place(node, order).0.id.is_some());
+}
+
+/// Queries the newest fills of an account, and then older ones, which may be only in the history database.
+fn list_fills(client: &Client, random: &mut Random) {
+    let (node, account) =
+        (random.pick(&NODES), random.pick(&["trader-1", "trader-2", "futures-1"]));
+    let Some(newest) = client.fills(node, account, None) else { return };
+    let older = newest
+        .first()
+        .and_then(|it| client.fills(node, account, Some(random.between(1, it.trade))));
+    let lists = older.into_iter().chain([newest]).map(|fills| FillList {
+        node,
+        account: account.to_owned(),
+        fills,
+    });
+    client.history().fill_lists.extend(lists);
 }
 
 /// An admin command that can be recognized in the log.

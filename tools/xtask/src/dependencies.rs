@@ -83,7 +83,7 @@ const ROWS: &[Row] = &[
     row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
     row("tests/fuzz", "fuzz", ANY_ABOVE),
     row("tests/bench", "bench", ANY_ABOVE),
-    row("tests/soak", "soak", "protocol client clients drill test-support"),
+    row("tests/soak", "soak", "protocol fix client clients drill test-support"),
     row("tools/xtask", "xtask", ""),
 ];
 

@@ -62,6 +62,8 @@ usage: cargo xtask <what>
                                the logs
   soak certify [--runs N]      `outcry certify`: the careful bot passes every scenario N times (3), and each
                                bot with a defect fails its check
+  soak memory [--minutes M] [--program BINARY]
+                               checks that the memory of a demo levels off under accelerated traffic
   soak upgrade [--from BINARY] [--program BINARY]
                                upgrades three nodes of the released version one at a time under load";
 
@@ -113,7 +115,9 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["feed", rest @ ..] => soak::FEED.run(root, count("--seconds", rest)?),
         ["neighbours"] => run(root, &["neighbours", &build_release(root)?.to_string_lossy()]),
         ["neighbours", binary] => soak_cluster::run(root, "neighbours", &["--program", binary]),
-        ["soak", test @ ("cluster" | "upgrade"), rest @ ..] => soak_cluster::run(root, test, rest),
+        ["soak", test @ ("cluster" | "memory" | "upgrade"), rest @ ..] => {
+            soak_cluster::run(root, test, rest)
+        }
         ["soak", "certify", rest @ ..] => soak::certify(root, count("--runs", rest)?),
         ["soak", "--commands", _] => soak::run(root, 100, count("--commands", &arguments[1..])?),
         ["soak", rest @ ..] => soak::run(root, count("--percent", rest)?.unwrap_or(100), None),

@@ -8,7 +8,7 @@ mod tests;
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::history::{Call, History, Order, Outcome, Query, Stream};
+use crate::history::{Call, FillList, History, Order, Outcome, Query, Stream};
 use crate::log::{Log, Position};
 use crate::record::{Ms, seconds};
 use crate::verdicts::Check;
@@ -33,6 +33,8 @@ pub(crate) fn check(history: &History, log: &Log) -> Vec<Verdict> {
     history.deposits.iter().for_each(|(id, call)| checker.deposit(id, *call));
     history.queries.iter().for_each(|query| checker.query(query));
     history.streams.iter().for_each(|stream| checker.stream(stream));
+    history.fill_lists.iter().for_each(|list| checker.fills(list));
+    history.fix_orders.iter().for_each(|(name, id)| checker.fix_order(name, *id));
     checker.disconnects();
     checker.reverts();
     checker.isolations();
@@ -175,6 +177,34 @@ impl<'a> Checker<'a> {
             let at = logged.iter().zip(orders).take_while(|(left, right)| left == right).count();
             let what = describe(&format!("the subscription of {account}"), *subscription);
             format!("{what} has order {:?} where the log has {:?}", orders.get(at), logged.get(at))
+        });
+    }
+
+    /// A list has only fills of the log, each once, and lacks none between its first and its last trade.
+    fn fills(&mut self, FillList { node, account, fills }: &FillList) {
+        let (Some(first), Some(last)) = (fills.first(), fills.last()) else { return };
+        let logged = self.log.fills.get(account).map_or(&[][..], Vec::as_slice);
+        let logged = Vec::from_iter(
+            logged.iter().filter(|it| (first.trade..=last.trade).contains(&it.trade)),
+        );
+        let wrong = fills
+            .iter()
+            .enumerate()
+            .find(|(at, it)| !logged.contains(it) || fills[..*at].contains(it));
+        // The limit may fall between the two fills of a self-trade.
+        let missing = logged
+            .iter()
+            .find(|it| ![first.trade, last.trade].contains(&it.trade) && !fills.contains(it));
+        self.expect(Check::Fills, wrong.is_none() && missing.is_none(), || {
+            format!("the fills of {account} at node {node}: wrong {wrong:?}, missing {missing:?}")
+        });
+    }
+
+    fn fix_order(&mut self, name: &str, told: Option<u64>) {
+        let ids = self.ids.get(name).cloned().unwrap_or_default();
+        let holds = told.map_or(ids.len() <= 1, |id| ids == [id]);
+        self.expect(Check::FixOnce, holds, || {
+            format!("order {name} was reported as {told:?}, and the log has {ids:?}")
         });
     }
 

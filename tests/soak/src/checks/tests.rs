@@ -1,7 +1,9 @@
 //! A small correct run, and one planted fault for each check.
 
 use super::check;
-use crate::history::{Call, Disconnect, History, Order, Outcome, Query, Span, Stream, WINDOW_MS};
+use crate::history::{
+    Call, Disconnect, Fill, FillList, History, Order, Outcome, Query, Span, Stream, WINDOW_MS,
+};
 use crate::log::Log;
 use crate::record::Ms;
 use crate::verdicts::Check;
@@ -53,6 +55,8 @@ fn history() -> History {
         disconnects: vec![Disconnect { node: 3, at: 1_500, order: 1 }],
         reverts: vec![(3, 1_200)],
         pauses: Vec::new(),
+        fill_lists: Vec::new(),
+        fix_orders: vec![("a".into(), Some(1))],
         isolations: vec![Span { node: 3, from: 1_000, to: 20_000 }],
     }
 }
@@ -107,4 +111,18 @@ fn a_stream_with_a_gap_or_on_an_isolated_node_is_found() {
     fails(|it| it.streams[1].closed = 8_000, "", &[Check::IsolatedClosesStreams]);
     let accept = |it: &mut History| it.subscriptions[0].outcome = Outcome::Acknowledged;
     fails(accept, "", &[Check::IsolatedRejectsStreams]);
+}
+
+#[test]
+fn an_invented_missing_or_repeated_fill_is_found() {
+    let trades: String =
+        (1..=3).map(|it| format!("  trade ${it} 1 @ 100 maker #1 taker #9 sell\n")).collect();
+    for (listed, is_right) in
+        [(&[2, 3][..], true), (&[1, 3], false), (&[3, 4], false), (&[2, 2], false)]
+    {
+        let fills = listed.iter().map(|it| Fill { trade: *it, order: 1 }).collect();
+        let list = FillList { node: 1, account: "alice".into(), fills };
+        fails(|it| it.fill_lists.push(list), &trades, if is_right { &[] } else { &[Check::Fills] });
+    }
+    fails(|it| it.fix_orders[0].1 = Some(2), "", &[Check::FixOnce]);
 }
