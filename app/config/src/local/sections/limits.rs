@@ -32,15 +32,14 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "limits.snapshots_kept",
         default: "3",
-        about: "Number of snapshots to keep. Older ones are deleted.",
+        about: "Number of snapshots to keep. Retention keeps one more, at the start of the log.",
         value: Number(1..=100, "{} snapshots", U32(|it| &mut it.snapshots_kept)),
     },
     Setting {
         key: "limits.retention_bytes_max",
         default: "0",
         about: "Size limit of both logs together. If they exceed it after a snapshot, \
-                [retention](../operate/retention.md) deletes the segments before the oldest kept \
-                snapshot.",
+                [retention](../operate/retention.md) deletes the oldest segments.",
         value: Number(
             0..=UNBOUNDED,
             "{} bytes; 0 keeps everything",
