@@ -245,6 +245,11 @@ impl Server {
                 None => self.view_snapshots.update(&facts, engine, &false.into()),
             },
             Err(error) if is_no_space(&error) => Err(error),
+            Err(error) if is_data_missing => {
+                return Err(
+                    error.context("the data was deleted or moved, so the last snapshot has failed")
+                );
+            }
             Err(error) => return Err(error),
         };
         if let Err(error) = saved {

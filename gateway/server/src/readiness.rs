@@ -18,8 +18,9 @@ const BEHIND_MAX: u64 = 50_000;
 const DISK_HANGS: &str =
     "halted: a write to the disk hangs; it goes on when that ends: check the disk";
 
-const DATA_MISSING: &str = "halted: the data folder or its log was deleted or moved. Move it back; or stop the \
-                            exchange with SIGTERM, and start it again, from a backup if the folder is gone";
+const DATA_MISSING: &str = "halted: the data folder or its log was deleted or moved. Move it back, or stop with \
+                            SIGTERM and start again. If the folder is gone, a single node needs a backup, and a \
+                            node of a cluster a folder with only secret.key";
 
 /// The current problems, the worst first.
 #[derive(Debug, Default, PartialEq, Eq)]
