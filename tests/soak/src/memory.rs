@@ -39,17 +39,23 @@ pub(crate) fn run(program: &Path, length: Duration, interrupted: &AtomicBool) ->
         command("serve --demo --listen 127.0.0.1:0 --set server.rate_limits=false --data", &data);
     let mut server = Process::serve(&mut serve, &folder.path().join("log"))?;
     server.wait_until_ready(TIMEOUT)?;
-    ensure!(FakeClock::is_loaded_in(server.id()), "libfaketime needs a dynamically linked binary");
+    let has_clock = FakeClock::is_loaded_in(server.id());
+    if !has_clock {
+        println!("left out: the faster clock, which needs a dynamically linked binary");
+    }
     let env = fs::read_to_string(data.join("demo.env"))?;
     let env: HashMap<&str, &str> = env.lines().filter_map(|it| it.split_once('=')).collect();
     let rest = Rest::new(env["BASE_HTTP"]).with_token(env["ADMIN_TOKEN"]);
     let (began, mut samples, mut commands) = (Instant::now(), Vec::new(), 0);
-    println!("hours   commands  heap MB  peak MB");
+    println!("round   commands  heap MB  peak MB");
     while began.elapsed() < length || commands < COMMANDS_MIN {
         ensure!(!interrupted.load(Ordering::Acquire), "interrupted");
-        let hours = samples.len();
-        clock.set(hours as i64 * 3_600)?;
-        thread::sleep(FakeClock::DELAY);
+        let round = samples.len();
+        let hours = if has_clock { round } else { 0 };
+        if has_clock {
+            clock.set(hours as i64 * 3_600)?;
+            thread::sleep(FakeClock::DELAY);
+        }
         let _subscriber = Socket::open(env["BASE_WS"], STREAMS, TIMEOUT)?;
         let load = command(LOAD, &data.join("demo.env")).output()?;
         // Status 1: a busy machine could not hold the rate.
@@ -60,13 +66,13 @@ pub(crate) fn run(program: &Path, length: Duration, interrupted: &AtomicBool) ->
         );
         trade_futures(&rest, &env, hours as u64 * 3_600_000)?;
         samples.push(megabytes(&server, "RssAnon:")?);
-        if hours % ROUNDS_PER_SNAPSHOT == 0 {
+        if round % ROUNDS_PER_SNAPSHOT == 0 {
             commands = rest.admin("GET", "state", &Value::Null)?.success()?["sequence"]
                 .as_u64()
                 .context("no sequence")?;
             println!(
-                "{hours:>5} {commands:>10} {:>8} {:>8}",
-                samples[hours],
+                "{round:>5} {commands:>10} {:>8} {:>8}",
+                samples[round],
                 megabytes(&server, "VmHWM:")?
             );
             rest.admin("POST", "snapshot", &Value::Null)?.success()?;
