@@ -53,8 +53,8 @@ pub struct Gateway {
     pub unsent: Arc<Pool>,
     /// The node to kill, or 0 for none. The process that started the nodes polls this.
     pub doomed: AtomicU32,
-    /// Held by the revert to a checkpoint that is running.
-    pub reverting: tokio::sync::Mutex<()>,
+    /// Held during a revert, a price move or a fill.
+    pub admin_task: tokio::sync::Mutex<()>,
     connections: Arc<AtomicUsize>,
     next_connection: AtomicU64,
 }
@@ -84,7 +84,7 @@ impl Gateway {
             scheduler: Arc::new(scheduler),
             unsent: Pool::new(UNSENT_BYTES_MAX, UNSENT_BYTES_EACH),
             doomed: AtomicU32::new(0),
-            reverting: tokio::sync::Mutex::default(),
+            admin_task: tokio::sync::Mutex::default(),
             connections: Arc::default(),
             next_connection: AtomicU64::new(1),
         }

@@ -240,6 +240,8 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetPrices": [{"follow": True}, {"mark": "100", "fundingRate": "-0.0001"}],
         "adminSettleFunding": [{"rate": "0.0001"}],
         "adminSetPosition": [{"quantity": "-1", "entryPrice": "100"}],
+        "adminMovePrice": [{"account": "demo-b", "price": "100", "markOnly": True, "liquidity": "0"}],
+        "adminFillOrder": [{"account": "demo-b"}],
         "adminSetMirror": [{"queue": "front"}],
         "adminReplaceOrder": [{"price": "102", "quantity": "2"}],
         "adminSetRisk": [{"account": "demo-b", "openOrdersMax": 50}],
@@ -264,10 +266,12 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
         change("POST", "lanes", {"name": name, "record": True})
     if operation.path.endswith("/mirror"):
         there["symbol"] = "BTCUSDT"
-    if operation.path.endswith(("/prices", "/funding", "/positions/{symbol}")):
+    if operation.path.endswith(("/prices", "/funding", "/move", "/positions/{symbol}")):
         there["symbol"] = "LTCUSDT.P"
     if "id" in wanted:
-        there["id"] = call("POST", "order", **SELL)["orderId"]
+        # A fill would also take the orders ahead of it, which other examples need.
+        order = SELL | {"price": "100.5"} if operation.path.endswith("/fill") else SELL
+        there["id"] = call("POST", "order", **order)["orderId"]
     return {part: there[part] for part in wanted}
 
 

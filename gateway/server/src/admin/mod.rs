@@ -5,12 +5,15 @@
 mod accounts;
 mod checkpoints;
 mod cluster;
+mod counterparty;
+mod fill;
 mod futures;
 mod latency;
 mod listing;
 mod mirror;
 mod orders;
 mod performance;
+mod price_move;
 mod repairs;
 mod request;
 mod revert;
@@ -202,6 +205,7 @@ impl Admin<'_> {
             ("GET", ["instruments", symbol, "prices"]) => self.prices(symbol),
             ("PUT", ["instruments", symbol, "prices"]) => self.set_prices(symbol).await,
             ("POST", ["instruments", symbol, "funding"]) => self.settle_funding(symbol).await,
+            ("POST", ["instruments", symbol, "move"]) => self.move_price(symbol).await,
             ("GET", ["accounts", name, "positions"]) => self.positions(name),
             ("PUT", ["accounts", name, "positions", of]) => self.set_position(name, of).await,
             ("GET", ["clock"]) => self.clock(),
@@ -215,6 +219,7 @@ impl Admin<'_> {
             ("PUT", ["accounts", name, "kill-switch"]) => self.set_kill_switch(Some(name)).await,
             ("DELETE", ["orders"]) => self.cancel_all().await,
             ("PUT", ["orders", id]) => self.replace_order(id).await,
+            ("POST", ["orders", id, "fill"]) => self.fill_order(id).await,
             ("GET", ["orders", id, "life"]) => self.audit_trail(id).await,
             ("GET", ["refusals"]) => self.rejections(),
             ("GET", ["latency"]) => self.latency(None).await,

@@ -1,13 +1,13 @@
 //! An admin request, and the helpers that all its handlers share.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{Gateway, ViewGuard};
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::OrderState;
 use gateway_core::state::{
-    CommandSender, ExecutedCommand, Failure, OrderCore, PendingRequest, Views,
+    CommandSender, ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest, Views,
 };
 use gateway_core::wire::http::decode;
 use marketdata::Instrument;
@@ -16,6 +16,9 @@ use serde::Deserialize;
 use tokio::sync::oneshot;
 
 use ::accounts::Account;
+
+/// A task of several commands waits this long for another one to end.
+const TASK_WAIT_MAX: Duration = Duration::from_secs(5);
 
 pub(super) type AdminResult = Result<String, ApiError>;
 
@@ -74,6 +77,22 @@ impl Admin<'_> {
             Err(error) if error == ApiError::plain(RejectReason::NoChange) => Ok(()),
             result => result.map(drop),
         }
+    }
+
+    /// Runs a task of several commands, one such task at a time. It does not end with its caller's connection.
+    pub(super) async fn run_alone(
+        &self,
+        task: impl Future<Output = AdminResult> + Send + 'static,
+    ) -> AdminResult {
+        let gateway = Arc::clone(self.gateway);
+        let task = tokio::spawn(async move {
+            let guard = tokio::time::timeout(TASK_WAIT_MAX, gateway.admin_task.lock()).await;
+            let _guard = guard.map_err(|_| {
+                rejection(409, "another revert, price move or fill is running: try again")
+            })?;
+            task.await
+        });
+        task.await.map_err(|_| ApiError::shutting_down())?
     }
 
     pub(super) fn query_param(&self, name: &str) -> Result<Option<String>, ApiError> {

@@ -1,7 +1,6 @@
-//! The revert to a checkpoint. It runs as a task of its own, so it does not end with its caller's connection.
+//! The revert to a checkpoint.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use gateway_core::error::ApiError;
 use gateway_core::state::checkpoints::Checkpoint;
@@ -10,12 +9,10 @@ use protocol::{AccountId, Command, Envelope, InstrumentId, MassCancelCause};
 use tracing::warn;
 
 use super::checkpoints::no_such;
-use super::request::{Admin, AdminResult, object, rejection, send};
+use super::request::{Admin, AdminResult, object, send};
 
 /// The maximum number of commands in flight.
 const IN_FLIGHT_MAX: usize = 256;
-/// A revert waits this long for another one to end.
-const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 /// The code of a command that was sent and got no response.
 const OUTCOME_UNKNOWN: i32 = -1007;
 
@@ -52,13 +49,10 @@ impl Outcome {
 impl Admin<'_> {
     pub(super) async fn revert(&self, name: &str) -> AdminResult {
         let (gateway, name) = (Arc::clone(self.gateway), name.to_owned());
-        let task = tokio::spawn(async move {
-            let guard = tokio::time::timeout(LOCK_TIMEOUT, gateway.reverting.lock()).await;
-            let _guard =
-                guard.map_err(|_| rejection(409, "another revert is running: try again"))?;
+        self.run_alone(async move {
             Admin { gateway: &gateway, body: &[], query: "" }.run_revert(&name).await
-        });
-        task.await.map_err(|_| ApiError::shutting_down())?
+        })
+        .await
     }
 
     async fn run_revert(&self, name: &str) -> AdminResult {

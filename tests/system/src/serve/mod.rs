@@ -55,6 +55,7 @@ mod operations;
 mod order_stream;
 mod orders;
 mod performance;
+mod price_moves;
 mod processes;
 mod raw;
 mod readiness;

@@ -298,6 +298,36 @@
         mark: { $ref: "#/components/schemas/Decimal" }
         fundingRate: { $ref: "#/components/schemas/AdminSignedDecimal" }
         follow: { type: boolean }
+    PriceMove:
+      type: object
+      required: [account, price]
+      properties:
+        account: { $ref: "#/components/schemas/AccountName" }
+        price: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        steps: { type: integer, minimum: 1, maximum: 10000 }
+        liquidity: { $ref: "#/components/schemas/AdminSignedDecimal" }
+        partner: { $ref: "#/components/schemas/AccountName" }
+        markOnly: { type: boolean }
+    MovedPrice:
+      type: object
+      required: [symbol, price]
+      properties:
+        symbol: { $ref: "#/components/schemas/Symbol" }
+        price: { $ref: "#/components/schemas/Decimal" }
+    NewFill:
+      type: object
+      required: [account]
+      properties:
+        account: { $ref: "#/components/schemas/AccountName" }
+        quantity: { $ref: "#/components/schemas/AdminSignedDecimal" }
+    FilledOrder:
+      type: object
+      required: [orderId, symbol, status, executedQty]
+      properties:
+        orderId: { type: integer }
+        symbol: { $ref: "#/components/schemas/Symbol" }
+        status: { type: string }
+        executedQty: { $ref: "#/components/schemas/Decimal" }
     NewFunding:
       type: object
       properties:

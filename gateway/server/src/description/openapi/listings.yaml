@@ -129,6 +129,42 @@
         "409": { $ref: "#/components/responses/Conflict" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/instruments/{symbol}/move:
+    post:
+      operationId: adminMovePrice
+      tags: [Admin]
+      summary: Moves the price by trading through the book
+      security: [{ Token: [] }]
+      parameters:
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/PriceMove" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/MovedPrice" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/orders/{id}/fill:
+    post:
+      operationId: adminFillOrder
+      tags: [Admin]
+      summary: Fills a resting order
+      security: [{ Token: [] }]
+      parameters:
+        - { name: id, in: path, required: true, schema: { $ref: "#/components/schemas/Id" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/NewFill" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/FilledOrder" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
   /admin/v1/accounts/{name}/positions:
     get:
       operationId: adminPositions
