@@ -14,6 +14,7 @@ use crate::faults::Faults;
 use crate::lane::Lane;
 use crate::rule::check::VenueNames;
 use crate::rule::fields::duration;
+use crate::rule::target::recorded_methods;
 use crate::rule::{Definition, Rule};
 use crate::rule_set::Entry;
 
@@ -76,7 +77,11 @@ pub async fn handle_admin(
             let lane: NewLane = serde_json::from_value(object()?.into())
                 .map_err(|error| invalid(format!("body: {error}")))?;
             let added = faults.add_lane(&lane.name, (lane.port, lane.fix_port), lane.record).await;
-            lane_json(&*added.map_err(invalid)?)
+            let mut json = lane_json(&*added.map_err(invalid)?);
+            if lane.record {
+                json["methods"] = json!(recorded_methods());
+            }
+            json
         }
         ("DELETE", ["lanes", name]) => faults
             .remove_lane(name)

@@ -1,5 +1,6 @@
 //! The values of a rule's `on`: the requests, connections and events that it is about.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use gateway_binance::endpoint::{Endpoint, Handler, Security};
@@ -195,6 +196,12 @@ fn endpoints() -> impl Iterator<Item = &'static Endpoint> {
 fn methods() -> impl Iterator<Item = &'static str> {
     let of_endpoints = endpoints().map(|it| without_version(it.method));
     of_endpoints.filter(|it| !it.is_empty()).chain(session_methods())
+}
+
+/// The names that a lane's record gives to requests. An endpoint without a method is named by its path.
+pub(crate) fn recorded_methods() -> BTreeSet<&'static str> {
+    let paths = endpoints().filter(|it| it.method.is_empty()).map(|it| it.rest.1);
+    methods().chain(paths).chain(["connect"]).collect()
 }
 
 /// Returns the name of a method for rules and records, which is the same for all its versions.

@@ -84,6 +84,10 @@
         http: { type: string }
         ws: { type: string }
         record: { type: boolean }
+        methods:
+          type: array
+          description: The values of `method` in the record; only when a lane with a record is opened
+          items: { type: string }
         fix:
           type: object
           description: The lane's own address for each FIX port of the gateway
