@@ -49,8 +49,6 @@ export declare class Account {
     key: string;
     secret: string;
     _unlimitedKey: Key;
-    /** @type {Set<string>} */
-    _fundedContracts: Set<string>;
     /**
      * @param {Running} server
      * @param {string} name
@@ -81,10 +79,15 @@ export declare class Account {
      */
     _direct(method: string, path: string, parameters?: {}): Promise<any>;
     /**
-     * The stored name of a contract, given that or its symbol on `/fapi`.
+     * Also takes the spelling of ccxt: LTC/USDT, or LTC/USDT:USDT for the contract.
      * @param {string} symbol
      */
-    _contract(symbol: string): Promise<string>;
+    _storedName(symbol: string): Promise<string>;
+    /**
+     * The stored name of a contract, given that, its symbol on `/fapi`, or the spelling of ccxt.
+     * @param {string} given
+     */
+    _contract(given: string): Promise<string>;
     /**
      * The same for market data. Its weight is counted per connection, so each request closes its own.
      * @param {string} path

@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto';
 
 import { decimal, sum, text, units } from './amounts.js';
 import { query, send } from './connection.js';
-import { checkNames } from './venue.js';
+import { apiSymbol, checkNames } from './venue.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {import('./server.js').Running} Running */
@@ -40,8 +40,6 @@ const FUTURES_PATHS = { myTrades: 'userTrades' };
  */
 export class Account {
   #marketNumber;
-  /** @type {Set<string>} */
-  _fundedContracts = new Set();
 
   /**
    * @param {Running} server
@@ -108,16 +106,26 @@ export class Account {
    */
   async #route(path, parameters) {
     this.#checkMarket();
+    if (parameters.symbol) parameters = { ...parameters, symbol: await this._storedName(String(parameters.symbol)) };
     const contract = (await this.server._contracts()).get(String(parameters.symbol));
     if (!contract) return [`/api/v3/${path}`, parameters];
     return [`/fapi/v1/${FUTURES_PATHS[path] ?? path}`, { ...parameters, symbol: contract.apiSymbol }];
   }
 
   /**
-   * The stored name of a contract, given that or its symbol on `/fapi`.
+   * Also takes the spelling of ccxt: LTC/USDT, or LTC/USDT:USDT for the contract.
    * @param {string} symbol
    */
-  async _contract(symbol) {
+  async _storedName(symbol) {
+    return symbol.includes(':') ? this._contract(symbol) : apiSymbol(symbol);
+  }
+
+  /**
+   * The stored name of a contract, given that, its symbol on `/fapi`, or the spelling of ccxt.
+   * @param {string} given
+   */
+  async _contract(given) {
+    const symbol = apiSymbol(given);
     const contracts = await this.server._contracts();
     const name = contracts.has(symbol) ? symbol : [...contracts].find(([, it]) => it.apiSymbol === symbol)?.[0];
     if (name !== undefined) return name;
@@ -209,6 +217,7 @@ export class Account {
    * @returns {Promise<Record<string, any> | undefined>}
    */
   async position(symbol, side) {
+    if (![undefined, 'BOTH', 'LONG', 'SHORT'].includes(side)) throw new RangeError("side is 'LONG' or 'SHORT'");
     const name = await this._contract(symbol);
     /** @type {Record<string, any>[]} */
     const positions = await this._admin('GET', `accounts/${encodeURIComponent(this.name)}/positions`);

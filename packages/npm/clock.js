@@ -1,6 +1,7 @@
 // The clock of a recorded market.
 
 import { Refused } from './connection.js';
+import { checkNames } from './venue.js';
 
 /**
  * A length of time: milliseconds, or a text such as '30ms', '5m' or '1d'.
@@ -62,6 +63,7 @@ export class Clock {
    * @param {Duration | { duration?: Duration, until?: Time, speed?: Speed }} length
    */
   async run(length) {
+    if (typeof length === 'object') checkNames('run()', length, ['duration', 'until', 'speed']);
     const { duration, until, speed } = typeof length === 'object' ? length : { duration: length };
     if (duration !== undefined && until === undefined) return this.#move('run', { for: durationMs(duration) }, speed);
     if (until !== undefined && duration === undefined) {

@@ -54,7 +54,7 @@ export declare class Exchange extends Trader {
      * @param {string[]} command
      * @param {{ env?: Record<string, string>, cwd?: string }} [options]
      */
-    startBot(command: string[], { env, cwd }?: {
+    startBot(command: string[], options?: {
         env?: Record<string, string>;
         cwd?: string;
     }): Promise<import("child_process").ChildProcess>;
@@ -66,7 +66,7 @@ export declare class Exchange extends Trader {
      * @param {{ timeout?: number }} [options]
      * @returns {Promise<NonNullable<T>>}
      */
-    waitFor<T>(condition: () => T | Promise<T>, { timeout }?: {
+    waitFor<T>(condition: () => T | Promise<T>, options?: {
         timeout?: number;
     }): Promise<NonNullable<T>>;
     /**
@@ -103,7 +103,7 @@ export declare class Exchange extends Trader {
      * @param {Amount} price
      * @param {{ steps?: number, liquidity?: Amount }} [options]
      */
-    setPrice(symbol: string, price: Amount, { steps, liquidity }?: {
+    setPrice(symbol: string, price: Amount, options?: {
         steps?: number;
         liquidity?: Amount;
     }): Promise<void>;
@@ -116,7 +116,7 @@ export declare class Exchange extends Trader {
      * @param {Amount} [price]
      * @param {{ liquidity?: Amount }} [options]
      */
-    mark(symbol: string, price?: Amount, { liquidity }?: {
+    mark(symbol: string, price?: Amount, options?: {
         liquidity?: Amount;
     }): Promise<string>;
     /**
@@ -130,8 +130,9 @@ export declare class Exchange extends Trader {
      * are filled first.
      * @param {Order} order an order of the API or of ccxt, or a hit of a fault rule
      * @param {Amount} [quantity]
+     * @returns {Promise<Order>}
      */
-    fill(order: Order, quantity?: Amount): Promise<import("./account.js").Order>;
+    fill(order: Order, quantity?: Amount): Promise<Order>;
     /**
      * Halts the symbol: new orders are rejected, but cancels are accepted.
      * @param {string} symbol
@@ -152,9 +153,9 @@ export declare class Exchange extends Trader {
     setFilters(symbol: string, filters: import('./venue.js').Filters): Promise<void>;
     /**
      * Changes this account's commission rates. '0.001' is 0.1 %.
-     * @param {{ maker: Amount, taker: Amount }} fees
+     * @param {{ maker: Amount, taker: Amount }} options
      */
-    setFees({ maker, taker }: {
+    setFees(options: {
         maker: Amount;
         taker: Amount;
     }): Promise<void>;

@@ -3,10 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
-import { decimal, positive, short, sum, text, units } from './amounts.js';
+import { decimal, short, text } from './amounts.js';
 import { Bot } from './bots.js';
 import { Refused, ignore } from './connection.js';
-import { ContractMarket } from './contract-market.js';
 import { Fault, ruleOf } from './faults.js';
 import { Market } from './market.js';
 import * as report from './report.js';
@@ -91,7 +90,9 @@ export class Exchange extends Trader {
    * @param {string[]} command
    * @param {{ env?: Record<string, string>, cwd?: string }} [options]
    */
-  async startBot(command, { env, cwd } = {}) {
+  async startBot(command, options = {}) {
+    checkNames('startBot()', options, ['env', 'cwd']);
+    const { env, cwd } = options;
     const bot = new Bot(command, { ...this.environment, ...env }, cwd);
     await bot.started();
     this._bots.push(bot);
@@ -106,7 +107,9 @@ export class Exchange extends Trader {
    * @param {{ timeout?: number }} [options]
    * @returns {Promise<NonNullable<T>>}
    */
-  async waitFor(condition, { timeout = 10_000 } = {}) {
+  async waitFor(condition, options = {}) {
+    checkNames('waitFor()', options, ['timeout']);
+    const { timeout = 10_000 } = options;
     if (typeof condition !== 'function') {
       throw new TypeError('waitFor() takes a function, as in waitFor(() => exchange.openOrders())');
     }
@@ -115,6 +118,7 @@ export class Exchange extends Trader {
       let last;
       try {
         const result = await condition();
+        if (typeof result === 'function') throw new TypeError('the condition returned a function: call it');
         if (result && !(Array.isArray(result) && result.length === 0)) return result;
         last = `returned ${inspect(result)}`;
       } catch (error) {
@@ -135,14 +139,14 @@ export class Exchange extends Trader {
    */
   async requests(method) {
     if (!this._lane) throw new Error('requests are recorded only on a lane: use a `Server` with fault injection on');
-    return (await this._lane.requests()).filter((it) => method === undefined || it.method === method);
+    return method === undefined ? this._lane.requests() : this._lane.requestsOf(method);
   }
 
   // The market
 
   /** @param {string} symbol */
   async #market(symbol) {
-    return ((await this.server._contracts()).has(symbol) ? ContractMarket : Market).read(this.others, symbol);
+    return Market.read(this.others, await this._storedName(symbol));
   }
 
   /**
@@ -183,22 +187,9 @@ export class Exchange extends Trader {
    * @param {Amount} price
    * @param {{ steps?: number, liquidity?: Amount }} [options]
    */
-  async setPrice(symbol, price, { steps = 1, liquidity } = {}) {
-    this.#checkNotRecorded(symbol);
-    const market = await this.#market(symbol);
-    const size = liquidity === undefined ? undefined : units(liquidity);
-    if (market instanceof ContractMarket) {
-      await this.#notePrices(symbol);
-      const partner = await this.server._secondCounterparty();
-      for (const step of market.pathTo(price, steps)) await market.moveTo(step, size, partner);
-      return;
-    }
-    const rules = `${instrument(symbol)}/rules`;
-    for (const step of await market.pathTo(price, steps)) {
-      // The percent price filters use the reference price, so they move with the market.
-      await this.#change(rules, { referencePrice: short(step) }, await this._admin('GET', rules));
-      await market.moveTo(step, sum((await this.openOrders(symbol)).map((it) => units(it.origQty))), size);
-    }
+  async setPrice(symbol, price, options = {}) {
+    checkNames('setPrice()', options, ['steps', 'liquidity']);
+    await (await this.#movable(symbol)).move(price, options);
   }
 
   /**
@@ -210,15 +201,11 @@ export class Exchange extends Trader {
    * @param {Amount} [price]
    * @param {{ liquidity?: Amount }} [options]
    */
-  async mark(symbol, price, { liquidity } = {}) {
+  async mark(symbol, price, options = {}) {
+    checkNames('mark()', options, ['liquidity']);
     const name = await this._contract(symbol);
-    const market = await ContractMarket.read(this.others, name);
-    if (price !== undefined) {
-      this.#checkNotRecorded(name);
-      await this.#notePrices(name);
-      await market.moveTo(positive('the mark', price), liquidity === undefined ? undefined : units(liquidity));
-    }
-    return decimal(market.mark);
+    if (price !== undefined) await (await this.#movable(name)).move(price, { ...options, markOnly: true });
+    return decimal(await (await this.#market(name)).mark());
   }
 
   /**
@@ -227,13 +214,23 @@ export class Exchange extends Trader {
    * @param {Amount} rate
    */
   async funding(symbol, rate) {
-    await this._admin('POST', `${instrument(await this._contract(symbol))}/funding`, { rate: text(rate) });
+    const path = await this.#instrument(await this._contract(symbol));
+    await this._admin('POST', `${path}/funding`, { rate: text(rate) });
   }
 
-  /** @param {string} symbol */
-  async #notePrices(symbol) {
-    const path = `${instrument(symbol)}/prices`;
-    if (!this.#pricesBefore.has(path)) this.#pricesBefore.set(path, await this._admin('GET', path));
+  /**
+   * Lets `close` restore the reference price, or the prices of a contract.
+   * @param {string} symbol
+   */
+  async #movable(symbol) {
+    const market = await this.#market(symbol);
+    this.#checkNotRecorded(market.symbol);
+    const path = `${market.path}/${market.contract ? 'prices' : 'rules'}`;
+    if (this.#pricesBefore.has(path) || this.#undo.has(path)) return market;
+    const before = await this._admin('GET', path);
+    if (market.contract) this.#pricesBefore.set(path, before);
+    else this.#undo.set(path, { referencePrice: before.referencePrice });
+    return market;
   }
 
   async #restorePrices() {
@@ -248,6 +245,7 @@ export class Exchange extends Trader {
    * are filled first.
    * @param {Order} order an order of the API or of ccxt, or a hit of a fault rule
    * @param {Amount} [quantity]
+   * @returns {Promise<Order>}
    */
   async fill(order, quantity) {
     const { symbol, orderId, positionSide, api } = order.info ?? order;
@@ -256,7 +254,10 @@ export class Exchange extends Trader {
     }
     const name = positionSide !== undefined || api === 'futures' ? await this._contract(symbol) : symbol;
     this.#checkNotRecorded(name);
-    return (await this.#market(name)).fill(this, Number(orderId), quantity);
+    // This fails for an order of another account.
+    const query = () => this._direct('GET', 'order', { symbol: name, orderId });
+    await (await this.#market(name)).fill((await query()).orderId, quantity);
+    return query();
   }
 
   /** @param {string} symbol */
@@ -267,17 +268,22 @@ export class Exchange extends Trader {
 
   // The venue
 
+  /** @param {string} symbol */
+  async #instrument(symbol) {
+    return `instruments/${encodeURIComponent(await this._storedName(symbol))}`;
+  }
+
   /**
    * Halts the symbol: new orders are rejected, but cancels are accepted.
    * @param {string} symbol
    */
   async halt(symbol) {
-    await this.#change(`${instrument(symbol)}/status`, { status: 'HALT' }, { status: 'TRADING' });
+    await this.#change(`${await this.#instrument(symbol)}/status`, { status: 'HALT' }, { status: 'TRADING' });
   }
 
   /** @param {string} symbol */
   async resume(symbol) {
-    await this.#put(`${instrument(symbol)}/status`, { status: 'TRADING' });
+    await this.#put(`${await this.#instrument(symbol)}/status`, { status: 'TRADING' });
   }
 
   /**
@@ -285,8 +291,8 @@ export class Exchange extends Trader {
    * @param {string} symbol
    */
   async delist(symbol) {
-    await this._admin('POST', `${instrument(symbol)}/delist`, {});
-    this.#undo.set(`${instrument(symbol)}/status`, { status: 'TRADING' });
+    await this._admin('POST', `${await this.#instrument(symbol)}/delist`, {});
+    this.#undo.set(`${await this.#instrument(symbol)}/status`, { status: 'TRADING' });
   }
 
   /**
@@ -297,7 +303,7 @@ export class Exchange extends Trader {
   async setFilters(symbol, filters) {
     checkNames('setFilters()', filters, Object.keys(FILTER_TYPES));
     const changes = Object.entries(filters).map(([field, value]) => [field, text(value)]);
-    await this.#change(instrument(symbol), Object.fromEntries(changes), await this.#filters(symbol));
+    await this.#change(await this.#instrument(symbol), Object.fromEntries(changes), await this.#filters(symbol));
   }
 
   /**
@@ -306,15 +312,17 @@ export class Exchange extends Trader {
    */
   async #filters(symbol) {
     const market = await this.#market(symbol);
-    if (market instanceof ContractMarket) return this._admin('GET', instrument(symbol));
+    if (market.contract) return this._admin('GET', market.path);
     return Object.fromEntries(Object.entries(FILTER_TYPES).map(([it, type]) => [it, short(market.filter(type, it))]));
   }
 
   /**
    * Changes this account's commission rates. '0.001' is 0.1 %.
-   * @param {{ maker: Amount, taker: Amount }} fees
+   * @param {{ maker: Amount, taker: Amount }} options
    */
-  async setFees({ maker, taker }) {
+  async setFees(options) {
+    checkNames('setFees()', options, ['maker', 'taker']);
+    const { maker, taker } = options;
     await this.#put('fees', { account: this.name, maker: text(maker), taker: text(taker) });
   }
 
@@ -367,6 +375,7 @@ export class Exchange extends Trader {
    */
   async fault(on, { name, required = true, onHit, ...options }, block) {
     const rule = ruleOf(on, options);
+    if (options.symbol) rule.symbol = await this._storedName(options.symbol);
     if (this._lane) rule.lane = this.name;
     else if (![on].flat().some((it) => it === 'connect' || it.startsWith('stream:'))) rule.account ??= this.name;
     this.#ruleCount += 1;
@@ -462,11 +471,6 @@ export class Exchange extends Trader {
       this._onClosed,
     ]);
   }
-}
-
-/** @param {string} symbol */
-function instrument(symbol) {
-  return `instruments/${encodeURIComponent(symbol)}`;
 }
 
 /**

@@ -73,7 +73,7 @@ export declare class Fault {
      * Returns the first hit that no earlier call has returned, and waits for it for up to `timeout` milliseconds.
      * @param {{ timeout?: number }} [options]
      */
-    wait({ timeout }?: {
+    wait(options?: {
         timeout?: number;
     }): Promise<Hit>;
     /** Removes the rule. Throws what `onHit` threw, or an error if a required rule never hit. */

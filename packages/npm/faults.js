@@ -142,7 +142,9 @@ export class Fault {
    * Returns the first hit that no earlier call has returned, and waits for it for up to `timeout` milliseconds.
    * @param {{ timeout?: number }} [options]
    */
-  async wait({ timeout = 10_000 } = {}) {
+  async wait(options = {}) {
+    checkNames('wait()', options, ['timeout']);
+    const { timeout = 10_000 } = options;
     const end = Date.now() + timeout;
     for (;;) {
       const [hit] = await this.#hitsAfter(this.#lastAwaited, POLL_SECONDS);

@@ -28,5 +28,10 @@ export declare class Lane {
     /** Opens a free port, or the previous one on a restarted exchange. */
     listen(): Promise<void>;
     requests(): Promise<RecordedRequest[]>;
+    /**
+     * A misspelled method is an error, or a test that expects no such request would always pass.
+     * @param {string} method
+     */
+    requestsOf(method: string): Promise<RecordedRequest[]>;
     close(): Promise<void>;
 }

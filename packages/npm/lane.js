@@ -27,6 +27,8 @@ export class Lane {
   /** @type {Map<number, RecordedRequest>} */
   #unanswered = new Map();
   #lastEntry = 0;
+  /** @type {string[]} */
+  #methods = [];
   http = '';
   ws = '';
   isOpen = false;
@@ -62,6 +64,7 @@ export class Lane {
     const opened = await this.#server._admin('POST', 'lanes', { name: this.#name, record: true, port });
     this.http = opened.http;
     this.ws = opened.ws;
+    this.#methods = opened.methods;
     this.isOpen = true;
     this.#lastEntry = 0;
     this.#unanswered.clear();
@@ -76,6 +79,18 @@ export class Lane {
       this.#requests = this.#requests.slice(-REQUESTS_KEPT);
     }
     return [...this.#requests];
+  }
+
+  /**
+   * A misspelled method is an error, or a test that expects no such request would always pass.
+   * @param {string} method
+   */
+  async requestsOf(method) {
+    const found = (await this.requests()).filter((it) => it.method === method);
+    if (found.length > 0 || this.#methods.includes(method)) return found;
+    throw new RangeError(
+      `no request is named ${JSON.stringify(method)}: use a method of the WebSocket API, such as 'order.place'`,
+    );
   }
 
   /** @param {Record<string, any>} entry */

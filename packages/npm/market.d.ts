@@ -1,58 +1,57 @@
 export type Account = import('./account.js').Account;
 export type Order = import('./account.js').Order;
 export type Amount = import('./amounts.js').Amount;
-export type Side = 'BUY' | 'SELL';
-export declare const ROUNDS_MAX = 100;
-export declare const QUOTE_PREFIX = "set-price-";
-export declare const OPEN: string[];
-/** A symbol with its current filters. Prices and quantities of type `bigint` are in units of 10^-8. */
+/** A spot symbol or a contract, by its stored name. */
 export declare class Market {
     #private;
+    symbol: string;
+    contract: {
+        wallet: string;
+    } | undefined;
+    path: string;
     /**
      * @param {Account} others
-     * @param {Record<string, any>} described an entry of `exchangeInfo`
+     * @param {string} symbol
+     * @param {{ wallet: string } | undefined} contract
+     * @param {Record<string, any>} described a spot symbol's part of `exchangeInfo`
      */
-    constructor(others: Account, described: Record<string, any>);
+    constructor(others: Account, symbol: string, contract: {
+        wallet: string;
+    } | undefined, described: Record<string, any>);
     /**
      * @param {Account} others
      * @param {string} symbol
      */
     static read(others: Account, symbol: string): Promise<Market>;
     /**
-     * A filter's value; 0 if there is none.
+     * The value of a spot symbol's filter; 0 if there is none.
      * @param {string} type
      * @param {string} field
      */
     filter(type: string, field: string): bigint;
     /**
      * The counterparty stands for many traders, so its orders trade with each other if the symbol allows that.
-     * @param {Side} side
+     * @param {'BUY' | 'SELL'} side
      * @param {Amount} price
      * @param {Amount} quantity
-     * @param {Record<string, string>} [more]
      * @returns {Promise<Order>}
      */
-    place(side: Side, price: Amount, quantity: Amount, more?: Record<string, string>): Promise<Order>;
-    /** The last price, or the configured one before the first trade. */
+    place(side: 'BUY' | 'SELL', price: Amount, quantity: Amount): Promise<Order>;
+    /** The last price. Before the first trade, it is the mark or the configured price. */
     price(): Promise<bigint>;
+    mark(): Promise<bigint>;
     /**
-     * Equally spaced prices from the current one; the last is `price`.
      * @param {Amount} price
-     * @param {number} steps
+     * @param {{ steps?: number, liquidity?: Amount, markOnly?: boolean }} options
      */
-    pathTo(price: Amount, steps: number): Promise<bigint[]>;
+    move(price: Amount, { liquidity, ...options }: {
+        steps?: number;
+        liquidity?: Amount;
+        markOnly?: boolean;
+    }): Promise<void>;
     /**
-     * Trades through the book up to `price`, and leaves a bid and an ask one tick away from it.
-     * @param {bigint} price
-     * @param {bigint} openQuantity
-     * @param {bigint | undefined} liquidity
-     */
-    moveTo(price: bigint, openQuantity: bigint, liquidity: bigint | undefined): Promise<void>;
-    /**
-     * Trades with a resting order, and first with the orders that have priority over it.
-     * @param {Account} owner
      * @param {number} orderId
-     * @param {Amount | undefined} quantity
+     * @param {Amount} [quantity]
      */
-    fill(owner: Account, orderId: number, quantity: Amount | undefined): Promise<import("./account.js").Order>;
+    fill(orderId: number, quantity?: Amount): Promise<void>;
 }

@@ -67,7 +67,7 @@ export declare class Running {
      * @param {string} token
      * @param {{ lanes?: boolean }} [options]
      */
-    constructor(http: string, token: string, { lanes }?: {
+    constructor(http: string, token: string, options?: {
         lanes?: boolean;
     });
     /** `http` with TLS. It needs a `Server` with `tls: true`. */
@@ -189,7 +189,7 @@ export declare class Server extends Running {
      * @override
      * @param {{ crash?: boolean, downtime?: number }} [options]
      */
-    restart({ crash, downtime }?: {
+    restart(options?: {
         crash?: boolean;
         downtime?: number;
     }): Promise<void>;

@@ -64,7 +64,9 @@ export class Running {
    * @param {string} token
    * @param {{ lanes?: boolean }} [options]
    */
-  constructor(http, token, { lanes = false } = {}) {
+  constructor(http, token, options = {}) {
+    checkNames('Running', options, ['lanes']);
+    const { lanes = false } = options;
     this.http = http;
     this.ws = http.replace('http', 'ws');
     this.#token = token;
@@ -358,7 +360,9 @@ export class Server extends Running {
    * @override
    * @param {{ crash?: boolean, downtime?: number }} [options]
    */
-  async restart({ crash = false, downtime = 0 } = {}) {
+  async restart(options = {}) {
+    checkNames('restart()', options, ['crash', 'downtime']);
+    const { crash = false, downtime = 0 } = options;
     if (this.#isRecorded) {
       throw new Error("a recorded market cannot be restarted: inject fault('*', { cut: 'reset' }) instead");
     }

@@ -52,6 +52,11 @@ declare const RATE_LIMITS: {
  */
 export declare function checkNames(what: string, given: object, known: string[]): void;
 /**
+ * LTCUSDT for ccxt's LTC/USDT and LTC/USDT:USDT. Other names stay as they are.
+ * @param {string} symbol
+ */
+export declare function apiSymbol(symbol: string): string;
+/**
  * TOML; empty if nothing is given.
  * @param {Symbols} symbols
  * @param {Fees} fees

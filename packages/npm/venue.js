@@ -32,8 +32,17 @@ const RATE_LIMITS = {
  * @param {string[]} known
  */
 export function checkNames(what, given, known) {
+  if (typeof given !== 'object') throw new TypeError(`${what} takes its options as an object: use ${known.join(', ')}`);
   const unknown = Object.keys(given).find((name) => !known.includes(name));
   if (unknown !== undefined) throw new TypeError(`${what} has no option '${unknown}': use ${known.join(', ')}`);
+}
+
+/**
+ * LTCUSDT for ccxt's LTC/USDT and LTC/USDT:USDT. Other names stay as they are.
+ * @param {string} symbol
+ */
+export function apiSymbol(symbol) {
+  return symbol.replace(/^([^/:]+)\/([^/:]+)(:\2)?$/, '$1$2');
 }
 
 /**
@@ -43,7 +52,7 @@ export function checkNames(what, given, known) {
  * @param {RateLimits} rateLimits
  */
 export function configuration(symbols, fees, rateLimits) {
-  const tables = Object.entries(symbols).map(([pair, options]) => table('[[instrument]]', instrument(pair, options)));
+  const tables = Object.entries(symbols).map(([pair, options]) => instrument(pair, options));
   checkNames('fees', fees, ['maker', 'taker']);
   if (Object.keys(fees).length > 0) {
     tables.push(table('[fees]', { maker: text(fees.maker ?? '0.001'), taker: text(fees.taker ?? '0.001') }));
@@ -60,7 +69,11 @@ export function configuration(symbols, fees, rateLimits) {
  * @param {Symbols[string]} options
  */
 function instrument(pair, options) {
-  const [base, quote] = pair.split('/');
+  const [assets = '', margin] = pair.split(':');
+  const [base, quote] = assets.split('/');
+  if (margin && margin !== quote) {
+    throw new TypeError(`symbol '${pair}' is no perpetual contract in its quote asset, such as SOL/USDT:USDT`);
+  }
   if (!base || !quote || options.price === undefined) {
     throw new TypeError(`symbol '${pair}' needs both assets and a price, as in { 'SOL/USDT': { price: 150 } }`);
   }
@@ -70,13 +83,12 @@ function instrument(pair, options) {
   // By default a price has five digits, and one step is worth between 0.1 and 1 of the quote asset.
   const tick = text(options.tickSize ?? powerOfTen(Math.min(magnitude - 4, -2)));
   const step = text(options.stepSize ?? powerOfTen(Math.min(-magnitude - 1, 0)));
-  return {
-    symbol: base + quote,
+  const smallest = text(options.minNotional ?? (quote.includes('USD') ? 5 : '0.0001'));
+  const fields = {
+    symbol: base + quote + (margin ? '.P' : ''),
     base,
     quote,
     reference_price: short(price),
-    history_seed: 7,
-    default_self_trade_prevention_mode: 'EXPIRE_MAKER',
     price_filter: {
       min_price: text(options.minPrice ?? tick),
       max_price: text(options.maxPrice ?? 10_000_000),
@@ -87,14 +99,23 @@ function instrument(pair, options) {
       max_qty: text(options.maxQty ?? 1_000_000_000),
       step_size: step,
     },
+  };
+  if (margin) {
+    const notional = { min_notional: smallest, apply_to_market: true, avg_price_mins: 0 };
+    return table('[[contract]]', { ...fields, funding_rate: 0, min_notional: notional });
+  }
+  return table('[[instrument]]', {
+    ...fields,
+    history_seed: 7,
+    default_self_trade_prevention_mode: 'EXPIRE_MAKER',
     notional: {
-      min_notional: text(options.minNotional ?? (quote.includes('USD') ? 5 : '0.0001')),
+      min_notional: smallest,
       apply_min_to_market: true,
       max_notional: 9_000_000,
       apply_max_to_market: false,
       avg_price_mins: 5,
     },
-  };
+  });
 }
 
 /** @param {number} exponent */

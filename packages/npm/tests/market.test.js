@@ -117,3 +117,28 @@ test.for([
 ])('bad options are explained: %j', async ([options, message]) => {
   await expect(Server.start(options)).rejects.toThrow(message);
 });
+
+const withContract = testWith({
+  symbols: { 'SOL/USDT': { price: 150 }, 'SOL/USDT:USDT': { price: 150 } },
+  funds: { USDT: 1000, 'USDT.F': 1000 },
+});
+
+withContract('symbols may have the spelling of ccxt', async ({ exchange }) => {
+  for (const [pair, stored] of Object.entries({ 'SOL/USDT': 'SOLUSDT', 'SOL/USDT:USDT': 'SOLUSDT.P' })) {
+    await exchange.setPrice(pair, 149);
+    expect(await exchange.price(stored)).toBe('149.00000000');
+    await exchange.fill(await exchange.order(pair, 'BUY', 147, 3), 1);
+    expect(await exchange.fills(pair)).toHaveLength(1);
+    await exchange.delist(pair);
+    expect(await exchange.openOrders(pair)).toEqual([]);
+  }
+});
+
+test('an unknown name is an error', async ({ exchange }) => {
+  expect(await exchange.requests('order.cancel')).toEqual([]);
+  for (const method of ['order.plaec', { method: 'order.place' }]) {
+    await expect(exchange.requests(method)).rejects.toThrow('no request is named');
+  }
+  await expect(exchange.setPrice('LTCUSDT', 90, { step: 2 })).rejects.toThrow("no option 'step'");
+  await expect(exchange.waitFor(() => true, 5000)).rejects.toThrow('as an object');
+});

@@ -166,3 +166,20 @@ def test_orders_and_fills_are_complete_beyond_one_page(exchange):
 def test_bad_options_are_explained(options, message):
     with pytest.raises((TypeError, ValueError), match=message):
         Server(**options)
+
+
+@pytest.mark.outcry(
+    symbols={"SOL/USDT": {"price": 150}, "SOL/USDT:USDT": {"price": 150}}, funds={"USDT": 1000, "USDT.F": 1000}
+)
+@pytest.mark.parametrize("pair, stored", [("SOL/USDT", "SOLUSDT"), ("SOL/USDT:USDT", "SOLUSDT.P")])
+def test_symbols_may_have_the_spelling_of_ccxt(exchange, pair, stored):
+    exchange.set_filters(pair, tick_size="0.1")
+    exchange.set_price(pair, 149)
+    assert exchange.price(pair) == exchange.price(stored) == 149
+    exchange.bid(pair, 148, 5)
+    assert Decimal(exchange.fill(exchange.order(pair, "BUY", 147, 3), 1)["executedQty"]) == 1
+    assert prices(exchange, pair) == [147]
+    with exchange.fault("order.place", fail="busy", executed=False, symbol=pair), pytest.raises(Refused):
+        exchange.order(stored, "BUY", 147, 1)
+    exchange.delist(pair)
+    assert exchange.open_orders(pair) == []

@@ -13,6 +13,7 @@ from urllib.parse import urlencode
 
 from outcry.testing.amounts import Number, text
 from outcry.testing.connection import Connection, Refused, escaped
+from outcry.testing.venue import api_symbol
 
 if TYPE_CHECKING:
     from outcry.testing.server import Running
@@ -33,8 +34,6 @@ class Account:
 
     A symbol such as LTCUSDT is the spot symbol. The contract of that name is LTCUSDT.P, and its wallet is USDT.F.
     """
-
-    _funded_contracts: frozenset[str] = frozenset()
 
     def __init__(self, server: Running, name: str, funds: Mapping[str, Number], *, unlimited: bool = False) -> None:
         self.server = server
@@ -64,14 +63,20 @@ class Account:
 
     def _route(self, path: str, parameters: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]]:
         """The path and parameters of a request: those of futures if its symbol is a contract."""
+        if "symbol" in parameters:
+            parameters = {**parameters, "symbol": self._stored_name(parameters["symbol"])}
         contract = self.server._contracts().get(parameters.get("symbol", ""))
         if contract is None:
             return f"/api/v3/{path}", parameters
         return f"/fapi/v1/{_FUTURES_PATHS.get(path, path)}", {**parameters, "symbol": contract["apiSymbol"]}
 
+    def _stored_name(self, symbol: str) -> str:
+        """Also takes the spelling of ccxt: LTC/USDT, or LTC/USDT:USDT for the contract."""
+        return self._contract(symbol) if ":" in symbol else api_symbol(symbol)
+
     def _contract(self, symbol: str) -> str:
-        """The stored name of a contract, given that or its symbol on `/fapi`."""
-        contracts = self.server._contracts()
+        """The stored name of a contract, given that, its symbol on `/fapi`, or the spelling of ccxt."""
+        symbol, contracts = api_symbol(symbol), self.server._contracts()
         names = {it["apiSymbol"]: name for name, it in contracts.items()} | {name: name for name in contracts}
         if symbol not in names:
             raise ValueError(f"{symbol} is no futures contract: this exchange has {', '.join(contracts) or 'none'}")
@@ -130,6 +135,8 @@ class Account:
 
         In hedge mode, `side` chooses between "LONG" and "SHORT".
         """
+        if side not in (None, "BOTH", "LONG", "SHORT"):
+            raise ValueError(f'side is {side!r}: pass "LONG" or "SHORT"')
         symbol, positions = self._contract(symbol), self._admin("GET", f"accounts/{escaped(self.name)}/positions")
         found = [it for it in positions if it["symbol"] == symbol and side in (None, it["positionSide"])]
         if len(found) > 1:

@@ -25,8 +25,3 @@ def positive(name: str, number: Number) -> Decimal:
     if not value.is_finite() or value <= 0:
         raise ValueError(f"{name} is {number!r}: pass a number above zero")
     return value
-
-
-def short(number: Decimal) -> str:
-    """The amount without trailing zeros."""
-    return format(number.normalize(), "f")

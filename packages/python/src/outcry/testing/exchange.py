@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import os
 import subprocess
 import sys
-import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from decimal import Decimal
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from outcry.testing import report
+from outcry.testing import report, waiting
 from outcry.testing.account import Account
-from outcry.testing.amounts import Number, positive, text
+from outcry.testing.amounts import Number, text
 from outcry.testing.bots import Bot
 from outcry.testing.connection import Connection, Refused, escaped
-from outcry.testing.contract_market import ContractMarket
 from outcry.testing.faults import Fault, Hit, rule_of
 from outcry.testing.lane import Lane
 from outcry.testing.market import Market
@@ -28,8 +27,6 @@ if TYPE_CHECKING:
     from outcry.testing.server import Running
 
 T = TypeVar("T")
-
-POLL_SECONDS = 0.02
 
 
 class Exchange(Trader):
@@ -104,34 +101,23 @@ class Exchange(Trader):
         Fails after `timeout` seconds, or as soon as the last bot of `start_bot` has exited with an error.
         """
         __tracebackhide__ = True
-        if not callable(condition):
-            raise TypeError("wait_for() takes a function, as in wait_for(lambda: exchange.open_orders())")
-        end = time.monotonic() + timeout
-        while True:
-            has_failed, is_late = self._failed_bot(), time.monotonic() > end
-            try:
-                if result := condition():
-                    return result
-                last = f"returned {result!r}"
-            except AssertionError as error:
-                last = f"failed with: {error}"
-            if has_failed or is_late:
-                cause = "the bot exited with an error" if has_failed else f"{timeout:g} s passed"
-                raise AssertionError(
-                    f"{cause} while waiting for `{report.source_of(condition)}`, which last {last}\n{self._activity()}"
-                )
-            time.sleep(POLL_SECONDS)
+        return waiting.wait(self, condition, timeout)
+
+    async def wait_for_async(self, condition: Callable[[], T | Awaitable[T]], timeout: float = 10) -> T:
+        """As `wait_for`, but the event loop runs meanwhile, and `condition` may be an `async` function."""
+        __tracebackhide__ = True
+        return await waiting.wait_async(self, condition, timeout)
 
     def requests(self, method: str | None = None) -> list[dict[str, Any]]:
         """What the bot has sent, with the responses. `method` is a name of the WebSocket API, also for REST."""
         if self._lane is None:
             raise RuntimeError("requests are recorded only on a lane: use a `Server` with fault injection on")
-        return [it for it in self._lane.requests() if method in (None, it["method"])]
+        return self._lane.requests() if method is None else self._lane.requests_of(method)
 
     # The market
 
-    def _market(self, symbol: str) -> Market | ContractMarket:
-        return (ContractMarket if symbol in self.server._contracts() else Market)(self.others, symbol)
+    def _market(self, symbol: str) -> Market:
+        return Market(self.others, self._stored_name(symbol))
 
     def bid(self, symbol: str, price: Number, quantity: Number) -> dict[str, Any]:
         """Places a limit buy order from the counterparty account."""
@@ -152,18 +138,7 @@ class Exchange(Trader):
         the step ends at. A bid and an ask remain one tick from the price, each for the quantity `liquidity`: by
         default the largest that the symbol allows, and none for 0. On a contract, the mark moves too.
         """
-        self._check_not_recorded(symbol)
-        market, size = self._market(symbol), _size(liquidity)
-        if isinstance(market, ContractMarket):
-            self._restore_prices_later(symbol)
-            for step in market.path_to(price, steps):
-                market.move_to(step, size, self.server._second_counterparty())
-            return
-        rules = f"instruments/{escaped(symbol)}/rules"
-        for step in market.path_to(price, steps):
-            # The percent price filters use the reference price, so they move with the market.
-            self._change(rules, {"referencePrice": text(step)}, self._admin("GET", rules))
-            market.move_to(step, sum((Decimal(it["origQty"]) for it in self.open_orders(symbol)), Decimal(0)), size)
+        self._movable(symbol).move(price, liquidity, steps=steps)
 
     def mark(self, symbol: str, price: Number | None = None, *, liquidity: Number | None = None) -> Decimal:
         """Returns the mark price of a contract, after setting it and the index if `price` is given.
@@ -172,26 +147,28 @@ class Exchange(Trader):
         mark causes are done when this returns.
         """
         symbol = self._contract(symbol)
-        market = ContractMarket(self.others, symbol)
         if price is not None:
-            self._check_not_recorded(symbol)
-            self._restore_prices_later(symbol)
-            market.move_to(positive("the mark", price), _size(liquidity), None)
-        return market.mark
+            self._movable(symbol).move(price, liquidity, mark_only=True)
+        return self._market(symbol).mark()
 
     def funding(self, symbol: str, rate: Number) -> None:
         """Pays funding on a contract now, at the mark. With a positive rate longs pay shorts; "0.0001" is 0.01 %."""
         self._admin("POST", f"instruments/{escaped(self._contract(symbol))}/funding", {"rate": text(rate)})
 
-    def _restore_prices_later(self, symbol: str) -> None:
-        """Lets `close` restore the prices of a contract, after the test's orders are gone."""
-        if symbol not in self._moved_contracts:
-            self._moved_contracts.add(symbol)
-            path = f"instruments/{escaped(symbol)}/prices"
-            before = self._admin("GET", path)
+    def _movable(self, symbol: str) -> Market:
+        """Lets `close` restore the reference price, or the prices of a contract after the test's orders are gone."""
+        market = self._market(symbol)
+        self._check_not_recorded(market.symbol)
+        path = f"{market.path}/{'prices' if market.contract else 'rules'}"
+        before = self._admin("GET", path)
+        if not market.contract:
+            self._undo.setdefault(path, {"referencePrice": before["referencePrice"]})
+        elif market.symbol not in self._moved_contracts:
+            self._moved_contracts.add(market.symbol)
             if not before["pinned"]:
                 self._cleanup.callback(self._put, path, {"follow": True})
             self._cleanup.callback(self._put, path, {"mark": before["mark"], "index": before["index"]})
+        return market
 
     def fill(self, order: Mapping[str, Any], quantity: Number | None = None) -> dict[str, Any]:
         """Fills a resting order of this account, completely or by `quantity`, and returns its new state.
@@ -204,7 +181,11 @@ class Exchange(Trader):
         is_futures = "positionSide" in fields or fields.get("api") == "futures"
         symbol = self._contract(fields["symbol"]) if is_futures else fields["symbol"]
         self._check_not_recorded(symbol)
-        return self._market(symbol).fill(self, int(fields["orderId"]), quantity)
+        # This fails for an order of another account.
+        state: dict[str, Any] = self._direct("GET", "order", symbol=symbol, orderId=fields["orderId"])
+        self._market(symbol).fill(state["orderId"], quantity)
+        state = self._direct("GET", "order", symbol=symbol, orderId=state["orderId"])
+        return state
 
     def _check_not_recorded(self, symbol: str) -> None:
         if symbol in self._recorded_symbols():
@@ -212,22 +193,25 @@ class Exchange(Trader):
 
     # The venue
 
+    def _instrument(self, symbol: str) -> str:
+        return f"instruments/{escaped(self._stored_name(symbol))}"
+
     def halt(self, symbol: str) -> None:
         """Halts the symbol: new orders are rejected, but cancels are accepted."""
-        self._change(f"instruments/{escaped(symbol)}/status", {"status": "HALT"}, {"status": "TRADING"})
+        self._change(f"{self._instrument(symbol)}/status", {"status": "HALT"}, {"status": "TRADING"})
 
     def resume(self, symbol: str) -> None:
-        self._put(f"instruments/{escaped(symbol)}/status", {"status": "TRADING"})
+        self._put(f"{self._instrument(symbol)}/status", {"status": "TRADING"})
 
     def delist(self, symbol: str) -> None:
         """Cancels all orders of the symbol, and sets its status to BREAK."""
-        self._admin("POST", f"instruments/{escaped(symbol)}/delist", {})
-        self._undo[f"instruments/{escaped(symbol)}/status"] = {"status": "TRADING"}
+        self._admin("POST", f"{self._instrument(symbol)}/delist", {})
+        self._undo[f"{self._instrument(symbol)}/status"] = {"status": "TRADING"}
 
     def set_filters(self, symbol: str, **filters: Number) -> None:
         """Changes filters of a symbol: `set_filters("BTCUSDT", tick_size="0.1")`."""
         check_names("set_filters()", filters, FILTER_FIELDS)
-        path = f"instruments/{escaped(symbol)}"
+        symbol, path = self._stored_name(symbol), self._instrument(symbol)
         before = self._admin("GET", path) if symbol in self.server._contracts() else self._spot_filters(symbol)
         self._change(path, {FILTER_FIELDS[name][1]: text(value) for name, value in filters.items()}, before)
 
@@ -280,6 +264,10 @@ class Exchange(Trader):
         hit. `on_hit` is called with each hit on another thread, so it can act while the bot waits for a response.
         """
         rule = rule_of(on, options)
+        if "symbol" in rule:
+            rule["symbol"] = self._stored_name(rule["symbol"])
+        if inspect.iscoroutinefunction(on_hit):
+            raise TypeError("on_hit runs on another thread, so it cannot be async: await wait_for_async(fault.hits)")
         targets = [on] if isinstance(on, str) else on
         if self._lane:
             rule["lane"] = self.name
@@ -371,7 +359,3 @@ class Exchange(Trader):
         elif error is not None:
             self._dismiss_faults()
         self.close()
-
-
-def _size(liquidity: Number | None) -> Decimal | None:
-    return None if liquidity is None else Decimal(0) if text(liquidity) == "0" else positive("liquidity", liquidity)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
+from difflib import get_close_matches
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
@@ -32,6 +33,7 @@ class Lane:
         opened = self._server._admin("POST", "lanes", {"name": self._name, "record": True, "port": port})
         self.http: str = opened["http"]
         self.ws: str = opened["ws"]
+        self._methods: list[str] = opened["methods"]
         self.connection: Connection = Connection(self.http)
         self.is_open = True
         self._last_entry = 0
@@ -45,6 +47,14 @@ class Lane:
                 self._read(entry)
             self._last_entry = entries[-1]["number"]
         return list(self._requests)
+
+    def requests_of(self, method: str) -> list[dict[str, Any]]:
+        """A misspelled method is an error, or a test that expects no such request would always pass."""
+        found = [it for it in self.requests() if it["method"] == method]
+        if not found and method not in self._methods:
+            similar = " or ".join(get_close_matches(str(method), self._methods)) or "order.place"
+            raise ValueError(f"no request is named {method!r}: use a method of the WebSocket API, such as {similar}")
+        return found
 
     def _read(self, entry: dict[str, Any]) -> None:
         if entry["kind"] == "request":

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from typing import Any
@@ -37,9 +38,14 @@ def check_names(what: str, given: Iterable[str], known: Iterable[str]) -> None:
             raise TypeError(f"{what} has no option {name!r}: use {', '.join(known)}")
 
 
+def api_symbol(symbol: str) -> str:
+    """LTCUSDT for ccxt's LTC/USDT and LTC/USDT:USDT. Other names stay as they are."""
+    return re.sub(r"^([^/:]+)/([^/:]+)(:\2)?$", r"\1\2", symbol)
+
+
 def configuration(symbols: Symbols, fees: Mapping[str, Number], rate_limits: Mapping[str, int]) -> str:
     """TOML; empty if nothing is given."""
-    tables = [_table("[[instrument]]", _instrument(pair, options)) for pair, options in symbols.items()]
+    tables = [_instrument(pair, options) for pair, options in symbols.items()]
     if fees:
         check_names("fees", fees, ["maker", "taker"])
         tables.append(_table("[fees]", {"maker": "0.001", "taker": "0.001", **_texts(fees)}))
@@ -50,8 +56,11 @@ def configuration(symbols: Symbols, fees: Mapping[str, Number], rate_limits: Map
     return "\n".join(tables)
 
 
-def _instrument(pair: str, options: Mapping[str, Number]) -> dict[str, Any]:
-    base, _, quote = pair.partition("/")
+def _instrument(pair: str, options: Mapping[str, Number]) -> str:
+    assets, _, margin = pair.partition(":")
+    base, _, quote = assets.partition("/")
+    if margin not in ("", quote):
+        raise ValueError(f"symbol {pair!r} is no perpetual contract in its quote asset, such as SOL/USDT:USDT")
     if not base or not quote or "price" not in options:
         raise ValueError(f'symbol {pair!r} needs both assets and a price, as in {{"SOL/USDT": {{"price": 150}}}}')
     check_names(f"symbol {pair}", options, ["price", *FILTER_FIELDS])
@@ -59,13 +68,12 @@ def _instrument(pair: str, options: Mapping[str, Number]) -> dict[str, Any]:
     # By default a price has five digits, and one step is worth between 0.1 and 1 of the quote asset.
     tick = given.get("tick_size", _power_of_ten(min(price.adjusted() - 4, -2)))
     step = given.get("step_size", _power_of_ten(min(-price.adjusted() - 1, 0)))
-    return {
-        "symbol": base + quote,
+    smallest = given.get("min_notional", "5" if "USD" in quote else "0.0001")
+    fields = {
+        "symbol": base + quote + (".P" if margin else ""),
         "base": base,
         "quote": quote,
         "reference_price": text(price),
-        "history_seed": 7,
-        "default_self_trade_prevention_mode": "EXPIRE_MAKER",
         "price_filter": {
             "min_price": given.get("min_price", tick),
             "max_price": given.get("max_price", "10000000"),
@@ -76,14 +84,22 @@ def _instrument(pair: str, options: Mapping[str, Number]) -> dict[str, Any]:
             "max_qty": given.get("max_qty", "1000000000"),
             "step_size": step,
         },
+    }
+    if margin:
+        notional = {"min_notional": smallest, "apply_to_market": True, "avg_price_mins": 0}
+        return _table("[[contract]]", {**fields, "funding_rate": 0, "min_notional": notional})
+    spot = {
+        "history_seed": 7,
+        "default_self_trade_prevention_mode": "EXPIRE_MAKER",
         "notional": {
-            "min_notional": given.get("min_notional", "5" if "USD" in quote else "0.0001"),
+            "min_notional": smallest,
             "apply_min_to_market": True,
             "max_notional": 9_000_000,
             "apply_max_to_market": False,
             "avg_price_mins": 5,
         },
     }
+    return _table("[[instrument]]", {**fields, **spot})
 
 
 def _power_of_ten(exponent: int) -> str:
