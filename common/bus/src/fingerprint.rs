@@ -78,27 +78,28 @@ impl Fingerprint {
             reader => reader?,
         };
         Ok(match hash_after(reader, self.sequence, limit)? {
-            Some(hash) if hash == self.hash => LogMatch::Same,
-            Some(_) => LogMatch::OtherHistory,
-            None => LogMatch::Ahead,
+            // A resent command has no events, so the last commands may be only in the command log.
+            (hash, _) if hash == self.hash => LogMatch::Same,
+            (_, true) => LogMatch::OtherHistory,
+            (_, false) => LogMatch::Ahead,
         })
     }
 }
 
-/// Reads on to the end of a command, and returns the hash there. `None` if the limit comes first.
-fn hash_after(mut reader: Reader, sequence: u64, limit: u64) -> Result<Option<u64>> {
+/// Reads on to the end of a command, or to the limit. Returns the hash there, and whether it has reached the command.
+fn hash_after(mut reader: Reader, sequence: u64, limit: u64) -> Result<(u64, bool)> {
     loop {
         let before = *reader.tail();
         if before.sequence == sequence && before.ends_command {
-            return Ok(Some(before.hash));
+            return Ok((before.hash, true));
         }
-        let Some(frame) = reader.next(limit)? else { return Ok(None) };
+        let Some(frame) = reader.next(limit)? else { return Ok((before.hash, false)) };
         for view in Records::new(frame.payload) {
             let view = view?;
             if begins_after(&view, sequence)? {
                 let mut hash = RollingHash(before.hash);
                 hash.add(&frame.payload[..view.offset]);
-                return Ok(Some(hash.0));
+                return Ok((hash.0, true));
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use bus::EventReader;
+use bus::{EventReader, Fingerprint, LogMatch};
 use inspect::replay::replay;
 use node::offline::Folder;
 use node::{Archive, NodeOptions, unarchive};
@@ -87,5 +87,29 @@ fn what_cannot_be_archived_stays_if_it_must_be() {
         assert_eq!(trade(&mut exchange, 2_000) == 0, stays);
         fs::remove_file(&obstacle).unwrap();
         assert!(trade(&mut exchange, 4_000) > 2_000);
+    }
+}
+
+#[test]
+fn a_fingerprint_matches_only_the_same_events() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut exchange = open(folder.path(), Archive::Off, 1 << 30);
+    trade(&mut exchange, 1_500);
+    let own = Fingerprint::of(&exchange.node.apply.snapshot().unwrap());
+    let (sequence, hash) = (own.sequence + 1, own.hash ^ 1);
+    for (fingerprint, expected) in [
+        (own, LogMatch::Same),
+        // The last command was a resent one, which has no events.
+        (Fingerprint { sequence, ..own }, LogMatch::Same),
+        (Fingerprint { sequence, hash, ..own }, LogMatch::Ahead),
+        (Fingerprint { hash, ..own }, LogMatch::OtherHistory),
+        (Fingerprint { log_id: 1, ..own }, LogMatch::OtherExchange),
+        (Fingerprint { sequence: 1, ..own }, LogMatch::Unknown),
+    ] {
+        assert_eq!(
+            fingerprint.compare(&exchange.node.readers()).unwrap(),
+            expected,
+            "{fingerprint:?}"
+        );
     }
 }
