@@ -27,10 +27,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 const GO_ON: u8 = 0;
 const FINISH: u8 = 1;
+const STOP: u8 = 2;
 
-/// A running report.
+/// A running report. It stops when it is dropped, because a node may start again in the same process.
 pub(crate) struct RunningReport {
-    thread: JoinHandle<()>,
+    thread: Option<JoinHandle<()>>,
     request: Arc<AtomicU8>,
 }
 
@@ -70,23 +71,33 @@ impl RunningReport {
         };
         let thread = thread::Builder::new().name("report".to_owned());
         let thread = thread.spawn(move || run_report(source, &target, watch, &failure));
-        Ok(Some(RunningReport { thread: thread.context("cannot start a thread")?, request }))
+        Ok(Some(RunningReport { thread: Some(thread.context("cannot start a thread")?), request }))
     }
 
     /// Writes the remaining events and stops. Call it once nothing more will be published. Errors were already
     /// logged when they occurred.
-    pub(crate) fn finish(self) -> Result<()> {
-        self.request.store(FINISH, Ordering::Release);
-        self.thread.thread().unpark();
+    pub(crate) fn finish(mut self) -> Result<()> {
+        let Some(thread) = self.end(FINISH) else { return Ok(()) };
         let deadline = Instant::now() + FINISH_MAX + RESPONSE_MAX;
-        while !self.thread.is_finished() {
+        while !thread.is_finished() {
             if Instant::now() > deadline {
                 warn!("the report's database does not respond; the next start goes on");
                 return Ok(());
             }
             thread::sleep(POLL_INTERVAL);
         }
-        self.thread.join().map_err(|_| anyhow!("the report's thread panicked: this is a bug"))
+        thread.join().map_err(|_| anyhow!("the report's thread panicked: this is a bug"))
+    }
+
+    fn end(&mut self, request: u8) -> Option<JoinHandle<()>> {
+        self.request.store(request, Ordering::Release);
+        self.thread.take().inspect(|it| it.thread().unpark())
+    }
+}
+
+impl Drop for RunningReport {
+    fn drop(&mut self) {
+        self.end(STOP);
     }
 }
 
@@ -110,8 +121,10 @@ struct ThreadWatch {
 
 impl ReportHost for ThreadWatch {
     fn directive(&self) -> Directive {
-        if self.request.load(Ordering::Acquire) == GO_ON {
-            return Directive::Continue;
+        match self.request.load(Ordering::Acquire) {
+            GO_ON => return Directive::Continue,
+            STOP => return Directive::Stop,
+            _ => {}
         }
         let ends_at = self.ends_at.get().unwrap_or_else(|| Instant::now() + FINISH_MAX);
         self.ends_at.set(Some(ends_at));

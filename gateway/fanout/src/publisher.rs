@@ -33,7 +33,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A publisher on a thread of its own.
 pub struct Fanout {
-    thread: JoinHandle<()>,
+    thread: Option<JoinHandle<()>>,
     is_stopping: Arc<AtomicBool>,
 }
 
@@ -55,15 +55,24 @@ impl Fanout {
             logged_errors: Vec::new(),
         };
         let thread = thread::Builder::new().name("fanout".to_owned());
-        Ok(Fanout { thread: thread.spawn(move || publisher.run())?, is_stopping })
+        Ok(Fanout { thread: Some(thread.spawn(move || publisher.run())?), is_stopping })
     }
 
     /// Publishes the rest of the log, with a timeout, and stops the thread. Returns `false` if the thread
     /// panicked.
-    pub fn stop(self) -> bool {
+    pub fn stop(mut self) -> bool {
+        self.request_stop().is_none_or(|it| it.join().is_ok())
+    }
+
+    fn request_stop(&mut self) -> Option<JoinHandle<()>> {
         self.is_stopping.store(true, Ordering::Release);
-        self.thread.thread().unpark();
-        self.thread.join().is_ok()
+        self.thread.take().inspect(|it| it.thread().unpark())
+    }
+}
+
+impl Drop for Fanout {
+    fn drop(&mut self) {
+        self.request_stop();
     }
 }
 
