@@ -59,8 +59,9 @@ fn restore_behind_database(cluster: &mut Cluster) -> Result<()> {
         Some(texts(&fills, "price"))
     };
     trade(cluster, &branch, 200, 5)?;
-    cluster
-        .until("fills from the history database", |_| prices(&branch).filter(|it| it.len() >= 5))?;
+    cluster.until_done("fills from the history database", |_| {
+        prices(&branch).filter(|it| it.len() >= 5)
+    })?;
     branch.stop(cluster)?;
     branch.restore()?;
     branch.start(cluster)?;
@@ -106,7 +107,7 @@ pub(crate) fn fork(cluster: &mut Cluster) -> Result<()> {
         );
         for account in ["trader-1", "futures-1"] {
             let fills = cluster
-                .until("the fills of a fork", |_| branch.client.fills(NODE, account, None))?;
+                .until_done("the fills of a fork", |_| branch.client.fills(NODE, account, None))?;
             cluster.client.history().fill_lists.push(FillList {
                 node,
                 account: account.to_owned(),

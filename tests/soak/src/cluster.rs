@@ -453,6 +453,15 @@ impl Cluster {
         })
     }
 
+    /// Waits for the work of threads that have a low priority, which a busy machine delays much more.
+    pub(crate) fn until_done<T>(
+        &mut self,
+        what: &str,
+        mut attempt: impl FnMut(&mut Cluster) -> Option<T>,
+    ) -> Result<T> {
+        self.within(4 * TIMEOUT_MS, &mut attempt)?.map_or_else(|| self.until(what, attempt), Ok)
+    }
+
     pub(crate) fn wait_ready(&mut self, node: usize) -> Result<()> {
         let what = format!("node {node} to be ready");
         self.until(&what, |it| it.client.get(node, "/readyz").ok()).map(drop)

@@ -54,8 +54,7 @@ impl Log {
         match (words.as_slice(), number("#")) {
             (["accepted", _, account, ..], Some(id)) => {
                 let (account, name) = (account.to_string(), marked("id=").unwrap_or("").to_owned());
-                let is_restored = command.contains(" without_terms")
-                    || is_futures(&account) && !command.contains(" session=");
+                let is_restored = command.contains(" without_terms");
                 self.orders.insert(id, Accepted { position, account, name, is_restored });
             }
             (["canceled", ..], Some(id)) if command.contains(" disconnect") => {

@@ -33,7 +33,7 @@ pub(crate) fn backup(cluster: &mut Cluster) -> Result<()> {
     process.signal(Signal::STOP);
     trade_and_snapshot(cluster, node, 3 * SEGMENT_ORDERS)?;
     process.signal(Signal::CONT);
-    let status = cluster.until("the end of a backup", |_| process.ended())?;
+    let status = cluster.until_done("the end of a backup", |_| process.ended())?;
     let verified = cluster.node(node).run(&["verify"], &target);
     cluster.client.expect(Check::Backup, status.success() && verified.is_ok(), || {
         format!("{} {verified:?}", process.output())
@@ -108,7 +108,7 @@ pub(crate) fn change_retention(cluster: &mut Cluster) -> Result<()> {
     cluster.restart(node)?;
     let oldest = |it: &Cluster| it.node(node).segments("events").ok()?.into_iter().next();
     let before = oldest(cluster);
-    cluster.until("retention with a new limit", |it| {
+    cluster.until_done("retention with a new limit", |it| {
         trade_and_snapshot(it, node, SEGMENT_ORDERS).ok().filter(|()| oldest(it) != before)
     })?;
     let kept = cluster.node(node).segments("")?.len() as u64 * SEGMENT_BYTES;

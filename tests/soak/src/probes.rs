@@ -196,7 +196,7 @@ pub(crate) fn remove_log_up_to(cluster: &mut Cluster, source: usize, sequence: u
     let is_removed = |it: &Cluster| {
         nodes.iter().all(|node| it.node(*node).first_sequence() > Some(sequence + 1))
     };
-    cluster.until("retention, which a report that has ended holds back", |it| {
+    cluster.until_done("retention, which a report that has ended holds back", |it| {
         if is_removed(it) {
             return Some(());
         }

@@ -8,7 +8,7 @@ mod tests;
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::history::{Call, FillList, History, Order, Outcome, Query, Stream};
+use crate::history::{Call, FillList, History, Order, Outcome, Query, Stream, is_futures};
 use crate::log::{Log, Position};
 use crate::record::{Ms, seconds};
 use crate::verdicts::Check;
@@ -60,7 +60,13 @@ impl<'a> Checker<'a> {
         let (mut ids, mut sent_by) = (HashMap::<_, Vec<u64>>::new(), BTreeMap::new());
         let mut latest = 0;
         for (id, order) in &log.orders {
-            if order.is_restored && ids.contains_key(order.name.as_str()) {
+            // A futures order that a revert restores looks like a client's, so only its place tells.
+            let earlier = ids.get(order.name.as_str()).map(|it| log.orders[&it[0]].position);
+            let follows_revert =
+                |earlier| log.reverts.iter().any(|it| (earlier..order.position).contains(it));
+            if earlier.is_some_and(|it| {
+                order.is_restored || is_futures(&order.account) && follows_revert(it)
+            }) {
                 continue;
             }
             ids.entry(order.name.as_str()).or_default().push(*id);
