@@ -115,7 +115,8 @@ impl ViewLoader<'_> {
             missing = applicable(start, (self.state, sealer), node, is_agreed)?;
             if !is_agreed && !missing.is_empty() {
                 warn!(
-                    "the venue differs from this configuration, by {} commands: they apply when all members have the same configuration",
+                    "the venue differs from this configuration, by {} commands: they apply \
+                     when all members have the same configuration",
                     missing.len()
                 );
                 return Ok(Some(admin));

@@ -46,7 +46,8 @@ struct ReaderPool {
     readers: Readers,
 }
 
-const ELSEWHERE: &str = "another node or process has its database. Ask there, or give this one the same report.* settings.";
+const ELSEWHERE: &str = "another node or process has its database. Ask there, or give this one \
+     the same report.* settings.";
 
 /// Starts the readers of the history database. They end when the link is dropped.
 pub(super) fn link(

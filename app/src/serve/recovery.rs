@@ -139,7 +139,8 @@ fn remove_leftovers(options: &NodeOptions) {
     for kept in left.extract_if(.., |it| it.has_log_of_a_crash()) {
         let (folder, megabytes) = (kept.folder.display(), kept.bytes >> 20);
         warn!(
-            "{folder} has the log of a data folder that was moved or deleted after a crash ({megabytes} MB): start that folder, or run `outcry clean`"
+            "{folder} has the log of a data folder that was moved or deleted after a crash \
+             ({megabytes} MB): start that folder, or run `outcry clean`"
         );
     }
     if leftovers::remove(&left).is_ok() && !left.is_empty() {

@@ -46,7 +46,10 @@ pub(super) struct SlotTakenOver;
 
 impl fmt::Display for SlotTakenOver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a duplicate of this node has been in the cluster meanwhile: keep it switched off. This node joins again")
+        f.write_str(
+            "a duplicate of this node has been in the cluster meanwhile: keep it \
+             switched off. This node joins again",
+        )
     }
 }
 

@@ -48,7 +48,7 @@ impl RequestIds {
         Outgoing { responds_to: self.number, ..response }
     }
 
-    /// A client applies the report to the order that has its ClOrdID, so it has the state of that order if there is one.
+    /// A client applies the report to the order that has its ClOrdID, so it has the state of that order, if any.
     fn rejected_order(
         &self,
         rejection: &Rejection,

@@ -174,7 +174,9 @@ pub(crate) fn copy(cluster: &mut Cluster) -> Result<()> {
 pub(crate) fn skip(cluster: &mut Cluster) -> Result<()> {
     cluster.note("skipped command", 0);
     let links = [ReservedPort::take()?, ReservedPort::take()?];
-    let member = |number: usize| json!({ "cluster.node": number, "cluster.nodes": links.each_ref().map(|it| it.address.to_string()), "report.enabled": false });
+    let nodes = links.each_ref().map(|it| it.address.to_string());
+    let member =
+        |it: usize| json!({ "cluster.node": it, "cluster.nodes": nodes, "report.enabled": false });
     let (mut first, second) =
         (Branch::new(cluster, &member(1))?, Branch::new(cluster, &member(2))?);
     let (forked, restored) = (Branch::new(cluster, &json!({}))?, Branch::new(cluster, &json!({}))?);

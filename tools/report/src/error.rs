@@ -21,7 +21,8 @@ pub enum Error {
     )]
     NewerSchema { database: String, found: u64, known: u32 },
     /// The tables do not belong to the log.
-    #[error("{database} {}. Move it away, or set report.url to an empty database; the log fills it again", .found.mismatch().unwrap_or_default())]
+    #[error("{database} {}. Move it away, or set report.url to an empty database; the log \
+         fills it again", .found.mismatch().unwrap_or_default())]
     Mismatch { database: String, found: LogMatch },
     /// The next commands are no longer in the log.
     #[error(

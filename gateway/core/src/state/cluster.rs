@@ -163,9 +163,11 @@ impl ClusterState {
                  recover`. It does what `outcry cluster begin` does, on node {longest}, which has the \
                  longest log"
             ),
-            (false, None) if away.is_empty() => "this node has not joined yet: check cluster.nodes, and that the others run".to_owned(),
-(false, _) => format!(
-"no link to node {away}: start what is down and check the network; if it is lost for \
+            (false, None) if away.is_empty() => {
+                "this node has not joined yet: check cluster.nodes, and that the others run".to_owned()
+            }
+            (false, _) => format!(
+                "no link to node {away}: start what is down and check the network; if it is lost for \
                  good, run `outcry cluster recover`"
             ),
         }

@@ -73,7 +73,9 @@ impl TradingSession {
         let may_trade = admitted.may(core, key_permission::TRADE);
         let budget = connections.budgets.entry((caller.account, may_trade)).or_default().clone();
         if !may_trade && budget.charge(0, Instant::now()).is_some() {
-            return Err("-1015 The read-only sessions of this account have caused too many messages. Try again later.".into());
+            return Err("-1015 The read-only sessions of this account have caused too many \
+                 messages. Try again later."
+                .into());
         }
         let starts_anew = numbers::check(core, &connections, (caller.account, name), logon)?;
         let id = ConnectionId::new(core.link.origin(), connections.next_id());
@@ -142,8 +144,8 @@ impl TradingSession {
         orders::run(core, &context, &mut state, message, request, received_at)
     }
 
-    /// Sends the session's updates to the log, and starts a resend or a reset that was requested. `is_response`: a message
-    /// of the client has caused them.
+    /// Sends the session's updates to the log, and starts a resend or a reset that was requested. `is_response`:
+    /// a message of the client has caused them.
     fn flush(&mut self, core: &mut OrderGuard<'_>, is_response: bool) {
         let (mut connections, mut state) = (self.api.connections.lock(), self.shared.lock());
         state.has_updates = false;

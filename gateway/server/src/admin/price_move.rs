@@ -173,8 +173,8 @@ impl Counterparty {
 
     /// Sends orders until one rests at the price.
     ///
-    /// Stop orders run in the command that triggers them, so quotes wait for them one tick further on. Their ids are the
-    /// result. Stops of the other side trade with the resting order.
+    /// Stop orders run in the command that triggers them, so quotes wait for them one tick further on. Their ids are
+    /// the result. Stops of the other side trade with the resting order.
     async fn sweep(&self, side: Side, price: Price, size: Quantity) -> Result<Vec<OrderId>> {
         let (maker, mut waiting) = (side.opposite(), Vec::new());
         let earlier = self.quotes(|it| it.side == maker)?;
@@ -196,8 +196,8 @@ impl Counterparty {
         Err(self.too_many_rounds(price))
     }
 
-    /// The book moves before the mark, so that stops and liquidations trade at the new price. What the price band around
-    /// the old mark does not allow follows the mark. With a `partner`, the last price moves too.
+    /// The book moves before the mark, so that stops and liquidations trade at the new price. What the price band
+    /// around the old mark does not allow follows the mark. With a `partner`, the last price moves too.
     async fn move_contract(
         &self,
         price: Price,

@@ -32,7 +32,8 @@ pub(crate) fn open(storage: &dyn Storage, options: &NodeOptions) -> Result<Opene
         check_node_number(&file, options)?;
         if file.names_log_of_another(data) {
             warn!(
-                "{} is a copy, and the log in memory belongs to the original: it starts a log of its own from its newest snapshot",
+                "{} is a copy, and the log in memory belongs to the original: it starts a log \
+                 of its own from its newest snapshot",
                 data.display()
             );
             file.memory_log = Some(std::path::absolute(data.join("log"))?);

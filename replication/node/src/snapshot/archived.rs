@@ -91,7 +91,10 @@ impl ArchivedFiles {
             .find(|it| it.header.kind == kind && it.header.first_position < start.position);
         Ok(older.map(|it| {
             let (file, sequence) = (it.path.display(), start.sequence);
-            format!("{file} does not lead to command {sequence} of this log: add the files in between, or move it away if it is of another log")
+            format!(
+                "{file} does not lead to command {sequence} of this log: add the files in \
+                 between, or move it away if it is of another log"
+            )
         }))
     }
 }

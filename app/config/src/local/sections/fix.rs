@@ -46,7 +46,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "fix.reset_time",
         default: "00:00:00",
-        about: "Daily end time of standard FIX sessions. After it, a Logon with a lower MsgSeqNum starts the numbers again.",
+        about: "Daily end time of standard FIX sessions. After it, a Logon with a lower \
+             MsgSeqNum starts the numbers again.",
         value: Text(TIME_ALLOWED, |local, text| {
             parse_time(text).map(|it| local.gateway.fix.reset_time_s = it)
         }),
