@@ -45,8 +45,20 @@ fn verify_databases(
     }
     let mut is_intact = true;
     for target in targets {
-        let line = check_belongs(&target, folder)
-            .map(|()| format!("{} belongs to this log", target.name()));
+        let name = target.name();
+        let line = match check_belongs(&target, folder) {
+            // The exchange was stopped before the writer's first transaction.
+            Err(error)
+                if Path::new(name).is_file()
+                    && matches!(
+                        error.downcast_ref(),
+                        Some(report::read::Error::Missing { .. })
+                    ) =>
+            {
+                Ok(format!("{name} has no tables yet"))
+            }
+            checked => checked.map(|()| format!("{name} belongs to this log")),
+        };
         is_intact &= print_result("history database", line, out)?;
     }
     Ok(is_intact)
