@@ -274,7 +274,7 @@ pub(crate) fn fill_disk(cluster: &mut Cluster) -> Result<()> {
         let futures =
             NewOrder { symbol: FUTURES_SYMBOL, price: 100, ..NewOrder::immediate("futures-1") };
         let mut socket = client.connect(NODE)?;
-        cluster.until("the rejection of an order", |_| {
+        cluster.until_done("the rejection of an order", |_| {
             socket.place_many(spot, 50);
             client.place(NODE, spot).1.code().filter(|it| *it == -1008)
         })?;
