@@ -1,5 +1,6 @@
 """Binance's FIX dialect encoded in SBE, over TLS. Messages are read and written by Binance's schema file."""
 
+import copy
 import ssl
 import struct
 import time
@@ -174,7 +175,16 @@ def test_version_0_is_marked_as_deprecated(session):
     assert session.log_on({"version": 0})["SbeSchemaIdVersionDeprecated"] is True
 
 
-def test_an_order_of_version_2_may_have_a_longer_block(session, fix_schema):
+def test_an_order_of_version_2_may_have_a_longer_block(session, fix_schema, monkeypatch):
+    # Version 2 adds two fields to the report, with the types of existing ones.
+    report = copy.deepcopy(fix_schema.by_name["ExecutionReport"])
+    added = {"QuoteNotionalLimit": "Price", "EffectiveSelfTradePreventionMode": "SelfTradePreventionMode"}
+    for name, like in added.items():
+        field = copy.deepcopy(report.find(f"field[@name='{like}']"))
+        field.attrib.update(name=name, sinceVersion="2", presence="optional")
+        report.insert(len(report.findall("field")), field)
+    monkeypatch.setitem(fix_schema.by_id, int(report.get("id")), report)
+    monkeypatch.setattr(fix_schema, "version", 2)
     session.log_on({"version": 2})
     order = limit_sell() | {"TimeInForce": "ImmediateOrCancel"}
     message = session.encode("NewOrderSingle", order, version=2)
