@@ -184,8 +184,7 @@ class Exchange(Trader):
         # This fails for an order of another account.
         state: dict[str, Any] = self._direct("GET", "order", symbol=symbol, orderId=fields["orderId"])
         self._market(symbol).fill(state["orderId"], quantity)
-        state = self._direct("GET", "order", symbol=symbol, orderId=state["orderId"])
-        return state
+        return dict(self._direct("GET", "order", symbol=symbol, orderId=state["orderId"]))
 
     def _check_not_recorded(self, symbol: str) -> None:
         if symbol in self._recorded_symbols():
