@@ -1,4 +1,4 @@
-//! What the schemas 3:6 and FIX 1:2 add to the generated tables of 3:5 and 1:1, in the syntax of the tables.
+//! The fields and enum values that are new in the schemas 3:6 and FIX 1:2. They extend the generated tables.
 
 /// The additions of one version.
 pub(crate) struct Additions {
