@@ -60,7 +60,7 @@ pub async fn handle(api: &Api, peer: &Peer, request: HttpRequest) -> Response {
         LimitScope::Spot => Sbe::of_headers(headers),
         LimitScope::Futures => Ok(None),
     };
-    let sbe = *format.as_ref().unwrap_or(&Some(Sbe::CURRENT));
+    let sbe = *format.as_ref().unwrap_or(&Some(Sbe::PREVIOUS));
     let rest_request =
         RestRequest { api, method, path, query, headers, peer: peer_id, thread, faults, sbe };
     let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;

@@ -115,7 +115,7 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
     };
     let client = Client { api, ..faults.client(peer, via, is_handshake) };
     let sbe = Sbe::of_headers(&parts.headers)
-        .unwrap_or(Some(Sbe::CURRENT))
+        .unwrap_or(Some(Sbe::PREVIOUS))
         .filter(|_| !is_handshake && api == Api::Spot);
     let request = Arc::new(decide(faults, client.clone(), peer, &parts, &body));
     let is_in_maintenance = uri.path() == STATUS_PATH

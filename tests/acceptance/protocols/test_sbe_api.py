@@ -209,9 +209,7 @@ def test_the_error_of_a_cancel_replace_has_both_results(seller):
 
 
 @pytest.mark.parametrize(("version", "code"), [("x", -1152), ("1:0", -1153)])
-def test_an_invalid_schema_header_is_an_error_in_sbe(public, spot_schema, monkeypatch, version, code):
-    # A client that names no known version gets the current one, which only adds fields.
-    monkeypatch.setattr(spot_schema, "version", 6)
+def test_an_invalid_schema_header_is_an_error_in_sbe(public, version, code):
     assert public.call("GET", "time", "Error", version)["code"] == code
 
 

@@ -46,6 +46,9 @@ impl Sbe {
     /// The current version, for a request that has no template.
     pub const CURRENT: Sbe = Sbe { is_deprecated: false, template: spot::NON_REPRESENTABLE };
 
+    /// For the error of a client that names no valid version. The decoders of all versions can read it.
+    pub const PREVIOUS: Sbe = Sbe { is_deprecated: true, ..Sbe::CURRENT };
+
     /// Chooses the template by a method of the WebSocket API.
     pub(crate) fn for_method(self, method: &str, params: &Params<'_>) -> Sbe {
         Sbe { template: templates::of_method(method, params), ..self }
