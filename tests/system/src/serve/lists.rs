@@ -657,9 +657,10 @@ fn an_auction_outlasts_kill_9() {
     fixture.trade("100");
     let list = fixture.post("orderList/oto", &oto());
     set_status(&fixture, "OPENING_AUCTION");
+    // The only sale comes last, so that an indicated quantity includes all orders.
+    fixture.buyer.limit("LTCUSDT", "BUY", "3", "101").ok();
     let market = [("side", "SELL"), ("type", "MARKET"), ("quantity", "1")];
     let market = fixture.post("order", &market)["orderId"].take();
-    fixture.buyer.limit("LTCUSDT", "BUY", "3", "101").ok();
     let rejected = fixture.call("POST", "orderList/oco", OCO);
     assert_eq!(rejected.rejection(), (400, -1013), "no auction takes a list: {}", rejected.text);
     until_indicated(&mut fixture, "1.00000000");
