@@ -135,6 +135,10 @@ impl Faults {
                 "the rule can never match, because there is no lane {lane:?}: add it with POST lanes"
             ));
         }
+        let is_unknown = |it: &&String| *it == name || self.state.rules().get(it).is_none();
+        if let Some(since) = rule.since.as_ref().filter(is_unknown) {
+            return Err(format!("`since`: there is no other rule {since:?}; add it first"));
+        }
         self.check_room(name, &rule)?;
         self.remove_rules(|it| it.name == name);
         let (action, on) = (rule.action.clone(), rule.on.clone());

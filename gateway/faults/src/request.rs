@@ -126,8 +126,12 @@ impl Incoming<'_> {
             CONNECT if route.is_some() || client.via == Via::Fix => Kind::Handshake,
             _ => Kind::Request { method, path: route.map(|it| it.1), changes_orders },
         };
-        let subject =
-            Subject { symbols: &symbols, allows, ..client.subject(kind, owner.account.as_slice()) };
+        let subject = Subject {
+            symbols: &symbols,
+            params: Some(params),
+            allows,
+            ..client.subject(kind, owner.account.as_slice())
+        };
         let plan = if owner.is_exempt { Plan::default() } else { state.decide(&subject) };
         let now = orders.now();
         let shifted = Stamp(now.0.saturating_add_signed(plan.clock_ms * MILLISECOND_NS as i64));

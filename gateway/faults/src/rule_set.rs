@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use gateway_binance::params::Params;
 use tokio::time::Instant;
 
 use crate::draw::Draws;
@@ -28,6 +29,8 @@ pub(crate) struct Subject<'a> {
     /// A socket may be used by several accounts, and a request may name several symbols.
     pub(crate) accounts: &'a [String],
     pub(crate) symbols: &'a [String],
+    /// The parameters of a request.
+    pub(crate) params: Option<&'a Params<'a>>,
     /// When its socket was opened.
     pub(crate) opened: Option<Instant>,
     pub(crate) allows: Allows,
@@ -166,10 +169,15 @@ impl RuleSet {
         now: Instant,
     ) -> Plan {
         let mut plan = Plan::default();
-        for entry in self.entries.iter_mut().filter(|it| only.is_none_or(|id| id == it.id)) {
-            if entry.has_ended(now) || !entry.matches(subject) {
+        for index in 0..self.entries.len() {
+            let entry = &self.entries[index];
+            if only.is_some_and(|id| id != entry.id)
+                || !self.is_active(entry, now)
+                || !entry.matches(subject)
+            {
                 continue;
             }
+            let entry = &mut self.entries[index];
             entry.matched += 1;
             let draws = Draws { seed: self.seed, rule: &entry.name, number: entry.matched };
             let is_selected = match entry.rule.selection {
@@ -186,12 +194,17 @@ impl RuleSet {
         plan
     }
 
+    fn is_active(&self, entry: &Entry, now: Instant) -> bool {
+        let has_hit = |name| self.get(name).is_some_and(|it| it.hit > 0);
+        !entry.has_ended(now) && entry.rule.since.as_deref().is_none_or(has_hit)
+    }
+
     /// Whether a `silence` rule without pings covers this socket.
     pub(crate) fn mutes(&self, socket: &Subject<'_>, now: Instant) -> bool {
         let is_mute = |it: &&Entry| it.rule.action == Action::Silence { pings: false };
         let covers = |it: &Entry| it.hit > 0 || it.rule.on.contains(&Target::Connect);
         let mut entries = self.entries.iter().filter(is_mute);
-        entries.any(|it| !it.has_ended(now) && covers(it) && it.passes_filters(socket))
+        entries.any(|it| self.is_active(it, now) && covers(it) && it.passes_filters(socket))
     }
 
     /// Whether a rule announces maintenance to the clients of this lane.
@@ -202,7 +215,7 @@ impl RuleSet {
             };
             let is_of_lane = it.rule.lane.is_none() || it.rule.lane.as_deref() == lane;
             let is_of_spot = it.rule.api != Some(Api::Futures);
-            error == NamedError::Maintenance && is_of_lane && is_of_spot && !it.has_ended(now)
+            error == NamedError::Maintenance && is_of_lane && is_of_spot && self.is_active(it, now)
         })
     }
 }
@@ -217,7 +230,14 @@ impl Entry {
 
     fn matches(&self, subject: &Subject<'_>) -> bool {
         let symbol = self.rule.symbol.as_ref();
+        let has_param = |(name, value): &(String, String)| {
+            subject
+                .params
+                .and_then(|it| it.get(name))
+                .is_some_and(|it| it.eq_ignore_ascii_case(value))
+        };
         self.passes_filters(subject)
+            && self.rule.params.iter().all(has_param)
             && (subject.allows)(&self.rule.action)
             && symbol.is_none_or(|it| subject.symbols.contains(it))
             && self.rule.on.iter().any(|target| self.covers(target, subject.kind))
@@ -316,6 +336,7 @@ mod tests {
         lane: None,
         accounts: &[],
         symbols: &[],
+        params: None,
         opened: None,
         allows: ALL_ACTIONS,
     };
@@ -335,6 +356,27 @@ mod tests {
         let start = Instant::now();
         let mut plan = |number| set.decide(&ORDER, None, start + Duration::from_secs(number));
         (1..=requests).filter(|it| plan(*it).hits.iter().any(|hit| hit.name == name)).collect()
+    }
+
+    #[test]
+    fn a_rule_with_params_matches_only_requests_that_have_them() {
+        let mut set =
+            rule_set(0, &[("r", json!({ "params": { "side": "SELL", "type": "LIMIT" } }))]);
+        for (query, hits) in
+            [("side=sell&type=LIMIT", 1), ("side=BUY&type=LIMIT", 0), ("side=SELL", 0)]
+        {
+            let params = Params::of_rest(query, "").unwrap();
+            let plan =
+                set.decide(&Subject { params: Some(&params), ..ORDER }, None, Instant::now());
+            assert_eq!(plan.hits.len(), hits, "{query}");
+        }
+    }
+
+    #[test]
+    fn a_rule_with_since_waits_for_a_hit_of_the_other() {
+        let set =
+            rule_set(0, &[("first", json!({ "nth": 3 })), ("r", json!({ "since": "first" }))]);
+        assert_eq!(hits_of("r", set, 5), [4, 5]);
     }
 
     #[test]

@@ -84,6 +84,7 @@ impl Client {
             lane: self.lane_name(),
             accounts,
             symbols: &[],
+            params: None,
             opened: None,
             allows: ALL_ACTIONS,
         }

@@ -15,6 +15,9 @@ impl Rule {
         {
             line.extend(name.as_ref().map(|name| format!(" {words} {name}")));
         }
+        for (index, (name, value)) in self.params.iter().enumerate() {
+            line += &format!(" {} {name}={value}", if index == 0 { "with" } else { "and" });
+        }
         line += match self.api {
             Some(Api::Spot) if self.symbol.is_none() => " (spot)",
             Some(Api::Futures) => " (futures)",
@@ -42,6 +45,7 @@ impl Rule {
         line.extend(
             self.times.map(|it| if it == 1 { ", once".into() } else { format!(", {it} times") }),
         );
+        line.extend(self.since.iter().map(|it| format!(", after a hit of {it}")));
         line.extend(self.lasts.map(|it| format!(", for {}", time(it))));
         line
     }

@@ -6,10 +6,10 @@ use protocol::number::parse_decimal;
 use serde_json::{Map, Value};
 
 /// Every field that any rule may have.
-const FIELDS: [&str; 26] = [
+const FIELDS: [&str; 28] = [
     "name", "on", "account", "lane", "symbol", "via", "nth", "every", "chance", "times", "for",
     "do", "as", "status", "code", "msg", "body", "executed", "hold", "how", "before", "after",
-    "pings", "by", "escalate", "api",
+    "pings", "by", "escalate", "api", "params", "since",
 ];
 /// The units of a duration, in nanoseconds. `ms` comes before `s`, with which it ends.
 const UNITS: [(&str, u128); 4] =

@@ -5,7 +5,7 @@ use std::time::Duration;
 use gateway_core::error::ApiError;
 use serde_json::Value;
 
-use super::fields::{Fields, decimal, duration};
+use super::fields::{Fields, decimal, duration, suggestion};
 use super::target::{Target, changes_orders};
 use super::types::{
     Action, Api, CHANCE_UNITS, Cut, DELAY_MAX, Definition, Delay, Executed, Failure, NamedError,
@@ -56,6 +56,8 @@ impl Rule {
             via: fields
                 .choice("via", &[Via::Rest, Via::Socket, Via::Fix].map(|it| (it.as_str(), it)))?,
             api,
+            params: params(&on, &mut fields)?,
+            since: fields.text("since")?,
             times: fields.count("times")?.or((is_once && lasts.is_none()).then_some(1)),
             action: action(name, &on, api.unwrap_or(Api::Spot), &mut fields)?,
             selection,
@@ -64,6 +66,11 @@ impl Rule {
             definition,
         };
         fields.finish(name)?;
+        let acts_at_once = matches!(rule.action, Action::Cut { .. } | Action::Expire)
+            && rule.on.contains(&Target::Connect);
+        if acts_at_once && rule.since.is_some() {
+            return Err("the rule acts at once on the open sockets: remove `since`".to_owned());
+        }
         rule.on.iter().try_for_each(|target| check_action(name, &rule.action, target))?;
         rule.on.iter().try_for_each(|target| check_filters(&rule, target))?;
         Ok(rule)
@@ -80,6 +87,25 @@ fn targets(fields: &mut Fields) -> Result<Vec<Target>, String> {
     })?;
     let texts = texts.ok_or_else(|| format!("`on` is missing; use {allowed}"))?;
     texts.iter().map(|text| Target::parse(text)).collect()
+}
+
+fn params(on: &[Target], fields: &mut Fields) -> Result<Vec<(String, String)>, String> {
+    let params =
+        fields.read("params", r#"a table of strings, such as {"side": "SELL"}"#, |value| {
+            let pairs = value.as_object()?.iter();
+            pairs.map(|(name, value)| Some((name.clone(), value.as_str()?.to_owned()))).collect()
+        })?;
+    let params: Vec<(String, String)> = params.unwrap_or_default();
+    let endpoints = on.iter().flat_map(Target::endpoints);
+    let known =
+        Vec::from_iter(endpoints.flat_map(|it| it.mandatory.iter().chain(it.optional)).copied());
+    match params.iter().find(|it| !known.contains(&it.0.as_str())) {
+        Some((name, _)) => Err(format!(
+            "the rule can never match, because none of its requests has a parameter {name:?}{}: change `params`",
+            suggestion(name, known.into_iter())
+        )),
+        None => Ok(params),
+    }
 }
 
 /// Returns which matches are hits, and whether only one is unless the rule says otherwise.

@@ -24,6 +24,10 @@ pub struct Rule {
     pub(crate) symbol: Option<String>,
     pub(crate) via: Option<Via>,
     pub(crate) api: Option<Api>,
+    /// The names and values of the parameters that a request must have.
+    pub(crate) params: Vec<(String, String)>,
+    /// The name of a rule that must have had a hit.
+    pub(crate) since: Option<String>,
     pub(crate) selection: Selection,
     pub(crate) times: Option<u64>,
     /// How long it lasts from its first hit.

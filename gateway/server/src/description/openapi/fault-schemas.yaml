@@ -11,6 +11,8 @@
         lane: { type: string }
         symbol: { type: string }
         via: { enum: [rest, socket, fix] }
+        params: { type: object, additionalProperties: { type: string } }
+        since: { type: string }
         api: { enum: [spot, futures] }
         nth: { type: integer, minimum: 1 }
         every: { type: integer, minimum: 1 }
