@@ -3,7 +3,7 @@
 use std::slice;
 
 use ::accounts::Order;
-use protocol::{OrderStatus, Quantity};
+use protocol::{OrderStatus, Price, Quantity, Side};
 use serde::Deserialize;
 
 use super::counterparty::{Counterparty, ROUNDS_MAX, Result, reaches, remaining, short};
@@ -77,8 +77,11 @@ impl Counterparty {
         if order.account == self.account {
             return cannot(" by its own account: name another one");
         }
-        let (open, smallest) =
-            (remaining(slice::from_ref(order)) as u64, self.smallest_quantity(order.price)?.0);
+        let open = remaining(slice::from_ref(order)) as u64;
+        // The same order takes what is ahead, which counts towards the symbol's minimum.
+        let ahead = u64::try_from(self.quantity_ahead(order)?).unwrap_or(u64::MAX);
+        let smallest =
+            self.smallest_quantity(order.price)?.0.saturating_sub(ahead).max(self.step());
         let wanted = quantity.unwrap_or(open);
         if wanted == open
             || (smallest..open).contains(&wanted) && wanted.is_multiple_of(self.step())
@@ -89,6 +92,25 @@ impl Counterparty {
         cannot(&format!(
             " by {wanted}: use a multiple of {step} from {smallest} up to its remaining {open}"
         ))
+    }
+
+    /// The quantity that trades before the order. Quotes are left out, because they are canceled first.
+    fn quantity_ahead(&self, order: &Order) -> Result<u128> {
+        // Self-trade prevention removes the counterparty's own orders without a trade.
+        let trades = |it: &Order| self.may_self_trade() || it.account != self.account;
+        let orders =
+            self.open_orders(|it| is_ahead(it, order) && trades(it) && !self.is_quote(it))?;
+        let better = self.behind(order.side.opposite(), order.price);
+        Ok(remaining(&orders) + self.mirrored(order.side, better)?)
+    }
+
+    /// The quantity up to the price that belongs to no order, because it comes from a mirrored book.
+    fn mirrored(&self, side: Side, price: Price) -> Result<u128> {
+        let depth = self.depth(side, price)?;
+        let orders = self.open_orders(|it| {
+            it.is_working() && it.side == side && reaches(side, it.price, price)
+        })?;
+        Ok(depth.saturating_sub(remaining(&orders)))
     }
 
     async fn trade_until(&self, mut order: Order, goal: u64) -> Result<Order> {
@@ -106,16 +128,15 @@ impl Counterparty {
                     ),
                 ));
             }
-            // Self-trade prevention removes the counterparty's own orders without a trade.
-            let ahead = self.open_orders(|it| {
-                is_ahead(it, &order) && (self.may_self_trade() || it.account != self.account)
-            })?;
-            self.take(
-                order.side.opposite(),
-                order.price,
-                remaining(&ahead) + u128::from(goal - order.executed.0),
-            )
-            .await?;
+            let mut quantity = self.quantity_ahead(&order)? + u128::from(goal - order.executed.0);
+            if goal == order.quantity.0 {
+                // Its place in the queue of a mirrored level is not known here.
+                let better = self.behind(order.side.opposite(), order.price);
+                quantity += self
+                    .mirrored(order.side, order.price)?
+                    .saturating_sub(self.mirrored(order.side, better)?);
+            }
+            self.take(order.side.opposite(), order.price, quantity).await?;
             order = self.order(order.id)?;
         }
         Err(self.too_many_rounds(order.price))
