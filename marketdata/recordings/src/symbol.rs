@@ -52,7 +52,9 @@ impl Options {
     /// The symbol of a file that names none.
     pub(crate) fn only_symbol(&self) -> Result<String> {
         match self.symbols.as_slice() {
-            [given] if !normalized(given).is_empty() => Ok(given.replace('/', "").to_uppercase()),
+            [given] if !normalized(given).is_empty() => {
+                Ok(pair(given).replace('/', "").to_uppercase())
+            }
             _ => bail!(
                 "neither the file nor its name says the symbol: give exactly one, as in \
                  `--symbol BTC/USDT`, or begin the file's name with it"
@@ -63,7 +65,7 @@ impl Options {
     /// Base and quote, if they were given.
     pub(crate) fn assets(&self, symbol: &str) -> Option<(String, String)> {
         let mut given = self.symbols.iter().filter(|given| is_same(given, symbol));
-        let (base, quote) = given.find_map(|given| given.split_once('/'))?;
+        let (base, quote) = given.find_map(|given| pair(given).split_once('/'))?;
         Some((normalized(base), normalized(quote)))
             .filter(|it| !it.0.is_empty() && !it.1.is_empty())
     }
@@ -77,7 +79,15 @@ pub(crate) fn is_same(given: &str, symbol: &str) -> bool {
 
 /// A symbol in capitals, and without the separator between its assets.
 pub(crate) fn bare(symbol: &str) -> String {
-    symbol.replace(['/', '-', '_'], "").to_uppercase()
+    pair(symbol).replace(['/', '-', '_'], "").to_uppercase()
+}
+
+/// ccxt spells a contract `BTC/USDT:USDT`, with the asset in which it settles.
+fn pair(symbol: &str) -> &str {
+    symbol
+        .split_once(':')
+        .filter(|(pair, asset)| pair.ends_with(&format!("/{asset}")))
+        .map_or(symbol, |it| it.0)
 }
 
 fn normalized(text: &str) -> String {
@@ -181,6 +191,14 @@ pub(crate) fn ticker_in_name(name: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_contract_may_be_spelled_as_in_ccxt() {
+        let options = Options { symbols: vec!["SOL/USDT:USDT".to_owned()], ..Options::default() };
+        assert!(options.wants("SOLUSDT"));
+        assert_eq!(options.only_symbol().unwrap(), "SOLUSDT");
+        assert_eq!(options.assets("SOLUSDT"), Some(("SOL".to_owned(), "USDT".to_owned())));
+    }
 
     #[test]
     fn the_pair_is_found_in_the_usual_names() {
