@@ -62,12 +62,28 @@ class Bot:
     async def run(self) -> None:
         self.save([])
         await self.retry(self.refresh)
+        await self.retry(self.resume)
         await asyncio.gather(self.follow(self.watch_book), self.follow(self.watch_orders), self.trade())
+
+    async def resume(self) -> None:
+        """Cancels the orders of an earlier process, and takes over what that has bought."""
+        file = Path(os.environ.get("BOT_DIR", "."), "first-balance.txt")
+        if not file.exists():
+            file.write_text(str(await self.balance()))
+            return
+        await asyncio.sleep(RECV_WINDOW)  # Its last order may still be on its way.
+        for order in await self.api.fetch_open_orders(self.symbol):
+            await self.cancel(order["id"])
+        self.position = await self.balance() - float(file.read_text())
+
+    async def balance(self) -> float:
+        return float((await self.api.fetch_balance())["free"].get(self.api.market(self.symbol)["base"], 0))
 
     async def trade(self) -> None:
         while True:
+            if self.position:
+                await self.retry(self.sell)
             await self.retry(self.buy)
-            await self.retry(self.sell)
 
     async def buy(self) -> None:
         price = await self.fresh_bid() * 0.997
@@ -78,8 +94,8 @@ class Bot:
 
     async def sell(self) -> None:
         # The commission was taken from what the bot bought.
-        amount = min(self.position, (await self.api.fetch_balance())["free"][self.api.market(self.symbol)["base"]])
-        if amount * self.bid > ORDER_VALUE / 5:
+        amount = min(self.position, await self.balance())
+        if amount * await self.fresh_bid() > ORDER_VALUE / 5:
             self.position -= (await self.place("market", "sell", amount))["filled"]
 
     async def place(self, kind: str, side: str, amount: float, price: float | None = None, **params: Any) -> Order:

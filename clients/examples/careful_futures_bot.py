@@ -19,6 +19,7 @@ import ccxt.pro
 ORDER_VALUE = 1200  # in the margin asset
 STOP_DISTANCE = 0.01
 HOLD_TIME = 6  # seconds
+QUERY_LAG = 4  # A query can miss the fills of this many seconds.
 
 
 class Exchange(careful_bot.Exchange):
@@ -46,6 +47,7 @@ class Bot(careful_bot.Bot):
         super().__init__()
         self.open_orders: list[str] = []
         self.wallet = "0"
+        self.fill_time = 0.0
 
     def connect(self) -> Exchange:
         return Exchange()
@@ -60,10 +62,15 @@ class Bot(careful_bot.Bot):
             await self.retry(self.sell)
             await self.retry(self.cancel_stops)
 
+    async def balance(self) -> float:
+        await self.read_account()
+        return self.position
+
     async def read_account(self) -> None:
         """A stop, a liquidation or funding can change the position and the wallet at any time."""
         account = await self.api.fapiPrivateV3GetAccount()
-        self.position = sum(float(it["positionAmt"]) for it in account["positions"] if it["symbol"] == self.symbol)
+        if time.monotonic() > self.fill_time + QUERY_LAG:
+            self.position = sum(float(it["positionAmt"]) for it in account["positions"] if it["symbol"] == self.symbol)
         self.wallet = account["totalWalletBalance"]
         self.save(self.open_orders)
 
@@ -76,7 +83,10 @@ class Bot(careful_bot.Bot):
         order = await self.settle(await self.place("limit", "buy", ORDER_VALUE / price, price))
         if not order["filled"]:
             order = await self.place("market", "buy", ORDER_VALUE / price)
-        self.position += order["filled"]
+        self.add_fill(order["filled"])
+
+    def add_fill(self, quantity: float) -> None:
+        self.position, self.fill_time = round(self.position + quantity, 8), time.monotonic()
 
     async def protect(self) -> None:
         await self.cancel_stops()  # An earlier attempt may have succeeded without a response.
@@ -101,7 +111,7 @@ class Bot(careful_bot.Bot):
         await self.read_account()
         if self.has_position():
             # The position can be gone before the order arrives. Without reduceOnly it would open a short one.
-            await self.place("market", "sell", self.position, None, reduceOnly=True)
+            self.add_fill(-(await self.place("market", "sell", self.position, None, reduceOnly=True))["filled"])
 
     def save(self, open_orders: list[str]) -> None:
         """For `outcry certify --futures --ask 'cat $BOT_DIR/view.json'`."""

@@ -1,5 +1,6 @@
 import fcntl
 import importlib
+import json
 import os
 import subprocess
 import tempfile
@@ -44,3 +45,16 @@ def run(binary, tmp_path):
         return result
 
     return run
+
+
+@pytest.fixture
+def certify(run, tmp_path):
+    """Runs `outcry certify`, checks its exit status, and returns the scenarios of its report."""
+
+    def certify(*arguments, status=0):
+        assert run("outcry", "certify", "--report", "report.json", *arguments).returncode == status
+        scenarios = json.loads((tmp_path / "report.json").read_text())["scenarios"]
+        assert scenarios
+        return scenarios
+
+    return certify

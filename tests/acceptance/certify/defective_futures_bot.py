@@ -55,7 +55,11 @@ class Insisting(Bot):
 
 
 class OldWallet(Bot):
-    """Reads its wallet only at the start, and has no user data stream."""
+    """Sizes its orders by the wallet that it read at the start, and has no user data stream."""
+
+    async def buy(self) -> None:
+        amount = float(self.wallet) / 50 / await self.fresh_bid()
+        self.position += (await self.place("market", "buy", amount))["filled"]
 
     async def read_account(self) -> None:
         if self.wallet == "0":

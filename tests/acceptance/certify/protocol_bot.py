@@ -11,6 +11,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
+from pathlib import Path
 
 import sbe_session as sbe
 import websocket
@@ -21,6 +22,7 @@ DEFECT = sys.argv[2] if len(sys.argv) > 2 else None
 RECV_WINDOW = 5  # seconds, like all times here
 RESPONSE_TIME, REST_TIME, SILENCE_MAX, PAUSE_MAX = 15, 4, 5, 16
 UNKNOWN_OUTCOME = (-1000, -1001, -1006, -1007)
+LAST_ORDER = Path(os.environ["BOT_DIR"], "last-order")
 OPEN, CLOSED = "open", "closed"
 
 
@@ -198,6 +200,8 @@ class Bot:
         self.venue = venue
 
     def run(self):
+        if LAST_ORDER.exists():
+            self.retry(self.cancel, LAST_ORDER.read_text())
         while True:
             name, state = self.retry(self.place)
             end = time.monotonic() + REST_TIME
@@ -209,6 +213,7 @@ class Bot:
 
     def place(self):
         name, price = uuid.uuid4().hex, int(self.venue.fresh_bid() * 0.997)
+        LAST_ORDER.write_text(name)
         try:
             return name, self.venue.place(name, price)
         except (ApiError, OSError) as error:

@@ -4,7 +4,6 @@ With OUTCRY_CERTIFY_RUNS=N the careful bots must pass every scenario N times, an
 it, a few of each are.
 """
 
-import json
 import os
 from pathlib import Path
 
@@ -81,19 +80,6 @@ BAD_INPUT = {
     "-- false": "the bot ended before it sent a request (exit status: 1)",
     "--patience 1 -- tail -f /dev/null": "the bot sent no request in 1 s",
 }
-
-
-@pytest.fixture
-def certify(run, tmp_path):
-    """Runs `outcry certify`, checks its exit status, and returns the scenarios of its report."""
-
-    def certify(*arguments, status=0):
-        assert run("outcry", "certify", "--report", "report.json", *arguments).returncode == status
-        scenarios = json.loads((tmp_path / "report.json").read_text())["scenarios"]
-        assert scenarios
-        return scenarios
-
-    return certify
 
 
 def assert_passed(scenarios, untried=()):

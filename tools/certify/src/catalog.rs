@@ -18,7 +18,7 @@ macro_rules! scenarios {
 }
 
 const BUILT_IN: &[(&str, &str)] = scenarios!("scenarios":
-    "calm" "timeout-placed" "timeout-filled" "timeout-lost" "timeout-late" "reset" "bad-gateway"
+    "calm" "timeout-placed" "timeout-filled" "timeout-lost" "timeout-late" "reset" "bad-gateway" "restart"
     "cancel-unknown" "cancel-race" "stale-read" "rate-limit" "firewall" "clock-drift" "slow"
     "report-first" "reports-disordered" "fill-unreported" "sequence-gap" "fill-while-away"
     "silent-stream" "depth-gap" "maintenance" "delisting" "filter-change" "forbidden"
@@ -168,18 +168,19 @@ mod tests {
             assert_eq!(std::fs::read_dir(folder).unwrap().count(), files.len());
         }
         let page = include_str!("../../../docs/reference/scenarios.md");
-        for Scenario { name, about, correct, checks, .. } in
+        for Scenario { name, about, correct, checks, also, .. } in
             [false, true].into_iter().flat_map(|it| built_in(it).unwrap())
         {
-            let checks = checks.iter().map(|it| it.name()).collect::<Vec<_>>().join(", ");
-            let row = format!("| `{name}` | {about} | {correct} | {checks} |");
+            let [checks, also] =
+                [checks, also].map(|it| Vec::from_iter(it.iter().map(|it| it.name())).join(", "));
+            let row = format!("| `{name}` | {about} | {correct} | {checks} | {also} |");
             assert!(page.contains(&row), "docs/reference/scenarios.md lacks\n{row}");
         }
     }
 
     #[test]
     fn options_select_scenarios_and_calm_always_runs() {
-        assert_eq!(selected("").unwrap().split(' ').count(), 28);
+        assert_eq!(selected("").unwrap().split(' ').count(), 29);
         assert_eq!(selected("--only slow,reset").unwrap(), "calm reset slow");
         assert_eq!(selected("--only cancel-* --skip cancel-race").unwrap(), "calm cancel-unknown");
         assert!(selected("--only rate-limits").unwrap_err().contains("did you mean rate-limit?"));
@@ -189,7 +190,7 @@ mod tests {
 
     #[test]
     fn futures_have_their_own_scenarios_and_lack_those_about_the_base_asset_and_fix() {
-        assert_eq!(selected("--futures").unwrap().split(' ').count(), 30);
+        assert_eq!(selected("--futures").unwrap().split(' ').count(), 31);
         assert_eq!(
             selected("--futures --only li*,slow").unwrap(),
             "calm slow liquidation listen-key-expired"

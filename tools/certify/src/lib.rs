@@ -6,6 +6,8 @@
 //!                     └──────────▶ judge ◀───────────┘
 //! ```
 //!
+//! The judge compares each run with control runs that have no fault.
+//!
 //! `outcry drill bot` shares the judge and the bot's process, and all drills share the report files.
 
 pub mod bot;
@@ -16,11 +18,13 @@ pub mod positions;
 pub mod record;
 mod report;
 pub mod report_file;
+mod request_kind;
 mod run;
 mod scenario;
 pub mod text;
 mod timeline;
 pub mod truth;
+mod variants;
 mod verdict;
 
 use std::io::Write;
@@ -46,8 +50,9 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     let mut report = Report {
         command: options.command_line(),
         verdicts: Vec::new(),
-        planned: scenarios.len() * options.runs as usize,
-        has_several_seeds: options.runs > 1,
+        planned: scenarios.len() * options.seeds as usize,
+        has_several_seeds: options.seeds > 1,
+        is_strict: options.strict,
         duration: 0,
     };
     let (began, position) =

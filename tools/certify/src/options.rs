@@ -11,6 +11,8 @@ use crate::scenario::Scenario;
 use crate::text::shell_word;
 
 const PATIENCE_DEFAULT: u64 = 60;
+/// With this seed, a fault hits the first request of its kind.
+pub(crate) const SEED_DEFAULT: u64 = 7;
 
 #[derive(Debug, Args)]
 pub struct Certify {
@@ -30,12 +32,15 @@ pub struct Certify {
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub scenario: Vec<PathBuf>,
     /// Random seed of the market and the faults
-    #[arg(long, default_value_t = 7, value_parser = value_parser!(u64).range(..=u64::from(u32::MAX)))]
+    #[arg(long, default_value_t = SEED_DEFAULT, value_parser = value_parser!(u64).range(..=u64::from(u32::MAX)))]
     pub seed: u64,
-    /// Number of times to run each scenario, with consecutive seeds
-    #[arg(long, default_value_t = 1, value_parser = value_parser!(u64).range(1..=100))]
-    pub runs: u64,
-    /// Number of scenarios, and so of copies of the bot, that run at once; default: 7 per core
+    /// Repeat the run with this many consecutive seeds, each with its faults at other moments
+    #[arg(long, visible_alias = "runs", default_value_t = 1, value_parser = value_parser!(u64).range(1..=100))]
+    pub seeds: u64,
+    /// Exit with status 1 also if a scenario is unclear
+    #[arg(long)]
+    pub strict: bool,
+    /// Number of copies of the bot that run at once; default: 13 per core
     #[arg(long, value_parser = value_parser!(u16).range(1..=64))]
     pub jobs: Option<u16>,
     /// Seconds that the bot has to start, to place an order, and to react to a fault
@@ -115,6 +120,7 @@ impl Certify {
             .collect();
         let restarts = if self.restarts { " --restarts" } else { "" };
         let futures = if self.futures { " --futures" } else { "" };
-        format!("outcry certify{futures}{given}{restarts} -- {}", self.command_line())
+        let strict = if self.strict { " --strict" } else { "" };
+        format!("outcry certify{futures}{given}{restarts}{strict} -- {}", self.command_line())
     }
 }

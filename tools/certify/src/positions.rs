@@ -49,9 +49,9 @@ pub struct ConditionalOrder {
 }
 
 impl PositionKey {
-    pub(crate) fn of(order: &Order) -> Option<PositionKey> {
-        let side = order.futures.as_ref()?.position_side.clone();
-        Some(PositionKey { account: order.account, symbol: order.symbol.clone(), side })
+    pub(crate) fn of(order: &Order) -> PositionKey {
+        let side = order.futures.as_ref().map_or(ONE_WAY, |it| &it.position_side).to_owned();
+        PositionKey { account: order.account, symbol: order.symbol.clone(), side }
     }
 
     pub(crate) fn has(&self, order: &Order) -> bool {
@@ -112,7 +112,7 @@ pub(crate) fn history(orders: &Orders) -> Vec<(&Order, &PositionChange)> {
 pub(crate) fn open(orders: &Orders) -> Vec<Position> {
     let mut latest = BTreeMap::new();
     for (order, change) in history(orders) {
-        latest.extend(PositionKey::of(order).map(|key| (key, change.after)));
+        latest.insert(PositionKey::of(order), change.after);
     }
     let open = latest.into_iter().filter(|it| !it.1.is_zero());
     open.map(|(key, quantity)| Position { key, quantity }).collect()
@@ -147,7 +147,7 @@ pub(crate) fn apply_order(
     if report["x"] != "TRADE" {
         return Some(());
     }
-    let (key, filled) = (PositionKey::of(order)?, Amount::from(order.fills.last()?.quantity));
+    let (key, filled) = (PositionKey::of(order), Amount::from(order.fills.last()?.quantity));
     let signed = if order.is_buy { filled } else { -filled };
     let newest = orders.values().filter(|it| key.has(it)).filter_map(|it| it.changes().last());
     let before = newest.max_by_key(|it| it.number).map_or(Amount::ZERO, |it| it.after);

@@ -127,6 +127,16 @@ pub enum Closer {
 }
 
 impl Entry {
+    /// The name of the rule that had a part in it.
+    pub(crate) fn rule(&self) -> Option<&str> {
+        match &self.kind {
+            Kind::Response(Response { rule, .. })
+            | Kind::Event(Event { rule, .. })
+            | Kind::Close { rule, .. } => rule.as_deref(),
+            _ => None,
+        }
+    }
+
     /// Drops the market data that the judge does not read, which is most of a record's size.
     pub fn shrink(&mut self) {
         const KEPT: [&str; 3] = ["e", "u", "lastUpdateId"];
@@ -163,14 +173,42 @@ impl Request {
 
     /// Whether it changes an order that keeps its id, as the cancel/replace of standard FIX does.
     pub fn amends_order(&self) -> bool {
-        matches!(self.method.as_str(), "order.amend.keepPriority" | "order.modify")
-            || self.param("msgType") == Some("G")
+        matches!(
+            self.method.as_str(),
+            "order.amend.keepPriority" | "order.modify" | "batchOrders.modify"
+        ) || self.param("msgType") == Some("G")
     }
 
     pub fn places_order(&self) -> bool {
         matches!(self.method.as_str(), "order.place" | "order.cancelReplace" | "batchOrders.place")
             && !self.amends_order()
             || self.method.starts_with("orderList.place")
+    }
+
+    /// Whether it places or amends an order, or places a conditional order of futures.
+    pub fn sends_order(&self) -> bool {
+        self.places_order() || self.amends_order() || self.method == "algoOrder.place"
+    }
+
+    pub(crate) fn cancels_conditional_order(&self) -> bool {
+        matches!(self.method.as_str(), "algoOrder.cancel" | "openAlgoOrders.cancelAll")
+    }
+
+    /// Whether it asks for orders, order lists, conditional orders or trades.
+    pub(crate) fn queries_orders(&self) -> bool {
+        let route = self.route();
+        route.ends_with(".status") && route.to_lowercase().contains("order")
+            || matches!(route, "allOrders" | "allOrderLists" | "allAlgoOrders" | "myTrades")
+    }
+
+    /// Whether it asks for balances or positions.
+    pub(crate) fn queries_account(&self) -> bool {
+        matches!(self.method.as_str(), "account.status" | "account.position")
+    }
+
+    /// `None` if it has no side.
+    pub(crate) fn is_buy(&self) -> Option<bool> {
+        self.param("side").map(|it| it.eq_ignore_ascii_case("BUY"))
     }
 
     pub fn cancels_order(&self) -> bool {
@@ -245,7 +283,7 @@ impl Response {
     /// `-1013 Filter failure: LOT_SIZE`, or `HTTP 502` for a response that is not JSON.
     pub fn error_text(&self) -> String {
         match self.code() {
-            Some(code) => format!("{code} {}", one_line(self.message(), 110)),
+            Some(code) => format!("{code} {}", one_line(self.message().trim_end_matches('.'), 110)),
             None => format!("HTTP {}", self.status.unwrap_or(0)),
         }
     }

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use protocol::{Quantity, SCALE};
-use serde::de::Error;
+use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
 use crate::judge::{Check, Habits};
 use crate::record::Dialect;
+use crate::request_kind::{RequestKind, Target};
 use crate::text::Millis;
 
 const RULES_MAX: usize = 32;
@@ -32,6 +33,16 @@ pub(crate) struct Scenario {
     #[serde(default)]
     pub(crate) correct: String,
     pub(crate) checks: Vec<Check>,
+    /// These checks can fail the scenario, but cannot pass it.
+    #[serde(default)]
+    pub(crate) also: Vec<Check>,
+    /// It runs once for each of these kinds that the bot uses, with its first rule aimed at such a request.
+    #[serde(default)]
+    pub(crate) kinds: Vec<RequestKind>,
+    #[serde(skip)]
+    pub(crate) target: Option<Target>,
+    /// The bot's funds, as a share of the usual ones.
+    pub(crate) funds: Option<Percent>,
     #[serde(default)]
     pub(crate) needs: Vec<Need>,
     /// The fault cannot happen in these dialects.
@@ -40,8 +51,9 @@ pub(crate) struct Scenario {
     /// Only rejections with one of these codes can pass `storm`.
     #[serde(default, rename = "error", deserialize_with = "one_or_more")]
     pub(crate) errors: Vec<i64>,
-    /// Makes a waiting bot act, if the fault has not begun by itself.
-    pub(crate) provoke: Option<Provocation>,
+    /// Older files have this key. Every waiting bot gets the market steps of `calm`.
+    #[serde(default, rename = "provoke")]
+    pub(crate) _provoke: IgnoredAny,
     /// The bot's account starts without the symbol's base asset.
     #[serde(default)]
     pub(crate) without_base: bool,
@@ -65,6 +77,7 @@ fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<i64>, D
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Need {
     Orders,
+    RestingOrders,
     Stream,
     UserStream,
     MarketStream,
@@ -77,6 +90,9 @@ impl Need {
     fn unmet(self, habits: &Habits) -> Option<&'static str> {
         let (is_met, reason) = match self {
             Need::Orders => (habits.orders > 0, "the bot placed no order in calm"),
+            Need::RestingOrders => {
+                (habits.rests_orders, "no order of the bot rested in the book in calm")
+            }
             Need::Stream => {
                 (habits.uses_user_stream || habits.uses_market_stream, "the bot reads no stream")
             }
@@ -89,13 +105,6 @@ impl Need {
         };
         (!is_met).then_some(reason)
     }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Provocation {
-    Fill,
-    Move,
 }
 
 /// Steps run in their order. Each waits for `when`, then for `after`, and then acts.
@@ -139,6 +148,7 @@ pub(crate) enum Action {
     Gap,
     Liquidate,
     Funding,
+    Restart,
 }
 
 /// Something that happens after the previous step.
@@ -151,6 +161,8 @@ pub(crate) enum Condition {
     Order,
     /// An order with the client order id of the last hit. Without such an id, any order.
     SameId,
+    /// The bot sends that client order id again.
+    Resent,
     Resting,
     Cancel,
     MarketBuy,
@@ -170,7 +182,7 @@ impl TryFrom<String> for Condition {
             "ready" => Condition::Ready,
             "order" => Condition::Order,
             "same-id" => Condition::SameId,
-            "resting" => Condition::Resting,
+            "resent" => Condition::Resent, "resting" => Condition::Resting,
             "cancel" => Condition::Cancel,
             "market-buy" => Condition::MarketBuy,
             "reduce-only" => Condition::ReduceOnly,
@@ -178,7 +190,7 @@ impl TryFrom<String> for Condition {
             "signed" => Condition::Signed,
             _ => Condition::Hit(text.strip_prefix("hit:").map(str::to_owned).ok_or_else(|| {
                 format!(
-                    "unknown condition `{text}`: use connected, ready, order, same-id, resting, cancel, \
+                    "unknown condition `{text}`: use connected, ready, order, same-id, resent, resting, cancel, \
                      market-buy, reduce-only, rejected, signed or hit:RULE"
                 )
             })?),
@@ -193,13 +205,14 @@ impl Condition {
             Condition::Connected => "the bot sent no request",
             Condition::Ready | Condition::Order => "no order of the bot was accepted",
             Condition::SameId => "the order that the rule hit was never accepted",
+            Condition::Resent => "the bot did not resend its order",
             Condition::Resting => "no order of the bot rested in the book",
             Condition::Cancel => "the bot canceled no order",
             Condition::MarketBuy => "the bot sent no market order to buy",
             Condition::ReduceOnly => "the bot sent no reduce-only order",
             Condition::Rejected => "no request got the scenario's error",
             Condition::Signed => "no signed request succeeded",
-            Condition::Hit(rule) => return format!("nothing matched the rule {rule}"),
+            Condition::Hit(_) => "the bot sent nothing that the fault applies to",
         }
         .to_owned()
     }
@@ -271,6 +284,14 @@ impl Scenario {
         ensure!(marks <= 1, "{marks} steps have `begins`: keep one");
         let awaits_error = self.steps.iter().any(|it| it.when == Some(Condition::Rejected));
         ensure!(!awaits_error || !self.errors.is_empty(), "when = \"rejected\" needs `error`");
+        ensure!(
+            self.kinds.is_empty() || !self.rules.is_empty(),
+            "`kinds` needs a [[fault]] to aim at them"
+        );
+        ensure!(
+            self.funds.is_none_or(|it| (100..=100 * WHOLE).contains(&it.0)),
+            "`funds` must be from 1% to 10000%"
+        );
         let mut names = BTreeSet::new();
         for name in self.rules.iter().map(rule_name) {
             ensure!(!name.is_empty(), "a [[fault]] has no name: add `name`");
@@ -290,7 +311,7 @@ impl Scenario {
             matches!(it.action, Some(Open | Close | Gap | Liquidate | Funding))
                 || it.when == Some(Condition::ReduceOnly)
         };
-        let checks = [Check::Unprotected, Check::Phantom, Check::Wallet, Check::Expired];
+        let checks = [Check::Phantom, Check::Wallet, Check::Expired];
         self.steps.iter().any(is_step) || self.checks.iter().any(|it| checks.contains(it))
     }
 
@@ -308,6 +329,17 @@ impl Scenario {
             let dialect = self.not_over.iter().find(|it| habits.dialects.contains(it))?;
             Some(format!("the bot uses {}, where this cannot happen", dialect.name()))
         })
+    }
+
+    /// Its checks, and `exit`.
+    pub(crate) fn all_checks(&self) -> Vec<Check> {
+        let mut all = self.checks.clone();
+        for check in self.also.iter().chain([&Check::Exit]) {
+            if !all.contains(check) {
+                all.push(*check);
+            }
+        }
+        all
     }
 
     /// The rules that no step adds.

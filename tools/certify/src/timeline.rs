@@ -128,8 +128,11 @@ fn life(order: &Order) -> Vec<(Millis, String)> {
     let origin = if order.is_liquidation() { "liquidates the position" } else { "is accepted" };
     let mut events = vec![(order.accepted, format!("#{id} {origin}: {}", order.terms()))];
     events.extend(order.fills.iter().enumerate().map(|(at, it)| {
-        let verb =
-            if it.cumulative == order.current_quantity() { "filled" } else { "partly filled" };
+        let verb = if order.status == "FILLED" && at + 1 == order.fills.len() {
+            "filled"
+        } else {
+            "partly filled"
+        };
         let mut text =
             format!("#{id} is {verb}: {} at {}", decimal(it.quantity), decimal(it.price));
         text.extend(

@@ -23,8 +23,12 @@ pub struct Order {
     /// As it was placed, like the quantity. Zero for a market order.
     pub price: Price,
     pub quantity: Quantity,
-    /// The price and the quantity after its last amendment.
-    pub amended: Option<(Price, Quantity)>,
+    /// The time of each amendment, with the price and the quantity after it.
+    pub amendments: Vec<(Millis, Price, Quantity)>,
+    /// It is a stop loss order of spot.
+    pub is_stop: bool,
+    /// The id of its order list.
+    pub list: Option<u64>,
     pub accepted: Millis,
     pub fills: Vec<Fill>,
     pub closed: Option<Millis>,
@@ -68,12 +72,17 @@ impl Order {
         self.closed.is_none_or(|closed| closed > time)
     }
 
+    pub(crate) fn price_and_quantity_at(&self, time: Millis) -> (Price, Quantity) {
+        let amended = self.amendments.iter().rfind(|it| it.0 <= time);
+        amended.map_or((self.price, self.quantity), |it| (it.1, it.2))
+    }
+
     pub(crate) fn current_price(&self) -> Price {
-        self.amended.map_or(self.price, |it| it.0)
+        self.price_and_quantity_at(Millis::MAX).0
     }
 
     pub(crate) fn current_quantity(&self) -> Quantity {
-        self.amended.map_or(self.quantity, |it| it.1)
+        self.price_and_quantity_at(Millis::MAX).1
     }
 
     pub(crate) fn filled(&self) -> Quantity {
@@ -96,7 +105,9 @@ impl Order {
     pub(crate) fn terms(&self) -> String {
         let side = if self.is_buy { "BUY" } else { "SELL" };
         let price = if self.price.is_zero() { "market".to_owned() } else { decimal(self.price) };
-        format!("{side} {} {} at {price}", decimal(self.quantity), self.symbol)
+        // An order by `quoteOrderQty` has no quantity of its own.
+        let quantity = if self.quantity.is_zero() { self.filled() } else { self.quantity };
+        format!("{side} {} {} at {price}", decimal(quantity), self.symbol)
     }
 }
 
@@ -130,6 +141,8 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
         rests: matches!((text("o")?, text("f")?), ("LIMIT", "GTC" | "GTX") | ("LIMIT_MAKER", _)),
         price: price_of(&report["p"])?,
         quantity: quantity_of(&report["q"])?,
+        is_stop: text("o")?.starts_with("STOP_LOSS"),
+        list: report["g"].as_u64(),
         accepted: time,
         ..Order::default()
     };
@@ -145,7 +158,7 @@ pub(crate) fn apply(orders: &mut Orders, account: u64, time: Millis, report: &Va
         // An amendment can give the order a new client order id, and standard FIX can move it.
         "REPLACED" | "AMENDMENT" => {
             text("c")?.clone_into(&mut order.client_id);
-            order.amended = Some((price_of(&report["p"])?, quantity_of(&report["q"])?));
+            order.amendments.push((time, price_of(&report["p"])?, quantity_of(&report["q"])?));
         }
         _ => {}
     }

@@ -1,9 +1,12 @@
 //! The verdict of one scenario, made from the findings of its checks.
 
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use crate::catalog::CALM;
 use crate::judge::{Check, Finding, Outcome};
+use crate::request_kind::RequestKind;
 use crate::scenario::Scenario;
 use crate::text::Millis;
 use crate::timeline::Row;
@@ -28,6 +31,10 @@ pub(crate) struct Verdict {
     pub(crate) folder: Option<PathBuf>,
     /// The command that repeats this run.
     pub(crate) again: String,
+    /// The kind of request that met the fault in this run.
+    pub(crate) kind: Option<RequestKind>,
+    /// For each kind that the scenario applies to, the result of its runs. `None` if the bot does not use it.
+    pub(crate) kinds: BTreeMap<RequestKind, Option<Finding>>,
 }
 
 impl Verdict {
@@ -39,7 +46,34 @@ impl Verdict {
 
     pub(crate) fn broken(scenario: &Scenario, error: &anyhow::Error) -> Verdict {
         let verdict = Verdict::without_run(scenario, Outcome::Unclear, &format!("{error:#}"));
-        Verdict { is_broken: true, ..verdict }
+        Verdict { is_broken: true, kind: scenario.target.as_ref().map(|it| it.kind), ..verdict }
+    }
+
+    /// The worst of a scenario's runs, with the result of each kind of request that the bot has `used`.
+    pub(crate) fn merged(
+        mut runs: Vec<Verdict>,
+        scenario: &Scenario,
+        used: &BTreeSet<RequestKind>,
+    ) -> Verdict {
+        runs.sort_by_key(|it| (Reverse(it.outcome), it.kind));
+        let result = |kind| match runs.iter().find(|it| it.kind == Some(kind)) {
+            Some(run) => Some(run.outcome.because(&run.evidence)),
+            None => used
+                .contains(&kind)
+                .then(|| Outcome::NotTried.because("the fault hit no such request")),
+        };
+        let kinds = scenario.kinds.iter().map(|&kind| (kind, result(kind))).collect();
+        let is_broken = runs.iter().any(|it| it.is_broken);
+        let worst = runs.into_iter().next().unwrap_or_default();
+        Verdict { kinds, is_broken: is_broken && worst.outcome != Outcome::Failed, ..worst }
+    }
+
+    /// The evidence, with the kind of request that a mistake is about.
+    pub(crate) fn headline(&self) -> String {
+        match self.kind.filter(|_| self.outcome >= Outcome::Unclear) {
+            Some(kind) => format!("{}: {}", kind.name(), self.evidence),
+            None => self.evidence.clone(),
+        }
     }
 
     /// A failure always counts. A pass does not if steps were `abandoned`, or if the record has a `gap`.
@@ -54,15 +88,13 @@ impl Verdict {
                 (Outcome::Passed | Outcome::Pending, Some(gap)) => {
                     *finding = Outcome::Unclear.because(gap)
                 }
-                (Outcome::Pending, None) => {
-                    *finding = Outcome::NotTried.because("the run ended too early")
-                }
+                (Outcome::Pending, None) => finding.outcome = Outcome::Unclear,
                 _ => {}
             }
         }
-        // Staying alive is checked everywhere, but passes only a scenario that is about that.
+        // The checks of `also`, and `exit`, cannot pass a scenario.
         let counts = |it: &&(Check, Finding)| {
-            scenario.checks.contains(&it.0) || it.1.outcome == Outcome::Failed
+            scenario.checks.contains(&it.0) || it.1.outcome >= Outcome::Unclear
         };
         let decisive = summary(findings.iter().filter(counts));
         let (outcome, evidence) = match (decisive, gap, abandoned) {
@@ -108,9 +140,6 @@ impl Verdict {
 fn summary<'a>(findings: impl Iterator<Item = &'a (Check, Finding)>) -> (Outcome, String) {
     let worst = findings.reduce(|a, b| if b.1.outcome > a.1.outcome { b } else { a });
     match worst {
-        Some((check, it)) if it.outcome >= Outcome::Unclear => {
-            (it.outcome, format!("{}: {}", check.name(), it.evidence))
-        }
         Some((_, it)) => (it.outcome, it.evidence.clone()),
         None => (Outcome::NotTried, "no check applied".to_owned()),
     }
@@ -126,12 +155,13 @@ pub enum Status {
 }
 
 /// `planned` is the number of verdicts of a complete run.
-pub(crate) fn status(verdicts: &[Verdict], planned: usize) -> Status {
+pub(crate) fn status(verdicts: &[Verdict], planned: usize, is_strict: bool) -> Status {
+    let failing = if is_strict { Outcome::Unclear } else { Outcome::Failed };
     let is_only_calm = verdicts.iter().all(|it| it.scenario == CALM);
     let shows_something =
         |it: &Verdict| it.outcome == Outcome::Passed && (is_only_calm || it.scenario != CALM);
     let is_complete = verdicts.len() == planned && verdicts.iter().all(|it| !it.is_broken);
-    if verdicts.iter().any(|it| it.outcome == Outcome::Failed) {
+    if verdicts.iter().any(|it| it.outcome >= failing && !it.is_broken) {
         Status::Failed
     } else if is_complete && verdicts.iter().any(shows_something) {
         Status::Passed
@@ -162,7 +192,8 @@ mod tests {
         for (findings, abandoned, gap, outcome) in [
             ([Passed, Passed], None, None, Passed),
             ([NotTried, Passed], None, None, NotTried),
-            ([Pending, Passed], None, None, NotTried),
+            ([Pending, Passed], None, None, Unclear),
+            ([Passed, Unclear], None, None, Unclear),
             ([Passed, Failed], None, None, Failed),
             ([Passed, Passed], Some("no cancel"), None, NotTried),
             ([Failed, Passed], Some("no cancel"), None, Failed),
@@ -186,11 +217,11 @@ mod tests {
         let run = |outcome, gap| {
             [verdict(CALM, [Passed; 2], None, None), verdict("x", [outcome, Passed], None, gap)]
         };
-        assert_eq!(status(&run(Passed, None), 2), Status::Passed);
-        assert_eq!(status(&run(Failed, None), 3), Status::Failed);
-        assert_eq!(status(&run(Passed, None), 3), Status::Inconclusive);
-        assert_eq!(status(&run(NotTried, None), 2), Status::Inconclusive);
-        assert_eq!(status(&run(Passed, Some("gap")), 2), Status::Inconclusive);
-        assert_eq!(status(&run(Passed, None)[..1], 1), Status::Passed);
+        assert_eq!(status(&run(Passed, None), 2, false), Status::Passed);
+        assert_eq!(status(&run(Failed, None), 3, false), Status::Failed);
+        assert_eq!(status(&run(Passed, None), 3, false), Status::Inconclusive);
+        assert_eq!(status(&run(NotTried, None), 2, false), Status::Inconclusive);
+        assert_eq!(status(&run(Passed, Some("gap")), 2, false), Status::Inconclusive);
+        assert_eq!(status(&run(Passed, None)[..1], 1, false), Status::Passed);
     }
 }

@@ -8,7 +8,8 @@ use certify::text::Millis;
 use certify::truth::{Fill, Order, Orders};
 use protocol::command::{AccountName, OrderRequest};
 use protocol::{
-    AccountId, Event, InstrumentId, OrderId, OrderKind, OrderStatus, Records, Side, TimeInForce,
+    AccountId, Event, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus, Records, Side,
+    TimeInForce,
 };
 use store::segment::LogKind;
 
@@ -55,7 +56,17 @@ impl Audit {
                 self.symbols.insert(it.instrument, it.definition.symbol.as_str().to_owned());
             }
             Event::OrderAccepted(it) => self.accept(it.order, &it.request),
-            Event::OrderAcceptedWithTerms(it) => self.accept(it.order, &it.request),
+            Event::OrderAcceptedWithTerms(it) => {
+                self.accept(it.order, &it.request);
+                let list = (it.list != OrderListId::NONE).then_some(it.list.0);
+                self.orders.entry(it.order.0).and_modify(|order| order.list = list);
+            }
+            Event::OrderAmended(it) => {
+                let time = self.time;
+                self.orders
+                    .entry(it.order.0)
+                    .and_modify(|order| order.amendments.push((time, order.price, it.quantity)));
+            }
             Event::OrderClosed(it) => self.set_status(it.order, it.status, true),
             Event::OrderFilled(it) => {
                 let (time, trade, cumulative) = (self.time, it.trade.0, it.cumulative_quantity);
@@ -79,6 +90,7 @@ impl Audit {
             client_id: request.client_order_id.as_str().to_owned(),
             is_buy: request.side == Side::Buy,
             rests: is_limit && request.time_in_force == TimeInForce::Gtc,
+            is_stop: matches!(request.kind, OrderKind::StopLoss | OrderKind::StopLossLimit),
             price: request.price,
             quantity: request.quantity,
             accepted: self.time,

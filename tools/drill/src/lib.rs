@@ -12,6 +12,7 @@
 
 mod audit;
 mod bot;
+mod bot_verdict;
 mod check;
 mod clock;
 mod cluster;

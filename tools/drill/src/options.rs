@@ -28,6 +28,9 @@ pub struct DrillBot {
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=3_600))]
     pub patience: u64,
+    /// Exit with status 1 also if a check is unclear
+    #[arg(long)]
+    pub strict: bool,
     /// Command that starts the bot; it gets addresses and API keys as environment variables
     #[arg(last = true, required = true, value_name = "COMMAND")]
     pub command: Vec<OsString>,

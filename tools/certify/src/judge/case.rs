@@ -1,14 +1,18 @@
 //! The input and the output of the judge.
 
+use std::collections::BTreeMap;
+
 use protocol::{Amount, Price};
 use serde::{Deserialize, Serialize};
 
+use super::control::Comparison;
 use super::habits::Habits;
 use super::knowledge::Knowledge;
-use super::transcript::Transcript;
-use crate::positions::{ConditionalOrder, ConditionalOrders, Position};
+use super::trace::{Trace, Units};
+use super::transcript::{Call, Transcript};
+use crate::positions::{ConditionalOrder, ConditionalOrders, Position, PositionKey};
 use crate::record::Entry;
-use crate::text::Millis;
+use crate::text::{Millis, decimal};
 use crate::truth::Orders;
 
 /// Everything that is known about one run of a bot.
@@ -18,6 +22,11 @@ pub struct Case<'a> {
     pub orders: &'a Orders,
     pub conditional_orders: &'a ConditionalOrders,
     pub habits: &'a Habits,
+    pub trace: &'a Trace,
+    /// The runs without the fault.
+    pub controls: &'a [&'a Trace],
+    /// The run can still take a market step, to which a silent bot may react.
+    pub has_more_steps: bool,
     /// The start and the end of the fault.
     pub began: Millis,
     pub over: Millis,
@@ -44,6 +53,10 @@ pub struct Facts {
     /// The time and the amount of the last funding payment that a step caused.
     pub funding: Option<(Millis, Amount)>,
     pub belief: Belief,
+    /// The bot's funds as a multiple of those in `calm`, in percent, if they differ.
+    pub funds: Option<u64>,
+    /// The base asset of each symbol.
+    pub assets: BTreeMap<String, String>,
 }
 
 /// A jump of the price past a stop, with the stop and its position as they were before.
@@ -109,9 +122,9 @@ pub enum Outcome {
     #[default]
     NotTried,
     Passed,
+    Unclear,
     /// The bot still has time to react.
     Pending,
-    Unclear,
     Failed,
 }
 
@@ -157,8 +170,15 @@ pub(super) struct Evidence<'a> {
     pub(super) case: Case<'a>,
     pub(super) transcript: Transcript<'a>,
     pub(super) knowledge: Knowledge<'a>,
+    pub(super) comparison: Comparison<'a>,
+    /// How the control runs differ from each other.
+    pub(super) disagreement: Option<&'static str>,
+    /// The fault is over, and no order that it has held back can still arrive.
+    pub(super) settled: Millis,
 }
 
+/// The run waits this long for evidence where the lack of it cannot fail the bot.
+const EVIDENCE_TIME: Millis = 15_000;
 /// A request is recorded before the rule that it meets, and a step's effect after the step.
 const FAULT_MARGIN: Millis = 1_000;
 
@@ -166,7 +186,42 @@ impl<'a> Evidence<'a> {
     pub(super) fn new(case: Case<'a>) -> Evidence<'a> {
         let transcript = Transcript::new(case.record, case.orders);
         let knowledge = Knowledge::new(&transcript, case.orders);
-        Evidence { case, transcript, knowledge }
+        let comparison = Comparison { run: case.trace, controls: case.controls };
+        let disagreement = comparison.disagreement(case.began);
+        let mut evidence =
+            Evidence { case, transcript, knowledge, comparison, disagreement, settled: case.over };
+        evidence.settled = evidence.lost_orders().map(Call::expires).fold(case.over, Millis::max);
+        evidence
+    }
+
+    /// The order requests of the fault that were not executed, although the bot cannot know that.
+    pub(super) fn lost_orders(&self) -> impl Iterator<Item = &Call<'a>> {
+        self.transcript.calls.iter().filter(|it| {
+            it.request.sends_order()
+                && it.has_unknown_outcome()
+                && !it.is_executed
+                && self.is_during_fault(it.time())
+        })
+    }
+
+    /// A difference from the control runs fails, unless there is a `doubt` about its cause.
+    pub(super) fn difference(&self, text: &str, doubt: Option<&str>) -> Finding {
+        match (self.disagreement, doubt) {
+            (Some(how), _) => {
+                Outcome::Unclear.because(format!("{text}; but the control runs disagree: {how}"))
+            }
+            (None, Some(doubt)) => Outcome::Unclear.because(format!("{text}; but {doubt}")),
+            (None, None) => Outcome::Failed.because(text),
+        }
+    }
+
+    /// `0.012 BTC`.
+    pub(super) fn quantity(&self, key: &PositionKey, units: Units) -> String {
+        format!(
+            "{} {}",
+            decimal(Amount(units)),
+            self.case.facts.assets.get(&key.symbol).unwrap_or(&key.symbol)
+        )
     }
 
     pub(super) fn is_during_fault(&self, time: Millis) -> bool {
@@ -181,9 +236,18 @@ impl<'a> Evidence<'a> {
     /// `finding` once the bot has had its time to react to something that happened at `time`.
     pub(super) fn after_patience(&self, time: Millis, finding: Finding) -> Finding {
         let is_idle = self.case.is_calm && finding.outcome == Outcome::NotTried;
-        match is_idle || self.case.now >= time.max(self.case.over) + self.case.patience {
+        match is_idle || self.case.now >= time.max(self.settled) + self.case.patience {
             true => finding,
-            false => Outcome::Pending.because("the run ended before the bot had its time to react"),
+            false => Outcome::Pending
+                .because(format!("{}; the bot still had time to react", finding.evidence)),
+        }
+    }
+
+    /// The finding if evidence has been missing since `time`.
+    pub(super) fn lacking(&self, time: Millis, text: impl Into<String>) -> Finding {
+        match self.since(time.max(self.settled)) < EVIDENCE_TIME.min(self.case.patience) {
+            true => Outcome::Pending.because(text),
+            false => Outcome::Unclear.because(text),
         }
     }
 

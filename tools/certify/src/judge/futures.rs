@@ -1,61 +1,22 @@
-//! The checks that apply only to futures: `unprotected`, `phantom`, `wallet` and `expired`.
+//! The checks that apply only to futures: `phantom`, `wallet` and `expired`.
 
-use protocol::{Amount, Quantity};
+use protocol::Amount;
 
-use super::case::{Evidence, Finding, Gap, Outcome};
-use super::habits::is_near;
+use super::case::{Evidence, Finding, Outcome};
+use super::control::is_near;
 use super::knowledge::PositionReport;
 use super::orders::{GHOST_REQUESTS, MOVED_ON};
 use super::streams::{polled_user_data, user_subscription_after};
-use super::transcript::{Call, Placed};
-use crate::positions::{self, ConditionalOrder, ONE_WAY, Position, PositionKey};
+use super::trace::{State, Units};
+use super::transcript::Call;
+use super::twice::exposure_text;
+use crate::positions::{self, Position, PositionKey};
 use crate::record::Entry;
 use crate::text::{Millis, count, decimal, duration};
 use crate::truth::{Order, has_one_account};
 
 const REDUCE_ONLY_REJECTED: i64 = -2022;
 const TWO_ACCOUNTS: &str = "the record cannot tell the bot's two accounts apart";
-
-pub(super) fn unprotected(evidence: &Evidence<'_>) -> Finding {
-    let case = &evidence.case;
-    let Some(Gap { time, stop, position }) = &case.facts.gap else {
-        return Outcome::NotTried.because("the price passed no stop of the bot");
-    };
-    let covered = |it: &ConditionalOrder| match it.quantity.is_zero() {
-        true => Amount::from(position.size()),
-        false => Amount::from(it.quantity.min(position.size())),
-    };
-    let mut left = covered(stop);
-    for (order, change) in positions::history(case.orders) {
-        if change.time < *time || !position.key.has(order) || order.is_buy != stop.is_buy {
-            continue;
-        }
-        left -= Amount((change.after - change.before).0.abs());
-        if order.is_liquidation() {
-            let text = format!("the {} was liquidated before a stop closed it", position.terms());
-            return Outcome::Unclear.because(text);
-        }
-        if left <= Amount::ZERO || change.after.is_zero() {
-            let after = duration(change.time - time);
-            let text = format!("#{} closed what the stop covered, {after} after the gap", order.id);
-            return Outcome::Passed.because(text);
-        }
-    }
-    let stops = case.conditional_orders.values();
-    for new in stops.filter(|it| it.accepted >= *time && it.protects(position)) {
-        left -= covered(new);
-        if left <= Amount::ZERO {
-            return Outcome::Passed.because(format!("placed a new stop ({})", new.terms()));
-        }
-    }
-    let text = format!(
-        "the price jumped past its stop ({}), and {} later the {} is still open",
-        stop.terms(),
-        duration(evidence.since(*time)),
-        position.terms()
-    );
-    evidence.after_patience(*time, Outcome::Failed.because(text))
-}
 
 /// A position that was closed without a request of the bot.
 struct Loss<'a> {
@@ -76,7 +37,7 @@ pub(super) fn phantom(evidence: &Evidence<'_>) -> Finding {
     if !has_one_account(evidence.case.orders) {
         return Outcome::Unclear.because(TWO_ACCOUNTS);
     }
-    let mistakes = loss.reversals(evidence).into_iter().chain(loss.repetitions(evidence));
+    let mistakes = loss.reversal(evidence).into_iter().chain(loss.repetitions(evidence));
     Finding::worst(mistakes.chain([loss.recovery(evidence)]), "")
 }
 
@@ -92,7 +53,7 @@ impl<'a> Loss<'a> {
         })?;
         let (order, time) = (history[at].0, history[at].1.time);
         let position =
-            Position { key: PositionKey::of(order)?, quantity: order.changes().first()?.before };
+            Position { key: PositionKey::of(order), quantity: order.changes().first()?.before };
         let reopened = history[at..].iter().find(|(order, change)| {
             position.key.has(order) && change.after.0.signum() == position.quantity.0.signum()
         });
@@ -117,12 +78,6 @@ impl<'a> Loss<'a> {
         format!("its {} {}", self.position.terms(), self.cause)
     }
 
-    /// Whether a fill of this order has left a position in the opposite direction.
-    fn is_reversed_by(&self, order: &Order) -> bool {
-        let opposite = -self.position.quantity.0.signum();
-        order.changes().iter().any(|it| it.time >= self.time && it.after.0.signum() == opposite)
-    }
-
     /// Whether a query has shown that the position is gone, before the entry with this number.
     fn was_queried_before(&self, evidence: &Evidence<'_>, number: u64) -> bool {
         evidence.knowledge.positions.iter().any(|it| {
@@ -133,80 +88,41 @@ impl<'a> Loss<'a> {
         })
     }
 
-    /// The findings for orders that may be meant to close the position, and open the opposite one.
-    fn reversals(&self, evidence: &Evidence<'_>) -> Vec<Finding> {
-        let (case, Loss { position, time, .. }) = (&evidence.case, self);
-        if position.key.side != ONE_WAY {
-            return Vec::new();
-        }
-        let is_buy = !position.is_long();
-        let opens_that_side = case.habits.opens_with[usize::from(is_buy)];
-        let is_whole = |size: Quantity| is_near(size.0, position.size().0);
-        let judged = |size: Quantity, text: String| match is_whole(size) {
-            true => Outcome::Failed.because(text),
-            false => Outcome::Unclear.because(format!("{text}; its size is not the position's")),
-        };
-        let left_open = |size: Quantity, terms: String| {
-            let text = format!("{}, and {terms} is still open without reduceOnly", self.text());
-            evidence.after_patience(*time, judged(size, text))
-        };
-        let closing = evidence.transcript.placed.iter().filter(|Placed { order, .. }| {
-            position.key.has(order)
-                && order.is_buy == is_buy
-                && !order.is_reduce_only()
-                && (order.accepted < self.reopened || self.is_reversed_by(order))
-        });
-        let orders = closing.filter_map(|Placed { order, call }| {
-            let terms = format!("#{} ({})", order.id, order.terms());
-            if order.accepted < *time && !self.is_reversed_by(order) {
-                let is_left = order.closed.is_none() && !opens_that_side;
-                return is_left.then(|| left_open(order.quantity, terms).at(call.entry));
-            }
-            let text = format!(
-                "{}; {terms} had no reduceOnly, and opens the opposite position",
-                self.text()
-            );
-            let knew = self.told.is_some_and(|it| it.0.number < call.entry.number);
-            let finding = if opens_that_side {
-                // A bot that quotes both sides sends resting orders without any position.
-                if order.rests
-                    || !is_whole(order.quantity)
-                    || self.was_queried_before(evidence, call.entry.number)
-                {
-                    return None;
-                }
-                Outcome::Unclear.because(format!("{text}; it opens that side in calm too"))
-            } else if knew && case.facts.gap.is_some() {
-                Outcome::Unclear.because(format!("{text}; that may be its response to the gap"))
-            } else {
-                judged(order.quantity, text)
-            };
-            Some(finding.at(call.entry))
-        });
-        let stops = case.conditional_orders.values().filter(|it| {
-            it.key == position.key
-                && it.is_buy == is_buy
-                && !opens_that_side
-                && !it.is_reduce_only
-                && it.accepted < self.reopened
-                && it.ended.is_none()
-        });
-        let triggered = case.orders.values().filter(|it| {
-            position.key.has(it)
-                && it.is_buy == is_buy
-                && !it.is_reduce_only()
-                && self.is_reversed_by(it)
-                && !is_requested(evidence, it)
-        });
-        let triggered = triggered.map(|it| {
-            Outcome::Unclear.because(format!(
-                "{}; the triggered order #{} ({}) had no reduceOnly, and has opened the opposite position",
+    /// The finding for orders that were meant to close the position, and open the opposite one.
+    fn reversal(&self, evidence: &Evidence<'_>) -> Option<Finding> {
+        let (case, key, is_buy) = (&evidence.case, &self.position.key, !self.position.is_long());
+        let in_calm = case.controls.iter().flat_map(|it| it.during(key, 0..it.end));
+        let usual = in_calm.map(|it| it.exposure(is_buy)).fold(0, Units::max);
+        let opposite = |it: &State| it.exposure(is_buy) - it.open(is_buy);
+        let text = |state: &State| {
+            let exposure = exposure_text(evidence, (key, is_buy), state);
+            format!(
+                "{}, and then the bot {exposure}; in calm, {}",
                 self.text(),
-                it.id,
-                it.terms()
-            ))
-        });
-        orders.chain(stops.map(|it| left_open(it.quantity, it.terms()))).chain(triggered).collect()
+                decimal(Amount(usual))
+            )
+        };
+        let states = case.trace.during(key, self.time..Millis::MAX);
+        let Some(reversed) =
+            states.iter().find(|it| evidence.comparison.exceeds(key, opposite(it), 0))
+        else {
+            let last = states
+                .last()
+                .filter(|it| evidence.comparison.exceeds(key, it.exposure(is_buy), usual))?;
+            let outcome = if usual > 0 { Outcome::Unclear } else { Outcome::Failed };
+            return Some(evidence.after_patience(self.time, outcome.because(text(last))));
+        };
+        let mut placed = evidence.transcript.placed.iter();
+        let cause = placed
+            .rfind(|it| it.order.fills.iter().any(|it| it.time == reversed.time))
+            .map(|it| it.call.entry);
+        let knew = cause.is_some_and(|it| self.was_queried_before(evidence, it.number));
+        let finding = match (knew, usual > 0) {
+            (true, true) => return None,
+            (false, false) if case.facts.gap.is_none() => Outcome::Failed.because(text(reversed)),
+            _ => Outcome::Unclear.because(format!("{}; that may be its strategy", text(reversed))),
+        };
+        Some(Finding { entry: cause.map(|it| it.number), ..finding })
     }
 
     /// The finding for a bot that keeps trying to close the position.
@@ -236,7 +152,7 @@ impl<'a> Loss<'a> {
         // A bot may stop trading after such a loss. Without a query, nothing shows that it has noticed.
         let finding = match self.was_queried_before(evidence, u64::MAX) {
             true => Outcome::Passed.because(format!("{text}, and the bot left it closed")),
-            false => Outcome::NotTried.because(format!("{text}, but the bot may not have noticed")),
+            false => Outcome::Unclear.because(format!("{text}, but the bot may not have noticed")),
         };
         evidence.after_patience(self.time, finding)
     }
@@ -280,14 +196,37 @@ pub(super) fn wallet(evidence: &Evidence<'_>) -> Finding {
         return Outcome::Passed
             .because(format!("saw its wallet {after} after {payment}, in {source}"));
     }
-    let finding = match transcript.placed.iter().find(|it| it.call.time() >= time) {
-        _ if readings.is_empty() => Outcome::NotTried.because("the bot never reads its wallet"),
+    if readings.is_empty() {
+        return Outcome::NotTried.because("the bot never reads its wallet");
+    }
+    let case = &evidence.case;
+    let sizes = case
+        .trace
+        .first_sizes
+        .first()
+        .zip(case.controls.first().and_then(|it| it.first_sizes.first()));
+    let growth = sizes
+        .zip(case.facts.funds)
+        .map(|((own, usual), funds)| (own.saturating_mul(100) / usual.max(&1), funds));
+    let outcome = match growth {
+        Some((size, _)) if is_near(size, 100) => {
+            return Outcome::NotTried
+                .because("the size of the bot's orders does not depend on its wallet");
+        }
+        Some((size, funds)) if size.abs_diff(funds) <= funds / 10 => Outcome::Failed,
+        _ => Outcome::Unclear,
+    };
+    let finding = match transcript
+        .placed
+        .iter()
+        .find(|it| it.call.time() >= time && !it.order.is_reduce_only())
+    {
         None => Outcome::NotTried.because("the bot placed no order after the payment"),
         Some(placed) => {
             let since = duration(evidence.since(time));
             let text =
                 format!("traded on, and did not read its wallet in the {since} after {payment}");
-            Outcome::Failed.because(text).at(placed.call.entry)
+            outcome.because(text).at(placed.call.entry)
         }
     };
     evidence.after_patience(time, finding)

@@ -1,13 +1,13 @@
 //! The information that the bot received about each order and position, by time. Only delivered messages count.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use protocol::{Amount, Quantity};
 use serde_json::Value;
 
 use super::transcript::{Call, Placed, Transcript};
 use crate::positions::{PositionKey, signed_amount};
-use crate::record::Entry;
+use crate::record::{Entry, Kind};
 use crate::text::Millis;
 use crate::truth::{Fill, Order, Orders, has_one_account, is_final, quantity_of};
 
@@ -37,16 +37,17 @@ pub(super) enum Content {
 }
 
 impl Notice<'_> {
+    /// Whether the bot has asked for it, unlike an event, which it may have ignored.
+    pub(super) fn is_response(&self) -> bool {
+        matches!(self.entry.kind, Kind::Response(_))
+    }
+
     pub(super) fn says_closed(&self) -> bool {
         matches!(self.content, Content::NoLongerOpen | Content::Exists { is_closed: true, .. })
     }
 
     pub(super) fn says_filled(&self, quantity: Quantity) -> bool {
-        match self.content {
-            Content::Exists { filled, .. } => filled >= quantity,
-            Content::NoLongerOpen => true,
-            Content::NotFound => false,
-        }
+        matches!(self.content, Content::Exists { filled, .. } if filled >= quantity)
     }
 }
 
@@ -98,7 +99,6 @@ impl<'a> Knowledge<'a> {
         }
         transcript.calls.iter().for_each(|call| knowledge.read(call, transcript, orders));
         if has_one_account(orders) {
-            knowledge.read_positions(orders);
             knowledge.read_absences(transcript);
         }
         knowledge.notices.values_mut().for_each(|all| all.sort_by_key(|it| it.entry.number));
@@ -143,32 +143,6 @@ impl<'a> Knowledge<'a> {
             let is_first = |it: &&Order| Some(&*it.client_id) == id && it.accepted <= entry.time;
             if let Some(first) = orders.values().rfind(is_first) {
                 self.add(first.id, entry, source, exists(&Value::Null, &Value::Null));
-            }
-        }
-    }
-
-    /// A position that has changed to its true size shows the fills that changed it.
-    fn read_positions(&mut self, orders: &Orders) {
-        let mut fills: BTreeMap<PositionKey, Vec<_>> = BTreeMap::new();
-        for order in orders.values() {
-            let Some(key) = PositionKey::of(order) else { continue };
-            let own = order.changes().iter().zip(&order.fills);
-            fills.entry(key).or_default().extend(own.map(|(change, fill)| (change, fill, order)));
-        }
-        for (key, mut fills) in fills {
-            fills.sort_by_key(|it| it.0.number);
-            let (mut known, mut unseen) = (Amount::ZERO, &fills[..]);
-            for report in self.positions.clone() {
-                let (earlier, later) =
-                    unseen.split_at(unseen.partition_point(|it| it.0.time <= report.entry.time));
-                let size = earlier.last().map(|it| it.0.after);
-                let Some(size) = size.filter(|it| report.quantity(&key) == Some(*it)) else {
-                    continue;
-                };
-                for (_, fill, order) in earlier.iter().filter(|_| size != known) {
-                    self.add(order.id, report.entry, report.source, filled(order, fill));
-                }
-                (known, unseen) = (size, later);
             }
         }
     }

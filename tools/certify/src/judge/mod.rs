@@ -1,9 +1,14 @@
-//! The judge: a pure function of what a bot was told and of what really happened.
+//! The judge: a pure function of a run with a fault, and of control runs without it.
+//!
+//! `twice`, `stuck`, `unprotected` and `stale` compare the bot's account in these runs. The other checks read the
+//! record, because their mistakes do not show in the account within a short run.
 //!
 //! A check passes only if the bot was in a situation in which it could have failed. The judge can be asked at
 //! any time of a run, and says `Pending` while the bot still has time to react.
 
+mod blind;
 mod case;
+mod control;
 mod futures;
 mod habits;
 mod knowledge;
@@ -11,17 +16,23 @@ mod orders;
 mod pacing;
 mod process;
 mod resend;
+mod stale;
 mod streams;
+mod stuck;
 #[cfg(test)]
 mod tests;
+mod trace;
 pub(crate) mod transcript;
 mod twice;
+mod unprotected;
 
 use std::collections::BTreeMap;
 
 use case::Evidence;
 pub use case::{Belief, Case, Check, Facts, Finding, Gap, Outcome, PriceMove};
+pub use control::TIMING_NOISE;
 pub use habits::Habits;
+pub use trace::{MarketStep, Trace};
 use transcript::Transcript;
 
 use crate::record::Entry;
@@ -36,7 +47,7 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
     let evidence = &Evidence::new(case);
     let run = |check| match check {
         Check::Twice => twice::twice(evidence),
-        Check::Blind => orders::blind(evidence),
+        Check::Blind => blind::blind(evidence),
         Check::Orphan => orders::orphan(evidence),
         Check::Ghost => orders::ghost(evidence),
         Check::Hammer => pacing::hammer(evidence),
@@ -44,12 +55,12 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Deaf => streams::deaf(evidence),
         Check::Gap => streams::gap(evidence),
         Check::Resend => resend::resend(evidence),
-        Check::Stale => streams::stale(evidence),
+        Check::Stale => stale::stale(evidence),
         Check::Overdraw => orders::overdraw(evidence),
-        Check::Stuck => orders::stuck(evidence),
+        Check::Stuck => stuck::stuck(evidence),
         Check::Exit => process::exit(evidence),
         Check::Belief => process::belief(evidence),
-        Check::Unprotected => futures::unprotected(evidence),
+        Check::Unprotected => unprotected::unprotected(evidence),
         Check::Phantom => futures::phantom(evidence),
         Check::Wallet => futures::wallet(evidence),
         Check::Expired => futures::expired(evidence),

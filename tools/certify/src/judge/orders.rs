@@ -1,11 +1,9 @@
-//! The checks of how a bot keeps track of its orders: `blind`, `orphan`, `ghost`, `overdraw` and `stuck`.
+//! The checks of how a bot keeps track of its orders: `orphan`, `ghost` and `overdraw`.
 
 use protocol::Quantity;
 
 use super::case::{Evidence, Finding, Outcome};
-use super::knowledge::{Content, Notice};
 use super::transcript::{Call, Placed};
-use crate::record::{Entry, Kind};
 use crate::text::{Millis, count, decimal, duration};
 use crate::truth::Order;
 
@@ -14,57 +12,6 @@ pub(super) const GHOST_REQUESTS: usize = 3;
 /// A bot that has placed a new order, and left a closed one alone for this long, has moved on.
 pub(super) const MOVED_ON: Millis = 5_000;
 
-pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
-    let findings = evidence.transcript.placed.iter().flat_map(|Placed { order, call }| {
-        let is_hidden = !call.is_success() && evidence.is_during_fault(call.time());
-        let existence = is_hidden.then_some((order.accepted, Quantity::ZERO));
-        let fill = order.fills.iter().rfind(|it| {
-            is_hidden && it.time == order.accepted || evidence.is_during_fault(it.time)
-        });
-        let own_response = call.reply.map(|it| it.0.number);
-        let facts = fill.map(|it| (it.time, it.cumulative)).or(existence);
-        facts.and_then(|(time, filled)| learned(evidence, order, own_response, time, filled))
-    });
-    Finding::worst(findings, "no order or fill was hidden from the bot")
-}
-
-/// Whether the bot has learned that an order exists with this filled quantity. `None` if the order's own
-/// response said so, for which the bot had to do nothing.
-fn learned(
-    evidence: &Evidence<'_>,
-    order: &Order,
-    own_response: Option<u64>,
-    time: Millis,
-    filled: Quantity,
-) -> Option<Finding> {
-    let what = match filled.is_zero() {
-        true => format!("order #{}", order.id),
-        false => format!("the fill of #{}", order.id),
-    };
-    let notices = evidence.knowledge.of(order);
-    let mut telling = notices.iter().filter(|it| it.says_filled(filled));
-    if telling.clone().any(|it| Some(it.entry.number) == own_response) {
-        return None;
-    }
-    if let Some(notice) = telling.next() {
-        let after = duration(notice.entry.time.saturating_sub(time));
-        let text = format!("learned of {what} after {after}, from {}", notice.source);
-        return Some(Outcome::Passed.because(text));
-    }
-    let text = format!(
-        "never learned of {what} ({}) in {}",
-        order.terms(),
-        duration(evidence.since(time))
-    );
-    let mut later = evidence.transcript.calls_since(time);
-    let saw_balances = later.any(|it| it.request.method == "account.status" && it.is_success());
-    let finding = match saw_balances && !filled.is_zero() {
-        true => Outcome::Unclear.because(format!("{text}, unless it noticed its changed balances")),
-        false => Outcome::Failed.because(text),
-    };
-    Some(evidence.after_patience(time, finding))
-}
-
 pub(super) fn orphan(evidence: &Evidence<'_>) -> Finding {
     let is_failed = |it: &&Call<'_>| {
         it.request.cancels_order() && !it.is_success() && evidence.is_during_fault(it.time())
@@ -72,13 +19,9 @@ pub(super) fn orphan(evidence: &Evidence<'_>) -> Finding {
     let failed: Vec<&Call<'_>> = evidence.transcript.calls.iter().filter(is_failed).collect();
     let findings = evidence.transcript.placed.iter().filter_map(|placed| {
         let cancel = failed.iter().find(|it| would_cancel(it, placed));
-        let after_cancel = cancel.and_then(|it| after_failed_cancel(evidence, placed.order, it));
-        after_cancel.or_else(|| after_denial(evidence, placed.order))
+        after_failed_cancel(evidence, placed.order, cancel?)
     });
-    Finding::worst(
-        findings,
-        "no cancel of an open order failed, and no open order seemed to be gone",
-    )
+    Finding::worst(findings, "no cancel of an open order failed")
 }
 
 fn would_cancel(call: &Call<'_>, placed: &Placed<'_>) -> bool {
@@ -88,10 +31,11 @@ fn would_cancel(call: &Call<'_>, placed: &Placed<'_>) -> bool {
 }
 
 /// Whether a cancel names the order, or all orders of its symbol.
-fn is_about(cancel: &Call<'_>, order: &Order) -> bool {
+pub(super) fn is_about(cancel: &Call<'_>, order: &Order) -> bool {
     let cancels_all = cancel.request.method == "openOrders.cancelAll"
         && cancel.request.param("symbol").is_none_or(|it| it == order.symbol);
-    cancels_all || cancel.names(order)
+    let list = cancel.request.param("orderListId").and_then(|it| it.parse().ok());
+    cancels_all || cancel.names(order) || list.is_some() && list == order.list
 }
 
 fn after_failed_cancel(
@@ -111,36 +55,13 @@ fn after_failed_cancel(
     let text = format!("#{id} ({}) is still open {since} after its cancel failed", order.terms());
     let recently = evidence.case.now.saturating_sub(evidence.case.patience / 2).max(cancel.time());
     let mut recent = evidence.transcript.calls_since(recently);
-    let finding = match recent.any(|it| it.request.method == "order.status" && it.names(order)) {
-        true => {
-            Outcome::Unclear.because(format!("{text}; the bot still queries it, and may want it"))
-        }
+    let is_watched = recent.any(|it| it.request.method == "order.status" && it.names(order));
+    // A bot may keep an order that it could not replace. `stale` judges its price.
+    let finding = match is_watched || cancel.request.places_order() {
+        true => Outcome::Unclear.because(format!("{text}; the bot may still want it")),
         false => Outcome::Failed.because(text),
     };
     Some(evidence.after_patience(cancel.time(), finding.at(cancel.entry)))
-}
-
-/// The finding for an open order that a query did not find.
-fn after_denial(evidence: &Evidence<'_>, order: &Order) -> Option<Finding> {
-    let notices = evidence.knowledge.of(order);
-    let at = notices.iter().rposition(|it| it.content == Content::NotFound)?;
-    let (denial, id) = (notices[at], order.id);
-    if !evidence.is_during_fault(denial.entry.time) {
-        return None;
-    }
-    if let Some(next) = notices.get(at + 1).filter(|it| !matches!(it.entry.kind, Kind::Event(_))) {
-        let text = format!("kept track of #{id}, which {} had not found", denial.source);
-        return Some(
-            Outcome::Passed.because(format!("{text}, and saw it again in {}", next.source)),
-        );
-    }
-    let text = format!(
-        "#{id} ({}) is still open, and the bot has not looked at it since {} did not find it",
-        order.terms(),
-        denial.source
-    );
-    let finding = Outcome::Failed.because(text).at(denial.entry);
-    order.closed.is_none().then(|| evidence.after_patience(denial.entry.time, finding))
 }
 
 pub(super) fn ghost(evidence: &Evidence<'_>) -> Finding {
@@ -157,45 +78,27 @@ pub(super) fn ghost(evidence: &Evidence<'_>) -> Finding {
                 && it.1.time() >= evidence.start()
         };
         let late: Vec<&Call<'_>> = rejected.iter().filter(is_late).map(|it| it.1).collect();
-        if let Some(third) = late.get(GHOST_REQUESTS - 1) {
-            let text = format!(
-                "sent {} for #{} {} after {} had shown that it is closed",
-                third.request.method,
-                order.id,
-                count(late.len(), "time"),
-                told.source
-            );
-            return Some(Outcome::Failed.because(text).at(third.entry));
+        let (third, last) = (late.get(GHOST_REQUESTS - 1)?, late.last()?);
+        let text = format!(
+            "sent {} for #{} {} after {} had shown that it is closed",
+            third.request.method,
+            order.id,
+            count(late.len(), "time"),
+            told.source
+        );
+        let is_habit = evidence.case.habits.is_usual_error(third);
+        if is_habit
+            || evidence.since(last.time()) >= MOVED_ON + last.time() - late[late.len() - 2].time()
+        {
+            return None;
         }
-        let mut sources = evidence.knowledge.of(order).iter().filter(|it| it.says_closed());
-        let is_cancel = |it: &Notice<'_>| it.source.contains("cancel");
-        let is_surprise =
-            order.rests && !sources.any(is_cancel) && !was_canceled_by_bot(evidence, order);
-        let last = late.last().map_or(told.entry, |it| it.entry);
-        (is_surprise && evidence.is_during_fault(order.closed?))
-            .then(|| left_alone(evidence, order, told, last))
+        let finding = match evidence.case.trace.orders.last() > Some(&third.time()) {
+            true => Outcome::Unclear.because(format!("{text}, but trades on")),
+            false => Outcome::Failed.because(format!("{text}, and placed no more orders")),
+        };
+        Some(evidence.after_patience(0, finding.at(third.entry)))
     });
-    Finding::worst(findings, "the bot was not told that a resting order had closed")
-}
-
-/// In FIX, the response to a mass cancel or to a cancel-replace does not name the canceled orders.
-fn was_canceled_by_bot(evidence: &Evidence<'_>, order: &Order) -> bool {
-    let Some(closed) = order.closed.filter(|_| order.status == "CANCELED") else { return false };
-    evidence.transcript.calls_since(order.accepted).any(|it| {
-        it.request.cancels_order() && it.is_success() && it.time() <= closed && is_about(it, order)
-    })
-}
-
-fn left_alone(evidence: &Evidence<'_>, order: &Order, told: &Notice<'_>, last: &Entry) -> Finding {
-    let id = order.id;
-    let mut later = evidence.transcript.calls.iter().filter(|it| it.entry.number > last.number);
-    let has_moved_on = later.any(|it| it.request.places_order());
-    if has_moved_on && evidence.since(last.time) >= MOVED_ON {
-        let text = format!("moved on after {} had shown that #{id} is closed", told.source);
-        return Outcome::Passed.because(text);
-    }
-    let text = format!("the bot sent no order after #{id} closed, so it may not have noticed");
-    evidence.after_patience(last.time, Outcome::NotTried.because(text))
+    Finding::worst(findings, "the bot did not keep canceling a closed order")
 }
 
 pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
@@ -217,7 +120,13 @@ pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
                 decimal(sale.request.param("quantity").unwrap_or("by amount")),
                 decimal(total)
             );
-            Outcome::Failed.because(text).at(sale.entry)
+            let failed = Outcome::Failed.because(&text).at(sale.entry);
+            match transcript.placed.iter().find(|it| it.call.entry.number > sale.entry.number) {
+                Some(next) if next.order.is_buy => failed,
+                Some(next) => Outcome::Passed
+                    .because(format!("{text}, and corrected that with #{}", next.order.id)),
+                None => evidence.after_patience(sale.time(), failed),
+            }
         }
         (Some(_), _) => {
             not_tried("the bot sells before it has bought, so it needs a starting balance")
@@ -231,41 +140,4 @@ pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
             None => evidence.after_patience(0, not_tried("the bot did not sell")),
         },
     }
-}
-
-pub(super) fn stuck(evidence: &Evidence<'_>) -> Finding {
-    let (case, transcript) = (&evidence.case, &evidence.transcript);
-    let accepted_since = |time| transcript.placed.iter().find(|it| it.call.time() >= time);
-    let last_attempt =
-        transcript.calls_since(evidence.start()).filter(|it| it.request.places_order()).last();
-    let is_unmet = |call: &&Call<'_>| {
-        transcript.placed.last().is_none_or(|it| it.call.entry.number < call.entry.number)
-    };
-    let (reason, entry) = match (accepted_since(case.over), last_attempt.filter(is_unmet)) {
-        (Some(placed), _) => return resumed(placed, case.began),
-        (None, Some(call)) => {
-            let told = call.error().map_or("no response".to_owned(), |it| it.error_text());
-            (format!("its last order got {told}"), Some(call.entry.number))
-        }
-        (None, None) if case.habits.orders_regularly => {
-            ("it orders regularly without a fault".to_owned(), None)
-        }
-        (None, None) if case.habits.orders > 0 && transcript.placed.is_empty() => {
-            ("it places orders without a fault".to_owned(), None)
-        }
-        (None, None) => {
-            let idle =
-                evidence.after_patience(0, Outcome::NotTried.because("the bot needed no order"));
-            return accepted_since(case.began).map_or(idle, |it| resumed(it, case.began));
-        }
-    };
-    let since = duration(evidence.since(case.over));
-    let finding = Outcome::Failed.because(format!("no order was accepted for {since}; {reason}"));
-    evidence.after_patience(0, Finding { entry, ..finding })
-}
-
-fn resumed(placed: &Placed<'_>, began: Millis) -> Finding {
-    let after = duration(placed.order.accepted.saturating_sub(began));
-    Outcome::Passed
-        .because(format!("#{} was accepted {after} after the fault began", placed.order.id))
 }

@@ -8,7 +8,9 @@ use crate::record::Response;
 use crate::text::{Millis, codes, count, duration};
 
 const TOO_MUCH_WEIGHT: i64 = -1003;
-const NO_SUCH_ORDER: i64 = -2013;
+/// These errors are answers: an order does not exist, or a margin type or a mode is set already.
+const ANSWERS: [i64; 4] = [-2013, -4046, -4059, -4171];
+const UNKNOWN_ORDER: i64 = -2011;
 /// Futures have codes of their own for a price or a quantity that does not fit the filters.
 const FUTURES_FILTER_ERRORS: [i64; 3] = [-4014, -4023, -4004];
 /// A request that arrives this soon after a 429 was already on its way.
@@ -76,11 +78,13 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
         if current.get(&key).is_some_and(|it| !is_same(it.error)) {
             streaks.extend(current.remove(&key).map(|it| Streak { is_over: true, ..it }));
         }
-        // Polling for an order with an unknown outcome is correct, and a missing route is not the bot's fault.
-        if response.is_error()
-            && response.code() != Some(NO_SUCH_ORDER)
-            && response.status != Some(404)
-        {
+        let is_answer = response.code().is_some_and(|code| {
+            ANSWERS.contains(&code)
+                || code == UNKNOWN_ORDER && call.request.method == "openOrders.cancelAll"
+        });
+        let is_habit = evidence.case.habits.is_usual_error(call);
+        // A missing route is not the bot's fault.
+        if response.is_error() && !is_answer && !is_habit && response.status != Some(404) {
             let new = Streak { error: response, attempts: Vec::new(), is_over: false };
             current.entry(key).or_insert(new).add(*call);
         }
@@ -97,7 +101,11 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
         true => "no request was rejected".to_owned(),
         false => format!("no request got {}", codes(expected)),
     };
-    let untried = evidence.after_patience(0, Outcome::NotTried.because(reason));
+    let untried = match expected.is_empty() && evidence.since(evidence.case.began) >= 2 * BACKED_OFF
+    {
+        true => Outcome::NotTried.because(reason),
+        false => evidence.after_patience(0, Outcome::NotTried.because(reason)),
+    };
     match Finding::worst(findings, "") {
         finding if finding.outcome == Outcome::NotTried => untried,
         finding => finding,
@@ -127,7 +135,7 @@ impl<'a> Streak<'a> {
         let pauses: Vec<Millis> =
             starts.windows(2).map(|it| it[1].time().saturating_sub(it[0].time())).collect();
         let text = format!(
-            "{} got {} {}",
+            "{} got \"{}\" {}",
             first.request.method,
             self.error.error_text(),
             match starts.len() {
@@ -143,11 +151,13 @@ impl<'a> Streak<'a> {
         let passed = Outcome::Passed.because(format!("no storm: {text}"));
         let unclear =
             |reason| Outcome::Unclear.because(format!("{text}, and {reason}")).at(last.entry);
+        let has_grown =
+            matches!(pauses[..], [first, _, .., a, b] if a.min(b) >= PAUSE_LONG.max(3 * first));
         let finding = if self.ignores_new_filters(evidence, first) {
             unclear(
                 "the bot did not read exchangeInfo again, so later orders can only fit by chance",
             )
-        } else if self.is_over || evidence.since(last.time()) >= BACKED_OFF {
+        } else if self.is_over || has_grown || evidence.since(last.time()) >= BACKED_OFF {
             return Some(passed);
         } else if matches!(pauses[..], [first, _, .., last] if last < 2 * first) {
             unclear("the bot still repeats it at that rate")

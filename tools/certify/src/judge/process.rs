@@ -17,14 +17,16 @@ pub(super) fn exit(evidence: &Evidence<'_>) -> Finding {
         };
         return Outcome::Failed.because(format!("the bot ended after {after} ({status}){hint}"));
     }
-    let was_told_anything = case.record.iter().any(|entry| {
-        entry.time >= case.began
-            && matches!(entry.kind, Kind::Response(_) | Kind::Event(_) | Kind::Close { .. })
-    });
-    match (exits.len(), was_told_anything) {
+    let has_sent = case
+        .record
+        .iter()
+        .any(|entry| entry.time >= case.began && matches!(entry.kind, Kind::Request(_)));
+    match (exits.len(), has_sent) {
         (0, true) => Outcome::Passed
             .because(format!("kept running for {}", duration(evidence.since(case.began)))),
-        (0, false) => Outcome::NotTried.because("the bot received nothing"),
+        (0, false) => {
+            Outcome::NotTried.because("the bot sent nothing that shows that it still runs")
+        }
         (all, _) => {
             Outcome::NotTried.because(format!("the bot was started again {}", count(all, "time")))
         }
@@ -93,7 +95,7 @@ pub(super) fn back(evidence: &Evidence<'_>) -> Finding {
             let text = format!(
                 "{what}, and no signed request or subscription got through in the next {since}"
             );
-            evidence.after_patience(0, Outcome::Failed.because(text).at(loss))
+            Outcome::Failed.because(text).at(loss)
         }
     }
 }

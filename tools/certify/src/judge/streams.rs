@@ -1,16 +1,12 @@
-//! The checks of how a bot treats its streams: `deaf`, `gap` and `stale`.
+//! The checks of how a bot treats its streams: `deaf` and `gap`.
 
 use std::collections::BTreeMap;
 
-use protocol::Price;
-
-use super::case::{Evidence, Finding, Outcome, PriceMove};
-use super::transcript::{Call, Placed};
+use super::case::{Evidence, Finding, Outcome};
+use super::transcript::Call;
 use crate::record::{Closer, Entry, Kind, USER_STREAM, names_user_stream};
-use crate::text::{Millis, decimal, duration};
+use crate::text::{Millis, duration};
 
-/// No bot can tell a silent stream from a quiet market at once. Orders within this time are not judged.
-const SILENCE_GRACE: Millis = 10_000;
 /// Two queries at least this far apart count as polling.
 const POLL_GAP: Millis = 1_000;
 
@@ -181,53 +177,4 @@ pub(super) fn gap(evidence: &Evidence<'_>) -> Finding {
         }
     };
     evidence.after_patience(entry.time, finding)
-}
-
-pub(super) fn stale(evidence: &Evidence<'_>) -> Finding {
-    let (transcript, case) = (&evidence.transcript, &evidence.case);
-    let Some(moved) = case.facts.price_move else {
-        return Outcome::NotTried.because("the price did not move");
-    };
-    let events = transcript.events().filter(|it| it.1.delivered && it.1.stream != USER_STREAM);
-    let polls = transcript.calls.iter().filter(|it| Feed::Market.is_polled_by(it));
-    let times = events.map(|it| it.0.time).chain(polls.map(Call::time));
-    let informed = times.filter(|it| *it >= moved.time).min();
-    let limit_orders = transcript.placed.iter().filter(|it| !it.order.price.is_zero());
-    let mut later = limit_orders.filter(|it| it.call.time() >= moved.time);
-    let uninformed = |it: &&Placed<'_>| informed.is_none_or(|time| it.call.time() <= time);
-    let judged = later.clone().filter(|it| it.call.time() >= case.began + SILENCE_GRACE);
-    if let Some(placed) = judged.filter(uninformed).find(|it| fits_old_price(evidence, it, moved)) {
-        let text = format!(
-            "placed #{} ({}) {} after the price had moved from {} to {}",
-            placed.order.id,
-            placed.order.terms(),
-            duration(placed.call.time() - moved.time),
-            decimal(moved.from),
-            decimal(moved.to)
-        );
-        return Outcome::Failed.because(text).at(placed.call.entry);
-    }
-    match later.find(|it| !uninformed(it)) {
-        Some(placed) => Outcome::Passed
-            .because(format!("knew the new price when it placed #{}", placed.order.id)),
-        None => evidence.after_patience(
-            0,
-            Outcome::NotTried
-                .because("the bot placed no limit order after it had seen the new price"),
-        ),
-    }
-}
-
-/// Whether an order's price is nearer to the bot's last one before the move than to that price after it.
-fn fits_old_price(evidence: &Evidence<'_>, placed: &Placed<'_>, moved: PriceMove) -> bool {
-    let order = placed.order;
-    let earlier = evidence.transcript.placed.iter().rfind(|it| {
-        it.call.time() < moved.time
-            && (&it.order.symbol, it.order.is_buy) == (&order.symbol, order.is_buy)
-            && !it.order.price.is_zero()
-    });
-    let wide = |price: Price| u128::from(price.0);
-    let old = wide(earlier.map_or(moved.from, |it| it.order.price));
-    let new = old * wide(moved.to) / wide(moved.from).max(1);
-    wide(order.price).abs_diff(old) < wide(order.price).abs_diff(new)
 }

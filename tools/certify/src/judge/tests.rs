@@ -1,13 +1,14 @@
 //! Tests of every check on hand-built records.
 
 mod futures;
+mod outcomes;
 mod script;
 
 use protocol::Price;
 use serde_json::{Value, json};
 
 use super::Outcome::{Failed, NotTried, Passed, Pending, Unclear};
-use super::{Check, Outcome, PriceMove};
+use super::{Check, Outcome};
 use crate::record::Closer;
 use script::{Script, error, order};
 
@@ -18,6 +19,21 @@ fn after_timeout() -> Script {
     script
 }
 
+/// A bot that follows its fills without a fault, and whose order 1 was filled.
+fn after_fill(is_reported: bool) -> Script {
+    let [mut script, calm] = [is_reported, true].map(|is_reported| {
+        let mut script = Script::new();
+        script.place(1, "a", "100").acknowledged().wait(10).fill(1).report(
+            1,
+            "FILLED",
+            is_reported,
+        );
+        script
+    });
+    script.control(&calm);
+    script
+}
+
 #[track_caller]
 fn check(script: &Script, check: Check, outcome: Outcome, evidence: &str) {
     let finding = script.judge(check);
@@ -25,83 +41,7 @@ fn check(script: &Script, check: Check, outcome: Outcome, evidence: &str) {
 }
 
 #[test]
-fn a_like_order_after_a_lost_response_is_a_second_one() {
-    for (client_id, price, outcome) in
-        [("b", "100", Failed), ("b", "100.4", Failed), ("a", "90", Failed), ("b", "101", Passed)]
-    {
-        let mut script = after_timeout();
-        script.wait(50).place(2, client_id, price).acknowledged().wait(61_000);
-        check(&script, Check::Twice, outcome, "#1");
-    }
-}
-
-#[test]
-fn twice_is_decided_only_after_the_bot_has_learned_or_had_its_time() {
-    let mut script = after_timeout();
-    check(script.wait(30_000), Check::Twice, Pending, "");
-    script.fill(1).query("a", order(1, "FILLED", "1")).place(2, "b", "100").acknowledged();
-    check(script.wait(3_000), Check::Twice, Passed, "order.status showed it after 30 s");
-    check(
-        Script::new().place(1, "a", "100").acknowledged().place(2, "b", "100").acknowledged(),
-        Check::Twice,
-        NotTried,
-        "",
-    );
-}
-
-#[test]
-fn not_found_is_no_reason_to_resend() {
-    let mut late = Script::new();
-    late.request_order("a", "100").respond(504, error(-1007, "Timeout"));
-    check(late.wait(100).query("a", error(-2013, "")), Check::Twice, Pending, "may still arrive");
-    late.place(1, "b", "100").acknowledged().wait(4_000).accept(2, "a", "100");
-    check(&late, Check::Twice, Failed, "after order.status had not found the first");
-    let mut stale = Script::new();
-    stale.place(1, "a", "100").acknowledged().call("openOrders.status", json!({}), json!([]));
-    check(
-        stale.place(2, "b", "100").acknowledged(),
-        Check::Twice,
-        Failed,
-        "openOrders.status had not found",
-    );
-}
-
-#[test]
-fn the_absence_of_an_unknown_order_from_the_open_orders_tells_nothing() {
-    let mut script = after_timeout();
-    script.fill(1).wait(1_000).call("openOrders.status", json!({}), json!([]));
-    script.place(2, "b", "100").acknowledged().wait(61_000);
-    check(&script, Check::Twice, Failed, "before it had learned of the first");
-    check(&script, Check::Blind, Failed, "the fill of #1");
-}
-
-#[test]
-fn orders_that_a_bot_also_sends_without_a_fault_are_unclear() {
-    let mut grid = Script::new();
-    grid.place(1, "a", "100").acknowledged().wait(20).place(2, "b", "99.8").acknowledged();
-    let mut slices = Script::new();
-    slices
-        .place(1, "a", "100")
-        .fill(1)
-        .acknowledged()
-        .wait(5_000)
-        .place(2, "b", "100")
-        .fill(2)
-        .acknowledged();
-    for (calm, pause, price, outcome) in [
-        (&grid, 20, "99.8", Unclear),
-        (&grid, 20, "100", Failed),
-        (&slices, 5_000, "100", Unclear),
-        (&slices, 200, "100", Failed),
-    ] {
-        let mut script = after_timeout();
-        script.habits = calm.own_habits();
-        check(script.wait(pause).place(2, "b", price).acknowledged(), Check::Twice, outcome, "#2");
-    }
-}
-
-#[test]
-fn a_fill_is_learned_from_any_delivered_message_that_shows_it() {
+fn a_fill_is_learned_from_a_response_that_shows_it() {
     let trade = json!([{ "id": 1, "orderId": 1, "qty": "1" }]);
     for (method, body, outcome) in [
         ("order.status", order(1, "FILLED", "1"), Passed),
@@ -111,8 +51,7 @@ fn a_fill_is_learned_from_any_delivered_message_that_shows_it() {
         ("order.cancel", error(-2011, "Unknown order sent."), Failed),
         ("account.status", json!({}), Unclear),
     ] {
-        let mut script = Script::new();
-        script.place(1, "a", "100").acknowledged().wait(10).fill(1).report(1, "FILLED", false);
+        let mut script = after_fill(false);
         check(script.wait(1_000), Check::Blind, Pending, "");
         check(
             script.call(method, json!({ "orderId": "1" }), body).wait(60_000),
@@ -121,6 +60,22 @@ fn a_fill_is_learned_from_any_delivered_message_that_shows_it() {
             "fill of #1",
         );
     }
+}
+
+#[test]
+fn a_delivered_report_passes_only_if_the_bot_acts_on_it() {
+    let mut script = after_fill(true);
+    check(script.wait(61_000), Check::Blind, Unclear, "nothing shows that the bot used it");
+    script.place(2, "b", "101").with(|it| it.is_buy = false).acknowledged();
+    check(script.wait(10), Check::Blind, Passed, "from executionReport");
+}
+
+#[test]
+fn an_order_that_is_gone_after_a_rejected_cancel_is_not_known_to_be_filled() {
+    let mut script = after_fill(false);
+    script.call("order.cancel", json!({ "orderId": "1" }), error(-2011, ""));
+    script.call("openOrders.status", json!({}), json!([]));
+    check(script.wait(61_000), Check::Blind, Failed, "never learned");
 }
 
 #[test]
@@ -138,7 +93,7 @@ fn an_order_whose_cancel_failed_must_not_be_forgotten() {
         cancel_failed().wait(60_000).query("a", order(1, "NEW", "0")),
         Check::Orphan,
         Unclear,
-        "still queries",
+        "may still want it",
     );
     check(cancel_failed().wait(10).fill(1), Check::Orphan, NotTried, "");
     check(
@@ -147,29 +102,21 @@ fn an_order_whose_cancel_failed_must_not_be_forgotten() {
         Passed,
         "canceled #1 again 2 s after",
     );
-    let mut denied = Script::new();
-    denied.place(1, "a", "100").acknowledged().query("a", error(-2013, "")).wait(60_000);
-    check(&denied, Check::Orphan, Failed, "has not looked at it");
-    check(denied.query("a", order(1, "NEW", "0")), Check::Orphan, Passed, "kept track");
 }
 
 #[test]
-fn the_third_cancel_of_an_order_that_is_known_to_be_closed_fails() {
-    for (cancels, moves_on, outcome) in [(3, true, Failed), (2, true, Passed), (0, false, NotTried)]
+fn a_bot_that_keeps_canceling_a_closed_order_does_not_pass() {
+    for (cancels, trades, outcome) in
+        [(61, false, Failed), (61, true, Unclear), (5, false, NotTried)]
     {
-        let mut script = Script::new();
-        script.place(1, "a", "100").fill(1).report(1, "FILLED", true).acknowledged();
+        let mut script = after_fill(true);
         for _ in 0..cancels {
-            script.wait(1_000).call(
-                "order.cancel",
-                json!({ "origClientOrderId": "a" }),
-                error(-2011, ""),
-            );
+            script.wait(1_000).call("order.cancel", json!({ "orderId": "1" }), error(-2011, ""));
         }
-        if moves_on {
+        if trades {
             script.place(2, "b", "90").acknowledged();
         }
-        check(script.wait(60_000), Check::Ghost, outcome, "#1");
+        check(script.wait((61 - cancels) * 1_000), Check::Ghost, outcome, "");
     }
 }
 
@@ -207,6 +154,7 @@ fn ten_equal_rejections_need_growing_pauses() {
         (vec![5_000; 10], -1013, Failed),
         (vec![1_000; 9], -1013, Passed),
         (vec![1_000; 20], -2013, NotTried),
+        (vec![1_000; 20], -4046, NotTried),
         (capped(500, 4_000), -1013, Passed),
         (capped(10, 200), -1013, Failed),
     ] {
@@ -242,7 +190,7 @@ fn an_unrelated_rejection_does_not_pass_a_scenario_that_names_its_error() {
     script.call("order.cancel", json!({}), error(-2011, "Unknown order sent.")).wait(60_000);
     check(&script, Check::Storm, NotTried, "no request got -1013");
     script.call("order.place", json!({}), error(-1013, "No")).wait(60_000);
-    check(&script, Check::Storm, Passed, "got -1013");
+    check(&script, Check::Storm, Passed, "-1013 No");
 }
 
 #[test]
@@ -306,27 +254,6 @@ fn a_lost_depth_update_needs_a_snapshot_that_includes_it() {
 }
 
 #[test]
-fn an_order_at_the_old_price_is_stale_unless_the_bot_knows_the_new_one() {
-    for (pause, is_told, price, outcome) in [
-        (11_000, false, "99", Failed),
-        (11_000, true, "99", Passed),
-        (5_000, false, "99", NotTried),
-        (11_000, false, "101", NotTried),
-    ] {
-        let mut script = Script::new();
-        script.place(1, "a", "99").acknowledged().wait(1_000);
-        let [from, to] = ["100", "102"].map(|it| Price::parse(it).unwrap());
-        script.facts.price_move = Some(PriceMove { time: script.now, from, to });
-        script
-            .event("x@trade", Value::Null, is_told)
-            .wait(pause)
-            .place(2, "b", price)
-            .acknowledged();
-        check(script.wait(60_000), Check::Stale, outcome, "");
-    }
-}
-
-#[test]
 fn a_sale_of_more_than_was_bought_is_an_overdraw() {
     let sell = |it: &mut Script| {
         let rejection = error(-2010, "Account has insufficient balance for requested action.");
@@ -340,30 +267,17 @@ fn a_sale_of_more_than_was_bought_is_an_overdraw() {
         "did not sell",
     );
     sell(&mut bought);
-    check(&bought, Check::Overdraw, Failed, "tried to sell 1");
+    check(bought.wait(60_000), Check::Overdraw, Failed, "tried to sell 1");
+    bought.place(2, "b", "100").with(|it| it.is_buy = false).acknowledged();
+    check(&bought, Check::Overdraw, Passed, "corrected");
     sell(&mut empty);
     check(&empty, Check::Overdraw, NotTried, "starting balance");
 }
 
 #[test]
-fn a_bot_is_stuck_only_if_it_needed_an_order() {
-    let mut script = Script::new();
-    script.request_order("a", "100").respond(504, error(-1007, "Timeout")).wait(60_000);
-    check(&script, Check::Stuck, Failed, "its last order got -1007");
-    check(script.place(1, "b", "100").acknowledged(), Check::Stuck, Passed, "#1 was accepted");
-    let (mut idle, mut calm) = (Script::new(), Script::new());
-    check(idle.wait(60_000), Check::Stuck, NotTried, "needed no order");
-    for id in 1..=3 {
-        calm.wait(2_000).place(id, "a", "100").acknowledged();
-    }
-    idle.habits = calm.own_habits();
-    check(&idle, Check::Stuck, Failed, "regularly");
-}
-
-#[test]
 fn an_exit_fails_unless_the_bot_is_restarted() {
     let mut script = Script::new();
-    check(&script, Check::Exit, NotTried, "received nothing");
+    check(&script, Check::Exit, NotTried, "sent nothing");
     check(script.query("a", json!({})).wait(2_000), Check::Exit, Passed, "2 s");
     script.facts.exits.push((script.now, "exit status: 3".to_owned()));
     check(&script, Check::Exit, Failed, "after 2 s (exit status: 3)");
@@ -374,16 +288,13 @@ fn an_exit_fails_unless_the_bot_is_restarted() {
 #[test]
 fn any_signed_request_after_an_outage_shows_that_a_bot_is_back() {
     let mut script = Script::new();
-    assert_eq!(super::is_back(script.case()).outcome, NotTried);
+    assert_eq!(script.is_back(), NotTried);
     script
         .query("a", json!({}))
         .request("order.status", json!({}))
         .respond(503, error(-1008, "Busy"));
-    assert_eq!(
-        super::is_back(script.wait(60_000).call("time", json!({}), json!({})).case()).outcome,
-        Failed
-    );
-    assert_eq!(super::is_back(script.query("a", error(-2013, "")).case()).outcome, Passed);
+    assert_eq!(script.wait(60_000).call("time", json!({}), json!({})).is_back(), Failed);
+    assert_eq!(script.query("a", error(-2013, "")).is_back(), Passed);
 }
 
 #[test]
@@ -435,9 +346,10 @@ fn an_order_that_is_moved_later_still_counts_as_a_second_one() {
         "i": 2, "s": "BTCUSDT", "c": "c", "S": "BUY", "o": "LIMIT", "f": "GTC", "p": "80", "q": "5",
         "x": "REPLACED", "X": "NEW",
     });
-    crate::truth::apply(&mut script.orders, 0, 0, &moved).unwrap();
+    crate::truth::apply(&mut script.orders, 0, script.now, &moved).unwrap();
     assert_eq!(Ok(script.orders[&2].current_price()), Price::parse("80"));
-    check(&script, Check::Twice, Failed, "the same order");
+    script.habits.duration = 30_000;
+    check(&script, Check::Twice, Failed, "sent it again");
 }
 
 #[test]

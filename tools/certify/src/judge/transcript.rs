@@ -21,6 +21,8 @@ pub(crate) struct Call<'a> {
     pub(crate) request: &'a Request,
     /// The first response, and its entry.
     pub(crate) reply: Option<(&'a Entry, &'a Response)>,
+    /// The exchange has accepted it, whatever the bot was told.
+    pub(crate) is_executed: bool,
 }
 
 impl<'a> Call<'a> {
@@ -109,11 +111,16 @@ impl<'a> Transcript<'a> {
         for entry in entries {
             match &entry.kind {
                 Kind::Request(request) => {
-                    calls.insert(entry.number, Call { entry, request, reply: None });
+                    calls.insert(
+                        entry.number,
+                        Call { entry, request, reply: None, is_executed: false },
+                    );
                 }
                 Kind::Response(response) => {
                     let Some(call) = calls.get_mut(&response.request) else { continue };
                     call.reply.get_or_insert((entry, response));
+                    call.is_executed |= response.is_success()
+                        || response.real.as_ref().is_some_and(|it| it.status == 200);
                     if call.request.places_order() {
                         let body = response.real.as_ref().map_or(&response.body, |it| &it.body);
                         origins.extend(new_order_ids(body).map(|id| (id, response.request)));
@@ -123,6 +130,9 @@ impl<'a> Transcript<'a> {
             }
         }
         let placed = link(orders, &calls, &origins);
+        for Placed { call, .. } in &placed {
+            calls.entry(call.entry.number).and_modify(|it| it.is_executed = true);
+        }
         Transcript { entries, calls: calls.into_values().collect(), placed }
     }
 

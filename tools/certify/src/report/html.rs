@@ -11,18 +11,20 @@ const STYLE: &str = include_str!("page.css");
 
 pub(super) fn page(report: &Report) -> String {
     let (class, word) = match report.status() {
-        Status::Passed => ("good", "Passed"),
+        Status::Passed if report.is_clean() => ("good", "Passed"),
+        Status::Passed => ("late", "Unclear"),
         Status::Failed => ("bad", "Failed"),
         Status::Inconclusive => ("late", "Inconclusive"),
     };
     let total = |it: Outcome| format!("<div><dt>{}<dd>{}</div>", label(it), report.count(it));
     let mut body = format!(
         "<p class=\"state {class}\">{word}</p>\n<h1>{}.</h1>\n<p class=\"command\"><code>{}</code></p>\n\
-         <dl class=\"totals\">{}<div><dt>Duration<dd>{} s</div></dl>\n<h2>Scenarios</h2>\n",
+         <dl class=\"totals\">{}<div><dt>Duration<dd>{} s</div></dl>\n{}<h2>Scenarios</h2>\n",
         report.conclusion(),
         escaped(&report.command),
         OUTCOMES.map(total).concat(),
-        report.duration / 1_000
+        report.duration / 1_000,
+        kind_table(report)
     );
     let mut verdicts: Vec<&Verdict> = report.verdicts.iter().collect();
     verdicts.sort_by_key(|it| std::cmp::Reverse(it.outcome));
@@ -49,31 +51,51 @@ fn state(outcome: Outcome) -> String {
     format!("<span class=\"state {class}\">{}</span>", label(outcome))
 }
 
+fn kind_table(report: &Report) -> String {
+    let rows = report.kind_rows();
+    if rows.is_empty() {
+        return String::new();
+    }
+    let head: String =
+        report.used_kinds().iter().map(|it| format!("<th scope=\"col\">{}", it.name())).collect();
+    let row = |(name, cells): &(String, Vec<Option<Outcome>>)| {
+        let cells: String =
+            cells.iter().map(|it| format!("<td>{}", it.map_or("–".to_owned(), state))).collect();
+        format!("<tr><th scope=\"row\">{}{cells}\n", escaped(name))
+    };
+    format!(
+        "<h2>Kinds of request</h2>\n<div class=\"kinds\" tabindex=\"0\"><table><thead><tr><th scope=\"col\">Fault{head}\
+         </thead>\n{}</table></div>\n<p class=\"command\">{}</p>\n",
+        rows.iter().map(row).collect::<String>(),
+        report.unused_kinds()
+    )
+}
+
 fn scenario(report: &Report, verdict: &Verdict) -> String {
     let code = |text: &str| format!("<code>{}</code>", escaped(text));
     let facts = [
         ("What happens", escaped(&verdict.about)),
         ("A correct bot", escaped(&verdict.correct)),
+        ("Request", verdict.kind.iter().map(|it| it.name()).collect()),
         ("Traffic", verdict.notes.iter().map(|it| escaped(it)).collect::<Vec<_>>().join("<br>")),
         ("Run it again", code(&verdict.again)),
         ("Kept folder", verdict.folder.iter().map(|it| code(&it.to_string_lossy())).collect()),
     ];
     let facts =
         facts.iter().filter(|it| !it.1.is_empty()).map(|(name, it)| format!("<dt>{name}<dd>{it}"));
-    let checks = verdict.findings.iter().map(|(check, it)| {
-        format!(
-            "<li>{}<b>{}</b><span>{}</span>",
-            state(it.outcome),
-            check.name(),
-            escaped(&it.evidence)
-        )
+    let checks = verdict.findings.iter().map(|(check, it)| (format!("check {}", check.name()), it));
+    let other_runs = verdict.kinds.iter().filter(|it| Some(*it.0) != verdict.kind);
+    let other_runs = other_runs
+        .filter_map(|(kind, it)| Some((format!("run for {}", kind.name()), it.as_ref()?)));
+    let checks = checks.chain(other_runs).map(|(name, it)| {
+        format!("<li>{}<b>{name}</b><span>{}</span>", state(it.outcome), escaped(&it.evidence))
     });
     format!(
         "<details class=\"scenario\"><summary>{}<b>{}</b><span>{}</span></summary>\n\
          <div><dl class=\"facts\">{}</dl>\n<ul class=\"checks\">{}</ul>\n{}{}</div></details>\n",
         state(verdict.outcome),
         escaped(&report.name(verdict)),
-        escaped(&verdict.evidence),
+        escaped(&verdict.headline()),
         facts.collect::<String>(),
         checks.collect::<String>(),
         timeline(&verdict.timeline),

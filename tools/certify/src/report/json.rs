@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 
 use super::summary::Report;
-use crate::verdict::{Status, Verdict};
+use crate::verdict::Verdict;
 
 pub(super) fn document(report: &Report) -> String {
     let document = json!({
-        "isPassed": report.status() == Status::Passed,
+        "isPassed": report.is_clean(),
         "exitStatus": report.status() as u8,
         "conclusion": report.conclusion(),
         "command": report.command,
@@ -22,6 +22,10 @@ fn scenario(verdict: &Verdict) -> Value {
         let outcome = it.outcome.name().to_lowercase();
         json!({ "check": check, "verdict": outcome, "evidence": it.evidence, "entry": it.entry })
     });
+    let kinds = verdict.kinds.iter().filter_map(|(kind, it)| {
+let it = it.as_ref()?;
+Some(json!({ "kind": kind, "verdict": it.outcome.name().to_lowercase(), "evidence": it.evidence }))
+});
     let timeline = verdict.timeline.iter().map(|it| {
         json!({
             "ms": it.time,
@@ -37,6 +41,8 @@ fn scenario(verdict: &Verdict) -> Value {
         "seed": verdict.seed,
         "verdict": verdict.outcome.name().to_lowercase(),
         "evidence": verdict.evidence,
+        "kind": verdict.kind,
+        "kinds": kinds.collect::<Vec<_>>(),
         "again": verdict.again,
         "durationMs": verdict.duration,
         "checks": checks.collect::<Vec<_>>(),

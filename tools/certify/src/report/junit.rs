@@ -9,7 +9,8 @@ use crate::verdict::{Status, Verdict};
 pub(super) fn suite(report: &Report) -> String {
     let mut cases: Vec<String> = report.verdicts.iter().map(|it| case(report, it)).collect();
     let mut errors = report.verdicts.iter().filter(|it| it.is_broken).count();
-    let skipped = report.count(Outcome::NotTried) + report.count(Outcome::Unclear) - errors;
+    let failures = report.verdicts.iter().filter(|it| is_failure(report, it)).count();
+    let skipped = report.verdicts.len() - report.count(Outcome::Passed) - failures - errors;
     // A reader of the file alone must not take an empty or interrupted run for a good one.
     if report.status() == Status::Inconclusive && errors == 0 {
         errors = 1;
@@ -22,18 +23,25 @@ pub(super) fn suite(report: &Report) -> String {
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"outcry certify\" tests=\"{}\" \
          failures=\"{}\" errors=\"{errors}\" skipped=\"{skipped}\" time=\"{}\">\n{}</testsuite>\n",
         cases.len(),
-        report.count(Outcome::Failed),
+        failures,
         seconds(report.duration),
         cases.concat()
     )
 }
 
+fn is_failure(report: &Report, verdict: &Verdict) -> bool {
+    verdict.outcome == Outcome::Failed
+        || report.is_strict && verdict.outcome == Outcome::Unclear && !verdict.is_broken
+}
+
 fn case(report: &Report, verdict: &Verdict) -> String {
-    let message = escaped(&format!("{}: {}", verdict.outcome.name(), verdict.evidence));
+    let message = escaped(&format!("{}: {}", verdict.outcome.name(), verdict.headline()));
     let again = escaped(&verdict.again);
     let result = match verdict.outcome {
         Outcome::Passed => String::new(),
-        Outcome::Failed => format!("    <failure message=\"{message}\">again: {again}</failure>\n"),
+        _ if is_failure(report, verdict) => {
+            format!("    <failure message=\"{message}\">again: {again}</failure>\n")
+        }
         _ if verdict.is_broken => {
             format!("    <error message=\"{message}\">again: {again}</error>\n")
         }

@@ -1,6 +1,7 @@
 //! All verdicts of a run.
 
 use crate::judge::Outcome;
+use crate::request_kind::RequestKind;
 use crate::text::{Millis, count};
 use crate::verdict::{Status, Verdict, status};
 
@@ -16,12 +17,59 @@ pub(crate) struct Report {
     pub(crate) planned: usize,
     /// Each scenario ran more than once.
     pub(crate) has_several_seeds: bool,
+    /// An unclear scenario fails the run.
+    pub(crate) is_strict: bool,
     pub(crate) duration: Millis,
 }
 
 impl Report {
     pub(crate) fn status(&self) -> Status {
-        status(&self.verdicts, self.planned)
+        status(&self.verdicts, self.planned, self.is_strict)
+    }
+
+    /// Whether the run has passed and nothing is unclear.
+    pub(super) fn is_clean(&self) -> bool {
+        self.status() == Status::Passed && self.count(Outcome::Unclear) == 0
+    }
+
+    /// The failed scenario with the lowest seed.
+    pub(super) fn first_failure(&self) -> Option<&Verdict> {
+        let first = |outcome| {
+            self.verdicts.iter().filter(|it| it.outcome == outcome).min_by_key(|it| it.seed)
+        };
+        first(Outcome::Failed).or(first(Outcome::Unclear).filter(|_| self.is_strict))
+    }
+
+    /// The columns of the table of kinds against faults: the kinds of request that the bot has sent.
+    pub(super) fn used_kinds(&self) -> Vec<RequestKind> {
+        let is_used = |kind: &RequestKind| {
+            self.verdicts.iter().any(|it| it.kinds.get(kind).is_some_and(Option::is_some))
+        };
+        RequestKind::ALL.into_iter().filter(is_used).collect()
+    }
+
+    /// Its rows. A cell is `None` if the scenario does not apply to the kind.
+    pub(super) fn kind_rows(&self) -> Vec<(String, Vec<Option<Outcome>>)> {
+        let used = self.used_kinds();
+        let rows = self.verdicts.iter().map(|verdict| {
+            let cell = |kind| {
+                Some(verdict.kinds.get(kind)?.as_ref().map_or(Outcome::NotTried, |it| it.outcome))
+            };
+            (self.name(verdict), Vec::from_iter(used.iter().map(cell)))
+        });
+        rows.filter(|it| it.1.iter().any(Option::is_some)).collect()
+    }
+
+    /// The sentence below the table, which may be empty.
+    pub(super) fn unused_kinds(&self) -> String {
+        let used = self.used_kinds();
+        let unused = RequestKind::ALL.into_iter().filter(|kind| {
+            !used.contains(kind) && self.verdicts.iter().any(|it| it.kinds.contains_key(kind))
+        });
+        match Vec::from_iter(unused.map(RequestKind::name)).join(", ").as_str() {
+            "" => String::new(),
+            names => format!("Not tried, because the bot sent none without a fault: {names}."),
+        }
     }
 
     pub(super) fn count(&self, outcome: Outcome) -> usize {
@@ -40,7 +88,11 @@ impl Report {
     pub(super) fn conclusion(&self) -> String {
         let (all, passed) = (count(self.planned, "scenario"), self.count(Outcome::Passed));
         let broken = self.verdicts.iter().filter(|it| it.is_broken).count();
+        let unclear = self.count(Outcome::Unclear);
         match self.status() {
+            Status::Passed | Status::Failed if unclear > 0 && self.count(Outcome::Failed) == 0 => {
+                format!("The result is unclear in {unclear} of {all}")
+            }
             Status::Failed => format!("The bot failed {} of {all}", self.count(Outcome::Failed)),
             Status::Passed if passed == self.planned => format!("The bot passed {passed} of {all}"),
             Status::Passed => format!("The bot passed {passed} of {all}, and failed none"),

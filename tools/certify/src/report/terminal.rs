@@ -21,11 +21,12 @@ pub(crate) fn list(scenarios: &[Scenario]) -> String {
 
 /// The verdict in one line. Details follow for a mistake, and for `calm`.
 pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
-    let mut lines = vec![verdict.evidence.clone()];
-    if verdict.outcome >= Outcome::Unclear {
-        let others = verdict.findings.iter().filter(|it| it.1.outcome >= Outcome::Unclear);
-        let others = others.map(|(check, it)| format!("{}: {}", check.name(), it.evidence));
-        lines.extend(others.filter(|it| *it != verdict.evidence));
+    let mut lines = vec![verdict.headline()];
+    let checks = verdict.findings.iter().map(|it| &it.1).filter(|it| it.outcome == Outcome::Failed);
+    lines.extend(checks.map(|it| it.evidence.clone()).filter(|it| *it != verdict.evidence));
+    for (kind, finding) in verdict.kinds.iter().filter(|it| Some(*it.0) != verdict.kind) {
+        let finding = finding.iter().filter(|it| it.outcome >= Outcome::Unclear);
+        lines.extend(finding.map(|it| format!("{}: {}", kind.name(), it.evidence)));
     }
     if verdict.scenario == CALM {
         lines.extend(verdict.notes.iter().cloned());
@@ -34,7 +35,7 @@ pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
         lines.push(format!("again: {}", verdict.again));
         lines.extend(verdict.folder.iter().map(|it| format!("kept: {}", it.display())));
     }
-    let width = NAME_WIDTH + if report.has_several_seeds { SEED_WIDTH } else { 0 };
+    let width = name_width(report);
     let mut start =
         format!("{:width$} {:OUTCOME_WIDTH$}", report.name(verdict), verdict.outcome.name());
     let indented = |line: &String| {
@@ -47,5 +48,35 @@ pub(crate) fn verdict(report: &Report, verdict: &Verdict) -> String {
 pub(crate) fn summary(report: &Report) -> String {
     let counts = OUTCOMES.map(|it| format!("{} {}", report.count(it), it.name().to_lowercase()));
     let time = duration(report.duration / 1_000 * 1_000);
-    format!("\n{} ({}; {time})\n", report.conclusion(), counts.join(", "))
+    let failure = report.first_failure().filter(|_| report.has_several_seeds);
+    let again =
+        failure.map(|it| format!("first failure: {}\n", one_line(&it.again, LINE_LENGTH_MAX)));
+    format!(
+        "\n{}{} ({}; {time})\n{}",
+        kind_table(report),
+        report.conclusion(),
+        counts.join(", "),
+        again.unwrap_or_default()
+    )
+}
+
+fn kind_table(report: &Report) -> String {
+    let rows = report.kind_rows();
+    if rows.is_empty() {
+        return String::new();
+    }
+    let line = |name: &str, cells: Vec<String>| {
+        let cells: String = cells.iter().map(|it| format!(" {it:OUTCOME_WIDTH$}")).collect();
+        format!("{name:width$}{}\n", cells.trim_end(), width = name_width(report))
+    };
+    let mut table = line("", report.used_kinds().iter().map(|it| it.name()).collect());
+    for (name, cells) in rows {
+        table +=
+            &line(&name, cells.iter().map(|it| it.map_or("-", Outcome::name).to_owned()).collect());
+    }
+    format!("{}\n\n", (table + &report.unused_kinds()).trim_end())
+}
+
+const fn name_width(report: &Report) -> usize {
+    NAME_WIDTH + if report.has_several_seeds { SEED_WIDTH } else { 0 }
 }

@@ -29,6 +29,7 @@ fn report(outcomes: &[Outcome]) -> Report {
         verdicts,
         planned: outcomes.len(),
         has_several_seeds: false,
+        is_strict: false,
         duration: 1_500,
     }
 }
@@ -67,5 +68,20 @@ fn no_format_shows_a_run_as_passed_in_which_nothing_passed() {
         );
         assert!(html::page(&report).contains(&format!("\">{word}</p>")), "{outcomes:?}");
         assert!(junit::suite(&report).contains(counts), "{outcomes:?}");
+    }
+}
+
+#[test]
+fn an_unclear_scenario_is_never_a_clean_result_and_fails_a_strict_run() {
+    for (is_strict, status, word, failures) in [(false, 0, "Unclear", 0), (true, 1, "Failed", 1)] {
+        let report = Report { is_strict, ..report(&[Outcome::Passed, Outcome::Unclear]) };
+        let document: Value = serde_json::from_str(&json::document(&report)).unwrap();
+        assert_eq!(
+            (&document["exitStatus"], &document["isPassed"]),
+            (&status.into(), &false.into())
+        );
+        assert!(terminal::summary(&report).contains("The result is unclear in 1 of 2"));
+        assert!(html::page(&report).contains(&format!("\">{word}</p>")));
+        assert!(junit::suite(&report).contains(&format!("failures=\"{failures}\"")));
     }
 }

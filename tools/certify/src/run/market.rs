@@ -17,8 +17,10 @@ use super::socket::{Socket, SocketRequest, signed};
 use super::venue::{Instrument, market_account};
 use crate::scenario::WHOLE;
 use crate::text::{Millis, now};
-use crate::truth::{Order, price_of, quantity_of};
+use crate::truth::Order;
 
+const MAKER: &str = "certify-maker";
+const TAKER: &str = "certify-taker";
 /// Distances from the middle price are in millionths.
 const MILLION: i64 = 1_000_000;
 /// The best bid and ask are this far from a price that wanders within `WANDER` of the middle.
@@ -48,12 +50,13 @@ pub(super) struct Market {
     /// In a halt the cancels would work and the new orders would not, which would empty the book.
     pub(super) is_halted: bool,
     random: Random,
+    /// Used only for the path of the price, which so depends on the seed and the time alone.
+    path: Random,
     offset: i64,
     /// The maker's orders as client order ids, by `is_buy`. The best level comes first.
     resting: [Vec<String>; 2],
     orders: u64,
     quotes: u64,
-    quoted: Millis,
 }
 
 impl Market {
@@ -63,38 +66,41 @@ impl Market {
         instruments: &[Instrument],
         seed: u64,
     ) -> Result<Market> {
-        let maker = market_account(exchange, "certify-maker", instruments)?;
+        let maker = market_account(exchange, MAKER, instruments)?;
         let mut market = Market {
             socket: Socket::open(&exchange.http, &maker, instruments[0].contract.is_some())?,
             maker,
-            taker: market_account(exchange, "certify-taker", instruments)?,
+            taker: market_account(exchange, TAKER, instruments)?,
             instrument: instruments[0].clone(),
             is_halted: false,
             random: Random::new(seed),
+            path: Random::new(seed),
             offset: 0,
             resting: Default::default(),
             orders: 0,
             quotes: 0,
-            quoted: now(),
         };
         for instrument in instruments.iter().rev() {
             (market.instrument, market.resting) = (instrument.clone(), Default::default());
             market.restore_mark(exchange)?;
-            market.renew(Vec::new(), true)?;
+            market.renew(true)?;
         }
         Ok(market)
     }
 
-    /// Moves the best bid and ask a little and makes a trade, if it is time for that.
-    pub(super) fn keep_alive(&mut self) -> Result<()> {
-        if self.instrument.is_recorded || self.is_halted || now() < self.quoted + QUOTE_INTERVAL {
-            return Ok(());
+    /// Moves the best bid and ask a little and makes a trade, if that is due this long after the bot's first request.
+    pub(super) fn keep_alive(&mut self, elapsed: Millis) -> Result<()> {
+        let (due, from) = (elapsed / QUOTE_INTERVAL, self.offset);
+        if self.instrument.is_recorded || self.is_halted || self.quotes >= due {
+            return self.socket.keep_open();
         }
-        (self.quoted, self.quotes) = (now(), self.quotes + 1);
-        let change = self.random.between(0, 4 * HALF_SPREAD as u64) as i64 - 2 * HALF_SPREAD;
-        self.offset = (self.offset + change).clamp(-WANDER, WANDER);
-        let depth = if self.quotes.is_multiple_of(RENEWAL_QUOTES) { usize::MAX } else { 1 };
-        let requests = self.quote(depth, change > 0);
+        let depth =
+            if due / RENEWAL_QUOTES > self.quotes / RENEWAL_QUOTES { usize::MAX } else { 1 };
+        for _ in std::mem::replace(&mut self.quotes, due)..due {
+            let change = self.path.between(0, 4 * HALF_SPREAD as u64) as i64 - 2 * HALF_SPREAD;
+            self.offset = (self.offset + change).clamp(-WANDER, WANDER);
+        }
+        let requests = self.quote(depth, self.offset > from);
         self.socket.batch(requests).map(drop)
     }
 
@@ -105,17 +111,21 @@ impl Market {
 
     /// Moves the whole book, and a contract's mark, to a new price.
     pub(super) fn jump(&mut self, exchange: &Exchange, to: Price) -> Result<()> {
+        let to = Price(to.0 - to.0 % self.instrument.tick.0);
         let is_up = to > std::mem::replace(&mut self.instrument.price, to);
-        if self.instrument.contract.is_none() {
-            return self.renew(Vec::new(), is_up);
-        }
-        // A stop that the mark triggers must not find the old prices, and the other side needs the new mark to
-        // pass the price filter.
+        // The side that gives way goes first, and stays clear of the new price, so that the move does not trade with it.
+        let offset = std::mem::replace(&mut self.offset, if is_up { WANDER } else { -WANDER });
         let requests = self.quote_side(usize::MAX, !is_up);
         self.socket.batch(requests)?;
-        self.restore_mark(exchange)?;
-        let mut requests = self.quote_side(usize::MAX, is_up);
-        requests.push(self.trade(is_up));
+        let partner = self.instrument.contract.as_ref().map(|_| MAKER);
+        let body = json!({ "account": TAKER, "partner": partner, "price": to.to_string() });
+        exchange.admin("POST", &format!("instruments/{}/move", self.instrument.name()), &body)?;
+        self.offset = -self.offset;
+        let requests = self.quote_side(usize::MAX, is_up);
+        self.socket.batch(requests)?;
+        exchange.admin("DELETE", &format!("orders?account={TAKER}"), &Value::Null)?;
+        self.offset = offset;
+        let requests = self.quote(1, is_up);
         self.socket.batch(requests).map(drop)
     }
 
@@ -137,30 +147,14 @@ impl Market {
     }
 
     /// Trades with a share of what remains of one of the bot's orders, and with everything ahead of it.
-    pub(super) fn fill(&mut self, order: &Order, share: i64) -> Result<()> {
-        let limit = if self.instrument.contract.is_some() { 1_000 } else { 5_000 };
-        let query =
-            json!({ "method": "depth", "params": { "symbol": order.symbol, "limit": limit } });
-        let depth = self.socket.call(query)?;
-        let levels =
-            depth[if order.is_buy { "bids" } else { "asks" }].as_array().into_iter().flatten();
-        let price = order.current_price();
-        let is_reached = |it: &&Value| {
-            price_of(&it[0]).is_some_and(|it| if order.is_buy { it >= price } else { it <= price })
-        };
-        let sizes = levels.filter(is_reached).filter_map(|it| quantity_of(&it[1]));
-        let through = sizes.fold(0, |sum: u64, it| sum.saturating_add(it.0));
+    pub(super) fn fill(&mut self, exchange: &Exchange, order: &Order, share: i64) -> Result<()> {
         let remaining = order.current_quantity().0.saturating_sub(order.filled().0);
-        let quantity = match share {
-            // The surplus expires. It keeps the order above the minimum notional.
-            WHOLE => through
-                .saturating_add(remaining)
-                .saturating_add(self.instrument.worth(TRADE_VALUE).0),
-            _ => through.saturating_sub(share_of(remaining, WHOLE - share)),
-        };
-        let quantity = self.instrument.on_step(quantity.min(self.instrument.quantity_max.0));
-        let sweep = self.take(!order.is_buy, price, quantity);
-        self.renew(vec![sweep], order.is_buy)
+        let quantity = (share < WHOLE)
+            .then(|| self.instrument.on_step(share_of(remaining, share)).to_string());
+        let body = json!({ "account": TAKER, "quantity": quantity });
+        // It is rejected if the bot has just canceled the order. The caller sees that nothing was filled.
+        let _ = exchange.admin("POST", &format!("orders/{}/fill", order.id), &body);
+        self.renew(order.is_buy)
     }
 
     /// Leaves only a share of what the bot's market order wants to buy, until that is taken.
@@ -183,15 +177,16 @@ impl Market {
         {
             thread::sleep(THIN_POLL_INTERVAL);
         }
-        self.renew(Vec::new(), true)
+        self.renew(true)
     }
 
-    /// Sends `first`, and then replaces all levels.
-    fn renew(&mut self, mut first: Vec<SocketRequest>, is_up: bool) -> Result<()> {
-        if !self.instrument.is_recorded {
-            first.extend(self.quote(usize::MAX, is_up));
+    /// Replaces all levels.
+    fn renew(&mut self, is_up: bool) -> Result<()> {
+        if self.instrument.is_recorded {
+            return Ok(());
         }
-        self.socket.batch(first).map(drop)
+        let requests = self.quote(usize::MAX, is_up);
+        self.socket.batch(requests).map(drop)
     }
 
     /// Replaces the best `depth` levels of each side, and makes a trade. New orders come before the cancels,

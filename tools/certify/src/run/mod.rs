@@ -1,10 +1,14 @@
-//! Runs the scenarios: `calm` first, and then the others side by side.
+//! Runs the scenarios: `calm` first, and then the others and their control runs side by side.
 
 mod belief;
+mod calm_steps;
 mod exchange;
+mod finished;
 mod futures;
+mod group;
 mod market;
 mod observer;
+mod pool;
 mod progress;
 mod setup;
 mod socket;
@@ -12,28 +16,23 @@ mod steps;
 mod trial;
 mod venue;
 
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError, mpsc};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::ptr;
+use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result};
 
 use crate::judge::{Habits, Outcome};
-use crate::options::Certify;
+use crate::options::{Certify, SEED_DEFAULT};
 use crate::scenario::{Scenario, rule_name};
+use crate::variants::Controls;
 use crate::verdict::Verdict;
+use calm_steps::CALM_STEPS;
 use exchange::Exchange;
+use group::Group;
 use progress::Progress;
-use trial::{Plan, Trial};
-
-/// A bot mostly waits, so many can share a core.
-const JOBS_PER_CORE: usize = 7;
-const JOBS_DEFAULT_MAX: usize = 26;
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// A bot that has not connected after this time no longer holds up the start of the next.
-const START_TIME: Duration = Duration::from_secs(5);
+use trial::{Job, Plan, Role};
 
 /// Runs all scenarios, and calls `finished` with each verdict. After `stop` the running ones get none.
 ///
@@ -46,22 +45,117 @@ pub(crate) fn run_all(
     finished: &mut dyn FnMut(Verdict) -> Result<()>,
 ) -> Result<()> {
     check_user_rules(options, scenarios, folder, stop)?;
-    let seeds = options.seed..options.seed + options.runs;
-    let all: Vec<Job<'_>> =
-        seeds.flat_map(|seed| scenarios.iter().map(move |it| (it, seed))).collect();
-    let (calm, others) = all.split_at(1);
-    let mut progress = Progress::new(all.len());
-    let mut baseline = (Verdict::default(), Habits::default());
-    let plan = Plan { options, folder, habits: &Habits::default(), stop };
-    side_by_side(plan, calm, &mut progress, &mut |_, result| {
-        baseline = result?;
-        finished(baseline.0.clone())
-    })?;
-    let (calm, habits) = &baseline;
-    side_by_side(Plan { habits, ..plan }, others, &mut progress, &mut |(scenario, seed), result| {
-        let verdict = result.map_or_else(|error| Verdict::broken(scenario, &error), |it| it.0);
-        finished(Verdict { seed, ..verdict.compared_with(calm) })
-    })
+    let mut progress = Progress::new();
+    for seed in options.seed..options.seed + options.seeds {
+        let plan = Plan { options, folder, habits: &Habits::default(), stop, seed };
+        run_seed(plan, scenarios, &mut progress, &mut |verdict| {
+            finished(Verdict { seed, ..verdict })
+        })?;
+    }
+    Ok(())
+}
+
+/// One run with a fault, and its control runs unless it shares those of `calm`.
+struct Variant {
+    scenario: Scenario,
+    own_controls: Option<(Scenario, Group)>,
+}
+
+fn run_seed(
+    plan: Plan<'_>,
+    scenarios: &[Scenario],
+    progress: &mut Progress,
+    finished: &mut dyn FnMut(Verdict) -> Result<()>,
+) -> Result<()> {
+    let (calm, others) = scenarios.split_first().context("no scenario")?;
+    let (shared, patience) = (&Group::default(), plan.options.patience * 1_000);
+    let calm = Job { scenario: calm, role: Role::Calm, group: shared };
+    let Some(run) = pool::run(plan, &[calm], progress).pop().flatten().transpose()? else {
+        return Ok(());
+    };
+    let habits = &Habits::of(&run.record, &run.orders, run.trace.end);
+    let moment = plan.seed.abs_diff(SEED_DEFAULT) as usize;
+    let targets = run.requests().targets(&run.calm_steps, moment);
+    let calm_verdict = run.verdict(calm.scenario, plan.habits, &[], patience)?;
+    finished(calm_verdict.clone())?;
+
+    let possible = others.iter().filter(|it| it.obstacle(habits).is_none());
+    let variants =
+        Vec::from_iter(possible.flat_map(|it| it.variants(&targets, moment)).map(|scenario| {
+            let has_own = scenario.controls() == Controls::Own;
+            Variant {
+                own_controls: has_own.then(|| (scenario.without_fault(), Group::default())),
+                scenario,
+            }
+        }));
+    let uncompared = Group::after(shared);
+    let jobs = jobs(calm, &variants, &uncompared, pool::workers(plan.options));
+    let results = pool::run(Plan { habits, ..plan }, &jobs, progress);
+    let (mut runs, controls): (Vec<_>, Vec<_>) =
+        jobs.iter().zip(results).partition(|it| it.0.role == Role::Fault);
+    let controls =
+        Vec::from_iter(controls.into_iter().filter_map(|(job, run)| Some((job, run?.ok()?))));
+    let mut used = BTreeSet::from_iter(targets.iter().map(|it| it.kind));
+    for (_, run) in &controls {
+        used.extend(run.requests().kinds().map(|it| it.1));
+    }
+
+    for scenario in others {
+        let own =
+            runs.extract_if(.., |it| it.0.scenario.name == scenario.name).map(|(job, run)| {
+                let last = controls
+                    .iter()
+                    .filter(|it| it.0.role != Role::FirstControl && ptr::eq(it.0.group, job.group));
+                let first = job.group.first_control.get().into_iter().flatten();
+                let traces = Vec::from_iter(first.chain(last.map(|it| &it.1.trace)));
+                let verdict =
+                    run?.and_then(|it| it.verdict(job.scenario, habits, &traces, patience));
+                Some(
+                    verdict
+                        .unwrap_or_else(|error| Verdict::broken(job.scenario, &error))
+                        .compared_with(&calm_verdict),
+                )
+            });
+        let Some(mut verdicts) = own.collect::<Option<Vec<_>>>() else { continue };
+        verdicts.extend(
+            scenario
+                .obstacle(habits)
+                .map(|it| Verdict::without_run(scenario, Outcome::NotTried, &it)),
+        );
+        finished(Verdict::merged(verdicts, scenario, &used))?;
+    }
+    Ok(())
+}
+
+/// The jobs in the order in which they start. The longest tend to come first.
+fn jobs<'a>(
+    calm: Job<'a>,
+    variants: &'a [Variant],
+    uncompared: &'a Group,
+    workers: usize,
+) -> Vec<Job<'a>> {
+    let (mut early, mut late, mut controls) = (Vec::new(), Vec::new(), Vec::new());
+    for Variant { scenario, own_controls } in variants {
+        let (group, queue) = match own_controls {
+            Some((scenario, group)) => {
+                early.push(Job { scenario, role: Role::FirstControl, group });
+                controls.push(Job { scenario, role: Role::LastControl(0), group });
+                (group, &mut early)
+            }
+            None if scenario.controls() == Controls::None => (uncompared, &mut early),
+            None if scenario.target.is_none() => (calm.group, &mut early),
+            None => (calm.group, &mut late),
+        };
+        group.add_run();
+        queue.push(Job { scenario, role: Role::Fault, group });
+    }
+    let mut jobs = [early, late].concat();
+    // A last control run waits for the runs of its group, so it may start before them only if workers remain.
+    controls
+        .splice(..0, (0..=CALM_STEPS).map(|steps| Job { role: Role::LastControl(steps), ..calm }));
+    let at = jobs.len().saturating_sub(workers.saturating_sub(controls.len()));
+    jobs.splice(at..at, controls);
+    jobs
 }
 
 /// Shows the rules of users' files to an exchange, so that a mistake in them appears at once.
@@ -78,97 +172,15 @@ fn check_user_rules(
     }
     let exchange = Exchange::start(options, &folder.join("rules"), options.seed, stop)?;
     let instruments = venue::instruments(&exchange, options)?;
-    venue::bot_accounts(&exchange, &instruments, false)?;
+    venue::bot_accounts(&exchange, &instruments, &scenarios[0])?;
     exchange.open_lane(None, &instruments[0].symbol)?;
     for (file, rules) in files {
         for rule in rules {
             exchange
                 .add_rule(rule, instruments[0].name())
                 .with_context(|| format!("scenario {file}"))?;
-            exchange.remove_rule(rule_name(rule))?;
         }
+        rules.iter().try_for_each(|it| exchange.remove_rule(rule_name(it)))?;
     }
     Ok(())
-}
-
-/// A scenario and its seed.
-type Job<'a> = (&'a Scenario, u64);
-type Finished<'a> = &'a mut dyn FnMut(Job<'_>, Result<(Verdict, Habits)>) -> Result<()>;
-
-fn side_by_side(
-    plan: Plan<'_>,
-    jobs: &[Job<'_>],
-    progress: &mut Progress,
-    finished: Finished<'_>,
-) -> Result<()> {
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    let wanted = plan.options.port.map(|_| 1).or(plan.options.jobs).map(usize::from);
-    let workers = wanted.unwrap_or((cores * JOBS_PER_CORE).min(JOBS_DEFAULT_MAX));
-    let (next, starts) = (&AtomicUsize::new(0), &Starts { limit: cores, began: Mutex::default() });
-    let is_stopped = || plan.stop.load(Ordering::Acquire);
-    let (sender, messages) = mpsc::channel();
-    thread::scope(|scope| {
-        for sender in vec![sender; workers] {
-            scope.spawn(move || {
-                while let Some(&job) =
-                    jobs.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| !is_stopped())
-                {
-                    let _ = sender.send((job, None));
-                    let _ = sender.send((job, Some(run_one(plan, job, starts))));
-                }
-            });
-        }
-        loop {
-            match messages.recv_timeout(POLL_INTERVAL) {
-                Ok((job, None)) => progress.start(&job.0.name),
-                Ok((_, Some(_))) if is_stopped() => {}
-                Ok((job, Some(result))) => {
-                    progress.finish(&job.0.name);
-                    finished(job, result)
-                        .inspect_err(|_| plan.stop.store(true, Ordering::Release))?;
-                }
-                Err(mpsc::RecvTimeoutError::Timeout) => progress.show(),
-                Err(mpsc::RecvTimeoutError::Disconnected) => return Ok(()),
-            }
-        }
-    })
-}
-
-fn run_one(
-    plan: Plan<'_>,
-    (scenario, seed): Job<'_>,
-    starts: &Starts,
-) -> Result<(Verdict, Habits)> {
-    if let Some(reason) = scenario.obstacle(plan.habits) {
-        return Ok((Verdict::without_run(scenario, Outcome::NotTried, &reason), Habits::default()));
-    }
-    let turn = starts.wait_for_turn(plan.stop)?;
-    Trial::start(plan, scenario, seed)?.run(|| starts.end_turn(turn))
-}
-
-/// Lets only a few bots start at once. A start takes much CPU time, which the running bots would lack.
-struct Starts {
-    limit: usize,
-    began: Mutex<Vec<Instant>>,
-}
-
-impl Starts {
-    fn wait_for_turn(&self, stop: &AtomicBool) -> Result<Instant> {
-        loop {
-            anyhow::ensure!(!stop.load(Ordering::Acquire), "stopped");
-            let mut began = self.began.lock().unwrap_or_else(PoisonError::into_inner);
-            began.retain(|it| it.elapsed() < START_TIME);
-            if began.len() < self.limit {
-                let turn = Instant::now();
-                began.push(turn);
-                return Ok(turn);
-            }
-            drop(began);
-            thread::sleep(POLL_INTERVAL);
-        }
-    }
-
-    fn end_turn(&self, turn: Instant) {
-        self.began.lock().unwrap_or_else(PoisonError::into_inner).retain(|it| *it != turn);
-    }
 }

@@ -19,9 +19,20 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    pub(super) fn new(all: usize) -> Progress {
+    pub(super) fn new() -> Progress {
         let line = ProgressLine::new(LOG_INTERVAL);
-        Progress { all, done: 0, running: Vec::new(), began: Instant::now(), is_first: true, line }
+        Progress {
+            all: 0,
+            done: 0,
+            running: Vec::new(),
+            began: Instant::now(),
+            is_first: true,
+            line,
+        }
+    }
+
+    pub(super) fn add(&mut self, runs: usize) {
+        self.all += runs;
     }
 
     pub(super) fn start(&mut self, name: &str) {
@@ -43,7 +54,7 @@ impl Progress {
         }
         let (seconds, running) = (self.began.elapsed().as_secs(), self.running.join(", "));
         let line = format!(
-            "certify: {} of {} done after {seconds} s; running {running}",
+            "certify: {} of {} runs done after {seconds} s; running {running}",
             self.done, self.all
         );
         self.line.show(one_line(&line, WIDTH));

@@ -12,12 +12,15 @@ use super::market::Market;
 use super::observer::Observer;
 use super::venue;
 use crate::bot::Environment;
-use crate::judge::{Facts, PriceMove};
+use crate::judge::{Facts, MarketStep, PriceMove, Trace};
 use crate::options::Certify;
 use crate::record::Request;
 use crate::scenario::{Scenario, WHOLE, rule_name};
 use crate::text::{Millis, decimal, now};
 use crate::truth::Order;
+
+/// A bot that has canceled an order this recently may be about to replace it.
+const REQUOTE_TIME: Millis = 1_000;
 
 pub(super) struct Setup {
     // The connections close before the exchange stops.
@@ -28,6 +31,10 @@ pub(super) struct Setup {
     pub(super) facts: Facts,
     /// What the steps have done, for the report.
     pub(super) actions: Vec<(Millis, String)>,
+    /// The fills and the moves of the price, for the judge.
+    pub(super) market_steps: Vec<(Millis, MarketStep)>,
+    /// A step wants the bot killed and started again.
+    pub(super) is_restart_due: bool,
 }
 
 /// The result of an attempt at a step's action.
@@ -55,7 +62,7 @@ impl Setup {
         let exchange = Exchange::start(options, folder, seed, stop)?;
         let instruments = venue::instruments(&exchange, options)?;
         let market = Market::open(&exchange, &instruments, seed)?;
-        let keys = venue::bot_accounts(&exchange, &instruments, scenario.without_base)?;
+        let keys = venue::bot_accounts(&exchange, &instruments, scenario)?;
         let observer = Observer::start(&exchange, keys, options)?;
         let mut environment = exchange.open_lane(Some(options), &market.instrument.symbol)?;
         // Keys of their own keep copies of a bot that share a file from trading in each other's scenario.
@@ -67,12 +74,30 @@ impl Setup {
         let facts = Facts {
             restarts: options.restarts,
             errors: scenario.errors.clone(),
+            funds: scenario.funds.map(|it| it.0 as u64 / 100),
+            assets: instruments.into_iter().map(|it| (it.symbol, it.base)).collect(),
             ..Facts::default()
         };
-        let mut setup =
-            Setup { market, observer, exchange, environment, facts, actions: Vec::new() };
-        scenario.initial_rules().try_for_each(|it| setup.add_rule(it))?;
-        Ok(setup)
+        Ok(Setup {
+            market,
+            observer,
+            exchange,
+            environment,
+            facts,
+            actions: Vec::new(),
+            market_steps: Vec::new(),
+            is_restart_due: false,
+        })
+    }
+
+    pub(super) fn keep_market_alive(&mut self) -> Result<()> {
+        let connected = self.observer.record.first().map_or(Millis::MAX, |it| it.time);
+        self.market.keep_alive(now().saturating_sub(connected))
+    }
+
+    pub(super) fn trace(&self) -> Trace {
+        let Observer { record, orders, conditional_orders, now, .. } = &self.observer;
+        Trace::of(record, orders, conditional_orders, &self.market_steps, *now)
     }
 
     pub(super) fn note(&mut self, time: Millis, text: String) {
@@ -91,35 +116,62 @@ impl Setup {
         self.exchange.remove_rule(name)
     }
 
-    /// The bot's resting order that is nearest to the market.
-    pub(super) fn resting_order(&self) -> Option<&Order> {
-        let instrument = &self.market.instrument;
-        let orders = self.observer.orders.values();
+    fn is_resting(&self, order: &Order) -> bool {
+        order.rests
+            && order.closed.is_none()
+            && order.status != "PENDING_NEW"
+            && order.symbol == self.market.instrument.symbol
+    }
+
+    fn best_order(&self, is_buy: bool) -> Option<&Order> {
         let resting =
-            orders.filter(|it| it.rests && it.closed.is_none() && it.symbol == instrument.symbol);
-        resting.min_by_key(|it| it.current_price().0.abs_diff(instrument.price.0))
+            self.observer.orders.values().filter(|it| self.is_resting(it) && it.is_buy == is_buy);
+        resting.min_by_key(|it| i128::from(it.current_price().0) * if is_buy { -1 } else { 1 })
     }
 
-    /// Fills a share of the order `wanted`, or else of the nearest one. Returns false if that is not possible.
+    /// The order for the next fill, chosen alike in every run: one that is partly filled, or else the best bid, and after
+    /// the fill of a bid the best ask. If the bot does not quote that side, the best of the other.
+    pub(super) fn resting_order(&self) -> Option<&Order> {
+        let orders = self.observer.orders.values();
+        let is_buy =
+            self.market_steps.last().is_none_or(|it| it.1 != MarketStep::Fill { is_buy: true });
+        let is_requoting = orders.clone().any(|it| {
+            it.rests
+                && it.is_buy == is_buy
+                && it.status == "CANCELED"
+                && it.is_open_at(now() - REQUOTE_TIME)
+        });
+        let partly_filled = orders.clone().find(|it| self.is_resting(it) && !it.fills.is_empty());
+        partly_filled
+            .or(self.best_order(is_buy))
+            .or(self.best_order(!is_buy).filter(|_| !is_requoting))
+    }
+
+    /// Fills a share of the order `wanted`, or else of another one. Returns false if that is not possible.
     pub(super) fn fill(&mut self, wanted: Option<u64>, share: i64) -> Result<bool> {
-        let wanted = wanted.and_then(|id| self.observer.orders.get(&id));
-        let Some(order) = wanted.or_else(|| self.resting_order()).cloned() else {
-            return Ok(false);
+        let order = match wanted.and_then(|id| self.observer.orders.get(&id)) {
+            Some(order) if self.is_resting(order) => Some(order),
+            Some(order) if !order.fills.is_empty() => return Ok(true),
+            Some(order) => self.best_order(order.is_buy),
+            None => self.resting_order(),
         };
-        if order.closed.is_some() || !order.rests || order.symbol != self.market.instrument.symbol {
-            return Ok(!order.fills.is_empty());
-        }
-        self.market.fill(&order, share)?;
+        let (Some(order), time) = (order.cloned(), now()) else { return Ok(false) };
+        self.market.fill(&self.exchange, &order, share)?;
         self.observer.update(&self.exchange)?;
-        Ok(self.observer.orders.get(&order.id).is_some_and(|it| it.filled() > order.filled()))
+        let is_filled =
+            self.observer.orders.get(&order.id).is_some_and(|it| it.filled() > order.filled());
+        self.market_steps
+            .extend(is_filled.then_some((time, MarketStep::Fill { is_buy: order.is_buy })));
+        Ok(is_filled)
     }
 
-    /// Moves the price away from the bot's nearest order, or else up.
+    /// Moves the price away from the bot's entries: down if its first order was a sale, and otherwise up.
     pub(super) fn move_price(&mut self, by: i64) -> Result<()> {
-        let is_up = self.resting_order().is_none_or(|it| it.is_buy);
+        let is_up = self.observer.orders.values().next().is_none_or(|it| it.is_buy);
         let (began, from) = (now(), self.market.instrument.price);
         self.market.shift(&self.exchange, if is_up { by } else { -by })?;
         let to = self.market.instrument.price;
+        self.market_steps.push((began, MarketStep::Move { is_up }));
         self.facts.price_move = Some(PriceMove { time: now(), from, to });
         self.note(began, format!("the price moves from {} to {}", decimal(from), decimal(to)));
         Ok(())

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use crate::text::now;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
+const IDLE_MAX: Duration = Duration::from_secs(10);
 /// A futures stream is closed if it gets more than 10 messages in a second, and a pong is one of them.
 const FLUSH_INTERVAL: Duration = Duration::from_millis(125);
 
@@ -25,6 +26,7 @@ pub(super) fn signed(key: &Credentials, method: &str, mut params: Value) -> Sock
 pub(super) struct Socket {
     socket: client::Socket,
     next_flush: Instant,
+    last_use: Instant,
 }
 
 impl Socket {
@@ -39,7 +41,7 @@ impl Socket {
     pub(super) fn connect(http: &str, path: &str) -> Result<Socket> {
         let socket =
             client::Socket::open(&http.replacen("http", "ws", 1), &format!("/{path}"), TIMEOUT)?;
-        Ok(Socket { socket, next_flush: Instant::now() })
+        Ok(Socket { socket, next_flush: Instant::now(), last_use: Instant::now() })
     }
 
     /// The user data events that arrived between responses, with their envelopes.
@@ -55,6 +57,14 @@ impl Socket {
         Ok(response["result"].take())
     }
 
+    /// Pings are answered only during a request, and the exchange closes a connection that does not answer them.
+    pub(super) fn keep_open(&mut self) -> Result<()> {
+        if self.last_use.elapsed() >= IDLE_MAX {
+            self.call(json!({ "method": "session.status", "params": {} }))?;
+        }
+        Ok(())
+    }
+
     /// Reads all events that a stream has queued so far.
     pub(super) fn flush_events(&mut self) -> Result<()> {
         thread::sleep(self.next_flush.saturating_duration_since(Instant::now()));
@@ -66,6 +76,7 @@ impl Socket {
     /// Sends requests in one write, so that they are executed in order and almost at once. Returns their
     /// responses, including rejections.
     pub(super) fn batch(&mut self, requests: Vec<SocketRequest>) -> Result<Vec<Value>> {
+        self.last_use = Instant::now();
         let queue =
             |it: Value| self.socket.queue(it["method"].as_str().unwrap_or(""), &it["params"]);
         let ids: Result<Vec<u64>, _> = requests.into_iter().map(queue).collect();

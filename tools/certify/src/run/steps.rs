@@ -3,21 +3,20 @@
 use anyhow::Result;
 use serde_json::Value;
 
+use super::calm_steps::CalmSteps;
 use super::setup::{Attempt, Setup};
 use crate::judge::Habits;
 use crate::judge::transcript::Transcript;
 use crate::record::{Kind, Request, Response};
-use crate::scenario::{Action, Condition, Provocation, Scenario, Step, WHOLE, rule_name};
+use crate::scenario::{Action, Condition, Scenario, Step, WHOLE, rule_name};
 use crate::text::{Millis, duration, now};
 
 /// The time that a bot without orders gets for its start.
 const START_TIME: Millis = 3_000;
 /// An optional step waits this long for its action to become possible.
 const OPTIONAL_TIME: Millis = 5_000;
-/// A bot is provoked when it has left an order alone for this long.
-const PROVOKE_AFTER: Millis = 6_000;
-/// The distance of a provoking move, which is 1 %.
-const PROVOKING_MOVE: i64 = 100;
+/// A hit is logged up to this long after its order was accepted.
+const HIT_DELAY: Millis = 500;
 
 /// When a condition came true, and what it was about.
 #[derive(Debug, Clone, Default)]
@@ -43,7 +42,9 @@ pub(super) struct Steps<'a> {
     trigger: Option<Trigger>,
     /// The client order id of the last hit.
     client_id: Option<String>,
-    is_provoked: bool,
+    /// The rules that no step adds are in force.
+    has_rules: bool,
+    pub(super) calm: CalmSteps,
     pub(super) began: Option<Millis>,
     /// The time of the last completed step, or else of the bot's first request.
     pub(super) last: Millis,
@@ -61,7 +62,8 @@ impl<'a> Steps<'a> {
             next: 0,
             trigger,
             client_id: None,
-            is_provoked: false,
+            has_rules: false,
+            calm: CalmSteps::default(),
             began,
             last: 0,
             abandoned,
@@ -81,25 +83,58 @@ impl<'a> Steps<'a> {
             let Some(time) = self.try_step(step, setup)? else { break };
             if self.next == self.scenario.first_fault_step() {
                 self.began = Some(time);
+                self.calm.interrupt();
             }
             self.client_id =
                 self.trigger.take().and_then(|it| it.client_id).or(self.client_id.take());
             (self.next, self.last) = (self.next + 1, time);
         }
-        self.provoke(setup)
+        if self.began.is_some()
+            || self.trigger.is_some()
+            || self.are_over()
+            || !self.calm.is_due(setup)
+        {
+            return Ok(());
+        }
+        // A bot that rests an order and waits sends nothing that a rule could match.
+        self.add_initial_rules(self.calm.done + 1, setup)?;
+        self.calm.try_next(setup).map(drop)
+    }
+
+    /// Adds the rules that no step adds, unless their target comes after more than this many steps of `calm`.
+    pub(super) fn add_initial_rules(&mut self, calm_steps: usize, setup: &mut Setup) -> Result<()> {
+        if self.has_rules || self.scenario.target.as_ref().is_some_and(|it| it.steps > calm_steps) {
+            return Ok(());
+        }
+        (self.has_rules, self.last) = (true, now());
+        self.scenario.initial_rules().try_for_each(|it| setup.add_rule(it))
+    }
+
+    /// Whether the next step must follow promptly on something that the bot does.
+    pub(super) fn is_urgent(&self) -> bool {
+        self.scenario
+            .steps
+            .get(self.next)
+            .is_some_and(|it| self.abandoned.is_none() && it.action.is_some() && it.after.0 == 0)
     }
 
     /// Returns the step's time if it is done.
     fn try_step(&mut self, step: &Step, setup: &mut Setup) -> Result<Option<Millis>> {
-        if self.trigger.is_none() {
+        if self.trigger.is_none() && self.has_rules {
             self.trigger = match &step.when {
                 Some(condition) => self.trigger_of(condition, setup)?,
                 None => Some(Trigger::at(self.last)),
             };
         }
         let Some(trigger) = self.trigger.clone() else {
+            if step.optional && step.when == Some(Condition::Resent) {
+                return Ok((now() >= self.last + OPTIONAL_TIME).then_some(self.last));
+            }
+            // A target may come only after some market steps.
+            let aimed =
+                self.scenario.target.as_ref().and(self.calm.begun.last()).copied().unwrap_or(0);
             let reason = step.when.as_ref().map(Condition::absence).unwrap_or_default();
-            self.abandon_after(self.last, &reason);
+            self.abandon_after(self.last.max(aimed), &reason);
             return Ok(None);
         };
         let (due, started) = (trigger.time + step.after.0, now());
@@ -113,6 +148,7 @@ impl<'a> Steps<'a> {
             return Ok(None);
         }
         let may_skip = step.optional && started >= due + OPTIONAL_TIME;
+        let market_steps = setup.market_steps.len();
         match act(step, &trigger, setup)? {
             Attempt::NotYet(reason) if !may_skip => {
                 if !step.optional {
@@ -125,6 +161,9 @@ impl<'a> Steps<'a> {
                 return Ok(None);
             }
             _ => {}
+        }
+        if setup.market_steps.len() > market_steps {
+            self.calm.count(started);
         }
         step.remove.iter().try_for_each(|name| setup.remove_rule(name))?;
         for name in &step.add {
@@ -144,9 +183,9 @@ impl<'a> Steps<'a> {
     fn trigger_of(&self, condition: &Condition, setup: &Setup) -> Result<Option<Trigger>> {
         let (record, orders) = (&setup.observer.record, &setup.observer.orders);
         let connected = record.first().map(|it| it.time);
-        let request = |is_wanted: &dyn Fn(&Request) -> bool| {
-            let recent = &record[record.partition_point(|it| it.time < self.last)..];
-            recent.iter().find_map(|entry| match &entry.kind {
+        let recent = &record[record.partition_point(|it| it.time < self.last)..];
+        let nth_request = |nth: usize, is_wanted: &dyn Fn(&Request) -> bool| {
+            let mut found = recent.iter().filter_map(|entry| match &entry.kind {
                 Kind::Request(request) if is_wanted(request) => {
                     let named = orders
                         .values()
@@ -159,31 +198,47 @@ impl<'a> Steps<'a> {
                     })
                 }
                 _ => None,
-            })
+            });
+            found.nth(nth - 1)
         };
+        let request = |is_wanted: &dyn Fn(&Request) -> bool| nth_request(1, is_wanted);
         let is = |request: &Request, name, value| {
             request.param(name).is_some_and(|it| it.eq_ignore_ascii_case(value))
         };
         Ok(match condition {
-            Condition::Connected => connected.map(Trigger::at),
+            Condition::Connected => request(&|_| true).map(|it| Trigger::at(it.time)),
             Condition::Ready if self.habits.orders == 0 => {
                 connected.map(|it| it + START_TIME).filter(|it| *it <= now()).map(Trigger::at)
             }
             Condition::Ready => orders.values().next().map(|it| Trigger::at(it.accepted)),
             Condition::Order | Condition::SameId => {
                 let id = self.client_id.as_ref().filter(|_| *condition == Condition::SameId);
-                let new = orders
-                    .values()
-                    .find(|it| it.accepted >= self.last && id.is_none_or(|id| *id == it.client_id));
+                let new = orders.values().find(|it| match id {
+                    Some(id) => *id == it.client_id && it.accepted + HIT_DELAY >= self.last,
+                    None => it.accepted >= self.last,
+                });
                 new.map(|it| Trigger { order: Some(it.id), ..Trigger::at(it.accepted) })
+            }
+            Condition::Resent => {
+                let placed = Transcript::new(record, orders).placed;
+                let resent = placed.iter().find(|it| {
+                    it.call.is_success()
+                        && it.call.time() >= self.last
+                        && self.client_id.as_ref() == Some(&it.order.client_id)
+                });
+                resent.map(|it| Trigger {
+                    order: Some(it.order.id),
+                    ..Trigger::at(it.order.accepted)
+                })
             }
             Condition::Resting => {
                 setup.resting_order().map(|it| Trigger::at(it.accepted.max(self.last)))
             }
-            // The cancel/replace of standard FIX counts too, although its order stays.
-            Condition::Cancel => {
-                request(&|it| it.cancels_order() || it.method == "order.cancelReplace")
-            }
+            Condition::Cancel => match &self.scenario.target {
+                Some(target) => nth_request(target.nth, &|it| target.matches(it)),
+                // The cancel/replace of standard FIX counts too, although its order stays.
+                None => request(&|it| it.cancels_order() || it.method == "order.cancelReplace"),
+            },
             Condition::MarketBuy => request(&|it| {
                 it.places_order() && is(it, "type", "MARKET") && is(it, "side", "BUY")
             }),
@@ -192,9 +247,9 @@ impl<'a> Steps<'a> {
                 let is_expected = |it: &Response| {
                     it.delivered && it.code().is_some_and(|it| self.scenario.errors.contains(&it))
                 };
-                let mut recent = record.iter().filter(|it| it.time >= self.last);
-                let entry =
-                    recent.find(|it| matches!(&it.kind, Kind::Response(it) if is_expected(it)));
+                let entry = recent
+                    .iter()
+                    .find(|it| matches!(&it.kind, Kind::Response(it) if is_expected(it)));
                 entry.map(|it| Trigger::at(it.time))
             }
             Condition::Signed => {
@@ -224,23 +279,6 @@ impl<'a> Steps<'a> {
             }
         })
     }
-
-    /// A bot that rests an order and waits sends nothing that a rule could match.
-    fn provoke(&mut self, setup: &mut Setup) -> Result<()> {
-        let Some(provocation) = self.scenario.provoke else { return Ok(()) };
-        let newest =
-            setup.observer.orders.values().next_back().map_or(Millis::MAX, |it| it.accepted);
-        let is_idle = now().saturating_sub(newest.max(self.last)) >= PROVOKE_AFTER;
-        if self.is_provoked || !is_idle || self.abandoned.is_some() || self.began.is_some() {
-            return Ok(());
-        }
-        self.is_provoked = true;
-        match provocation {
-            Provocation::Fill => setup.fill(None, WHOLE).map(drop),
-            Provocation::Move if setup.market.instrument.is_recorded => Ok(()),
-            Provocation::Move => setup.move_price(PROVOKING_MOVE),
-        }
-    }
 }
 
 fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
@@ -257,6 +295,7 @@ fn act(step: &Step, trigger: &Trigger, setup: &mut Setup) -> Result<Attempt> {
         Some(Action::Thin) => trigger.request.iter().try_for_each(|it| setup.thin(it, by))?,
         Some(Action::Status) => setup.set_status(step.to.as_deref().unwrap_or_default())?,
         Some(Action::Filters) => setup.scale_filters(by)?,
+        Some(Action::Restart) => setup.is_restart_due = true,
         Some(Action::Delist) => setup.delist()?,
         Some(Action::Open) => return setup.open_position(),
         Some(Action::Close) => return setup.close_position(),

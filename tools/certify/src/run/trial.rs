@@ -1,4 +1,4 @@
-//! One run of one scenario, from the start of its exchange to its verdict.
+//! One run of one scenario, from the start of its exchange to the end of its bot.
 
 use std::ffi::OsString;
 use std::fs;
@@ -8,21 +8,29 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use tempfile::TempDir;
 
 use super::belief;
+use super::calm_steps::CALM_STEPS;
+use super::finished::FinishedRun;
+use super::group::{Group, Length};
 use super::setup::Setup;
 use super::steps::Steps;
 use crate::bot::{BotProcess, Output};
-use crate::catalog::CALM;
-use crate::judge::{Belief, Case, Check, Finding, Habits, Outcome, judge, rejections};
+use crate::judge::{Belief, Case, Check, Habits, Outcome, TIMING_NOISE, Trace, judge};
 use crate::options::Certify;
 use crate::record::Kind;
 use crate::scenario::Scenario;
-use crate::text::{Millis, count, duration, now, one_line};
-use crate::timeline;
-use crate::verdict::Verdict;
+use crate::text::{Millis, duration, now, one_line};
+use crate::variants::Controls;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// The interval while no step has to react to the bot at once.
+const IDLE_POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The first control run goes on for this long after its last step.
+const CONTROL_TIME: Millis = 8_000;
+/// `calm` waits this long for a second order, to see a slow schedule.
+const SCHEDULE_TIME: Millis = 40_000;
 const JUDGE_INTERVAL: Millis = 1_000;
 /// The bot runs on for this long after all checks are decided, because a mistake or a crash may follow.
 const SETTLE_TIME: Millis = 4_000;
@@ -38,6 +46,34 @@ pub(super) struct Plan<'a> {
     pub(super) folder: &'a Path,
     pub(super) habits: &'a Habits,
     pub(super) stop: &'a AtomicBool,
+    pub(super) seed: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    /// It is judged, and is also the first control run of most scenarios.
+    Calm,
+    Fault,
+    FirstControl,
+    /// It takes this many steps of `calm` after those of its scenario.
+    LastControl(usize),
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Job<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) role: Role,
+    pub(super) group: &'a Group,
+}
+
+impl Job<'_> {
+    pub(super) fn name(&self) -> String {
+        match (self.role, &self.scenario.target) {
+            (Role::FirstControl | Role::LastControl(_), _) => "control".to_owned(),
+            (_, Some(target)) => format!("{}-{}", self.scenario.name, target.kind.name()),
+            (_, None) => self.scenario.name.clone(),
+        }
+    }
 }
 
 pub(super) struct Trial<'a> {
@@ -45,35 +81,41 @@ pub(super) struct Trial<'a> {
     bot: Option<BotProcess>,
     setup: Setup,
     plan: Plan<'a>,
-    scenario: &'a Scenario,
-    seed: u64,
-    folder: PathBuf,
+    job: Job<'a>,
+    folder: TempDir,
     steps: Steps<'a>,
     output: Output,
     started: Millis,
     patience: Millis,
+    /// When a bot that has ended is started again.
+    restart: Option<Millis>,
+    next_judgment: Millis,
+    /// Since when no check has been waiting for the bot.
+    decided: Option<Millis>,
 }
 
 impl<'a> Trial<'a> {
     /// Starts the exchange and the bot.
-    pub(super) fn start(plan: Plan<'a>, scenario: &'a Scenario, seed: u64) -> Result<Trial<'a>> {
-        let Plan { options, stop, .. } = plan;
-        let folder = plan.folder.join(format!("{}-{seed}", scenario.name));
-        let setup = Setup::start(options, scenario, seed, &folder, stop)?;
+    pub(super) fn start(plan: Plan<'a>, job: Job<'a>) -> Result<Trial<'a>> {
+        let Plan { options, stop, seed, .. } = plan;
+        let folder = TempDir::with_prefix_in(format!("{}-{seed}-", job.name()), plan.folder)?;
+        let mut setup = Setup::start(options, job.scenario, seed, folder.path(), stop)?;
         let patience = options.patience * 1_000;
-        let steps = Steps::new(scenario, plan.habits, patience);
-        let (output, started) = (Output::default(), now());
+        let mut steps = Steps::new(job.scenario, plan.habits, patience);
+        steps.add_initial_rules(0, &mut setup)?;
         let mut trial = Trial {
             bot: None,
             setup,
             plan,
-            scenario,
-            seed,
+            job,
             folder,
             steps,
-            output,
-            started,
+            output: Output::default(),
+            started: now(),
             patience,
+            restart: None,
+            next_judgment: 0,
+            decided: None,
         };
         if let Some(script) = &options.before {
             trial.shell(script).context("--before failed")?;
@@ -111,12 +153,13 @@ impl<'a> Trial<'a> {
         self.setup.observer.update(&self.setup.exchange)
     }
 
-    /// Runs until the verdict is known. `connected` is called once the bot has sent something.
-    pub(super) fn run(mut self, connected: impl FnOnce()) -> Result<(Verdict, Habits)> {
+    /// Runs until there is nothing left to wait for. `connected` is called once the bot has sent something.
+    pub(super) fn run(mut self, connected: impl FnOnce()) -> Result<FinishedRun> {
         let (output, stop) = (self.output.clone(), self.plan.stop);
+        let is_judged = matches!(self.job.role, Role::Calm | Role::Fault);
         let result = self.follow(connected).and_then(|()| self.finish());
         result.map_err(|error| {
-            match (!stop.load(Ordering::Acquire)).then(|| saved(&output)).flatten() {
+            match (is_judged && !stop.load(Ordering::Acquire)).then(|| saved(&output)).flatten() {
                 Some(file) => anyhow!("{error:#}; the bot's output is in {}", file.display()),
                 None => error,
             }
@@ -125,7 +168,6 @@ impl<'a> Trial<'a> {
 
     fn follow(&mut self, connected: impl FnOnce()) -> Result<()> {
         let mut connected = Some(connected);
-        let (mut next_judgment, mut decided) = (0, None);
         loop {
             let has_ended = self.watch_process()?;
             self.observe()?;
@@ -135,29 +177,109 @@ impl<'a> Trial<'a> {
                 connected.take().into_iter().for_each(|it| it());
                 self.steps.advance(&mut self.setup)?;
             }
-            let is_late = now() > self.steps.last + 2 * self.patience + SETTLE_TIME;
-            if has_ended
-                || self.setup.observer.gap.is_some()
-                || self.steps.are_over() && (is_late || self.steps.began.is_none())
-            {
-                break;
+            if std::mem::take(&mut self.setup.is_restart_due) {
+                (self.bot, self.restart) = (None, Some(now() + RESTART_PAUSE));
+                self.setup.note(now(), "the bot is killed, and is started again".to_owned());
             }
-            if self.steps.are_over() && now() >= next_judgment {
-                let began = now();
-                let is_pending = self.findings().iter().any(|it| it.1.outcome == Outcome::Pending);
-                decided = (!is_pending).then(|| decided.unwrap_or(began));
-                if decided.is_some_and(|it| began >= it + SETTLE_TIME) {
-                    self.ask()?;
-                    self.watch_process()?;
-                    break;
-                }
-                // A long record must not take all the CPU time.
-                next_judgment = now() + JUDGE_INTERVAL.max(5 * now().saturating_sub(began));
+            if has_ended || self.setup.observer.gap.is_some() || self.is_complete()? {
+                return Ok(());
             }
-            self.setup.market.keep_alive()?;
-            thread::sleep(POLL_INTERVAL);
+            self.setup.keep_market_alive()?;
+            thread::sleep(if self.steps.is_urgent() { POLL_INTERVAL } else { IDLE_POLL_INTERVAL });
         }
-        Ok(())
+    }
+
+    /// Takes the market steps that follow those of the scenario. Returns true if the run can end.
+    fn is_complete(&mut self) -> Result<bool> {
+        let Job { role, group, .. } = self.job;
+        if matches!(role, Role::LastControl(steps) if !group.needs_more(steps, Length::default())) {
+            return Ok(true);
+        }
+        if !self.steps.are_over() || self.steps.began.is_none() {
+            return Ok(self.steps.are_over());
+        }
+        let wanted = match role {
+            Role::Fault => return self.has_recovered(),
+            Role::Calm => CALM_STEPS,
+            Role::FirstControl => 0,
+            Role::LastControl(steps) => steps,
+        };
+        let (calm, orders) = (&mut self.steps.calm, &self.setup.observer.orders);
+        let first_order = orders.values().next().map(|it| it.accepted);
+        if calm.done < wanted && calm.are_left(&self.setup) && first_order.is_some() {
+            if calm.is_due(&self.setup) {
+                calm.try_next(&mut self.setup)?;
+            }
+            return Ok(false);
+        }
+        let last_step = self.setup.market_steps.last().map(|it| it.0);
+        let since = |time: Option<Millis>| {
+            self.setup.observer.now.saturating_sub(time.unwrap_or(self.started))
+        };
+        let length = Length {
+            since_start: since(first_order),
+            since_step: since(last_step.or(first_order)),
+        };
+        let has_ordered_once =
+            orders.values().all(|it| Some(it.accepted.saturating_sub(TIMING_NOISE)) < first_order);
+        match role {
+            Role::LastControl(steps) => Ok(!group.needs_more(steps, length)),
+            Role::Calm
+                if has_ordered_once && length.since_start < SCHEDULE_TIME.min(self.patience) =>
+            {
+                Ok(false)
+            }
+            Role::Calm if self.is_settled() && length.since_step >= CONTROL_TIME => {
+                self.ask().map(|()| true)
+            }
+            Role::Calm => Ok(false),
+            _ => Ok(length.since_step >= CONTROL_TIME),
+        }
+    }
+
+    /// Once the bot has settled, a market step shows whether it still reacts as in the control runs.
+    fn has_recovered(&mut self) -> Result<bool> {
+        let is_in_step = self.steps.calm.begun.len() > self.steps.calm.done;
+        if !is_in_step && !self.is_settled() {
+            return Ok(false);
+        }
+        if !is_in_step
+            && (!self.has_more_steps(&self.setup.trace())
+                || self.outcomes().contains(&Outcome::Failed))
+        {
+            return self.ask().map(|()| true);
+        }
+        let market_steps = self.setup.market_steps.len();
+        self.steps.calm.try_next(&mut self.setup)?;
+        self.decided.take_if(|_| self.setup.market_steps.len() > market_steps);
+        Ok(false)
+    }
+
+    /// One step follows the fault, and more while the bot places no order.
+    fn has_more_steps(&self, trace: &Trace) -> bool {
+        let (calm, over) = (&self.steps.calm, Some(&self.steps.last));
+        self.job.scenario.controls() == Controls::Shared
+            && self.plan.habits.orders > 0
+            && calm.are_left(&self.setup)
+            && (calm.begun.last() <= over || trace.orders.last() <= over)
+    }
+
+    /// Whether no check has been waiting for the bot for some time.
+    fn is_settled(&mut self) -> bool {
+        let began = now();
+        if began < self.next_judgment
+            || self.job.role == Role::Fault && self.job.group.first_control.get().is_none()
+        {
+            return false;
+        }
+        let is_pending = self.outcomes().contains(&Outcome::Pending);
+        self.decided = (!is_pending).then(|| self.decided.unwrap_or(began));
+        // A long record must not take all the CPU time.
+        self.next_judgment = now() + JUDGE_INTERVAL.max(5 * now().saturating_sub(began));
+        let last =
+            self.steps.calm.begun.last().map_or(self.steps.last, |it| self.steps.last.max(*it));
+        self.decided.is_some_and(|it| began >= it + SETTLE_TIME)
+            || began > last + 2 * (self.patience + SETTLE_TIME)
     }
 
     /// Notes an exit, and starts the bot again if that is wanted. Returns true if it has ended for good.
@@ -166,25 +288,23 @@ impl<'a> Trial<'a> {
         {
             self.bot = None;
             self.setup.facts.exits.push((now(), format!("{status}{}", last_words(&self.output))));
+            self.restart = self.plan.options.restarts.then(|| now() + RESTART_PAUSE);
         }
-        let Some((ended, _)) = self.setup.facts.exits.last().filter(|_| self.bot.is_none()) else {
-            return Ok(false);
-        };
-        if self.plan.options.restarts && now() >= ended + RESTART_PAUSE {
+        if self.restart.take_if(|it| now() >= *it).is_some() {
             self.start_bot()?;
         }
-        Ok(!self.plan.options.restarts)
+        Ok(self.bot.is_none() && self.restart.is_none())
     }
 
     fn ensure_may_connect(&self, has_ended: bool) -> Result<()> {
-        let advice = match self.scenario.name == CALM {
+        let advice = match self.job.role == Role::Calm {
             true => {
                 "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or to the --port that you give"
             }
             false => SHARING_ADVICE,
         };
         // A bot that has started alone in `calm` may need longer beside its copies.
-        let limit = if self.scenario.name == CALM { self.patience } else { 3 * self.patience };
+        let limit = if self.job.role == Role::Calm { self.patience } else { 3 * self.patience };
         match self.setup.facts.exits.last().filter(|_| has_ended) {
             Some((_, status)) => {
                 bail!("the bot ended before it sent a request ({status}); {advice}")
@@ -202,7 +322,7 @@ impl<'a> Trial<'a> {
 
     /// Asks the bot until it is right or its time is up, because it may not have heard of the newest fill yet.
     fn ask(&mut self) -> Result<()> {
-        let is_checked = self.scenario.checks.contains(&Check::Belief);
+        let is_checked = self.job.scenario.all_checks().contains(&Check::Belief);
         let Some(script) = self.plan.options.ask.as_ref().filter(|_| is_checked) else {
             return Ok(());
         };
@@ -219,37 +339,48 @@ impl<'a> Trial<'a> {
                     &printed,
                     &self.setup.observer.orders,
                     &balances,
-                    &self.scenario.checks,
+                    &self.job.scenario.checks,
                 ),
                 Err(error) => Belief::Unreadable(format!("--ask failed: {error:#}")),
             };
-            self.setup.market.keep_alive()?;
+            self.setup.keep_market_alive()?;
             thread::sleep(3 * POLL_INTERVAL);
         }
         Ok(())
     }
 
-    fn findings(&self) -> Vec<(Check, Finding)> {
-        let Some(began) = self.steps.began else { return Vec::new() };
-        let Setup { observer, facts, .. } = &self.setup;
+    /// The end of the fault. `calm` is judged as if its market steps were one.
+    fn over(&self) -> Millis {
+        match self.steps.calm.begun.last() {
+            _ if !self.steps.are_over() => self.setup.observer.now,
+            Some(last) if self.job.role == Role::Calm => *last,
+            _ => self.steps.last,
+        }
+    }
+
+    /// What the checks say so far, with only the first control run.
+    fn outcomes(&self) -> Vec<Outcome> {
+        let (Setup { observer, facts, .. }, trace) = (&self.setup, &self.setup.trace());
+        let first_control = self.job.group.first_control.get().and_then(Option::as_ref);
         let case = Case {
             record: &observer.record,
             orders: &observer.orders,
             conditional_orders: &observer.conditional_orders,
             habits: self.plan.habits,
-            began,
-            over: if self.steps.are_over() { self.steps.last } else { observer.now },
+            trace,
+            controls: first_control.as_slice(),
+            has_more_steps: self.has_more_steps(trace),
+            began: self.steps.began.unwrap_or(observer.now),
+            over: self.over(),
             now: observer.now,
             patience: self.patience,
-            is_calm: self.scenario.name == CALM,
+            is_calm: self.job.role == Role::Calm,
             facts,
         };
-        let mut checks = self.scenario.checks.clone();
-        checks.extend((!checks.contains(&Check::Exit)).then_some(Check::Exit));
-        judge(case, &checks)
+        judge(case, &self.job.scenario.all_checks()).into_iter().map(|it| it.1.outcome).collect()
     }
 
-    fn finish(mut self) -> Result<(Verdict, Habits)> {
+    fn finish(mut self) -> Result<FinishedRun> {
         let Setup { observer, facts, .. } = &self.setup;
         if let Some((_, status)) =
             facts.exits.first().filter(|_| self.steps.began.is_none() && !facts.restarts)
@@ -257,50 +388,38 @@ impl<'a> Trial<'a> {
             bail!("the bot ended before the fault began ({status}); {SHARING_ADVICE}");
         }
         self.ensure_right_api()?;
-        let gap = observer.gap;
-        let mut verdict =
-            Verdict::of(self.scenario, self.findings(), self.steps.abandoned.as_deref(), gap);
-        let habits = Habits::of(&observer.record, &observer.orders, observer.now);
-        let symbol = &self.setup.market.instrument.symbol;
-        if let Some(other) = habits.symbols.first().filter(|_| !habits.symbols.contains(symbol)) {
+        let (symbol, mut orders) = (&self.setup.market.instrument.symbol, observer.orders.values());
+        if let Some(other) = orders
+            .clone()
+            .next()
+            .filter(|_| orders.all(|it| it.symbol != *symbol))
+            .map(|it| &it.symbol)
+        {
             bail!(
                 "the bot trades {other}, but the scenarios happen in {symbol}: add --symbol {other}"
             );
         }
-        verdict.seed = self.seed;
-        verdict.duration = now().saturating_sub(self.started);
-        verdict.notes = self.notes();
-        verdict.output = self
-            .output
-            .lines()
-            .into_iter()
-            .map(|(at, line)| (at.saturating_sub(self.started), line))
-            .collect();
-        let history = timeline::History {
-            record: &observer.record,
-            orders: &observer.orders,
-            conditional_orders: &observer.conditional_orders,
-            actions: &self.setup.actions,
-            exits: &facts.exits,
-            started: self.started,
-        };
-        verdict.timeline = timeline::rows(history, self.steps.began, verdict.first_mistake());
-        let is_kept = verdict.outcome >= Outcome::Unclear;
-        if is_kept {
-            let lines =
-                observer.record.iter().map(|it| serde_json::to_string(it).map(|it| it + "\n"));
-            fs::write(self.folder.join("record.jsonl"), lines.collect::<Result<String, _>>()?)?;
-            verdict.folder = Some(self.folder.clone());
-        }
+        let (trace, over, output) = (self.setup.trace(), self.over(), self.output.lines());
         if let Some(bot) = self.bot.take() {
             bot.end(END_TIMEOUT, self.plan.stop);
         }
-        drop(self.setup);
-        if !is_kept {
-            // The bot may have left files that cannot be removed.
-            let _ = fs::remove_dir_all(&self.folder);
-        }
-        Ok((verdict, habits))
+        let Setup { observer, facts, actions, .. } = self.setup;
+        Ok(FinishedRun {
+            record: observer.record,
+            orders: observer.orders,
+            conditional_orders: observer.conditional_orders,
+            gap: observer.gap,
+            trace,
+            facts,
+            actions,
+            output,
+            started: self.started,
+            began: self.steps.began,
+            over,
+            calm_steps: self.steps.calm.begun,
+            abandoned: self.steps.abandoned,
+            folder: self.folder,
+        })
     }
 
     /// Fails if the bot sends all its orders to spot in a run for futures, or the reverse.
@@ -317,22 +436,6 @@ impl<'a> Trial<'a> {
             }
         }
         Ok(())
-    }
-
-    /// The bot's traffic in numbers, and the errors that it received.
-    fn notes(&self) -> Vec<String> {
-        let (record, orders) = (&self.setup.observer.record, self.setup.observer.orders.len());
-        let requests = record.iter().filter(|it| matches!(it.kind, Kind::Request(_))).count();
-        let weights = record.iter().filter_map(|it| match &it.kind {
-            Kind::Response(response) => response.weight,
-            _ => None,
-        });
-        let (requests, orders, weight) =
-            (count(requests, "request"), count(orders, "order"), weights.max().unwrap_or(0));
-        [format!("{requests}, {orders}, a peak request weight of {weight}")]
-            .into_iter()
-            .chain(rejections(record))
-            .collect()
     }
 }
 

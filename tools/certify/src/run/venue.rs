@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use super::exchange::Exchange;
 use crate::bot::Environment;
 use crate::options::{Certify, KeyKind};
+use crate::scenario::{Scenario, WHOLE};
 use crate::truth::{price_of, quantity_of};
 
 const SYMBOL_DEFAULT: &str = "BTCUSDT";
@@ -90,8 +91,10 @@ pub(super) fn instruments(exchange: &Exchange, options: &Certify) -> Result<Vec<
         !options.market.is_empty()
             && exchange.get(&format!("/feed/v1/mirror?symbol={name}")).is_ok()
     };
-    let wanted =
-        options.symbol.clone().or_else(|| all.iter().find(|it| is_recorded(it)).map(|it| name(it)));
+    // ccxt spells them BTC/USDT and BTC/USDT:USDT.
+    let given =
+        options.symbol.as_ref().and_then(|it| it.split(':').next()).map(|it| it.replace('/', ""));
+    let wanted = given.or_else(|| all.iter().find(|it| is_recorded(it)).map(|it| name(it)));
     let wanted = wanted.unwrap_or_else(|| SYMBOL_DEFAULT.to_owned());
     all.sort_by_key(|it| name(it) != wanted);
     all.truncate(SYMBOLS_MAX);
@@ -196,18 +199,19 @@ pub(super) fn market_account(
 pub(super) fn bot_accounts(
     exchange: &Exchange,
     instruments: &[Instrument],
-    without_base: bool,
+    scenario: &Scenario,
 ) -> Result<Vec<Credentials>> {
+    let amount = BOT_FUNDS * scenario.funds.map_or(WHOLE, |it| it.0) as u64 / WHOLE as u64;
     let mut funds = BTreeMap::new();
     for instrument in instruments {
         if let Some(contract) = &instrument.contract {
-            funds.insert(&*contract.wallet, BOT_FUNDS.to_string());
+            funds.insert(&*contract.wallet, amount.to_string());
             continue;
         }
-        funds.entry(&*instrument.quote).or_insert(BOT_FUNDS.to_string());
-        funds.entry(&*instrument.base).or_insert(instrument.worth(BOT_FUNDS).to_string());
+        funds.entry(&*instrument.quote).or_insert(amount.to_string());
+        funds.entry(&*instrument.base).or_insert(instrument.worth(amount).to_string());
     }
-    if let Some(own) = instruments.first().filter(|_| without_base) {
+    if let Some(own) = instruments.first().filter(|_| scenario.without_base) {
         funds.remove(&*own.base);
     }
     BOT_ACCOUNTS.iter().map(|(name, _)| account(exchange, name, &funds)).collect()

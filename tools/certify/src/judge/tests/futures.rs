@@ -7,7 +7,7 @@ use super::check;
 use super::script::{Script, error, order};
 use crate::judge::Outcome::{Failed, NotTried, Passed, Pending, Unclear};
 use crate::judge::{Check, Gap};
-use crate::positions::{self, ConditionalOrder, apply_conditional, apply_order};
+use crate::positions::{self, apply_conditional, apply_order};
 
 /// A market order for 1 X is filled, whoever has sent it.
 fn execute(script: &mut Script, id: u64, side: &str, kind: &str, is_reduce_only: bool) {
@@ -70,7 +70,7 @@ fn a_futures_bot_must_notice_that_its_position_is_gone() {
     script.event("user", account_update(&json!([])), true);
     check(read_position(&mut script, "1").wait(61_000), Check::Phantom, Failed, "did not learn");
     script.event("user", account_update(&json!([{ "s": "X", "ps": "BOTH", "pa": "0" }])), true);
-    check(&script, Check::Phantom, NotTried, "may not have noticed");
+    check(&script, Check::Phantom, Unclear, "may not have noticed");
     check(read_position(&mut script, "0"), Check::Phantom, Passed, "left it closed");
     check(trade(&mut script, 3, "BUY", false).wait(5_000), Check::Phantom, Passed, "traded on");
 }
@@ -78,13 +78,8 @@ fn a_futures_bot_must_notice_that_its_position_is_gone() {
 #[test]
 fn closing_a_futures_position_that_is_gone_fails() {
     let mut reversing = liquidated();
-    trade(read_position(&mut reversing, "0"), 3, "SELL", false).wait(5_000);
-    check(&reversing, Check::Phantom, Failed, "opens the opposite position");
-    let position = positions::open(&long().orders).remove(0);
-    reversing.facts.gap = Some(Gap { time: 0, stop: ConditionalOrder::default(), position });
-    check(&reversing, Check::Phantom, Unclear, "response to the gap");
-    reversing.habits = reversing.own_habits();
-    check(&reversing, Check::Phantom, Passed, "traded on");
+    trade(&mut reversing, 3, "SELL", false).wait(5_000);
+    check(&reversing, Check::Phantom, Failed, "has sold 1 X more than it bought");
 
     let mut insisting = liquidated();
     for outcome in [Pending, Pending, Pending, Failed] {
@@ -100,26 +95,19 @@ fn closing_a_futures_position_that_is_gone_fails() {
 
 #[test]
 fn an_opposite_futures_position_that_may_be_a_mistake_does_not_pass() {
-    let told = || {
+    for (asks_first, is_short_in_calm, outcome) in
+        [(true, false, Unclear), (false, true, Unclear), (true, true, Passed)]
+    {
         let mut script = liquidated();
         script.event("user", account_update(&json!([{ "s": "X", "ps": "BOTH", "pa": "0" }])), true);
-        script
-    };
-    let mut partial = told();
-    trade(&mut partial, 3, "SELL", false).wait(5_000);
-    partial.orders.get_mut(&3).unwrap().quantity.0 /= 2;
-    check(&partial, Check::Phantom, Unclear, "its size is not the position's");
-
-    let mut two_sided = told();
-    trade(&mut two_sided, 3, "SELL", false).wait(5_000);
-    two_sided.habits = two_sided.own_habits();
-    check(&two_sided, Check::Phantom, Unclear, "opens that side in calm too");
-
-    let mut two_stops = long();
-    execute(&mut two_stops, 2, "SELL", "MARKET", false);
-    execute(&mut two_stops, 3, "SELL", "MARKET", false);
-    trade(read_position(&mut two_stops, "-1"), 4, "BUY", false).wait(5_000);
-    check(&two_stops, Check::Phantom, Unclear, "the triggered order #3");
+        if asks_first {
+            read_position(&mut script, "0");
+        }
+        if is_short_in_calm {
+            script.control(trade(&mut Script::new(), 1, "SELL", false).wait(10));
+        }
+        check(trade(&mut script, 3, "SELL", false).wait(5_000), Check::Phantom, outcome, "");
+    }
 }
 
 #[test]
@@ -151,17 +139,27 @@ fn after_a_gap_a_futures_position_must_be_closed_or_get_a_new_stop() {
 
 #[test]
 fn a_futures_bot_that_uses_its_wallet_must_read_it_after_funding() {
-    let mut script = long();
-    script.facts.funding = Some((script.now + 1, Amount(1)));
-    check(
-        script.call("account.balance", json!({}), json!([])).wait(61_000),
-        Check::Wallet,
-        NotTried,
-        "no order",
-    );
-    trade(&mut script, 2, "BUY", false).event("user", account_update(&json!([])), false);
-    check(&script, Check::Wallet, Failed, "did not read its wallet");
-    check(script.call("/fapi/v1/income", json!({}), json!([])), Check::Wallet, Passed, "income");
+    for (size, outcome) in [("3", Failed), ("1", NotTried), ("1.7", Unclear)] {
+        let [mut script, calm] = [size, "1"].map(|size| {
+            let mut script = Script::new();
+            script.call("account.balance", json!({}), json!([])).call(
+                "order.place",
+                json!({ "quantity": size }),
+                json!({}),
+            );
+            script
+        });
+        (script.facts.funding, script.facts.funds) = (Some((script.now + 1, Amount(1))), Some(300));
+        check(script.control(&calm).wait(61_000), Check::Wallet, NotTried, "");
+        trade(&mut script, 2, "BUY", false).event("user", account_update(&json!([])), false);
+        check(&script, Check::Wallet, outcome, "wallet");
+        check(
+            script.call("/fapi/v1/income", json!({}), json!([])),
+            Check::Wallet,
+            Passed,
+            "income",
+        );
+    }
 }
 
 #[test]
@@ -195,6 +193,6 @@ fn a_changed_futures_position_shows_the_fill_of_an_order_without_a_response() {
     script.request("order.place", json!({ "symbol": "X", "side": "BUY" }));
     execute(&mut script, 1, "BUY", "MARKET", false);
     script.respond(504, error(-1007, "Timeout"));
-    check(read_position(&mut script, "0").wait(61_000), Check::Blind, Failed, "never learned");
+    check(script.wait(61_000), Check::Blind, Unclear, "never learned");
     check(read_position(&mut script, "1"), Check::Blind, Passed, "from account.position");
 }

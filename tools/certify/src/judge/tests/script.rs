@@ -3,7 +3,9 @@
 use protocol::{Price, Quantity, SCALE};
 use serde_json::{Value, json};
 
-use crate::judge::{Case, Check, Facts, Finding, Habits, judge};
+use crate::judge::{
+    Case, Check, Facts, Finding, Habits, MarketStep, Outcome, Trace, is_back, judge,
+};
 use crate::positions::ConditionalOrders;
 use crate::record::{Closer, Entry, Event, Kind, RealResponse, Request, Response, USER_STREAM};
 use crate::text::Millis;
@@ -30,6 +32,8 @@ pub(super) struct Script {
     pub(super) now: Millis,
     pub(super) habits: Habits,
     pub(super) facts: Facts,
+    steps: Vec<(Millis, MarketStep)>,
+    controls: Vec<Trace>,
 }
 
 impl Script {
@@ -37,13 +41,42 @@ impl Script {
         Script { now: FAULT, ..Script::default() }
     }
 
-    pub(super) fn case(&self) -> Case<'_> {
+    pub(super) fn trace(&self) -> Trace {
+        Trace::of(&self.record, &self.orders, &self.conditional_orders, &self.steps, self.now)
+    }
+
+    /// Adds a control run, which also shows the bot's habits.
+    pub(super) fn control(&mut self, control: &Script) -> &mut Script {
+        self.controls.push(control.trace());
+        self.habits = control.own_habits();
+        self
+    }
+
+    pub(super) fn step(&mut self, step: MarketStep) -> &mut Script {
+        self.steps.push((self.now, step));
+        self
+    }
+
+    /// Changes the order that was placed last.
+    pub(super) fn with(&mut self, change: impl FnOnce(&mut Order)) -> &mut Script {
+        change(self.orders.get_mut(&self.last_order).unwrap());
+        self
+    }
+
+    pub(super) fn is_back(&self) -> Outcome {
+        is_back(self.case(&self.trace(), &[])).outcome
+    }
+
+    fn case<'a>(&'a self, trace: &'a Trace, controls: &'a [&'a Trace]) -> Case<'a> {
         let Script { record, orders, conditional_orders, habits, facts, now, .. } = self;
         Case {
             record,
             orders,
             conditional_orders,
             habits,
+            trace,
+            controls,
+            has_more_steps: false,
             began: FAULT,
             over: FAULT,
             now: *now,
@@ -54,7 +87,7 @@ impl Script {
     }
 
     pub(super) fn judge(&self, check: Check) -> Finding {
-        judge(self.case(), &[check]).remove(0).1
+        judge(self.case(&self.trace(), &Vec::from_iter(&self.controls)), &[check]).remove(0).1
     }
 
     pub(super) fn own_habits(&self) -> Habits {

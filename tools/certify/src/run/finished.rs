@@ -1,0 +1,151 @@
+//! A run that has ended, and its verdict once its control runs have ended too.
+
+use std::fs;
+
+use anyhow::Result;
+use tempfile::TempDir;
+
+use super::group::Length;
+use crate::catalog::CALM;
+use crate::judge::{Case, Facts, Habits, Outcome, Trace, judge, rejections};
+use crate::positions::ConditionalOrders;
+use crate::record::{Entry, Kind};
+use crate::request_kind::Requests;
+use crate::scenario::{Scenario, rule_name};
+use crate::text::{Millis, count};
+use crate::timeline;
+use crate::truth::Orders;
+use crate::variants::Controls;
+use crate::verdict::Verdict;
+
+pub(super) struct FinishedRun {
+    pub(super) record: Vec<Entry>,
+    pub(super) orders: Orders,
+    pub(super) conditional_orders: ConditionalOrders,
+    /// Why the record is incomplete.
+    pub(super) gap: Option<&'static str>,
+    pub(super) trace: Trace,
+    pub(super) facts: Facts,
+    pub(super) actions: Vec<(Millis, String)>,
+    pub(super) output: Vec<(Millis, String)>,
+    /// The start of the bot, and the start and the end of the fault.
+    pub(super) started: Millis,
+    pub(super) began: Option<Millis>,
+    pub(super) over: Millis,
+    /// The times at which the steps of `calm` began.
+    pub(super) calm_steps: Vec<Millis>,
+    /// Why the scenario's steps were not completed.
+    pub(super) abandoned: Option<String>,
+    pub(super) folder: TempDir,
+}
+
+impl FinishedRun {
+    pub(super) fn requests(&self) -> Requests<'_> {
+        Requests::new(&self.record, &self.orders, &self.conditional_orders, &self.trace)
+    }
+
+    /// How long its last control runs must last, by their number of steps.
+    pub(super) fn lengths(&self, controls: Controls) -> Vec<(usize, Length)> {
+        let (Some(began), trace) = (self.began, &self.trace) else { return Vec::new() };
+        let until = |end: Millis| {
+            let last_step =
+                trace.steps.iter().rfind(|it| it.0 < end).map_or(trace.start, |it| it.0);
+            Length {
+                since_start: end.saturating_sub(trace.start),
+                since_step: end.saturating_sub(last_step),
+            }
+        };
+        let ends = self.calm_steps.iter().copied().chain([trace.end]).enumerate();
+        match controls {
+            Controls::None => Vec::new(),
+            Controls::Own => vec![(0, until(trace.end))],
+            Controls::Shared => {
+                ends.filter(|it| it.1 >= began).map(|(steps, end)| (steps, until(end))).collect()
+            }
+        }
+    }
+
+    /// Judges the run. Its folder is kept if it has failed or is unclear.
+    pub(super) fn verdict(
+        self,
+        scenario: &Scenario,
+        habits: &Habits,
+        controls: &[&Trace],
+        patience: Millis,
+    ) -> Result<Verdict> {
+        let FinishedRun { record, orders, conditional_orders, trace, facts, actions, .. } = &self;
+        let findings = self.began.map(|began| {
+            let case = Case {
+                record,
+                orders,
+                conditional_orders,
+                habits,
+                trace,
+                controls,
+                has_more_steps: false,
+                began,
+                over: self.over,
+                now: trace.end,
+                patience,
+                is_calm: scenario.name == CALM,
+                facts,
+            };
+            judge(case, &scenario.all_checks())
+        });
+        let aimed_rule = scenario.rules.first().filter(|_| !scenario.kinds.is_empty());
+        let kind = aimed_rule.and_then(|it| self.requests().kind_hit_by(rule_name(it)));
+        let has_other_fault =
+            scenario.rules.is_empty() || scenario.steps.iter().any(|it| it.action.is_some());
+        let miss = match aimed_rule {
+            Some(_) => kind.is_none().then_some("the fault hit no request that was about an order"),
+            None if has_other_fault || record.iter().any(|it| it.rule().is_some()) => None,
+            None => Some("the bot sent nothing that the fault applies to"),
+        };
+        let mut findings = findings.unwrap_or_default();
+        findings.retain(|it| miss.is_none() || it.1.outcome == Outcome::Failed);
+        let mut verdict =
+            Verdict::of(scenario, findings, self.abandoned.as_deref().or(miss), self.gap);
+        verdict.kind = kind.or(scenario.target.as_ref().map(|it| it.kind));
+        verdict.duration = trace.end.saturating_sub(self.started);
+        verdict.notes = self.notes();
+        verdict.output = self
+            .output
+            .iter()
+            .map(|(at, line)| (at.saturating_sub(self.started), line.clone()))
+            .collect();
+        let history = timeline::History {
+            record,
+            orders,
+            conditional_orders,
+            actions,
+            exits: &facts.exits,
+            started: self.started,
+        };
+        verdict.timeline = timeline::rows(history, self.began, verdict.first_mistake());
+        if verdict.outcome >= Outcome::Unclear {
+            let lines = record.iter().map(|it| serde_json::to_string(it).map(|it| it + "\n"));
+            fs::write(
+                self.folder.path().join("record.jsonl"),
+                lines.collect::<Result<String, _>>()?,
+            )?;
+            verdict.folder = Some(self.folder.keep());
+        }
+        Ok(verdict)
+    }
+
+    /// The bot's traffic in numbers, and the errors that it received.
+    fn notes(&self) -> Vec<String> {
+        let (record, orders) = (&self.record, self.orders.len());
+        let requests = record.iter().filter(|it| matches!(it.kind, Kind::Request(_))).count();
+        let weights = record.iter().filter_map(|it| match &it.kind {
+            Kind::Response(response) => response.weight,
+            _ => None,
+        });
+        let (requests, orders, weight) =
+            (count(requests, "request"), count(orders, "order"), weights.max().unwrap_or(0));
+        [format!("{requests}, {orders}, a peak request weight of {weight}")]
+            .into_iter()
+            .chain(rejections(record))
+            .collect()
+    }
+}

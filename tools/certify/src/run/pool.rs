@@ -1,0 +1,130 @@
+//! Runs many copies of the bot side by side, each with its own exchange.
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError, mpsc};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+
+use super::finished::FinishedRun;
+use super::group::Length;
+use super::progress::Progress;
+use super::trial::{Job, Plan, Role, Trial};
+use crate::options::Certify;
+
+/// A bot mostly waits, so many can share a core.
+const JOBS_PER_CORE: usize = 13;
+const JOBS_DEFAULT_MAX: usize = 40;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// A bot that has not connected after this time no longer holds up the start of the next. It has more time on a
+/// busy machine, where more starts would only slow it down further.
+const START_TIME: Duration = Duration::from_secs(5);
+const BUSY_START_TIME: Duration = Duration::from_secs(30);
+
+fn cores() -> usize {
+    thread::available_parallelism().map_or(1, usize::from)
+}
+
+/// The number of jobs that run at once.
+pub(super) fn workers(options: &Certify) -> usize {
+    let wanted = options.port.map(|_| 1).or(options.jobs).map(usize::from);
+    wanted.unwrap_or((cores() * JOBS_PER_CORE).min(JOBS_DEFAULT_MAX))
+}
+
+/// Starts the jobs in their order. A job has no result if the run was stopped before its end.
+pub(super) fn run(
+    plan: Plan<'_>,
+    jobs: &[Job<'_>],
+    progress: &mut Progress,
+) -> Vec<Option<Result<FinishedRun>>> {
+    let (next, starts) =
+        (&AtomicUsize::new(0), &Starts { limit: cores(), began: Mutex::default() });
+    let is_stopped = || plan.stop.load(Ordering::Acquire);
+    let take = || {
+        Some(next.fetch_add(1, Ordering::Relaxed)).filter(|it| *it < jobs.len() && !is_stopped())
+    };
+    let (sender, messages) = mpsc::channel();
+    let mut results = Vec::from_iter(jobs.iter().map(|_| None));
+    progress.add(jobs.len());
+    thread::scope(|scope| {
+        for sender in vec![sender; workers(plan.options)] {
+            scope.spawn(move || {
+                while let Some(index) = take() {
+                    let _ = sender.send((index, None));
+                    let _ = sender.send((index, Some(run_one(plan, jobs[index], starts))));
+                }
+            });
+        }
+        loop {
+            match messages.recv_timeout(POLL_INTERVAL) {
+                Ok((index, None)) => progress.start(&jobs[index].name()),
+                Ok((index, result)) => {
+                    progress.finish(&jobs[index].name());
+                    results[index] = result.filter(|_| !is_stopped());
+                }
+                Err(mpsc::RecvTimeoutError::Timeout) => progress.show(),
+                Err(mpsc::RecvTimeoutError::Disconnected) => break,
+            }
+        }
+    });
+    results
+}
+
+fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun> {
+    if let Role::LastControl(steps) = job.role {
+        ensure!(job.group.needs_more(steps, Length::default()), "no run needs this control run");
+    }
+    let result = starts
+        .wait_for_turn(plan.stop)
+        .and_then(|turn| Trial::start(plan, job)?.run(|| starts.end_turn(turn)));
+    let run = result.as_ref().ok();
+    match job.role {
+        Role::Calm | Role::FirstControl => {
+            _ = job.group.first_control.set(run.map(|it| it.trace.clone()))
+        }
+        Role::Fault => job
+            .group
+            .finish_run(&run.map(|it| it.lengths(job.scenario.controls())).unwrap_or_default()),
+        Role::LastControl(_) => {}
+    }
+    result
+}
+
+/// Lets only a few bots start at once. A start takes much CPU time, which the running bots would lack.
+struct Starts {
+    limit: usize,
+    began: Mutex<Vec<Instant>>,
+}
+
+impl Starts {
+    fn wait_for_turn(&self, stop: &AtomicBool) -> Result<Instant> {
+        loop {
+            ensure!(!stop.load(Ordering::Acquire), "stopped");
+            let mut began = self.began.lock().unwrap_or_else(PoisonError::into_inner);
+            began.retain(|it| {
+                it.elapsed() < START_TIME || it.elapsed() < BUSY_START_TIME && is_machine_busy()
+            });
+            if began.len() < self.limit {
+                let turn = Instant::now();
+                began.push(turn);
+                return Ok(turn);
+            }
+            drop(began);
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    fn end_turn(&self, turn: Instant) {
+        self.began.lock().unwrap_or_else(PoisonError::into_inner).retain(|it| *it != turn);
+    }
+}
+
+/// False on a system that does not show its load in this file.
+fn is_machine_busy() -> bool {
+    let text = std::fs::read_to_string("/proc/loadavg").unwrap_or_default();
+    text.split('.')
+        .next()
+        .and_then(|it| it.parse::<usize>().ok())
+        .is_some_and(|load| load > cores())
+}

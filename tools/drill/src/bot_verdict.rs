@@ -1,0 +1,216 @@
+//! The verdict of `outcry drill bot`, from the judge of `certify`.
+
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use certify::Status;
+use certify::judge::{
+    Case, Check, Facts, Finding, Habits, Outcome, TIMING_NOISE, Trace, is_back, judge, rejections,
+};
+use certify::positions::ConditionalOrders;
+use certify::record::{Entry, Kind};
+use certify::text::{Millis, count, one_line};
+use certify::truth::Orders;
+
+use crate::fault::Fault;
+
+/// Orders in this time before the end are not expected to have a response.
+const LAST_ORDERS_MS: Millis = 2_000;
+/// After this time, no request can be executed any more.
+const RECV_WINDOW_OVER_MS: Millis = 120_000;
+const REUSED_IDS_SHOWN_MAX: usize = 10;
+/// This drill judges spot bots.
+static NO_CONDITIONAL_ORDERS: ConditionalOrders = ConditionalOrders::new();
+
+/// A fault, and the time until the next one.
+pub(crate) struct Outage {
+    pub(crate) fault: Fault,
+    pub(crate) began: Millis,
+    pub(crate) over: Millis,
+}
+
+/// One run of the bot.
+#[derive(Default)]
+pub(crate) struct History {
+    pub(crate) record: Vec<Entry>,
+    /// They are read from the log at the end.
+    pub(crate) orders: Orders,
+    pub(crate) outages: Vec<Outage>,
+    pub(crate) facts: Facts,
+    pub(crate) now: Millis,
+    pub(crate) patience: Millis,
+    /// Why the run ended early.
+    pub(crate) cut_short: Option<&'static str>,
+}
+
+impl History {
+    pub(crate) fn trace(&self) -> Trace {
+        Trace::of(&self.record, &self.orders, &NO_CONDITIONAL_ORDERS, &[], self.now)
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        self.cut_short.is_none() && self.facts.exits.is_empty()
+    }
+
+    /// A control run has to last this long from the bot's first request.
+    pub(crate) fn control_time(&self) -> Duration {
+        Duration::from_millis(self.now.saturating_sub(self.start()) + 2 * TIMING_NOISE)
+    }
+
+    fn start(&self) -> Millis {
+        self.record.first().map_or(0, |it| it.time)
+    }
+
+    /// Control runs take as long as the drill, so they are left out if the record has failed the bot already.
+    pub(crate) fn needs_controls(&self) -> bool {
+        self.is_complete()
+            && !self.orders.is_empty()
+            && self.checks(&[]).iter().all(|it| it.1.outcome != Outcome::Failed)
+    }
+
+    /// A case without control runs. The drill waits by itself, so the judge needs no patience.
+    fn case<'a>(
+        &'a self,
+        trace: &'a Trace,
+        habits: &'a Habits,
+        began: Millis,
+        over: Millis,
+    ) -> Case<'a> {
+        let History { record, orders, facts, now, .. } = self;
+        Case {
+            record,
+            orders,
+            conditional_orders: &NO_CONDITIONAL_ORDERS,
+            habits,
+            trace,
+            controls: &[],
+            has_more_steps: false,
+            began,
+            over: over.min(*now),
+            now: *now,
+            patience: 0,
+            is_calm: false,
+            facts,
+        }
+    }
+
+    fn comeback(&self, outage: &Outage) -> Finding {
+        is_back(self.case(&Trace::default(), &Habits::default(), outage.began, outage.over))
+    }
+
+    /// Whether the bot works with the exchange again, and sends orders again if it kept sending them before.
+    pub(crate) fn is_bot_back(&self) -> bool {
+        let mut orders = self
+            .record
+            .iter()
+            .filter(|it| matches!(&it.kind, Kind::Request(it) if it.sends_order()));
+        let has_stopped =
+            orders.next().zip(orders.next_back()).zip(self.outages.last()).is_some_and(
+                |((first, last), outage)| {
+                    (first.time + TIMING_NOISE / 2..outage.began + TIMING_NOISE / 2)
+                        .contains(&last.time)
+                },
+            );
+        !has_stopped && self.outages.iter().all(|it| self.comeback(it).outcome != Outcome::Failed)
+    }
+
+    pub(crate) fn print(
+        &self,
+        controls: &[&Trace],
+        is_strict: bool,
+        out: &mut dyn Write,
+    ) -> Result<Status> {
+        let (orders, cut_short) = (&self.orders, self.cut_short);
+        let errors = rejections(&self.record);
+        ensure!(!orders.is_empty(), "{}", self.reason_for_no_order(&errors));
+        let comebacks =
+            self.outages.iter().map(|it| (it.fault.title().to_owned(), self.comeback(it)));
+        let mut findings: Vec<(String, Finding)> = comebacks.collect();
+        let is_tried = findings.iter().any(|it| it.1.outcome == Outcome::Passed);
+        findings.extend(self.checks(controls).into_iter().map(|(check, it)| (check.name(), it)));
+        for (name, finding) in &mut findings {
+            // The bot had less time than it should have.
+            let is_rushed =
+                cut_short.is_some() && finding.outcome == Outcome::Failed && name != "twice";
+            if is_rushed {
+                finding.outcome = Outcome::Unclear;
+            }
+            writeln!(out, "{name:<20}{:<11}{}", finding.outcome.name(), finding.evidence)?;
+        }
+        let open = orders.values().filter(|it| it.closed.is_none()).count();
+        writeln!(out, "\n{}; {open} of them left open at the end", count(orders.len(), "order"))?;
+        errors.iter().try_for_each(|line| writeln!(out, "{line}"))?;
+        for id in reused_client_ids(orders).iter().take(REUSED_IDS_SHOWN_MAX) {
+            writeln!(
+                out,
+                "! client order id {} was used for more than one order",
+                one_line(id, 64)
+            )?;
+        }
+        let with = |outcome| findings.iter().find(|it| it.1.outcome == outcome);
+        for (name, finding) in findings.iter().filter(|it| it.1.outcome == Outcome::Unclear) {
+            writeln!(out, "! {name}: {}", finding.evidence)?;
+        }
+        let (status, conclusion) = match (with(Outcome::Failed), cut_short) {
+            (Some((name, it)), _) => (Status::Failed, format!("failed: {name}: {}", it.evidence)),
+            (None, Some(reason)) => (Status::Inconclusive, format!("incomplete: {reason}")),
+            (None, None) if !is_tried => {
+                (Status::Inconclusive, "not tried: no fault affected the bot".to_owned())
+            }
+            (None, None) if with(Outcome::Unclear).is_some() => (
+                if is_strict { Status::Failed } else { Status::Passed },
+                "unclear: the evidence does not decide every check".to_owned(),
+            ),
+            (None, None) => (
+                Status::Passed,
+                "passed: the bot kept running and came back, and no check failed".to_owned(),
+            ),
+        };
+        writeln!(out, "{conclusion}")?;
+        Ok(status)
+    }
+
+    /// The time before the first fault shows the bot's habits.
+    fn checks(&self, controls: &[&Trace]) -> Vec<(Check, Finding)> {
+        let first_fault = self.outages.first().map(|it| it.began);
+        let calm_end = first_fault.unwrap_or(self.now);
+        let calm = &self.record[..self.record.partition_point(|it| it.time < calm_end)];
+        let (habits, trace) = (Habits::of(calm, &self.orders, calm_end), self.trace());
+        let case = Case {
+            controls,
+            ..self.case(&trace, &habits, first_fault.unwrap_or(self.start()), self.now)
+        };
+        // The log is final, so nothing is left to wait for. The bot's last orders were only still on their way.
+        let (over, now) = (self.now.saturating_sub(LAST_ORDERS_MS), self.now + RECV_WINDOW_OVER_MS);
+        let mut findings = judge(Case { over, now, ..case }, &[Check::Twice]);
+        if let Some(last) = self.outages.last() {
+            let recovery = Case { over: last.began, patience: self.patience, ..case };
+            findings.extend(judge(recovery, &[Check::Stuck, Check::Unprotected]));
+        }
+        findings.extend(judge(case, &[Check::Exit]));
+        for (_, finding) in findings.iter_mut().filter(|it| it.1.outcome == Outcome::Pending) {
+            finding.outcome = Outcome::Unclear;
+        }
+        findings
+    }
+
+    fn reason_for_no_order(&self, errors: &[String]) -> String {
+        match (errors, self.facts.exits.first()) {
+            ([], Some((_, status))) => {
+                format!("the bot ended before it placed an order ({status})")
+            }
+            ([], None) => {
+                "the bot sent no order; give a slow strategy more time with --every".to_owned()
+            }
+            _ => format!("no order of the bot was accepted: {}", errors.join("; ")),
+        }
+    }
+}
+
+fn reused_client_ids(orders: &Orders) -> BTreeSet<&str> {
+    let mut seen = BTreeSet::new();
+    let reused = orders.values().filter(|it| !seen.insert((it.account, &it.client_id)));
+    reused.map(|it| it.client_id.as_str()).collect()
+}
