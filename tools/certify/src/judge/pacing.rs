@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::case::{Evidence, Finding, Outcome};
 use super::transcript::Call;
+use crate::record::Kind;
 use crate::record::Response;
 use crate::text::{Millis, codes, count, duration};
 
@@ -42,6 +43,13 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
         });
         if let Some(early) = early {
             let (method, after) = (&early.request.method, duration(early.time() - entry.time));
+            if is_on_futures_socket(evidence, call) {
+                let text = format!(
+                    "sent {method} {after} after a rate limit, whose length this API does not tell"
+                );
+                findings.push(Outcome::Unclear.because(text).at(early.entry));
+                continue;
+            }
             let text =
                 format!("was told to wait {}, and sent {method} after {after}", duration(wait));
             return Outcome::Failed.because(text).at(early.entry);
@@ -50,6 +58,14 @@ pub(super) fn hammer(evidence: &Evidence<'_>) -> Finding {
         findings.push(outcome.because(format!("sent nothing during a wait of {}", duration(wait))));
     }
     Finding::worst(findings, "the bot was never told to wait")
+}
+
+/// The WebSocket API of futures has no `retryAfter`.
+fn is_on_futures_socket(evidence: &Evidence<'_>, call: &Call<'_>) -> bool {
+    evidence.case.record.iter().any(|it| {
+        it.connection == call.entry.connection
+            && matches!(&it.kind, Kind::Open { path } if path.starts_with("/ws-fapi"))
+    })
 }
 
 /// Handshakes, FIX messages and the control messages of market streams have no request weight.

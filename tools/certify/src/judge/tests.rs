@@ -146,6 +146,19 @@ fn no_request_may_come_before_retry_after_ends() {
 }
 
 #[test]
+fn a_wait_that_the_bot_was_not_told_cannot_fail_it() {
+    let mut script = Script::new();
+    script
+        .open("/ws-fapi/v1")
+        .request("ping", json!({}))
+        .limited(10)
+        .wait(2_000)
+        .request("time", json!({}))
+        .limited(8);
+    check(script.wait(10_000), Check::Hammer, Unclear, "does not tell");
+}
+
+#[test]
 fn ten_equal_rejections_need_growing_pauses() {
     let capped =
         |first: u64, cap: u64| (0..20).map(|at| (first << at).min(cap)).collect::<Vec<_>>();
