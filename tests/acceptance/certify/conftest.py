@@ -48,11 +48,13 @@ def run(binary, tmp_path):
 
 
 @pytest.fixture
-def certify(run, tmp_path):
+def certify(run, tmp_path, request):
     """Runs `outcry certify`, checks its exit status, and returns the scenarios of its report."""
+    # The default is meant for a whole machine, and eight tests share this one.
+    jobs = [] if request.node.get_closest_marker("alone") else ["--jobs", "4"]
 
     def certify(*arguments, status=0):
-        assert run("outcry", "certify", "--report", "report.json", *arguments).returncode == status
+        assert run("outcry", "certify", "--report", "report.json", *jobs, *arguments).returncode == status
         scenarios = json.loads((tmp_path / "report.json").read_text())["scenarios"]
         assert scenarios
         return scenarios
