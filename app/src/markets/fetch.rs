@@ -86,7 +86,8 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
     let net = NetOptions { proxy: args.proxy.clone(), certificates: args.certificates.clone() };
     let server = Server { net: Net::new(&net)? };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (files, missing) = runtime.block_on(find_files(&server, &dataset, wanted))?;
+    let find = |periods| runtime.block_on(find_files(&server, &dataset, periods));
+    let (mut files, missing) = find(dataset.periods(wanted))?;
     ensure!(
         !files.is_empty(),
         "{} has no files of {} for {wanted}: check the symbol and the dates{}",
@@ -98,8 +99,10 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
     let shown = folder.display();
     fs::create_dir_all(&folder)
         .with_context(|| format!("cannot create {shown}; name another folder with --out"))?;
-    let (mut progress, count) = (ProgressLine::new(LOG_INTERVAL), files.len() as u64);
-    for (file, done) in files.iter().zip(0..) {
+    let (mut progress, mut failures) = (ProgressLine::new(LOG_INTERVAL), Vec::new());
+    for done in 0.. {
+        let Some((period, file)) = files.get(done as usize) else { break };
+        let count = files.len() as u64;
         let on_progress = |bytes: u64, all: u64| {
             let steps = u128::from(bytes) * u128::from(STEPS_PER_FILE) / u128::from(all.max(1));
             let text = || format!("{}, {}", file.name, megabytes(bytes));
@@ -109,6 +112,18 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
         let outcome = runtime.block_on(server.download(file, &folder, on_progress))?;
         progress.clear();
         match outcome {
+            Outcome::Bad(failure) if period.is_month() && dataset.has_daily_files() => {
+                let (days, lacking) = find(period.days().collect())?;
+                writeln!(
+                    report,
+                    "{}: wrong checksum; {} daily files replace it",
+                    file.name,
+                    days.len()
+                )?;
+                failures.extend((!lacking.is_empty()).then_some(failure));
+                files.extend(days);
+            }
+            Outcome::Bad(failure) => failures.push(failure),
             Outcome::Present => writeln!(report, "{}: already there", file.name)?,
             Outcome::Downloaded { bytes } => {
                 writeln!(report, "{}: {}", file.name, megabytes(bytes))?
@@ -117,6 +132,7 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
         report.flush()?;
     }
     warn_of_gaps(&missing, &dataset);
+    ensure!(failures.is_empty(), "{shown} is incomplete: {}", failures.join("; "));
     writeln!(report, "all files in {shown} match their checksums")?;
     let flags = match args.kind {
         Kind::MarkPriceKlines => "--futures --market TRADES FUNDING_RATES --mark",
@@ -131,10 +147,10 @@ pub(super) fn fetch(args: &Fetch, report: &mut dyn Write) -> Result<()> {
 async fn find_files(
     server: &Server,
     dataset: &Dataset,
-    wanted: Period,
-) -> Result<(Vec<RemoteFile>, Vec<Period>)> {
+    mut periods: Vec<Period>,
+) -> Result<(Vec<(Period, RemoteFile)>, Vec<Period>)> {
     let (mut files, mut missing) = (Vec::new(), Vec::new());
-    let (mut periods, mut progress) = (dataset.periods(wanted), ProgressLine::new(LOG_INTERVAL));
+    let mut progress = ProgressLine::new(LOG_INTERVAL);
     while !periods.is_empty() {
         let (count, mut done) = (periods.len() as u64, 0);
         let lookups = stream::iter(std::mem::take(&mut periods))
@@ -142,7 +158,7 @@ async fn find_files(
         let mut lookups = std::pin::pin!(lookups.buffered(LOOKUPS_MAX));
         while let Some((period, file)) = lookups.try_next().await? {
             match file {
-                Some(file) => files.push(file),
+                Some(file) => files.push((period, file)),
                 None if period.is_month() && dataset.has_daily_files() => {
                     periods.extend(period.days())
                 }
@@ -152,7 +168,7 @@ async fn find_files(
             progress_bar::show(&mut progress, done, count, || "looking for the files".to_owned());
         }
     }
-    files.sort_by(|one, other| one.name.cmp(&other.name));
+    files.sort_by(|one, other| one.1.name.cmp(&other.1.name));
     Ok((files, catalog::joined(missing)))
 }
 

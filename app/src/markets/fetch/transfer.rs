@@ -5,7 +5,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::Path;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use feed::shell::download::Download;
 use feed::shell::http::{self, HttpOptions};
 use feed::shell::net::Net;
@@ -34,6 +34,8 @@ pub(super) enum Outcome {
     Downloaded {
         bytes: u64,
     },
+    /// The server has a checksum, but not a file that matches it. Its other files may be good.
+    Bad(String),
 }
 
 impl Server {
@@ -75,7 +77,7 @@ impl Server {
         }
         let partial = folder.join(format!(".{}.part", file.name));
         let cannot_write = || format!("cannot write {}", partial.display());
-        let mut failure = String::new();
+        let mut failure = Ok(String::new());
         for _ in 0..ATTEMPTS_MAX {
             let opened = OpenOptions::new().create(true).append(true).open(&partial);
             let mut output = opened.with_context(cannot_write)?;
@@ -86,16 +88,22 @@ impl Server {
                 }
                 Ok(()) => {
                     fs::remove_file(&partial).with_context(cannot_write)?;
-                    failure = "the file does not match its checksum; try again later".to_owned();
+                    failure = Ok(format!(
+                        "{}: the file does not match its checksum; try again later",
+                        file.url
+                    ));
                 }
                 Err(error) if error.is::<feed::shell::Error>() => {
-                    failure = format!("{error}; run the same command again to continue");
+                    failure = Err(anyhow!(
+                        "{}: {error}; run the same command again to continue",
+                        file.url
+                    ));
                 }
                 Err(error) if error.is::<io::Error>() => return Err(error.context(cannot_write())),
                 Err(error) => return Err(error),
             }
         }
-        bail!("{}: {failure}", file.url)
+        failure.map(Outcome::Bad)
     }
 
     /// Appends the part of the file that `output` lacks.

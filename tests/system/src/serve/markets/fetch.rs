@@ -26,6 +26,7 @@ enum Fault {
     Cuts,
     IgnoresRanges,
     Corrupts,
+    CorruptsMonths,
 }
 
 /// A zip file with hourly candles of some days, counted from January 31.
@@ -68,7 +69,8 @@ fn public_data() -> (Mock, Arc<Mutex<Fault>>) {
         let range = format!("content-range: bytes {offset}-{}/{}\r\n", file.len() - 1, file.len());
         let whole = response(206, &range, rest);
         match *current.lock().unwrap() {
-            Fault::None => whole,
+            Fault::CorruptsMonths if target.contains("monthly") => response(200, "", &file[1..]),
+            Fault::None | Fault::CorruptsMonths => whole,
             Fault::Cuts => whole[..whole.len() - rest.len() + 100].to_vec(),
             Fault::IgnoresRanges => response(200, "", file),
             Fault::Corrupts => response(200, "", &file[1..]),
@@ -156,6 +158,16 @@ fn a_file_with_a_wrong_checksum_is_not_kept() {
     fs::write(folder.path().join(".BTCUSDT-1h-2024-01-31.zip.part"), [0; 9_000]).unwrap();
     fetch(&mock, folder.path(), ONE_DAY).unwrap();
     assert_eq!(fs::read(folder.path().join("BTCUSDT-1h-2024-01-31.zip")).unwrap(), candles(0..1));
+}
+
+#[test]
+fn a_month_with_a_wrong_checksum_does_not_end_the_download() {
+    let ((mock, fault), folder) = (public_data(), tempfile::tempdir().unwrap());
+    *fault.lock().unwrap() = Fault::CorruptsMonths;
+    let error = fetch(&mock, folder.path(), "BTCUSDT --interval 1h --from 2024-02 --to 2024-03-01")
+        .unwrap_err();
+    assert!(error.contains("2024-02.zip: the file does not match"), "{error}");
+    assert!(folder.path().join("BTCUSDT-1h-2024-03-01.zip").exists());
 }
 
 #[test]
