@@ -11,6 +11,7 @@ use zip::{CompressionMethod, ZipArchive};
 
 use super::buffer::{BUFFER_LENGTH, Stream};
 use super::decode::{LAYERS_MAX, decoded};
+use super::file::InputFile;
 use super::path::home;
 
 /// A zip archive.
@@ -79,7 +80,7 @@ impl Archive {
             bail!("encrypted: unpack it first");
         }
         let start = entry.data_start().context("the archive does not say where it begins")?;
-        let mut packed = File::open(&self.path)?;
+        let mut packed = InputFile::open(&self.path)?;
         packed.seek(SeekFrom::Start(start))?;
         let packed = BufReader::with_capacity(BUFFER_LENGTH, packed).take(entry.compressed_size());
         let plain: Box<dyn Read + Send> = match entry.compression() {

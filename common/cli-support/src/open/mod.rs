@@ -8,6 +8,7 @@ mod archive;
 mod buffer;
 mod compression;
 mod decode;
+mod file;
 mod kind;
 mod path;
 mod unicode;
@@ -22,6 +23,7 @@ use anyhow::{Context, Result, anyhow, bail};
 pub use archive::Archive;
 pub use buffer::Stream;
 pub use decode::STREAMED_BYTES_MAX;
+pub use file::InputFile;
 pub use kind::Kind;
 pub use path::{home, path_parser};
 pub use variables::Variables;
@@ -37,6 +39,9 @@ pub fn stream(path: &Path) -> Result<Stream> {
         bail!("{}", folder(&path));
     }
     let is_input = path.as_os_str() == "-";
+    if !is_input && path.is_file() {
+        return decode_file(Box::new(InputFile::open(&path).context("cannot read")?), &path);
+    }
     let file = if is_input { File::open("/dev/stdin") } else { File::open(&path) };
     decode_file(Box::new(file.context("cannot read")?), &path)
 }

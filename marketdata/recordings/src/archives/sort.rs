@@ -44,16 +44,19 @@ pub(super) struct SortedRuns {
 
 impl SortedRuns {
     /// Sorts the rows up to the end or the first error. The error is returned with its row number.
+    ///
+    /// The runs are appended to `file`, which is created if there is none.
     pub(super) fn of(
         reader: &mut dyn Reader,
         order: Order,
+        file: &mut Option<Arc<File>>,
     ) -> Result<(SortedRuns, Option<(u64, Error)>)> {
         const FULL: &str = "cannot sort it in the temporary folder: set TMPDIR to one with room";
-        let mut sorted = SortedRuns {
-            order,
-            file: Arc::new(tempfile::tempfile().context(FULL)?),
-            runs: Vec::new(),
+        let file = match file {
+            Some(file) => file,
+            None => file.insert(Arc::new(tempfile::tempfile().context(FULL)?)),
         };
+        let mut sorted = SortedRuns { order, file: Arc::clone(file), runs: Vec::new() };
         let (mut row, mut run) = (Row::default(), Vec::new());
         let mut progress = Progress::new("sorting", true);
         let damage = loop {
@@ -208,8 +211,11 @@ mod tests {
 
     #[test]
     fn rows_of_many_runs_come_back_by_id() {
-        let mut reader =
-            SortedRuns::of(&mut ShuffledReader(0..3_000), Order::ById).unwrap().0.reader().unwrap();
+        let mut reader = SortedRuns::of(&mut ShuffledReader(0..3_000), Order::ById, &mut None)
+            .unwrap()
+            .0
+            .reader()
+            .unwrap();
         let mut row = Row::default();
         for id in 0..3_000 {
             assert!(reader.read(&mut row).unwrap());

@@ -1,5 +1,8 @@
 //! One file of a public archive: its rows in time order, up to the first invalid one.
 
+use std::fs::File;
+use std::sync::Arc;
+
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use cli_support::progress::Progress;
 use feed::escaped::Escaped;
@@ -26,11 +29,13 @@ const UTC_ASSUMED: &str =
 pub(crate) struct Scan {
     progress: Progress,
     rows: u64,
+    /// One temporary file has the rows of all files that must be sorted.
+    sorted: Option<Arc<File>>,
 }
 
 impl Scan {
     pub(crate) fn new() -> Scan {
-        Scan { progress: Progress::new("reading", true), rows: 0 }
+        Scan { progress: Progress::new("reading", true), rows: 0, sorted: None }
     }
 }
 
@@ -135,7 +140,7 @@ impl Source {
     ) -> Result<Notes> {
         let mut reader =
             self.format.open(&self.input, options).with_context(|| self.input.to_string())?;
-        let sorted = SortedRuns::of(&mut *reader, order);
+        let sorted = SortedRuns::of(&mut *reader, order, &mut scan.sorted);
         let (sorted, damage) = sorted.with_context(|| self.input.to_string())?;
         (self.sorted, self.names) = (Some(sorted), reader.names().to_vec());
         let mut rows = self.rows(options)?;

@@ -5,26 +5,32 @@ use std::iter;
 use std::sync::Arc;
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use cli_support::open::InputFile;
 use feed::update::{Listing, MarketUpdate};
 
 use super::codec::Decoder;
-use super::frame::{BOOKS, END, FramePosition, LISTINGS, MAGIC, UPDATES, VERSION, read};
+use super::frame::{BOOKS, END, FramePosition, Header, LISTINGS, MAGIC, UPDATES, VERSION, read};
 use crate::input::Input;
 use crate::part::{Part, UpdateIterator};
 use crate::symbol::SYMBOLS_MAX;
 
 pub(crate) struct CompactFile {
     input: Input,
-    file: File,
+    file: InputFile,
     listings: Vec<Listing>,
     first_updates: FramePosition,
 }
 
 impl CompactFile {
+    fn header(&self, position: FramePosition) -> Option<Header> {
+        position.header(&*self.file.handle().ok()?).ok()
+    }
+
     pub(crate) fn open(input: Input) -> Result<CompactFile> {
-        let file = File::open(&input.path).with_context(|| format!("{input}: cannot read"))?;
+        let opened = InputFile::open(&input.path).and_then(|it| Ok((it.handle()?, it)));
+        let (handle, file) = opened.with_context(|| format!("{input}: cannot read"))?;
         let mut begin = [[0; 4]; 3];
-        read(&file, begin.as_flattened_mut(), 0).map_err(|error| damaged(&input, 0, &error))?;
+        read(&handle, begin.as_flattened_mut(), 0).map_err(|error| damaged(&input, 0, &error))?;
         let [magic @ .., version] = begin;
         ensure!(
             magic.as_flattened() == MAGIC,
@@ -36,7 +42,7 @@ impl CompactFile {
             "{input}: version {version} of the compact format, and this outcry reads up to {VERSION}: \
              take a newer outcry, or convert the recording again"
         );
-        let (listings, first_updates) = listings(&file, version)
+        let (listings, first_updates) = listings(&handle, version)
             .map_err(|it| damaged(&input, FramePosition::FIRST.offset, &it))?;
         Ok(CompactFile { input, file, listings, first_updates })
     }
@@ -45,7 +51,7 @@ impl CompactFile {
     /// reader reports it when it gets there.
     fn books_before(&self, time: u64) -> FramePosition {
         let (mut found, mut position) = (self.first_updates, self.first_updates);
-        while let Some(header) = position.header(&self.file).ok().filter(|it| it.time < time) {
+        while let Some(header) = self.header(position).filter(|it| it.time < time) {
             if header.kind == BOOKS {
                 found = position;
             }
@@ -76,9 +82,7 @@ impl Part for CompactFile {
     }
 
     fn end(&self) -> Option<u64> {
-        let headers = iter::successors(self.first_updates.header(&self.file).ok(), |it| {
-            it.next.header(&self.file).ok()
-        });
+        let headers = iter::successors(self.header(self.first_updates), |it| self.header(it.next));
         headers.last().filter(|header| header.kind == END).map(|header| header.time)
     }
 
@@ -110,13 +114,14 @@ impl Reader {
     fn update(&mut self, of: &CompactFile) -> Result<Option<MarketUpdate>> {
         while self.body.is_over() {
             self.offset = self.next.offset;
-            let header = self.next.header(&of.file)?;
-            let body = header.body(&of.file)?;
+            let file = of.file.handle()?;
+            let header = self.next.header(&file)?;
+            let body = header.body(&file)?;
             self.next = header.next;
             match header.kind {
                 BOOKS if self.offset != self.began => {}
                 BOOKS | UPDATES => self.body = Decoder::new(body),
-                END if of.file.metadata()?.len() == self.next.offset => return Ok(None),
+                END if file.metadata()?.len() == self.next.offset => return Ok(None),
                 END => bail!("something follows the end"),
                 _ => bail!("an unknown kind of frame"),
             }

@@ -1,6 +1,5 @@
 //! Feather files, which are Arrow IPC files, read one record batch at a time. Nested columns are ignored.
 
-use std::fs::File;
 use std::io::BufReader;
 
 use anyhow::{Result, anyhow};
@@ -9,6 +8,7 @@ use arrow_array::types::{self, ArrowPrimitiveType};
 use arrow_array::{Array, RecordBatch};
 use arrow_ipc::reader::FileReader;
 use arrow_schema::{ArrowError, DataType, TimeUnit};
+use cli_support::open::InputFile;
 use csv::ByteRecord;
 use feed::escaped::Escaped;
 
@@ -21,7 +21,7 @@ pub(super) const MAGIC: &[u8] = b"ARROW1";
 
 pub(super) struct FeatherRecords {
     name: String,
-    file: FileReader<BufReader<File>>,
+    file: FileReader<BufReader<InputFile>>,
     is_used: Vec<bool>,
     batch: Option<RecordBatch>,
     /// The next row of the batch.
@@ -33,7 +33,7 @@ pub(super) struct FeatherRecords {
 impl FeatherRecords {
     /// Converts only the columns for which `is_used` is true.
     pub(super) fn open(input: &Input, is_used: impl Fn(usize) -> bool) -> Result<FeatherRecords> {
-        let (name, file) = (input.to_string(), File::open(input.seekable()?)?);
+        let (name, file) = (input.to_string(), InputFile::open(input.seekable()?)?);
         let file = guarded(&name, || FileReader::try_new_buffered(file, None).map_err(unreadable))?;
         let is_used = (0..file.schema().fields().len()).map(is_used).collect();
         Ok(FeatherRecords { name, file, is_used, batch: None, at: 0, rows: 0, cell: Vec::new() })

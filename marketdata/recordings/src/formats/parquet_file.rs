@@ -3,13 +3,15 @@
 use std::fs::File;
 
 use anyhow::{Result, anyhow, ensure};
+use bytes::Bytes;
+use cli_support::open::InputFile;
 use csv::ByteRecord;
 use feed::escaped::Escaped;
 use parquet::basic::{ConvertedType, LogicalType, TimeUnit};
 use parquet::column::reader::{ColumnReader, ColumnReaderImpl};
 use parquet::data_type::DataType;
 use parquet::errors::ParquetError;
-use parquet::file::reader::{FileReader, SerializedFileReader};
+use parquet::file::reader::{ChunkReader, FileReader, Length, SerializedFileReader};
 use parquet::schema::types::ColumnDescriptor;
 
 use super::guard::guarded;
@@ -24,7 +26,7 @@ const JULIAN_1970: i128 = 2_440_588;
 
 pub(super) struct ParquetRecords {
     name: String,
-    file: SerializedFileReader<File>,
+    file: SerializedFileReader<Chunks>,
     /// One for each column of the file; `None` if it is not read.
     columns: Vec<Option<ColumnCursor>>,
     next_group: usize,
@@ -35,9 +37,31 @@ pub(super) struct ParquetRecords {
     rows: u64,
 }
 
+struct Chunks(InputFile);
+
+impl Length for Chunks {
+    fn len(&self) -> u64 {
+        self.0.handle().map_or(0, |it| it.len())
+    }
+}
+
+impl ChunkReader for Chunks {
+    type T = <File as ChunkReader>::T;
+
+    fn get_read(&self, start: u64) -> Result<Self::T, ParquetError> {
+        self.0.handle()?.get_read(start)
+    }
+
+    fn get_bytes(&self, start: u64, length: usize) -> Result<Bytes, ParquetError> {
+        self.0.handle()?.get_bytes(start, length)
+    }
+}
+
 struct ColumnCursor {
     reader: Option<ColumnReader>,
     unit: Unit,
+    /// Parquet stores unsigned integers in the bits of signed ones.
+    is_unsigned: bool,
     /// The cells of the current batch.
     cells: ByteRecord,
 }
@@ -45,13 +69,19 @@ struct ColumnCursor {
 impl ParquetRecords {
     /// Reads only the columns for which `is_used` is true.
     pub(super) fn open(input: &Input, is_used: impl Fn(usize) -> bool) -> Result<ParquetRecords> {
-        let (name, file) = (input.to_string(), File::open(input.seekable()?)?);
+        let (name, file) = (input.to_string(), Chunks(InputFile::open(input.seekable()?)?));
         let file = guarded(&name, || SerializedFileReader::new(file).map_err(unreadable))?;
         let described = file.metadata().file_metadata().schema_descr().columns().iter().enumerate();
         let columns = described.map(|(at, column)| {
             let is_flat = column.max_rep_level() == 0 && column.max_def_level() <= 1;
-            let cursor =
-                ColumnCursor { reader: None, unit: unit(column), cells: ByteRecord::new() };
+            let is_unsigned =
+                matches!(column.converted_type(), ConvertedType::UINT_32 | ConvertedType::UINT_64);
+            let cursor = ColumnCursor {
+                reader: None,
+                is_unsigned,
+                unit: unit(column),
+                cells: ByteRecord::new(),
+            };
             (is_flat && is_used(at)).then_some(cursor)
         });
         Ok(ParquetRecords {
@@ -138,8 +168,18 @@ impl ColumnCursor {
             ColumnReader::DoubleColumnReader(it) => {
                 decode(it, rows, cells, |cell, it| write_plain(cell, it))
             }
+            ColumnReader::Int32ColumnReader(it) if self.is_unsigned => {
+                decode(it, rows, cells, |cell, it| {
+                    write_integer(cell, it.cast_unsigned().into(), unit)
+                })
+            }
             ColumnReader::Int32ColumnReader(it) => {
                 decode(it, rows, cells, |cell, it| write_integer(cell, (*it).into(), unit))
+            }
+            ColumnReader::Int64ColumnReader(it) if self.is_unsigned => {
+                decode(it, rows, cells, |cell, it| {
+                    write_integer(cell, it.cast_unsigned().into(), unit)
+                })
             }
             ColumnReader::Int64ColumnReader(it) => {
                 decode(it, rows, cells, |cell, it| write_integer(cell, (*it).into(), unit))
