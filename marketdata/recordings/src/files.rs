@@ -104,15 +104,17 @@ impl Files {
         if let Some((input, why)) = most_telling.filter(|_| others.len() == count) {
             bail!("{input}: {why}");
         }
-        findings.notes.extend(others.iter().take(LEFT_OUT_SHOWN_MAX).map(|(input, why)| {
-            match why.as_str() {
-                UNKNOWN => format!("{input}: no recording, left out"),
-                why => format!("{input}: left out: {why}"),
-            }
-        }));
-        if let Some(more @ 1..) = others.len().checked_sub(LEFT_OUT_SHOWN_MAX) {
-            findings.notes.push(format!("{named}: {more} more files are left out"));
+        let mut lines = others.iter().map(|(input, why)| match why.as_str() {
+            UNKNOWN => format!("{input}: no recording, left out"),
+            why => format!("{input}: left out: {why}"),
+        });
+        findings.notes.extend(lines.by_ref().take(LEFT_OUT_SHOWN_MAX));
+        if let more @ 1.. = lines.len() {
+            findings.notes.push(format!(
+                "{named}: {more} more files are left out; `outcry market info` names them"
+            ));
         }
+        findings.files.extend(lines);
         Ok(())
     }
 

@@ -1,6 +1,7 @@
 //! The options for reading files, the symbol in a file's path, and its base and quote assets.
 
 use captures::updates::split_symbol;
+use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
@@ -10,6 +11,9 @@ use crate::interval::Interval;
 
 /// The maximum number of symbols in one recording.
 pub(crate) const SYMBOLS_MAX: usize = 20_000;
+/// The names of a column with the symbol, in the order of preference.
+pub(crate) const SYMBOL_COLUMNS: &str =
+    "symbol|ticker|pair|instrument_name|inst_id|instrument|product_id|instrument_id|code|name";
 /// Words in the names of files that are neither a ticker nor a base asset.
 const COMMON_WORDS: &[&str] = &[
     "ALL", "BARS", "BINANCE", "BITFINEX", "BITSTAMP", "BYBIT", "CANDLES", "COINBASE", "CSV",
@@ -91,7 +95,7 @@ fn pair(symbol: &str) -> &str {
 }
 
 fn normalized(text: &str) -> String {
-    text.chars().filter(char::is_ascii_alphanumeric).map(|it| it.to_ascii_uppercase()).collect()
+    text.chars().filter(|it| it.is_alphanumeric()).map(|it| it.to_ascii_uppercase()).collect()
 }
 
 /// Returns base and quote of `BTCUSDT`, `BTC-USDT-SWAP` or `BTCUSD_PERP`. The default quote is USD.
@@ -106,11 +110,17 @@ pub(crate) fn assets(symbol: &str) -> (String, String) {
         }
         _ => None,
     };
-    apart.or_else(|| words.iter().find_map(|word| split_symbol(word))).unwrap_or_else(|| {
+    apart.or_else(|| words.iter().find_map(|word| split_word(word))).unwrap_or_else(|| {
         let base =
             Some(normalized(symbol.trim_end_matches("-PERPETUAL"))).filter(|it| !it.is_empty());
         (base.unwrap_or_else(|| "BASE".to_owned()), "USD".to_owned())
     })
+}
+
+/// Like `split_symbol`, but a base asset keeps letters of any script.
+fn split_word(word: &str) -> Option<(String, String)> {
+    let (_, quote) = split_symbol(word)?;
+    Some((word.strip_suffix(&quote)?.to_owned(), quote))
 }
 
 fn is_quote(word: &str) -> bool {
@@ -172,6 +182,17 @@ fn one_word(words: &[&str]) -> Option<String> {
     let symbol = [word.as_str(), letters].into_iter().chain(without_unit).find(is_pair)?;
     let is_perpetual = words.get(1).is_some_and(|it| it.eq_ignore_ascii_case("PERP"));
     Some(if is_perpetual { format!("{symbol}_PERP") } else { symbol.to_owned() })
+}
+
+/// The symbol in `symbol=ETHUSDT/year=2024/part-0.parquet`, as Arrow, Spark and DuckDB partition a table.
+pub(crate) fn in_partition(path: &Path) -> Option<String> {
+    let path = std::path::absolute(path).ok()?;
+    path.ancestors().skip(1).find_map(|folder| {
+        let (column, value) = folder.file_name()?.to_str()?.split_once('=')?;
+        let value = percent_decode_str(value).decode_utf8().ok()?;
+        let is_symbol = SYMBOL_COLUMNS.split('|').any(|it| normalized(it) == normalized(column));
+        (is_symbol && !value.is_empty()).then(|| value.to_uppercase())
+    })
 }
 
 /// The pair in `BTCUSDT/1m/2024.csv`.

@@ -60,8 +60,7 @@ impl Cursor {
         let Some(Some(used)) = track.uses.get(row.name) else { return Ok(true) };
         let (time, listing, scale) =
             (row.time.max(track.begin), used.listing, &all.scales[used.listing]);
-        let mut hidden = used.hidden.iter().filter(|(topic, _)| *topic == row.event.topic());
-        if hidden.any(|&(_, (first, last))| time <= last && row.until() >= first) {
+        if used.hidden.iter().any(|it| it.overlaps(row.event.topic(), (time, row.until()))) {
             return Ok(true);
         }
         let timed = |(time, event)| TimedEvent { time, listing, update_id: 0, event };

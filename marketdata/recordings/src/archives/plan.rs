@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use anyhow::{Result, ensure};
 use feed::escaped::Escaped;
@@ -20,6 +21,9 @@ use crate::time::span;
 
 /// The time for which a recorded book stays valid after its file has ended.
 const BOOK_EXPIRY_NS: u64 = 10 * MINUTE_NS;
+
+/// The price ranges of two files of one market for the same time are at most this far apart.
+const PRICE_DISTANCE_PERCENT: u128 = 5;
 
 #[derive(Default)]
 pub(crate) struct Archives {
@@ -45,7 +49,7 @@ pub(super) struct Track {
 pub(super) struct SymbolUse {
     pub(super) listing: usize,
     /// The topics and time ranges that more detailed files cover.
-    pub(super) hidden: Vec<(Topic, Span)>,
+    pub(super) hidden: Vec<Coverage>,
 }
 
 /// The combined information of all files about one listing.
@@ -56,12 +60,34 @@ pub(super) struct Market {
 }
 
 /// A topic and a time range that a track covers.
-#[derive(Clone, Copy)]
-struct Coverage {
+#[derive(Clone)]
+pub(super) struct Coverage {
     topic: Topic,
     span: Span,
+    holes: Arc<Vec<Span>>,
+    traded: Option<(u128, u128)>,
     coarseness: u64,
     track: usize,
+}
+
+impl Coverage {
+    /// Whether it has data of this topic at any moment of this time.
+    pub(super) fn overlaps(&self, topic: Topic, (from, to): Span) -> bool {
+        let is_in_hole = || {
+            self.holes[..self.holes.partition_point(|it| it.0 < from)]
+                .last()
+                .is_some_and(|it| to < it.1)
+        };
+        topic == self.topic && from <= self.span.1 && to >= self.span.0 && !is_in_hole()
+    }
+
+    /// Whether the prices of a file for the same time are so far from its own that they are of another market.
+    fn contradicts(&self, survey: &Survey) -> bool {
+        self.traded.zip(survey.traded).is_some_and(|(own, other)| {
+            let (low, high) = (own.0.max(other.0), own.1.min(other.1));
+            low > high + high / 100 * PRICE_DISTANCE_PERCENT
+        })
+    }
 }
 
 impl Archives {
@@ -78,7 +104,9 @@ impl Archives {
             }
         }
         let mut archives = Archives { options: options.clone(), ..Archives::default() };
-        sources.sort_by_key(|it| (begin(it).is_none(), it.format.coarseness(), Reverse(it.count)));
+        sources.sort_by_key(|it| {
+            (begin(it).is_none(), is_untraded(it), it.format.coarseness(), Reverse(it.count))
+        });
         // Snapshots without a time are tried in reverse order of their names.
         let timed = sources.partition_point(|it| begin(it).is_some());
         sources[timed..].sort_by(|one, other| other.input.path.cmp(&one.input.path));
@@ -123,21 +151,38 @@ impl Archives {
                 continue;
             }
             let listing = self.market(name)?;
-            let better =
+            let (input, known) = (&source.input, &self.markets[listing].survey);
+            if is_untraded(&source) && known.volumes.count + known.quantities.count > 0 {
+                findings.notes.push(format!(
+                    "{input}: left out: it has no volume, like Binance's index and mark prices"
+                ));
+                uses.push(None);
+                continue;
+            }
+            let hidden =
                 self.markets[listing].add(survey, source.format.coarseness(), self.tracks.len());
-            for &Coverage { span: (from, to), track, .. } in &better {
-                if let Some(other) = self.tracks.get(track).filter(|_| !noted.contains(&track)) {
-                    let (input, other, when) = (&source.input, &other.source.input, span(from, to));
-                    findings.notes.push(format!(
-                        "{input}: left out where {other} has the same data, from {when}"
-                    ));
-                    noted.push(track);
+            for better in &hidden {
+                let Some(other) = self.tracks.get(better.track).map(|it| &it.source.input) else {
+                    continue;
+                };
+                // Between equally detailed files, the choice would be arbitrary.
+                let differs = better.contradicts(survey);
+                ensure!(
+                    !differs || better.coarseness != source.format.coarseness(),
+                    "{input} and {other} are both read as {}, but have different prices for the same time: \
+                     begin each file's name with its symbol, or name only one of them",
+                    Escaped(&name.symbol)
+                );
+                if !noted.contains(&better.track) {
+                    let what = if differs { "very different prices" } else { "the same data" };
+                    let when = span(better.span.0, better.span.1);
+                    findings
+                        .notes
+                        .push(format!("{input}: left out where {other} has {what}, from {when}"));
+                    noted.push(better.track);
                 }
             }
-            uses.push(Some(SymbolUse {
-                listing,
-                hidden: better.iter().map(|it| (it.topic, it.span)).collect(),
-            }));
+            uses.push(Some(SymbolUse { listing, hidden }));
         }
         self.tracks.push(Track { source, begin, uses });
         Ok(())
@@ -176,20 +221,33 @@ fn begin(source: &Source) -> Option<u64> {
     source.surveys.iter().filter_map(Survey::total_span).map(|(first, _)| first).min()
 }
 
+/// Binance's index and mark prices have the names and the columns of its traded candles.
+fn is_untraded(source: &Source) -> bool {
+    source.format.is_candles()
+        && !source.format.is_of_unknown_origin()
+        && source.surveys.iter().all(|it| it.volumes.count == 0)
+}
+
 impl Market {
     /// Adds a file's coverage, and returns the earlier coverage that overlaps it. A file may start at the
     /// exact time at which an equally detailed one ends.
     fn add(&mut self, survey: &Survey, coarseness: u64, track: usize) -> Vec<Coverage> {
-        let overlaps = |coverage: &Coverage| {
+        let overlaps = |coverage: &&Coverage| {
             let (Some(own), other) = (survey.span(coverage.topic), coverage.span) else {
                 return false;
             };
             let touch = u64::from(coverage.coarseness != coarseness || own == other);
-            own.0 < other.1 + touch && other.0 < own.1 + touch
+            own.0 < other.1 + touch
+                && other.0 < own.1 + touch
+                && coverage.overlaps(coverage.topic, own)
         };
-        let better = self.coverage.iter().copied().filter(overlaps).collect();
+        let better = self.coverage.iter().filter(overlaps).cloned().collect();
         self.coverage.extend(Topic::ALL.iter().filter_map(|&topic| {
-            Some(Coverage { topic, span: survey.span(topic)?, coarseness, track })
+            let (holes, traded) = match topic {
+                Topic::Trades => (Arc::clone(&survey.holes), survey.traded),
+                _ => Default::default(),
+            };
+            Some(Coverage { topic, span: survey.span(topic)?, holes, traded, coarseness, track })
         }));
         self.survey.join(survey);
         better

@@ -1,6 +1,8 @@
 //! Statistics of one symbol from a scan of a file: the time range of each topic, and the precision of its
 //! numbers.
 
+use std::sync::Arc;
+
 use protocol::{MILLISECOND_NS, Side};
 
 use crate::formats::number::divisor;
@@ -8,6 +10,11 @@ use crate::formats::row::{Event, Origin, Row, Topic};
 
 /// First and last time.
 pub(super) type Span = (u64, u64);
+
+/// A longer pause between trades is a hole in the file. Between candles, every pause is one.
+const TRADE_PAUSE_MAX_NS: u64 = 3_600_000 * MILLISECOND_NS;
+/// Further holes of a symbol in one file count as covered by it.
+const HOLES_MAX: usize = 100_000;
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct NumberStats {
@@ -35,6 +42,10 @@ impl NumberStats {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Survey {
     spans: [Option<Span>; 4],
+    /// The times of the trades or candles around each hole, oldest first. Like `traded`, it is not joined.
+    pub(super) holes: Arc<Vec<Span>>,
+    /// The lowest and the highest price of its trades or candles.
+    pub(super) traded: Option<(u128, u128)>,
     pub(super) prices: NumberStats,
     pub(super) quantities: NumberStats,
     /// Those of candles.
@@ -53,6 +64,15 @@ pub(super) struct Survey {
 
 impl Survey {
     pub(super) fn add(&mut self, row: &Row) {
+        match row.event {
+            Event::Trade { price: price @ 1.., .. } => {
+                self.trade(row.time, (price, price), TRADE_PAUSE_MAX_NS)
+            }
+            Event::Candle { prices: [_, high, low, _], .. } => {
+                self.trade(row.time, (low, high), candle_length(row) / 2)
+            }
+            _ => {}
+        }
         if row.time > 0 {
             self.cover(row.event.topic(), (row.time, row.until()));
         }
@@ -117,6 +137,16 @@ impl Survey {
         self.spans.into_iter().flatten().reduce(both)
     }
 
+    fn trade(&mut self, time: u64, prices: (u128, u128), pause_max: u64) {
+        self.traded = Some(both(self.traded.unwrap_or(prices), prices));
+        if let Some((_, last)) = self.span(Topic::Trades)
+            && time > last + pause_max
+            && self.holes.len() < HOLES_MAX
+        {
+            Arc::make_mut(&mut self.holes).push((last, time));
+        }
+    }
+
     fn cover(&mut self, topic: Topic, span: Span) {
         self.spans[topic as usize] = Some(both(self.span(topic).unwrap_or(span), span));
     }
@@ -149,6 +179,6 @@ fn candle_length(row: &Row) -> u64 {
     (row.until().saturating_sub(row.time) / MILLISECOND_NS + 1) * MILLISECOND_NS
 }
 
-fn both(one: Span, other: Span) -> Span {
+fn both<T: Ord>(one: (T, T), other: (T, T)) -> (T, T) {
     (one.0.min(other.0), one.1.max(other.1))
 }

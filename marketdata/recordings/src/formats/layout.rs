@@ -76,6 +76,8 @@ impl Column {
 
 use Column::*;
 
+use crate::symbol::SYMBOL_COLUMNS;
+
 /// Columns, each with its names in the order of preference. Messages use the first name.
 pub(super) type Names = &'static [(Column, &'static str)];
 
@@ -92,10 +94,7 @@ pub(super) const TIME: &str = "time|local_timestamp|ts_recv|ts_event|open_time|o
     timestamp_ms|timestamp_utc|unix|unix_timestamp|unix_time|epoch|created_time|transact_time|\
     trade_time|datetime|datetime_utc|time_utc|date_utc|gmt_time|local_time|date|trade_date|day|start|\
     ts|dt|t|utc|funding_time|calc_time";
-const SYMBOL: (Column, &str) = (
-    Symbol,
-    "symbol|ticker|pair|instrument_name|inst_id|instrument|product_id|instrument_id|code|name",
-);
+const SYMBOL: (Column, &str) = (Symbol, SYMBOL_COLUMNS);
 const TAKER_BUY_VOLUME: &str =
     "taker_buy_volume|taker_buy_base_asset_volume|taker_buy_base_volume|taker_buy_base";
 const TARDIS_NAMES: [(Column, &str); 3] =
@@ -236,7 +235,7 @@ pub(super) const TRADES: Signature = Signature {
     required: &[
         (Time, TIME),
         (Price, "price|px|trade_price|p"),
-        (Quantity, "quantity|qty|size|amount|volume|sz|vol|q"),
+        (Quantity, "quantity|qty|size|size(base)|amount|volume|sz|vol|q"),
     ],
     optional: &[
         (Side, "side|taker_side|direction"),

@@ -28,7 +28,7 @@ use anyhow::Result;
 
 use crate::input::Input;
 use crate::interval::Interval;
-use crate::symbol::{Options, in_folders, in_name, ticker_in_name};
+use crate::symbol::{Options, in_folders, in_name, in_partition, ticker_in_name};
 use container::{Container, Detection};
 use events::TableReader;
 use layout::{Column, Layout, Publisher};
@@ -121,6 +121,7 @@ impl Format {
         }
         let in_header = columns.and_then(|it| it.symbol.clone());
         let found = in_header
+            .or_else(|| in_partition(&input.path))
             .or_else(|| input.names().find_map(in_name))
             .or_else(|| in_folders(&input.path));
         // Any word may look like a ticker, so only tables of unknown origin are named by one.

@@ -5,6 +5,7 @@ mod binary;
 mod candles;
 mod captured;
 mod compact;
+mod folders;
 mod futures;
 mod hftbacktest;
 mod tardis;
@@ -37,6 +38,7 @@ fn given(name: &str, content: impl AsRef<[u8]>) -> Fixture {
 impl Fixture {
     fn and(mut self, name: &str, content: impl AsRef<[u8]>) -> Fixture {
         self.paths.push(self.folder.path().join(name));
+        std::fs::create_dir_all(self.folder.path().join(name).parent().unwrap()).unwrap();
         std::fs::write(self.folder.path().join(name), content).unwrap();
         self
     }
