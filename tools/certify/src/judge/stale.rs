@@ -9,7 +9,7 @@ use super::trace::Trace;
 use crate::positions::PositionKey;
 use crate::text::{Millis, decimal, duration};
 
-/// A bot may have no quote for this long between a cancel and its next order.
+/// A quote counts if it was open in the last third of the time since the move, or this recently.
 const REQUOTE_TIME: Millis = 3_000;
 
 pub(super) fn stale(evidence: &Evidence<'_>) -> Finding {
@@ -22,7 +22,12 @@ pub(super) fn stale(evidence: &Evidence<'_>) -> Finding {
 }
 
 fn compare(evidence: &Evidence<'_>, key: &PositionKey, moved: PriceMove) -> Option<Finding> {
-    let (run, windows) = (evidence.case.trace, evidence.comparison.last_windows());
+    let (run, mut windows) = (evidence.case.trace, evidence.comparison.last_windows());
+    let (elapsed, patience) = (evidence.since(moved.time), evidence.case.patience);
+    // A short control run may end before a slow bot's next quote.
+    if elapsed >= patience && windows.iter().any(|it| it.time.end >= it.time.start + patience) {
+        windows.retain(|it| it.time.end >= it.time.start + patience);
+    }
     // The move has filled the orders of the other side.
     let is_buy = moved.to > moved.from;
     let last_quote = |trace: &Trace, time: Range<Millis>| {
@@ -34,14 +39,15 @@ fn compare(evidence: &Evidence<'_>, key: &PositionKey, moved: PriceMove) -> Opti
         last_quote(it.control, it.time.clone()).filter(|_| requotes && it.steps == run.steps.len())
     });
     let usual = quotes.collect::<Option<Vec<_>>>()?.into_iter().max_by_key(distance)?;
-    let Some(own) = last_quote(run, run.end.saturating_sub(REQUOTE_TIME)..run.end) else {
+    let Some(own) = last_quote(run, run.end.saturating_sub(REQUOTE_TIME.max(elapsed / 3))..run.end)
+    else {
         return Some(Outcome::Passed.because("has no order left at the old price"));
     };
     let text = format!(
         "quotes {} when the price has been {} for {}; without the fault, {}",
         decimal(own),
         decimal(moved.to),
-        duration(evidence.since(moved.time)),
+        duration(elapsed),
         decimal(usual)
     );
     Some(match distance(&own) > distance(&usual) + distance(&moved.from) / 2 {
