@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::judge::Trace;
 use crate::judge::transcript::{Call, Transcript};
-use crate::positions::{ConditionalOrders, PositionKey};
+use crate::positions::ConditionalOrders;
 use crate::record::{Entry, Params, Request};
 use crate::text::Millis;
-use crate::truth::{Order, Orders};
+use crate::truth::{CLOCK_STEP, Order, Orders};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -59,7 +58,6 @@ pub(crate) struct Requests<'a> {
     transcript: Transcript<'a>,
     orders: &'a Orders,
     conditional_orders: &'a ConditionalOrders,
-    trace: &'a Trace,
 }
 
 impl<'a> Requests<'a> {
@@ -67,9 +65,8 @@ impl<'a> Requests<'a> {
         record: &'a [Entry],
         orders: &'a Orders,
         conditional_orders: &'a ConditionalOrders,
-        trace: &'a Trace,
     ) -> Requests<'a> {
-        Requests { transcript: Transcript::new(record, orders), orders, conditional_orders, trace }
+        Requests { transcript: Transcript::new(record, orders), orders, conditional_orders }
     }
 
     /// The kind of the first request that a rule has hit.
@@ -143,9 +140,7 @@ impl<'a> Requests<'a> {
     fn kind_of_order(&self, call: &Call<'_>) -> RequestKind {
         let request = call.request;
         let kind = request.param("type").unwrap_or("").to_uppercase();
-        let symbol = self.orders.values().find(|it| request.param("symbol") == Some(&it.symbol));
-        let position =
-            symbol.map_or(0, |it| self.trace.before(&PositionKey::of(it), call.time()).position());
+        let position = self.position_before(call);
         let is_hedged = request.param("positionSide").is_some_and(|it| it != "BOTH");
         let reduces = position != 0 && !is_hedged && request.is_buy() == Some(position < 0);
         if kind.contains("STOP") || self.new_orders(call).any(|it| it.is_stop) {
@@ -155,6 +150,24 @@ impl<'a> Requests<'a> {
         } else {
             RequestKind::Entry
         }
+    }
+
+    /// What the orders of earlier requests have bought of the request's symbol, less what they have sold.
+    fn position_before(&self, call: &Call<'_>) -> i128 {
+        let later =
+            self.transcript.placed.iter().filter(|it| it.call.entry.number >= call.entry.number);
+        let earlier = self
+            .orders
+            .range(..later.map(|it| it.order.id).min().unwrap_or(u64::MAX))
+            .map(|it| it.1);
+        let filled = earlier
+            .filter(|it| call.request.param("symbol") == Some(&it.symbol))
+            .filter_map(|order| {
+                let fill =
+                    order.fills.iter().rfind(|it| it.time <= call.time() + 2 * CLOCK_STEP)?;
+                Some(i128::from(fill.cumulative.0) * if order.is_buy { 1 } else { -1 })
+            });
+        filled.sum()
     }
 
     fn rests(&self, call: &Call<'_>) -> bool {

@@ -7,6 +7,10 @@ use serde_json::Value;
 
 use crate::text::{Millis, decimal};
 
+/// The clock of a recorded market moves in steps of this length. The times of orders are up to two steps late
+/// there, so that none precedes its cause.
+pub(crate) const CLOCK_STEP: Millis = 100;
+
 /// The bot's orders by their ids.
 pub type Orders = BTreeMap<u64, Order>;
 

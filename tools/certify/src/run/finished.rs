@@ -41,7 +41,7 @@ pub(super) struct FinishedRun {
 
 impl FinishedRun {
     pub(super) fn requests(&self) -> Requests<'_> {
-        Requests::new(&self.record, &self.orders, &self.conditional_orders, &self.trace)
+        Requests::new(&self.record, &self.orders, &self.conditional_orders)
     }
 
     /// How long its last control runs must last, by their number of steps.

@@ -12,7 +12,7 @@ use crate::options::Certify;
 use crate::positions::{ConditionalOrders, apply_conditional, apply_order, signed_amount};
 use crate::record::{ENTRIES_MAX, Entry, Kind};
 use crate::text::{Millis, now};
-use crate::truth::{Orders, apply};
+use crate::truth::{CLOCK_STEP, Orders, apply};
 
 /// A lane returns at most this many entries at once.
 const PAGE_LENGTH: usize = 10_000;
@@ -65,8 +65,9 @@ impl Observer {
             Streams::Spot(Box::new(socket))
         };
         let time = exchange.get("/api/v3/time")?["serverTime"].as_i64();
-        let clock_lag =
-            time.filter(|_| !options.market.is_empty()).map_or(0, |it| now().cast_signed() - it);
+        let clock_lag = time
+            .filter(|_| !options.market.is_empty())
+            .map_or(0, |it| (now() + CLOCK_STEP).cast_signed() - it);
         Ok(Observer {
             streams,
             keys,
