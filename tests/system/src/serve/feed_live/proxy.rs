@@ -13,8 +13,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use client::is_timeout;
-use client::tungstenite::handshake::server::{Request, Response};
-use client::tungstenite::{self, Message, WebSocket, accept_hdr};
+use client::tungstenite::{self, Message, WebSocket};
 use serde_json::Value;
 use store::sim::Random;
 use test_support::{TIMEOUT, pause, until};
@@ -164,7 +163,8 @@ fn relay(mut stream: TcpStream, shared: &Shared, random: Random) {
     let upstream = shared.upstream.lock().unwrap().clone();
     let (Some(upstream), Some(head)) = (upstream, peek_head(&stream)) else { return };
     if head.to_ascii_lowercase().contains("upgrade: websocket") {
-        let _ = relay_messages(stream, &upstream, shared, random);
+        let path = head.split(' ').nth(1).unwrap_or("/");
+        let _ = relay_messages(stream, &upstream, path, shared, random);
     } else {
         let _ = relay_response(&mut stream, &upstream, shared, random);
         let _ = stream.shutdown(Shutdown::Both);
@@ -188,22 +188,20 @@ type Connection = WebSocket<TcpStream>;
 fn relay_messages(
     stream: TcpStream,
     upstream: &str,
+    path: &str,
     shared: &Shared,
     mut random: Random,
 ) -> Result<(), Box<dyn std::error::Error>> {
-    let mut path = String::new();
-    #[allow(clippy::result_large_err, reason = "the library's own type")]
-    let on_request = |request: &Request, response: Response| {
-        path = request.uri().to_string();
-        Ok(response)
-    };
-    stream.set_nodelay(true)?;
-    let mut here = accept_hdr(stream, on_request).map_err(|error| error.to_string())?;
     let there = TcpStream::connect(upstream)?;
     there.set_nodelay(true)?;
     shared.open.lock().unwrap().push(there.try_clone()?);
     let (mut there, _) = tungstenite::client(format!("ws://{upstream}{path}"), there)
         .map_err(|error| error.to_string())?;
+    // The feed requests its snapshot right after the handshake, so the venue must have the subscription by then.
+    there.send(Message::Ping(Default::default()))?;
+    there.get_ref().peek(&mut [0])?;
+    stream.set_nodelay(true)?;
+    let mut here = tungstenite::accept(stream).map_err(|error| error.to_string())?;
     here.get_ref().set_read_timeout(Some(Duration::from_millis(1)))?;
     there.get_ref().set_read_timeout(Some(POLL_INTERVAL))?;
     let mut held = None;
