@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 
 use super::finished::FinishedRun;
-use super::group::Length;
 use super::progress::Progress;
 use super::trial::{Job, Plan, Role, Trial};
 use crate::options::Certify;
@@ -72,9 +71,7 @@ pub(super) fn run(
 }
 
 fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun> {
-    if let Role::LastControl(steps) = job.role {
-        ensure!(job.group.needs_more(steps, Length::default()), "no run needs this control run");
-    }
+    ensure_needed(job)?;
     let result = starts
         .wait_for_turn(plan.stop)
         .and_then(|turn| Trial::start(plan, job)?.run(|| starts.end_turn(turn)));
@@ -86,9 +83,15 @@ fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun>
         Role::Fault => job
             .group
             .finish_run(&run.map(|it| it.lengths(job.scenario.controls())).unwrap_or_default()),
-        Role::LastControl(_) => {}
+        // It may have been cut short, and would then look like a bot that does nothing.
+        Role::LastControl(_) => ensure_needed(job)?,
     }
     result
+}
+
+fn ensure_needed(job: Job<'_>) -> Result<()> {
+    ensure!(job.is_needed(), "no run needs this control run");
+    Ok(())
 }
 
 /// Lets only a few bots start at once. A start takes much CPU time, which the running bots would lack.

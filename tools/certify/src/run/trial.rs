@@ -67,6 +67,11 @@ pub(super) struct Job<'a> {
 }
 
 impl Job<'_> {
+    /// False for a last control run once it is certain that no run has had its market steps.
+    pub(super) fn is_needed(&self) -> bool {
+        !matches!(self.role, Role::LastControl(steps) if !self.group.needs_more(steps, Length::default()))
+    }
+
     pub(super) fn name(&self) -> String {
         match (self.role, &self.scenario.target) {
             (Role::FirstControl | Role::LastControl(_), _) => "control".to_owned(),
@@ -192,7 +197,7 @@ impl<'a> Trial<'a> {
     /// Takes the market steps that follow those of the scenario. Returns true if the run can end.
     fn is_complete(&mut self) -> Result<bool> {
         let Job { role, group, .. } = self.job;
-        if matches!(role, Role::LastControl(steps) if !group.needs_more(steps, Length::default())) {
+        if !self.job.is_needed() {
             return Ok(true);
         }
         if !self.steps.are_over() || self.steps.began.is_none() {
