@@ -99,7 +99,15 @@ impl Recovery<'_> {
                 last.side(is_long).filled,
             )
         };
-        if size <= evidence.comparison.tolerance(key) || self.windows.iter().any(has_entered_more) {
+        // A bot that has closed a position since then is only at another point of its cycle.
+        let tolerance = evidence.comparison.tolerance(key);
+        let mut held = self.run.periods(key, |it| it.position().abs() > tolerance).into_iter();
+        let has_closed = held.any(|it| {
+            it.end > self.since
+                && it.end < self.run.end
+                && self.run.orders.iter().any(|time| (self.since..=it.end).contains(time))
+        });
+        if size <= tolerance || has_closed || self.windows.iter().any(has_entered_more) {
             return None;
         }
         let text = format!(
