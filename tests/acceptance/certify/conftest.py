@@ -50,7 +50,7 @@ def run(binary, tmp_path):
 @pytest.fixture
 def certify(run, tmp_path, request):
     """Runs `outcry certify`, checks its exit status, and returns the scenarios of its report."""
-    # The default is meant for a whole machine, and eight tests share this one.
+    # The default is meant for a whole machine, and several tests share this one.
     jobs = [] if request.node.get_closest_marker("alone") else ["--jobs", "4"]
 
     def certify(*arguments, status=0):

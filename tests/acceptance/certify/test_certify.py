@@ -100,6 +100,7 @@ def test_the_example_of_the_guide_prints_what_the_page_shows(run, tmp_path):
     assert "timeout-placed" in (tmp_path / "bot.html").read_text()
 
 
+@pytest.mark.alone
 def test_the_careful_bot_passes(certify):
     assert_passed(certify(*ASK, "--only", FEW_SCENARIOS, "--", "python3", CAREFUL))
 
