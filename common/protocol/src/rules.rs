@@ -19,6 +19,10 @@ pub const RULES_FIX: u32 = 7;
 /// From this version on, there are futures contracts (docs/internals/rules-futures.md).
 pub const RULES_FUTURES: u32 = 8;
 
+/// From this version on, the recorded volume limits the fills of resting orders in a synthetic book, and a trailing
+/// stop there has slippage (docs/internals/rules-venue.md §18).
+pub const RULES_RECORDED_VOLUME: u32 = 9;
+
 /// The asset in which commission can be paid at a discount.
 pub const DISCOUNT_ASSET: &str = "BNB";
 

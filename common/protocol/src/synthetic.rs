@@ -136,7 +136,8 @@ part! {
         /// The time of a trade. It may be later than the command's, if no local order depends on it.
         pub stamp: Stamp,
         pub price: Price,
-        /// The quantity of a trade. It is 0 if the source does not know it.
+        /// The quantity of a trade, which is 0 if the source does not know it. Without a trade: 0, or the volume
+        /// of the rest of the candle.
         pub quantity: Quantity,
         pub taker: Side,
         pub is_trade: bool,
@@ -146,6 +147,11 @@ part! {
 }
 
 impl SourcePoint {
+    /// Whether its quantity is from now on the most that resting orders can get.
+    pub fn sets_volume(&self) -> bool {
+        if self.is_trade { !self.is_continuous } else { !self.quantity.is_zero() }
+    }
+
     /// Placeholder for the unused entries of a command.
     pub const NONE: SourcePoint = SourcePoint {
         stamp: Stamp(0),

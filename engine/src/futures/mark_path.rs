@@ -4,6 +4,8 @@
 use crate::engine::Engine;
 use crate::sink::EventSink;
 use protocol::futures::*;
+use protocol::rules::RULES_RECORDED_VOLUME;
+use protocol::synthetic::SourcePoint;
 use protocol::*;
 
 /// The move of the mark while the book moves to one point.
@@ -53,7 +55,9 @@ impl Engine {
         let contract = self.contract(instrument);
         let mark = contract.prices.mark;
         let side = if rises { Side::Buy } else { Side::Sell };
-        let algos = [contract.stops.nearest(rises), contract.trailing.nearest_trigger(side)];
+        let trailing =
+            contract.trailing.nearest_trigger(side).map(|it| self.trailing_halt(it, path.to));
+        let algos = [contract.stops.nearest(rises), trailing];
         let liquidations = self.liquidation_prices(instrument).into_iter();
         let beyond = liquidations.map(|it| Price(if rises { it.0 + 1 } else { it.0 - 1 }));
         let marks = algos.into_iter().flatten().chain(beyond);
@@ -64,16 +68,39 @@ impl Engine {
         nearest.map(|mark| path.price_at(mark))
     }
 
+    /// Returns where a move to `target` halts for a trailing stop. A generated path lacks the small reversals that
+    /// would trigger it earlier, so a fill at the trigger price would be too good.
+    pub(crate) fn trailing_halt(&self, trigger: Price, target: Price) -> Price {
+        let half = trigger.0.abs_diff(target.0) / 2;
+        match target < trigger {
+            _ if self.rules < RULES_RECORDED_VOLUME => trigger,
+            true => Price(trigger.0 - half),
+            false => Price(trigger.0 + half),
+        }
+    }
+
     pub(crate) fn move_mark(
         &mut self,
         instrument: InstrumentId,
         mark: Price,
-        time: Stamp,
+        point: &SourcePoint,
         out: &mut impl EventSink,
     ) {
-        let contract = self.contract(instrument);
-        let index = if contract.follows_trades { mark } else { contract.prices.index };
-        let prices = ContractPricesSet { index, mark, ..contract.prices };
-        self.change_prices(prices, time.max(self.now), out);
+        let (contract, time) = (self.contract(instrument), point.stamp.max(self.now));
+        let mut prices = ContractPricesSet { mark, ..contract.prices };
+        if contract.follows_trades || self.does_index_follow(&contract.prices) {
+            prices.index = mark;
+        }
+        // The open of a candle is published even if it equals the close before it.
+        let is_new_minute = time.0 / MINUTE_NS > prices.time.0 / MINUTE_NS;
+        if self.rules >= RULES_RECORDED_VOLUME && !point.is_continuous && is_new_minute {
+            prices.time = time;
+        }
+        self.change_prices(prices, time, out);
+    }
+
+    /// An index that equals the mark moves along with it.
+    pub(super) fn does_index_follow(&self, prices: &ContractPricesSet) -> bool {
+        self.rules >= RULES_RECORDED_VOLUME && prices.index == prices.mark
     }
 }

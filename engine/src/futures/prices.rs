@@ -16,6 +16,8 @@ impl Engine {
         require(index.max(mark) <= CONTRACT_PRICE_MAX, RejectReason::InvalidPrice)?;
         let rate = set.has_funding_rate.then_some(set.funding_rate);
         require(rate.is_none_or(is_funding_rate), RejectReason::InvalidAmount)?;
+        let index_follows =
+            index == mark && self.does_index_follow(&self.contract(instrument).prices);
         let market = self.venue.market_mut(instrument);
         let (is_mirror, has_book) = (market.mirror.is_some(), market.synthetic().is_some());
         let contract = market.contract_mut();
@@ -41,7 +43,9 @@ impl Engine {
             }
             let or = |new: Price, old: Price| if new.is_zero() { old } else { new };
             prices.mark = if is_later { prices.mark } else { or(mark, prices.mark) };
-            prices.index = or(index, or(prices.index, prices.mark));
+            if !(is_later && index_follows) {
+                prices.index = or(index, or(prices.index, prices.mark));
+            }
             prices.funding_rate = rate.unwrap_or(prices.funding_rate);
             prices.is_pinned = mode == PriceMode::Pin;
         }

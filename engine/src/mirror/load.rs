@@ -13,6 +13,7 @@ impl Engine {
             || view.is::<SourceEntryState>()
             || view.is::<StagedChangeState>()
             || view.is::<SyntheticState>()
+            || view.is::<FillableVolumeState>()
     }
 
     /// Returns `Ok(None)` if the record contradicts earlier ones.
@@ -24,6 +25,10 @@ impl Engine {
             let state: SyntheticState = view.decode()?;
             let mirror = self.loaded(state.instrument).filter(|_| state.is_valid());
             return Ok(mirror.map(|mirror| mirror.synthetic = Some(state)));
+        }
+        if view.is::<FillableVolumeState>() {
+            let FillableVolumeState { instrument, quantity } = view.decode()?;
+            return Ok(self.loaded(instrument).map(|mirror| mirror.fillable = Some(quantity)));
         }
         if view.is::<SourceEntryState>() {
             let SourceEntryState { instrument, side, price, order, entry } = view.decode()?;

@@ -129,6 +129,13 @@ record! { 0x0315, length 173,
     }
 }
 
+record! { 0x0317, length 12,
+    pub struct FillableVolumeState {
+        pub instrument: InstrumentId,
+        pub quantity: Quantity,
+    }
+}
+
 impl SyntheticState {
     pub(super) fn is_valid(&self) -> bool {
         self.shape.is_valid() && self.price.is_valid() && !self.price.is_zero()
@@ -148,6 +155,8 @@ pub(crate) struct MirroredMarket {
     pub(crate) staged: Option<Vec<SourceChange>>,
     /// Set while the book is synthetic. There are no entries then.
     pub(crate) synthetic: Option<SyntheticState>,
+    /// What resting orders can still get of the source's last trade or open candle. `None` is no limit.
+    pub(crate) fillable: Option<Quantity>,
     entries: BTreeMap<SourceKey, SourceEntry>,
     unsettled: BTreeSet<SourceKey>,
 }
@@ -161,6 +170,7 @@ impl MirroredMarket {
             has_stopped: false,
             staged: None,
             synthetic: None,
+            fillable: None,
             entries: BTreeMap::new(),
             unsettled: BTreeSet::new(),
         }
@@ -215,6 +225,9 @@ impl MirroredMarket {
         let (set, is_staging) = (self.definition(instrument), self.staged.is_some());
         encode(&MirrorState { set, is_trusted, has_stopped, is_staging }, out);
         self.synthetic.iter().for_each(|state| encode(state, out));
+        if let Some(quantity) = self.fillable {
+            encode(&FillableVolumeState { instrument, quantity }, out);
+        }
     }
 
     pub(crate) fn save_book(&self, instrument: InstrumentId, out: &mut Vec<u8>) {

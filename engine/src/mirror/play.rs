@@ -7,7 +7,7 @@ use crate::engine::{CheckResult, Engine, require};
 use crate::futures::mark_path::MarkPath;
 use crate::sink::EventSink;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
-use protocol::rules::RULES_SYNTHETIC_BOOK;
+use protocol::rules::{RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
 use protocol::synthetic::*;
 use protocol::*;
 
@@ -106,6 +106,9 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
 
 impl<S: EventSink> PointPlayer<'_, S> {
     fn play(&mut self, point: &SourcePoint) {
+        if self.mirror.engine.rules >= RULES_RECORDED_VOLUME && point.sets_volume() {
+            self.mirror.mirror_mut().fillable = Some(point.quantity);
+        }
         let path = self.mirror.engine.take_mark_path(self.mirror.instrument, point.price);
         let path = path.as_ref();
         let mut rest = if point.is_trade { point.quantity.0 } else { 0 };
@@ -143,7 +146,7 @@ impl<S: EventSink> PointPlayer<'_, S> {
     fn move_mark(&mut self, mark: Option<Price>, point: &SourcePoint) {
         if let Some(mark) = mark {
             let instrument = self.mirror.instrument;
-            self.mirror.engine.move_mark(instrument, mark, point.stamp, self.mirror.out);
+            self.mirror.engine.move_mark(instrument, mark, point, self.mirror.out);
         }
     }
 
@@ -170,8 +173,9 @@ impl<S: EventSink> PointPlayer<'_, S> {
         let (maker, tick) = (taker.opposite(), market.rules.price.unit());
         let rises = taker == Side::Buy;
         let by_mark = path.and_then(|it| self.mirror.engine.next_mark_halt(market.id, it, rises));
-        let triggers =
-            [market.stops.nearest(rises), market.trailing.nearest_trigger(taker), by_mark];
+        let trailing = market.trailing.nearest_trigger(taker);
+        let trailing = trailing.map(|it| self.mirror.engine.trailing_halt(it, target));
+        let triggers = [market.stops.nearest(rises), trailing, by_mark];
         let stops = triggers.into_iter().flatten().map(|stop| match rises {
             true => Price(stop.0.div_ceil(tick).saturating_mul(tick)).max(from),
             false => Price(stop.0 / tick * tick).min(from),
@@ -214,12 +218,11 @@ impl<S: EventSink> PointPlayer<'_, S> {
             && is_passed(self.mirror.engine.orders.get(maker).price)
         {
             let available = rest.saturating_sub(lot) / lot * lot;
-            let wanted = if fills_completely { u64::MAX } else { available };
-            if wanted == 0 {
+            if available == 0 && !fills_completely {
                 return;
             }
             self.emit_trades();
-            let Some(filled) = self.mirror.fill(maker, wanted, false) else { return };
+            let Some(filled) = self.mirror.fill_resting(maker, available) else { return };
             *rest -= filled.0.min(available);
         }
     }

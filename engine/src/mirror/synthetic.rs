@@ -163,12 +163,23 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
         let fills_completely = self.mirror().policy.crossing == mirror::CrossingPolicy::Whole;
         while let Some(maker) = self.crossed_order(side).filter(|_| self.may_trade()) {
             let (index, shown) = maker;
-            let wanted = if fills_completely { u64::MAX } else { shown.0 };
-            let Some(filled) = self.fill(index, wanted, false) else { return };
+            let Some(filled) = self.fill_resting(index, shown.0) else { return };
             if !fills_completely {
                 self.take_synthetic(side.opposite(), filled);
             }
         }
+    }
+
+    /// Fills a resting order with up to the offered quantity, as far as the recorded volume allows.
+    pub(super) fn fill_resting(&mut self, maker: OrderIndex, offered: u64) -> Option<Quantity> {
+        if self.mirror().policy.crossing == mirror::CrossingPolicy::Whole {
+            return self.fill(maker, u64::MAX, false);
+        }
+        let (fillable, lot) = (self.mirror().fillable, self.market().rules.lots.unit());
+        let filled =
+            self.fill(maker, fillable.map_or(offered, |it| offered.min(it.0 / lot * lot)), false)?;
+        self.mirror_mut().fillable = fillable.map(|it| Quantity(it.0 - filled.0));
+        Some(filled)
     }
 
     /// Returns the first local order of a side with the quantity of the best synthetic level, if they cross.

@@ -12,7 +12,9 @@
 use crate::engine::{Engine, RULES_VERSION, RULES_VERSION_OLDEST};
 use crate::fix_connections::FixConnectionState;
 use crate::futures::records::*;
-use crate::mirror::mirrored::{MirrorState, SourceEntryState, StagedChangeState, SyntheticState};
+use crate::mirror::mirrored::{
+    FillableVolumeState, MirrorState, SourceEntryState, StagedChangeState, SyntheticState,
+};
 use crate::order_manager::closed_client_ids::{ClosedNameState, ClosedNamesState};
 use crate::order_manager::lists::Stage;
 use crate::venue::key_changes::{KeysChangedState, KeysSeenState};
@@ -350,6 +352,7 @@ impl Engine {
         RecordLayout::of::<AlgoCountState>(),
         RecordLayout::of::<AlgoState>(),
         RecordLayout::of::<futures::ContractTermsSet>(),
+        RecordLayout::of::<FillableVolumeState>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -361,12 +364,14 @@ impl Engine {
         const RULES_5_KINDS: usize = 34;
         const RULES_6_KINDS: usize = 35;
         const RULES_7_KINDS: usize = 36;
+        const RULES_8_KINDS: usize = 42;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
             rules::RULES_BNB => schemas()[RULES_5_KINDS - 1],
             rules::RULES_SYNTHETIC_BOOK => schemas()[RULES_6_KINDS - 1],
             rules::RULES_FIX => schemas()[RULES_7_KINDS - 1],
+            rules::RULES_FUTURES => schemas()[RULES_8_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

@@ -20,10 +20,10 @@ fn exchange() -> Exchange {
     exchange
 }
 
-/// Runs lines after a trade at 1000. Those that begin with `jumps` or `moves` are points of the source.
+/// Runs lines in a candle that opens at 1000. Those that begin with `jumps` or `moves` are points of the source.
 fn after(lines: &[&str]) -> Exchange {
     let mut exchange = exchange();
-    for line in ["jumps traded buy 1 @ 1000"].iter().chain(lines) {
+    for line in ["jumps traded buy 1 @ 1000 moves buy 9999 @ 1000"].iter().chain(lines) {
         let is_source = line.starts_with("jumps") || line.starts_with("moves");
         exchange.send(&if is_source { format!("{PLAYS} {line}") } else { (*line).to_owned() });
         exchange.restart();
@@ -89,7 +89,8 @@ fn a_stop_waits_for_the_other_trades_of_the_same_time() {
 #[test]
 fn a_trailing_stop_follows_the_path_between_trades() {
     let path = "moves buy 0 @ 1100 moves traded sell 9 @ 1000";
-    assert_eq!(fills(&["alice stop_loss sell 5 trailing=100", path]), "5@1088");
+    // It triggers at 1089, and meets the book halfway from there to the end of the move.
+    assert_eq!(fills(&["alice stop_loss sell 5 trailing=100", path]), "5@1044");
 }
 
 #[test]
@@ -98,7 +99,16 @@ fn a_limit_order_is_filled_only_when_the_price_passes_it() {
     assert_eq!(fills(&[bid, "moves traded sell 500 @ 990"]), "");
     assert_eq!(fills(&[bid, "moves traded sell 500 @ 989"]), "100@990");
     // The trade gives all but a lot, and then come the offers that cross the order.
-    assert_eq!(fills(&[bid, "jumps traded sell 5 @ 988"]), "4@990 10@990 40@990");
+    assert_eq!(fills(&[bid, "moves traded sell 5 @ 988"]), "4@990 10@990 40@990");
+}
+
+#[test]
+fn resting_orders_together_get_no_more_than_the_volume_of_a_trade_or_a_candle() {
+    let (bid, ask, volume) = ("alice buy 20 @ 990", "alice sell 20 @ 1010", "moves buy 25 @ 1000");
+    assert_eq!(fills(&[bid, "jumps traded sell 5 @ 900"]), "4@990 1@990");
+    let path = ["moves sell 0 @ 900", "moves buy 0 @ 1100", "moves traded buy 9 @ 1200"];
+    assert_eq!(fills(&[&[bid, ask, volume], &path[..]].concat()), "10@990 10@990 5@1010");
+    assert_eq!(fills(&[bid, "jumps traded buy 0 @ 1000", "moves traded sell 0 @ 900"]), "");
 }
 
 #[test]
