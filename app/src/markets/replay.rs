@@ -1,5 +1,7 @@
 //! Prepares the replay of a recording: the updates from `--from` on, and the history before them.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
@@ -12,7 +14,7 @@ use marketdata::mirror::Speed;
 use marketdata::{Past, PastLimits};
 use mirror::{RecordedPast, Rounds, Schedule, UpdateStream};
 use protocol::date::second_text;
-use protocol::{Price, SECOND_NS, Side, Stamp};
+use protocol::{MINUTE_NS, Price, SECOND_NS, Side, Stamp};
 use recordings::{MergedUpdates, Recording};
 
 use super::Markets;
@@ -21,10 +23,15 @@ use super::schedule::{Extent, schedule};
 
 /// Progress and stop signals are checked after this many updates.
 const UPDATES_PER_CHECK: usize = 4_096;
+/// The most updates that are read to find the symbols that begin within the first minute.
+const HEAD_MAX: usize = 50_000;
 
 pub(crate) struct Replay {
     /// Their prices are those at the start of the replay.
     pub(crate) listings: Vec<Listing>,
+    /// The listings whose data begins after the start. Their prices are future ones.
+    pub(crate) late: BTreeSet<usize>,
+    pub(crate) recording: Arc<Recording>,
     pub(crate) pasts: Vec<Past>,
     pub(crate) rounds: Rounds,
     /// The first and the last recorded time that is played.
@@ -49,14 +56,31 @@ impl Replay {
         if schedule.from > extent.start {
             set_prices(&mut listings, &pasts, &head, schedule.from);
         }
+        let mut late = BTreeSet::from_iter(0..listings.len());
+        let early = head
+            .iter()
+            .filter(|it| it.time.0 < schedule.from.0 + MINUTE_NS && !it.is_of_contract());
+        early.for_each(|it| _ = late.remove(&it.listing));
         let updates = Box::new(head.into_iter().map(Ok).chain(rest));
-        let open = move |from| Ok(Box::new(recording.updates(from)?) as UpdateStream);
+        let recording = Arc::new(recording);
+        let (repeated, closed) = (Arc::clone(&recording), late.clone());
+        let open = move |from| {
+            let gaps = closed.clone().into_iter().map(move |it| Ok(MarketUpdate::gap(it, from)));
+            Ok(Box::new(gaps.chain(repeated.updates(from)?)) as UpdateStream)
+        };
         let mut rounds = Rounds::new(updates, open, schedule);
         if markets.now && markets.speed.is_none_or(|speed| speed == Speed::REAL) {
             rounds.keep_system_time(Stamp(now_ns()));
         }
         let first = schedule.repeats_from.unwrap_or(schedule.from);
-        Ok(Replay { listings, pasts, rounds, span: (first, schedule.last.unwrap_or(first)) })
+        Ok(Replay {
+            listings,
+            late,
+            recording,
+            pasts,
+            rounds,
+            span: (first, schedule.last.unwrap_or(first)),
+        })
     }
 }
 
@@ -73,12 +97,16 @@ fn split_head(
             Err(damage) if head.is_empty() => return Err(damage),
             Err(damage) => return Ok((head, Box::new([Err(damage)].into_iter()))),
         }
-        if head.len() > books {
+        let is_complete =
+            head.len() > HEAD_MAX || head.last().is_some_and(|it| it.time.0 >= from.0 + MINUTE_NS);
+        if head.len() > books && (books == 1 || is_complete) {
             return Ok((head, Box::new(updates)));
         }
     }
     // After the end of a recording there are only the last books, and no updates.
-    let goes_on = head.iter().any(|update| update.time > from) || recording.end() >= Some(from);
+    let goes_on = head.len() > books
+        || head.iter().any(|update| update.time > from)
+        || recording.end() >= Some(from);
     ensure!(goes_on || from == recording.start(), "the recording has ended by then");
     Ok((head, Box::new(updates)))
 }

@@ -17,6 +17,7 @@ use gateway_core::Gateway;
 use mirror::MirrorStatus;
 use protocol::InstrumentDefinition;
 use protocol::synthetic::BookShape;
+use recordings::Recording;
 
 use super::threads::{joined, spawn};
 use crate::markets::contracts::MirroredContract;
@@ -33,6 +34,7 @@ pub(crate) struct Handles {
     pub(crate) player: Arc<MirrorStatus>,
     /// The number of requests of clients to move the clock.
     pub(crate) clock_requests: Arc<AtomicU64>,
+    pub(crate) recording: Arc<Recording>,
     pub(crate) listings: Vec<Listing>,
     pub(crate) instruments: Vec<InstrumentDefinition>,
     pub(crate) contracts: Vec<MirroredContract>,

@@ -141,6 +141,7 @@ impl Server {
             readers: self.view_snapshots.readers.named("backtest"),
             player: Arc::clone(&sources.mirror_status),
             clock_requests: Arc::clone(&start.clock_requests),
+            recording: sources.recording.clone().context("no recording is played")?,
             listings: sources.listings.clone(),
             instruments: sources.instruments.clone(),
             contracts: sources.contracts.clone(),

@@ -1,6 +1,7 @@
 //! The markets that `serve` mirrors or plays. They are resolved before the data folder is touched.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
@@ -15,7 +16,7 @@ use inspect::point_in_time::utc;
 use marketdata::{Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
-use protocol::{InstrumentDefinition, Stamp};
+use protocol::{InstrumentDefinition, Price, Stamp};
 use recordings::Recording;
 use tracing::{info, warn};
 
@@ -31,6 +32,7 @@ const FOLDERS_MAX: u32 = 10_000;
 
 pub(super) struct Sources {
     pub(super) requested: Markets,
+    pub(super) recording: Option<Arc<Recording>>,
     pub(super) listings: Vec<Listing>,
     /// The instrument for each listing.
     pub(super) instruments: Vec<InstrumentDefinition>,
@@ -78,7 +80,7 @@ impl Sources {
             (markets.market.is_empty(), markets.shape.over(config.local.book_shape));
         let (sender, pasts) = mpsc::channel();
         let (mut venues, mut rounds, mut past_trades) = (None, None, Vec::new());
-        let mut span = None;
+        let (mut span, mut recording, mut late) = (None, None, BTreeSet::new());
         let listings = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
             mirroring::listings(&markets.mirror, venues.insert(options))?
@@ -94,9 +96,18 @@ impl Sources {
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
             replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
             (rounds, span) = (Some(replay.rounds), Some(replay.span));
+            (recording, late) = (Some(replay.recording), replay.late);
             replay.listings
         };
         let mut defined = instruments::define(&listings, is_live, markets.futures)?;
+        // The mark of a contract starts at its reference price.
+        for (_, it) in defined
+            .iter_mut()
+            .enumerate()
+            .filter(|(at, it)| late.contains(at) && it.contract.is_some())
+        {
+            it.definition.reference_price = Price::ZERO;
+        }
         if !is_live {
             contracts::set_fixed_rates(&listings, &mut defined, markets.funding_rate, config)?;
         }
@@ -121,6 +132,7 @@ impl Sources {
         }
         Ok(Some(Sources {
             requested: markets.clone(),
+            recording,
             listings,
             instruments,
             contracts,
@@ -214,7 +226,11 @@ fn open_recording(
     signals: &Signals,
 ) -> Result<Replay> {
     let recording = Recording::open(&markets.market, options)?;
-    recording.warnings().iter().for_each(|warning| warn!("{}", Escaped(warning)));
+    recording
+        .warnings()
+        .iter()
+        .chain(recording.caveats())
+        .for_each(|warning| warn!("{}", Escaped(warning)));
     let (trades, candles) = (config.local.gateway.history.trades, config.local.past_candles);
     Replay::prepare(recording, markets, PastLimits { trades, candles }, signals)
 }

@@ -116,9 +116,12 @@ pub(crate) fn continuous_candles(views: &Views, call: &Call<'_>) -> HistoryResul
 }
 
 pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> QueryResult {
-    let (_, contract) = read::contract(&views.market, call.params)?;
+    let (instrument, _) = read::contract(&views.market, call.params)?;
     let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
-    Ok(spot::candle_rows(call.unit, &contract.mark_candles(interval, start, end, limit, call.now)))
+    Ok(spot::candle_rows(
+        call.unit,
+        &instrument.mark_candles(interval, (start, end), limit, call.now),
+    ))
 }
 
 /// Responds with an object if the request names a symbol, and otherwise with a list for all contracts.

@@ -70,6 +70,14 @@ pub struct MarketUpdate {
 }
 
 impl MarketUpdate {
+    pub fn gap(listing: usize, time: Stamp) -> MarketUpdate {
+        MarketUpdate { listing, time, update_id: 0, changes: vec![Change::Gap] }
+    }
+
+    pub fn is_gap(&self) -> bool {
+        matches!(self.changes.first(), Some(Change::Gap))
+    }
+
     /// Whether it has only mark prices and funding rates. Such an update does not depend on the book.
     pub fn is_of_contract(&self) -> bool {
         matches!(
@@ -85,6 +93,9 @@ pub enum Change {
     Snapshot,
     /// Always the only change of its update. The book is invalid until the next [`Change::Snapshot`].
     Lost { reason: String },
+    /// Always the only change of its update. A recording has no data from here to the next update of the book or
+    /// the next trade, which continues from the book as it is now.
+    Gap,
     /// The new total quantity at this price; 0 removes the level. Not used with [`Detail::Orders`].
     Level { side: Side, price: Price, quantity: Quantity },
     /// A trade without an order id. It does not change any level; later changes do.
@@ -102,6 +113,8 @@ pub enum Change {
     /// The quantity of the best level of a book that the engine computes. After a [`Change::Snapshot`], it
     /// marks the book as being of that kind.
     Depth { quantity: Quantity },
+    /// The volume of the rest of the open candle, which limits the fills of resting orders.
+    Volume { quantity: Quantity },
     /// A contract's mark price, which is valid until the next one, but at most until `until`. After a trade or a
     /// waypoint of the same update, it is the mark at that price. An index of 0 is unknown.
     Mark { mark: Price, index: Price, until: Stamp },

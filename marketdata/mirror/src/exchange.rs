@@ -12,7 +12,8 @@ use protocol::instrument::Symbol;
 use protocol::mirror::UpdateMirror;
 use protocol::synthetic::PlayTrades;
 use protocol::{
-    AccountId, Event, InstrumentId, InstrumentStatus, OrderId, Record, Sequence, Stamp,
+    AccountId, Event, InstrumentId, InstrumentStatus, OrderId, Record, RejectReason, Sequence,
+    Stamp,
 };
 use tracing::warn;
 
@@ -34,6 +35,8 @@ pub(crate) struct Mirror {
     /// Set while the engine computes the book, in place of `book`.
     pub(crate) points: Option<PointQueue>,
     pub(crate) local_orders: LocalOrders,
+    /// The recording has no data for this time, so the mirror is withdrawn.
+    pub(crate) is_in_gap: bool,
     /// The source's id of its newest update.
     pub(crate) update_id: u64,
 }
@@ -188,7 +191,11 @@ impl ExchangeState {
                 pending.top = None;
                 self.rejected.entry(pending.listing).or_insert(it.reason.as_str());
             }
-            Event::CommandRefused(it) if command.kind == SettleFunding::KIND => {
+            // A contract without a mark has not begun, so nobody has a position.
+            Event::CommandRefused(it)
+                if command.kind == SettleFunding::KIND
+                    && it.reason != RejectReason::MarketClosed =>
+            {
                 warn!("a mirror's funding was not paid: {}", it.reason.as_str());
             }
             Event::CommandAnswered(_) => {

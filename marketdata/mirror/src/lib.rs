@@ -26,7 +26,7 @@ mod status;
 
 pub use gauge::ENDED;
 pub use live::LiveMirrors;
-pub use mirrors::Mirrors;
+pub use mirrors::{Mirrors, NO_DATA};
 pub use past::RecordedPast;
 pub use player::Player;
 pub use rounds::{Rounds, Schedule, UpdateStream};

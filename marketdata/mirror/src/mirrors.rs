@@ -27,6 +27,9 @@ pub(crate) const IDLE: Duration = Duration::from_millis(20);
 /// The commands per batch at full speed: few enough for the sender to execute them inline.
 const BATCH_COMMANDS: u64 = 32;
 
+/// The reason for the withdrawal in a gap.
+pub const NO_DATA: &str = "the recording has no data for this time";
+
 /// Returns an error if there is no point in waiting for the node any longer.
 type MayWait = Box<dyn Fn() -> Result<()> + Send>;
 
@@ -164,6 +167,10 @@ impl Mirrors {
         if update.is_of_contract() {
             return Ok(());
         }
+        if !update.changes.is_empty() && std::mem::replace(&mut mirror.is_in_gap, update.is_gap()) {
+            mirror.book.resend_snapshot();
+            mirror.points.iter_mut().for_each(PointQueue::clear);
+        }
         if starts_over(update) {
             (mirror.points, mirror.book) =
                 (begins_points(update).then(PointQueue::new), SourceBook::default());
@@ -184,6 +191,13 @@ impl Mirrors {
         match update.changes.first() {
             Some(Change::Lost { reason }) if !self.is_interrupted => {
                 self.withdraw(update.listing, reason, false)
+            }
+            Some(Change::Gap) if !self.is_interrupted => {
+                self.withdraw(update.listing, NO_DATA, false)
+            }
+            // A replay that begins in a gap must not open the market for a moment.
+            _ if starts_over(update) && next.is_some_and(|it| continues(it) && it.is_gap()) => {
+                Ok(())
             }
             _ if next.is_some_and(continues) && mirror.book.has_unsent_trade() => Ok(()),
             _ if mirror.points.is_some() => self.send_points(update.listing, received, is_exact),
@@ -267,11 +281,13 @@ impl Mirrors {
     pub(crate) fn timing(&self, update: &MarketUpdate) -> Timing {
         let mirror = self.exchange.mirrors.get(update.listing);
         let Some(points) = mirror.and_then(|it| it.points.as_ref()) else { return Timing::OnTime };
-        let has_marks = || matches!(update.changes.last(), Some(Change::Mark { .. }));
+        let has_marks =
+            || update.changes.iter().rev().take(2).any(|it| matches!(it, Change::Mark { .. }));
+        let is_at_gap = update.is_gap() || mirror.is_some_and(|it| it.is_in_gap);
         match () {
             () if self.is_interrupted || starts_over(update) => Timing::OnTime,
             () if self.reaches_orders(update) => Timing::ReachesOrders,
-            () if update.is_of_contract() || has_marks() => Timing::OnTime,
+            () if is_at_gap || update.is_of_contract() || has_marks() => Timing::OnTime,
             () if points.has_room_for(update) => Timing::Ahead,
             () => Timing::NextCommand,
         }
@@ -292,7 +308,7 @@ impl Mirrors {
 
     /// With `is_exact`, every point of a contract is sent with its mark.
     fn send_points(&mut self, listing: usize, received: Instant, is_exact: bool) -> Result<()> {
-        let Mirror { instrument, points: Some(ref mut points), .. } =
+        let Mirror { instrument, points: Some(ref mut points), is_in_gap: false, .. } =
             self.exchange.mirrors[listing]
         else {
             return Ok(());
@@ -325,8 +341,9 @@ impl Mirrors {
         if self.exchange.mirrors[listing].points.is_some() {
             return self.send_points(listing, received, false);
         }
-        let Mirror { instrument, depth, ref mut book, .. } = self.exchange.mirrors[listing];
-        if self.is_interrupted {
+        let Mirror { instrument, depth, ref mut book, is_in_gap, .. } =
+            self.exchange.mirrors[listing];
+        if self.is_interrupted || is_in_gap {
             book.resend_snapshot();
             return Ok(());
         }

@@ -58,11 +58,12 @@ impl ListingPast {
                 self.orders.clear();
                 self.builder.resume(time);
             }
-            Change::Lost { .. } => self.builder.interrupt(time),
+            Change::Lost { .. } | Change::Gap => self.builder.interrupt(time),
             Change::Level { .. }
             | Change::Candle(_)
             | Change::Waypoint { .. }
             | Change::Depth { .. }
+            | Change::Volume { .. }
             | Change::Mark { .. }
             | Change::MarkCandle(_)
             | Change::FundingRate { .. } => {}

@@ -11,6 +11,8 @@ const NEAR_PARTS: u64 = 2_000;
 pub(crate) struct PointQueue {
     /// The quantity that the source suggests for the best level.
     pub(crate) depth: Quantity,
+    /// The volume of the open candle, if the source has given one.
+    volume: Option<Quantity>,
     /// The newest point, sent or not.
     last: SourcePoint,
     queued: Vec<SourcePoint>,
@@ -36,6 +38,7 @@ impl PointQueue {
     pub(crate) fn new() -> PointQueue {
         PointQueue {
             depth: Quantity::ZERO,
+            volume: None,
             last: SourcePoint::NONE,
             queued: Vec::new(),
             marks: Vec::new(),
@@ -58,7 +61,10 @@ impl PointQueue {
 
     /// Whether the update's trades fit into the command that is being filled.
     pub(crate) fn has_room_for(&self, update: &MarketUpdate) -> bool {
-        let trades = update.changes.iter().filter(|it| matches!(it, Change::Trade { .. }));
+        let trades = update
+            .changes
+            .iter()
+            .filter(|it| matches!(it, Change::Trade { .. } | Change::Volume { .. }));
         self.queued.is_empty() || self.queued.len() + trades.count() <= POINTS_PER_COMMAND
     }
 
@@ -77,7 +83,14 @@ impl PointQueue {
                     if price == before || (is_continuous && !wants_waypoints) {
                         continue;
                     }
-                    SourcePoint { stamp, price, taker, is_continuous, ..SourcePoint::NONE }
+                    // A converted file may have the paths of candles without their volumes.
+                    let is_unlimited = is_continuous && self.volume.is_none();
+                    let quantity = if is_unlimited { Quantity::MAX } else { Quantity::ZERO };
+                    SourcePoint { stamp, price, quantity, taker, is_trade: false, is_continuous }
+                }
+                Change::Volume { quantity } => {
+                    self.volume = Some(quantity);
+                    SourcePoint { quantity, is_trade: false, is_continuous: true, ..self.last }
                 }
                 Change::Depth { quantity } => {
                     self.depth = quantity;
@@ -98,13 +111,18 @@ impl PointQueue {
     /// Replaces the queued points with one that only puts the book at the newest price.
     pub(crate) fn skip_to_last(&mut self) {
         let SourcePoint { price, taker, .. } = self.last;
-        self.queued.clear();
-        self.marks.clear();
+        self.clear();
         self.queued.extend((!price.is_zero()).then_some(SourcePoint {
             price,
             taker,
+            quantity: self.volume.unwrap_or_default(),
             ..SourcePoint::NONE
         }));
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.queued.clear();
+        self.marks.clear();
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -128,9 +146,8 @@ impl PointQueue {
         let (mut kept, mut pending) = (Vec::new(), marks.iter_mut().peekable());
         for (at, point) in points.into_iter().enumerate() {
             let mark = pending.next_if(|it| it.0 == at).map(|it| it.0 = kept.len());
-            kept.extend(
-                (mark.is_some() || point.is_trade || !point.is_continuous).then_some(point),
-            );
+            let is_needed = point.is_trade || point.sets_volume() || !point.is_continuous;
+            kept.extend((mark.is_some() || is_needed).then_some(point));
         }
         (kept, marks)
     }

@@ -58,6 +58,8 @@ impl SourceBook {
             Change::Candle(_)
             | Change::Waypoint { .. }
             | Change::Depth { .. }
+            | Change::Volume { .. }
+            | Change::Gap
             | Change::Mark { .. }
             | Change::MarkCandle(_)
             | Change::FundingRate { .. } => {}

@@ -22,14 +22,16 @@ pub(crate) struct Order {
 pub(crate) struct Book {
     /// The book has had a snapshot, and has not been lost since.
     pub(crate) is_valid: bool,
+    pub(crate) is_in_gap: bool,
     update_id: u64,
     levels: [BTreeMap<Price, Quantity>; 2],
     orders: BTreeMap<u64, Order>,
     queues: [BTreeSet<(Price, u64, u64)>; 2],
     arrivals: u64,
-    /// Of a book that the engine computes: its depth, and the last price.
+    /// Of a book that the engine computes: its depth, the last price, and the volume of the open candle.
     depth: Option<Quantity>,
     price: Option<Price>,
+    volume: Option<Quantity>,
 }
 
 /// Whether `price` is at `other` or nearer to the opposite side.
@@ -47,6 +49,9 @@ pub(crate) fn level(side: Side, price: u64, quantity: u64) -> Change {
 impl Book {
     pub(crate) fn follow(&mut self, update: &MarketUpdate) -> Result<()> {
         update.changes.iter().for_each(|change| self.apply(change));
+        if !update.is_of_contract() {
+            self.is_in_gap = update.is_gap();
+        }
         if update.update_id != 0 {
             self.update_id = update.update_id;
         }
@@ -69,7 +74,9 @@ impl Book {
             Change::Level { side, price, quantity } => self.set(side, price, quantity),
             Change::Trade { price, .. } | Change::Waypoint { price } => self.price = Some(price),
             Change::Depth { quantity } => self.depth = Some(quantity),
-            Change::Candle(_)
+            Change::Volume { quantity } => self.volume = Some(quantity),
+            Change::Gap
+            | Change::Candle(_)
             | Change::Mark { .. }
             | Change::MarkCandle(_)
             | Change::FundingRate { .. } => {}
@@ -136,6 +143,7 @@ impl Book {
         if let Some(quantity) = self.depth {
             changes.push(Change::Depth { quantity });
             changes.extend(self.price.map(|price| Change::Waypoint { price }));
+            changes.extend(self.volume.map(|quantity| Change::Volume { quantity }));
         }
         changes.extend(bids.iter().rev().map(|(price, it)| level(Side::Buy, price.0, it.0)));
         changes.extend(asks.iter().map(|(price, it)| level(Side::Sell, price.0, it.0)));

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, ensure};
 use cli_support::open::home;
 use cli_support::progress::Progress;
 use feed::escaped::Escaped;
+use feed::update::Change;
 
 use crate::compact::Writer;
 use crate::recording::Recording;
@@ -39,7 +40,12 @@ fn write(recording: &Recording, file: &File) -> Result<u64> {
     let mut writer = Writer::new(file, recording.listings())?;
     let (mut progress, mut count) = (Progress::new("converting", true), 0);
     for update in recording.recorded_updates()? {
-        writer.add(&update?)?;
+        let mut update = update?;
+        if update.is_gap() {
+            continue;
+        }
+        update.changes.retain(|it| !matches!(it, Change::Volume { .. }));
+        writer.add(&update)?;
         count += 1;
         progress.count(count, "steps");
     }

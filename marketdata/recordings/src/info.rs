@@ -20,6 +20,7 @@ use crate::time::{shown, span};
 
 /// The maximum number of gaps of each kind that are listed individually.
 const GAPS_SHOWN_MAX: usize = 5;
+const DATA_GAPS_SHOWN_MAX: usize = 30;
 /// The maximum number of candle lengths that are counted.
 const INTERVALS_MAX: usize = 100;
 /// A pause counts as a gap if it is longer than a minute and than this many average pauses.
@@ -47,6 +48,7 @@ pub fn info(paths: &[PathBuf], options: &Options, out: &mut dyn Write) -> Result
 }
 
 fn print(recording: &Recording, out: &mut dyn Write) -> Result<()> {
+    recording.caveats().iter().try_for_each(|line| writeln!(out, "note: {line}"))?;
     let mut tallies = vec![Tally::default(); recording.listings().len()];
     let mut progress = Progress::new("playing", true);
     let played = recording.recorded_updates()?.zip(1..).try_for_each(|(update, count)| {
@@ -90,6 +92,10 @@ struct Tally {
     snapshots: u64,
     /// The length and start time of the longest pauses.
     silences: Vec<(Reverse<u64>, u64)>,
+    /// The same of the longest gaps, the number of all, and the start of the current one.
+    gaps: Vec<(Reverse<u64>, u64)>,
+    gap_count: usize,
+    gap_from: Option<u64>,
     losses: usize,
     marks: u64,
     /// The number of funding times that have passed, and the next one.
@@ -105,10 +111,19 @@ impl Tally {
             return update.changes.iter().for_each(|change| self.count(change, time));
         }
         let (first, last) = self.span.unwrap_or((time, time));
+        if update.is_gap() {
+            self.gap_from = Some(last);
+            return;
+        }
         self.span = Some((first, time.max(last)));
         self.updates += 1;
         self.instants += u64::from(time > last);
-        if time.saturating_sub(last) > MINUTE_NS {
+        if let Some(from) = self.gap_from.take() {
+            self.gap_count += 1;
+            self.gaps.push((Reverse(time - from), from));
+            self.gaps.sort_unstable();
+            self.gaps.truncate(DATA_GAPS_SHOWN_MAX);
+        } else if time.saturating_sub(last) > MINUTE_NS {
             self.silences.push((Reverse(time - last), last));
             self.silences.sort_unstable();
             self.silences.truncate(GAPS_SHOWN_MAX + 1);
@@ -141,7 +156,11 @@ impl Tally {
                 let (count, before) = self.fundings;
                 self.fundings = (count + u64::from(before.0 > 0 && *next > before), *next);
             }
-            Change::Waypoint { .. } | Change::Depth { .. } | Change::FundingRate { .. } => {}
+            Change::Gap
+            | Change::Volume { .. }
+            | Change::Waypoint { .. }
+            | Change::Depth { .. }
+            | Change::FundingRate { .. } => {}
             Change::Level { .. } | Change::Add { .. } | Change::Reduce { .. } => self.changes += 1,
         }
     }
@@ -159,7 +178,7 @@ impl Tally {
         if self.candles > 0 {
             writeln!(out, "  candles {}", self.intervals())?;
         }
-        let gaps = [self.losses(), self.silences(last - first)].concat();
+        let gaps = [self.losses(), self.gaps(), self.silences(last - first)].concat();
         match gaps.is_empty() {
             true => writeln!(out, "  gaps    none"),
             false => writeln!(out, "  gaps    {}", gaps.join("\n          ")),
@@ -206,6 +225,19 @@ impl Tally {
         });
         let more = self.losses - self.first_losses.len();
         lines.chain((more > 0).then(|| format!("and {more} more times without a book"))).collect()
+    }
+
+    fn gaps(&self) -> Vec<String> {
+        let mut gaps =
+            Vec::from_iter(self.gaps.iter().map(|&(length, from)| (from, from + length.0)));
+        gaps.sort_unstable();
+        let more = self.gap_count - gaps.len();
+        let times = gaps.into_iter().map(|(from, to)| span(from, to));
+        let times = times.chain(self.gap_from.map(|from| format!("{} on", shown(from))));
+        let lines = times.map(|it| format!("silent from {it}: no data, so nothing trades"));
+        lines
+            .chain((more > 0).then(|| format!("and {more} more times without data, none longer")))
+            .collect()
     }
 
     fn silences(&self, total: u64) -> Vec<String> {

@@ -105,6 +105,17 @@ impl Interval {
         length.filter(|it| (MILLISECOND_NS..=INTERVAL_NS_MAX).contains(it)).map(Interval)
     }
 
+    /// Whether Binance has a candle of this interval that opens at this time, or has no such interval.
+    pub(crate) fn is_on_grid(self, time: u64) -> bool {
+        const WEEK_NS: u64 = 7 * DAY_NS;
+        const FIRST_MONDAY_NS: u64 = 4 * DAY_NS;
+        match self.0 {
+            WEEK_NS => time % WEEK_NS == FIRST_MONDAY_NS,
+            DAY_NS.. => time.is_multiple_of(DAY_NS),
+            length => !DAY_NS.is_multiple_of(length) || time.is_multiple_of(length),
+        }
+    }
+
     /// The start of the candle after the one that starts at `time`.
     pub(crate) fn after(self, time: u64) -> u64 {
         let day = (time / DAY_NS).cast_signed();

@@ -10,12 +10,14 @@
 mod archives;
 mod book;
 mod captured;
+mod caveats;
 mod compact;
 mod contracts;
 mod convert;
 mod date;
 mod files;
 mod formats;
+mod gaps;
 mod info;
 mod input;
 mod interval;
@@ -32,6 +34,7 @@ pub use date::{DateOrder, Zone};
 pub use info::info;
 pub use interval::Interval;
 pub use merge::MergedUpdates;
+pub use path::step_time;
 pub use recording::Recording;
 pub use symbol::Options;
 

@@ -14,8 +14,8 @@ use crate::time::shown;
 /// The updates of a [`Recording`](crate::Recording). Times never decrease, and an error is the last item.
 pub struct MergedUpdates {
     lanes: Vec<Lane>,
-    /// The time and lane of each update that has been read ahead.
-    due: BinaryHeap<Reverse<(Stamp, usize)>>,
+    /// For each update that has been read ahead: its time, whether it is of a contract, and its lane.
+    due: BinaryHeap<Reverse<(Stamp, bool, usize)>>,
     /// Lanes with no update read ahead. They are read as late as possible, so that valid updates come before
     /// an error.
     behind: Vec<usize>,
@@ -80,15 +80,22 @@ impl MergedUpdates {
             MarketUpdate { listing, time: from, update_id: 0, changes }
         });
         let contracts = contracts.filter(MarketUpdate::is_of_contract);
-        self.ready.extend(snapshots(&books, from).chain(contracts).chain(first));
+        for snapshot in snapshots(&books, from) {
+            let gap = books[snapshot.listing]
+                .is_in_gap
+                .then(|| MarketUpdate::gap(snapshot.listing, from));
+            self.ready.extend([snapshot].into_iter().chain(gap));
+        }
+        self.ready.extend(contracts.chain(first));
         Ok(())
     }
 
     fn merge(&mut self) -> Result<Option<MarketUpdate>> {
         while let Some(at) = self.behind.pop() {
-            self.due.extend(self.lanes[at].read_ahead()?.map(|time| Reverse((time, at))));
+            let next = self.lanes[at].read_ahead()?;
+            self.due.extend(next.map(|it| Reverse((it.time, it.is_of_contract(), at))));
         }
-        let Some(Reverse((time, at))) = self.due.pop() else { return Ok(None) };
+        let Some(Reverse((time, _, at))) = self.due.pop() else { return Ok(None) };
         self.behind.push(at);
         self.time = self.time.max(time);
         let update = MarketUpdate { time: self.time, ..std::mem::take(&mut self.lanes[at].ahead) };
@@ -124,11 +131,11 @@ impl Lane {
         Lane { name: String::new(), updates, listing_indices, ahead: MarketUpdate::default() }
     }
 
-    fn read_ahead(&mut self) -> Result<Option<Stamp>> {
+    fn read_ahead(&mut self) -> Result<Option<&MarketUpdate>> {
         while let Some(update) = self.updates.next().transpose()? {
             if let Some(&Some(listing)) = self.listing_indices.get(update.listing) {
                 self.ahead = MarketUpdate { listing, ..update };
-                return Ok(Some(self.ahead.time));
+                return Ok(Some(&self.ahead));
             }
         }
         Ok(None)

@@ -11,13 +11,15 @@ use protocol::Stamp;
 
 use crate::archives::Archives;
 use crate::captured::CaptureFiles;
+use crate::caveats;
 use crate::compact::CompactFile;
 use crate::contracts::{self, ContractFiles, MarkPaths};
 use crate::files::Files;
 use crate::formats::number::divisor;
+use crate::gaps::WithGaps;
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
-use crate::path::Expanded;
+use crate::path::{Expanded, with_depth};
 use crate::symbol::{Options, assets, is_same};
 
 /// The maximum number of symbols that an error message lists.
@@ -34,6 +36,7 @@ pub struct Recording {
     /// `None` unless mark prices and funding rates are played.
     contracts: Option<Arc<ContractFiles>>,
     warnings: Vec<String>,
+    caveats: Vec<String>,
 }
 
 struct NamedPart {
@@ -71,6 +74,11 @@ impl Recording {
         &self.warnings
     }
 
+    /// Returns warnings about what a bot will see, as whole sentences.
+    pub fn caveats(&self) -> &[String] {
+        &self.caveats
+    }
+
     /// Returns the updates from a time on, starting with snapshots of the books that are valid then. Only the
     /// compact format can seek without reading all earlier data. Fails if there is damage on the way.
     pub fn updates(&self, from: Stamp) -> Result<MergedUpdates> {
@@ -90,7 +98,7 @@ impl Recording {
     }
 
     /// Returns all updates, with candles as they were recorded if the kinds of book allow that.
-    pub(crate) fn recorded_updates(&self) -> Result<MergedUpdates> {
+    pub fn recorded_updates(&self) -> Result<MergedUpdates> {
         self.merged(self.start, self.has_mixed_books)
     }
 
@@ -103,16 +111,21 @@ impl Recording {
     /// The result may begin earlier than `from`.
     fn open_parts(&self, from: Stamp, expands: bool) -> Result<MergedUpdates> {
         let count = self.listings.len();
-        let Some(contracts) = &self.contracts else {
-            return Ok(MergedUpdates::new(self.lanes(from, expands)?, count));
-        };
         // The funding rate at a time depends on earlier data, so no part can seek.
-        let mut lanes = self.lanes(Stamp(0), expands)?;
+        let from = if self.contracts.is_some() { Stamp(0) } else { from };
+        let mut updates: UpdateIterator =
+            Box::new(MergedUpdates::new(self.lanes(from, expands)?, count));
+        updates = Box::new(WithGaps::new(updates, &self.listings));
+        if expands && self.listings.iter().any(|it| it.candle_ns > 0) {
+            updates = Box::new(Expanded::new(updates, &self.listings, self.seed));
+        }
+        let mut lanes = vec![Lane::of_all(updates, count)];
+        let Some(contracts) = &self.contracts else { return Ok(MergedUpdates::new(lanes, count)) };
         lanes.extend(contracts.updates().into_iter().map(|it| Lane::of_all(it, count)));
         let span = (self.start, self.end().unwrap_or(Stamp::NEVER));
         let mut updates = contracts::within(MergedUpdates::new(lanes, count), span);
         if expands {
-            updates = Box::new(MarkPaths::new(updates, &self.listings));
+            updates = Box::new(MarkPaths::new(updates, &self.listings, self.seed));
         }
         Ok(MergedUpdates::new(vec![Lane::of_all(updates, count)], count))
     }
@@ -122,14 +135,11 @@ impl Recording {
         let lanes = self.parts.iter().map(|it| {
             let listings = it.part.listings();
             // The path inside a candle and the depth of the book depend on all earlier data.
-            let flow: UpdateIterator = match expands
-                && listings.iter().any(|it| it.detail == Detail::Trades)
-            {
-                true => {
-                    Box::new(Expanded::new(Arc::clone(&it.part).updates(0)?, listings, self.seed))
-                }
-                false => Arc::clone(&it.part).updates(from.0)?,
-            };
+            let flow: UpdateIterator =
+                match expands && listings.iter().any(|it| it.detail == Detail::Trades) {
+                    true => with_depth(Arc::clone(&it.part).updates(0)?, listings),
+                    false => Arc::clone(&it.part).updates(from.0)?,
+                };
             let is_played = move |it: &Result<MarketUpdate>| {
                 is_futures || !it.as_ref().is_ok_and(MarketUpdate::is_of_contract)
             };
@@ -189,6 +199,7 @@ impl Recording {
             has_mixed_books: false,
             contracts: None,
             warnings: Vec::new(),
+            caveats: Vec::new(),
         };
         for (name, part) in parts {
             findings
@@ -221,6 +232,8 @@ impl Recording {
                 named(paths)
             )
         })?;
+        recording.caveats =
+            caveats::of(&recording.listings, recording.recorded_updates()?.flatten());
         let contracts = options.is_futures.then(|| Arc::new(contracts));
         Ok(Recording { start: first?.time, contracts, ..recording })
     }

@@ -113,7 +113,10 @@ impl Candles {
         now: Stamp,
         offset_minutes: i32,
     ) -> Vec<Candle> {
-        let mut selection = self.select(interval, (start, end), limit, now, offset_minutes);
+        self.selected(self.select(interval, (start, end), limit, now, offset_minutes))
+    }
+
+    pub(crate) fn selected(&self, mut selection: Selection) -> Vec<Candle> {
         let (calendar, source) = (selection.calendar, selection.calendar.source());
         let first_traded = self.first_index(source, &calendar);
         let first_earlier = self.earlier.as_ref().and_then(|it| it.first_period(&calendar));

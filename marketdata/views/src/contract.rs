@@ -7,9 +7,7 @@ use protocol::futures::{
 };
 use protocol::{AccountId, Amount, AssetId, InstrumentId, Price, Quantity, Stamp, TradeId};
 
-use crate::bar::Candle;
 use crate::candles::Candles;
-use crate::interval::Interval;
 use crate::trades::{TradeRow, push_bounded};
 
 /// The number of funding payments that are kept per contract.
@@ -79,18 +77,6 @@ impl Contract {
     /// The name that the futures API shows for the wallet.
     pub fn margin_asset(&self) -> &str {
         self.definition.margin_asset.as_str()
-    }
-
-    /// The candles of the mark price, selected as in [`Candles::candles`].
-    pub fn mark_candles(
-        &self,
-        interval: Interval,
-        start: Option<Stamp>,
-        end: Option<Stamp>,
-        limit: usize,
-        now: Stamp,
-    ) -> Vec<Candle> {
-        self.marks.candles(interval, start, end, limit, now, 0)
     }
 
     pub(crate) fn set_prices(&mut self, set: &ContractPricesSet) {

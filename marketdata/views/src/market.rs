@@ -2,10 +2,12 @@
 
 use crate::History;
 use crate::auction::Auction;
+use crate::bar::Candle;
 use crate::candles::Candles;
 use crate::contract::Contract;
 use crate::depth::Depth;
 use crate::earlier::Earlier;
+use crate::interval::Interval;
 use crate::past::Past;
 use crate::reference::{Bucket, Reference};
 use crate::synthetic::SyntheticCandles;
@@ -460,6 +462,20 @@ impl Instrument {
         let average = ticker::average_price(&self.definition, candles, self.ticker_trade(), now);
         let is_hidden = self.is_delisted || self.awaits_recording();
         AveragePrice { price: if is_hidden { Price::ZERO } else { average.price }, ..average }
+    }
+
+    /// The candles of the mark price, selected as in [`Candles::candles`]. The gaps of a recording have none.
+    pub fn mark_candles(
+        &self,
+        interval: Interval,
+        span: (Option<Stamp>, Option<Stamp>),
+        limit: usize,
+        now: Stamp,
+    ) -> Vec<Candle> {
+        let Some(contract) = &self.contract else { return Vec::new() };
+        let is_recorded = self.candles.past().is_some_and(|it| !it.is_of_venue());
+        let periods_of = if is_recorded { &self.candles } else { &contract.marks };
+        contract.marks.selected(periods_of.select(interval, span, limit, now, 0))
     }
 
     /// Whether its recording begins later than the clock. Its reference price is then a future price.

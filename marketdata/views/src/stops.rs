@@ -9,7 +9,7 @@ use crate::interval::Calendar;
 use crate::trades::push_bounded;
 
 /// The number of stops that are kept per instrument. The time of an older one has candles without trades.
-const STOPS_MAX: usize = 2_000;
+const STOPS_MAX: usize = 5_000;
 
 part! {
     pub struct Stop {
@@ -52,7 +52,10 @@ impl Stops {
     pub(crate) fn replace_before(&mut self, end: Stamp, earlier: Stops) {
         let own = core::mem::replace(self, earlier);
         for stop in own.iter().filter(|stop| stop.until > end) {
-            self.push(Stop { from: stop.from.max(end), until: stop.until });
+            match self.0.back_mut().filter(|last| last.until == end && stop.from <= end) {
+                Some(last) => last.until = stop.until,
+                None => _ = self.push(Stop { from: stop.from.max(end), until: stop.until }),
+            }
         }
     }
 

@@ -25,6 +25,7 @@ const FLOATS_ALLOWED: &[&str] = &[
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",
     "gateway/server/src/metrics.rs",
+    "marketdata/recordings/src/path/related/",
 ];
 /// The crates that must be pure functions of their input.
 const PURE: &[&str] = &["common/protocol/src/", "engine/src/"];

@@ -26,6 +26,8 @@ impl Book {
             match *change {
                 Change::Candle(_)
                 | Change::Waypoint { .. }
+                | Change::Gap
+                | Change::Volume { .. }
                 | Change::Depth { .. }
                 | Change::Mark { .. }
                 | Change::MarkCandle(_)

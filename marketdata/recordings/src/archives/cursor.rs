@@ -67,10 +67,9 @@ impl Cursor {
         match scale.event(&row.event)? {
             // Other data moves this book, so it needs the trades here.
             event @ Event::Candle { .. } if all.listings[listing].detail != Detail::Trades => {
-                let expand = |candle| {
-                    self.paths.expand((listing, &all.listings[listing]), Stamp(time), &candle)
-                };
-                for update in candle(event).map(expand).unwrap_or_default() {
+                let expand =
+                    |candle| self.paths.expand(&all.listings, Stamp(time), &[(listing, candle)]);
+                for update in candle(event).into_iter().flat_map(expand).flatten() {
                     let trades = update.changes.iter().filter_map(trade);
                     self.ahead.extend(trades.map(|event| timed((update.time.0, event))));
                 }

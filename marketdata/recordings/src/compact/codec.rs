@@ -100,6 +100,7 @@ impl Encoder {
                 self.difference(0, time.0);
                 return;
             }
+            Change::Gap | Change::Volume { .. } => unreachable!("they are derived in a replay"),
             Change::Waypoint { price } => (WAYPOINT, None, Some(price), Quantity::ZERO),
             Change::Depth { quantity } => (DEPTH, None, None, quantity),
             Change::Level { side, price, quantity } => {

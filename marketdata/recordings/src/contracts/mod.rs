@@ -1,11 +1,13 @@
 //! The mark prices and funding rates of futures contracts (docs/reference/futures-markets.md).
 //!
 //! `files` opens their files and assigns them to listings, `funding` and `prices` convert the rows to updates,
-//! and `paths` turns candles of mark prices into marks that follow the traded price.
+//! and `paths` turns candles of mark prices into `marks` that follow the traded price and reach their `extremes`.
 
 mod coverage;
+mod extremes;
 mod files;
 mod funding;
+mod marks;
 mod paths;
 mod prices;
 

@@ -1,15 +1,16 @@
-//! Converts candles of mark prices to marks. Inside a candle the mark follows the traded price, stretched so that
-//! it has the candle's high where the traded price is highest, and its low where that is lowest. A liquidation
-//! then meets the book of that moment.
+//! Replaces the candles of mark prices in a recording by marks.
 
 use std::collections::VecDeque;
 
 use anyhow::{Error, Result, anyhow};
 use feed::escaped::Escaped;
 use feed::update::{Candle, Change, Detail, Listing, MarketUpdate};
-use protocol::{MILLISECOND_NS, Price, SECOND_NS, Stamp};
+use protocol::random::Random;
+use protocol::{MILLISECOND_NS, Price, SECOND_NS, Side, Stamp};
 
-use crate::book::ENTRIES_MAX;
+use super::extremes::RecentLags;
+use super::marks::{add_marks, follow_prices, price};
+use crate::book::{Book, ENTRIES_MAX};
 use crate::part::UpdateIterator;
 use crate::path::STEPS;
 use crate::time::shown;
@@ -25,10 +26,16 @@ pub(crate) struct MarkPaths {
     searched: Stamp,
     /// For each listing, the close time of the last mark candle.
     marked_until: Vec<Stamp>,
+    /// For each listing, those of the high and of the low.
+    lags: Vec<[RecentLags; 2]>,
+    /// The book of each listing that has mark candles, until its first trade.
+    untraded: Vec<Option<Book>>,
+    random: Random,
 }
 
 impl MarkPaths {
-    pub(crate) fn new(recorded: UpdateIterator, listings: &[Listing]) -> MarkPaths {
+    pub(crate) fn new(recorded: UpdateIterator, listings: &[Listing], seed: u64) -> MarkPaths {
+        let book = |it: &Listing| (it.contract.mark_candle_ns > 0).then(Book::default);
         MarkPaths {
             recorded: recorded.fuse(),
             listings: listings.to_vec(),
@@ -36,6 +43,9 @@ impl MarkPaths {
             damage: None,
             searched: Stamp(0),
             marked_until: vec![Stamp(0); listings.len()],
+            lags: vec![Default::default(); listings.len()],
+            untraded: listings.iter().map(book).collect(),
+            random: Random::lane(seed, 3),
         }
     }
 
@@ -52,7 +62,8 @@ impl MarkPaths {
                         shown(update.time.0)
                     ));
                 }
-                Some(Ok(update)) => {
+                Some(Ok(mut update)) => {
+                    self.add_middle(&mut update);
                     changes += update.changes.len();
                     self.ahead.push_back(update);
                 }
@@ -62,50 +73,46 @@ impl MarkPaths {
         }
     }
 
+    /// Without trades, the marks follow the middle of the book.
+    fn add_middle(&mut self, update: &mut MarketUpdate) {
+        let untraded = &mut self.untraded[update.listing];
+        untraded.take_if(|_| update.changes.iter().any(|it| price(it).is_some()));
+        if let Some(book) =
+            untraded.as_mut().filter(|_| !update.is_of_contract() && !update.is_gap())
+        {
+            update.changes.iter().for_each(|change| book.apply(change));
+            if let Some((bid, ask)) = book.best(Side::Buy).zip(book.best(Side::Sell)) {
+                update.changes.push(Change::Waypoint { price: Price(bid.0.midpoint(ask.0)) });
+            }
+        }
+    }
+
     /// Adds the marks of a candle to the updates in `ahead`.
     fn expand(&mut self, listing: usize, time: Stamp, candle: &Candle) {
         self.read_through(candle.until);
         let until = Stamp(candle.until.0.saturating_add(SECOND_NS));
         let mark = |mark| Change::Mark { mark, index: Price::ZERO, until };
-        let is_inside = |it: &MarketUpdate| it.listing == listing && it.time <= candle.until;
-        let inside = self.ahead.iter().filter(|it| is_inside(it));
+        let is_inside = |it: &&mut MarketUpdate| {
+            it.listing == listing
+                && it.time <= candle.until
+                && it.changes.iter().any(|it| price(it).is_some())
+        };
+        let mut inside = Vec::from_iter(self.ahead.iter_mut().filter(is_inside));
         // Real marks do not fit the generated path inside a longer traded candle.
-        let moves = inside.clone().filter(|it| it.changes.iter().any(|it| price(it).is_some()));
         let length = candle.until.0.saturating_sub(time.0);
-        if self.listings[listing].candle_ns > length + SECOND_NS && moves.count() <= STEPS {
+        if self.listings[listing].candle_ns > length + SECOND_NS && inside.len() <= STEPS {
             return;
         }
         self.marked_until[listing] = candle.until;
-        let changes = inside.flat_map(|it| &it.changes);
-        let traded = changes.filter_map(price).fold(None, |all: Option<[Price; 4]>, it| {
-            let [open, high, low, _] = all.unwrap_or([it; 4]);
-            Some([open, high.max(it), low.min(it), it])
-        });
         let [open, high, low, close] = candle.prices;
         let mut single = vec![(time, open)];
-        match traded.filter(|[_, high, low, _]| low < high) {
-            Some(traded) => {
-                let (stretch, mut second) = (Stretch::new(traded, candle.prices), 0);
-                for update in self.ahead.iter_mut().filter(|it| is_inside(it)) {
-                    // Real trades move the mark once a second, and at the extremes.
-                    let now = update.time.0 / SECOND_NS;
-                    let is_extreme = |it: Price| it == traded[1] || it == traded[2];
-                    let is_due = self.listings[listing].candle_ns > 0
-                        || now > second
-                        || update.changes.iter().filter_map(price).any(is_extreme);
-                    if is_due && add_marks(update, |it| mark(stretch.at(it))) {
-                        second = now;
-                    }
-                }
-            }
-            None => {
-                let third =
-                    candle.until.0.saturating_sub(time.0) / 3 / MILLISECOND_NS * MILLISECOND_NS;
-                let [first, second] = if close >= open { [low, high] } else { [high, low] };
-                single
-                    .extend([(Stamp(time.0 + third), first), (Stamp(time.0 + 2 * third), second)]);
-            }
-        }
+        follow_prices(&mut inside, (candle, until), &mut self.lags[listing], &mut self.random);
+        // With hardly any trades, the mark has to reach its extremes by itself.
+        let mut missed = if self.random.chance(1, 2) { vec![low, high] } else { vec![high, low] };
+        let is_reached = |price| inside.iter().any(|it| it.changes.contains(&mark(price)));
+        missed.retain(|it| ![open, close].contains(it) && !is_reached(*it));
+        let third = length / 3 / MILLISECOND_NS * MILLISECOND_NS;
+        single.extend([1, 2].map(|count| Stamp(time.0 + count * third)).into_iter().zip(missed));
         single.push((candle.until.max(time), close));
         for (time, price) in single {
             // A mark follows the trades of its time, and precedes the funding that is paid at it.
@@ -151,57 +158,8 @@ impl Iterator for MarkPaths {
         let Listing { candle_ns, detail, .. } = self.listings[update.listing];
         let until = update.time;
         if candle_ns > 0 && detail != Detail::Trades && until > self.marked_until[update.listing] {
-            add_marks(&mut update, |mark| Change::Mark { mark, index: Price::ZERO, until });
+            add_marks(&mut update, until, |price| price);
         }
         Some(Ok(update))
-    }
-}
-
-fn price(change: &Change) -> Option<Price> {
-    match *change {
-        Change::Trade { price, .. } | Change::Waypoint { price } => Some(price),
-        _ => None,
-    }
-}
-
-/// Adds a mark after each trade and waypoint. Returns whether there is any.
-fn add_marks(update: &mut MarketUpdate, mark_at: impl Fn(Price) -> Change) -> bool {
-    let count = update.changes.len();
-    let with_mark = |change: Change| {
-        let mark = price(&change).map(&mark_at);
-        [change].into_iter().chain(mark)
-    };
-    update.changes = std::mem::take(&mut update.changes).into_iter().flat_map(with_mark).collect();
-    update.changes.len() > count
-}
-
-/// Maps traded prices to marks, linearly between the four prices of both candles in ascending order.
-struct Stretch {
-    traded: [u64; 4],
-    marks: [u64; 4],
-}
-
-impl Stretch {
-    fn new(traded: [Price; 4], marks: [Price; 4]) -> Stretch {
-        let [traded, marks] = [traded, marks].map(|prices| {
-            let mut sorted = prices.map(|it| it.0);
-            sorted.sort_unstable();
-            sorted
-        });
-        Stretch { traded, marks }
-    }
-
-    fn at(&self, Price(price): Price) -> Price {
-        let Stretch { traded, marks } = self;
-        Price(match traded.partition_point(|it| *it < price) {
-            0 => marks[0],
-            _ if price >= traded[3] => marks[3],
-            above => {
-                let rise = u128::from(marks[above] - marks[above - 1]);
-                let part = u128::from(price - traded[above - 1]);
-                marks[above - 1]
-                    + (rise * part / u128::from(traded[above] - traded[above - 1])) as u64
-            }
-        })
     }
 }

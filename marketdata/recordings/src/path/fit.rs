@@ -7,11 +7,11 @@ use super::walk::{POINTS, Shape, Walk};
 
 /// A candle's prices as numbers of ticks.
 pub(super) struct Ticks {
-    tick: u64,
-    open: u64,
-    high: u64,
-    low: u64,
-    close: u64,
+    pub(super) tick: u64,
+    pub(super) open: u64,
+    pub(super) high: u64,
+    pub(super) low: u64,
+    pub(super) close: u64,
 }
 
 impl Ticks {

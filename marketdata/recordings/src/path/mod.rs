@@ -2,13 +2,18 @@
 //!
 //! The path must not tell how its candle ends. So it is a random walk that happens to have nearly the candle's
 //! shape (`walk`, `library`), at the volatility of the recent candles (`statistics`), stretched to fit exactly
-//! (`fit`). `trades` converts it to market updates, and `expanded` merges those with the rest of a recording.
+//! (`fit`). The candles of `related` symbols get their paths together. `trades` converts a path to market
+//! updates, with quantities from `volume`, and `expanded` merges those with the rest of a recording. `depth` adds
+//! the depth of the book.
 
+mod depth;
 mod expanded;
 mod fit;
 mod library;
+mod related;
 mod statistics;
 mod trades;
+mod volume;
 mod walk;
 
 use std::collections::HashMap;
@@ -17,39 +22,65 @@ use feed::update::{Candle, Listing, MarketUpdate};
 use protocol::Stamp;
 use protocol::random::Random;
 
+pub(crate) use depth::with_depth;
 pub(crate) use expanded::Expanded;
 use library::Libraries;
+use related::RelatedPaths;
 use statistics::Statistics;
 pub(crate) use trades::TRADES_MAX;
+pub use trades::step_time;
+use volume::RecentVolumes;
 pub(crate) use walk::STEPS;
 use walk::Walk;
 
 /// Converts the candles of any number of listings, each in time order.
 pub(crate) struct CandlePaths {
+    seed: u64,
     random: Random,
     libraries: Libraries,
+    related: Option<RelatedPaths>,
     statistics: HashMap<usize, Statistics>,
+    volumes: HashMap<usize, RecentVolumes>,
 }
 
 impl CandlePaths {
     pub(crate) fn new(seed: u64) -> CandlePaths {
         let (random, libraries) = (Random::lane(seed, 0), Libraries::new(seed));
-        CandlePaths { random, libraries, statistics: HashMap::new() }
+        let (related, statistics, volumes) = Default::default();
+        CandlePaths { seed, random, libraries, related, statistics, volumes }
     }
 
-    /// Returns the updates of a candle that opens at `time`. Their trades add up to exactly that candle.
+    /// Takes the candles of one period that opens at `time`, each with the index of its listing. Returns the
+    /// updates of each, whose trades add up to exactly that candle.
     pub(crate) fn expand(
         &mut self,
-        (index, listing): (usize, &Listing),
+        listings: &[Listing],
         time: Stamp,
-        candle: &Candle,
-    ) -> Vec<MarketUpdate> {
-        let ticks = fit::Ticks::of(candle, listing.tick);
-        let statistics = self.statistics.entry(index).or_default();
-        let estimate = statistics.add(ticks.shape());
-        let seed = self.libraries.pick(ticks.shape(), &estimate, &mut self.random);
-        let prices = ticks.fit(&Walk::new(seed, estimate.roughness));
-        trades::updates(&prices, (index, listing), (time, candle), &mut self.random)
+        candles: &[(usize, Candle)],
+    ) -> Vec<Vec<MarketUpdate>> {
+        let measured = Vec::from_iter(candles.iter().map(|&(index, ref candle)| {
+            let ticks = fit::Ticks::of(candle, listings[index].tick);
+            let estimate = self.statistics.entry(index).or_default().add(ticks.shape());
+            (index, ticks, estimate)
+        }));
+        let mut related = Vec::new();
+        if candles.len() > 1 {
+            let paths = self.related.get_or_insert_with(|| RelatedPaths::new(listings, self.seed));
+            related = paths.generate(time, &measured);
+        }
+        let (mut related, mut all) = (related.into_iter(), Vec::new());
+        for ((index, ticks, estimate), (_, candle)) in measured.into_iter().zip(candles) {
+            let prices = related.next().flatten().unwrap_or_else(|| {
+                let seed = self.libraries.pick(ticks.shape(), &estimate, &mut self.random);
+                ticks.fit(&Walk::new(seed, estimate.roughness))
+            });
+            let mut trades = trades::place(&prices, &mut self.random);
+            let volumes = self.volumes.entry(index).or_default();
+            let volume_left =
+                volumes.share(candle, listings[index].lot, &mut trades, &mut self.random);
+            all.push(trades::updates(index, &prices, (trades, volume_left), (time, candle.until)));
+        }
+        all
     }
 }
 

@@ -64,10 +64,11 @@ fn random_walk(
 /// Returns the prices of each update, in ticks.
 fn prices(updates: &[MarketUpdate]) -> Vec<Vec<i64>> {
     let price = |change: &Change| match *change {
-        Change::Trade { price, .. } | Change::Waypoint { price } => (price.0 / TICK) as i64,
+        Change::Trade { price, .. } | Change::Waypoint { price } => Some((price.0 / TICK) as i64),
+        Change::Volume { .. } => None,
         _ => panic!("{change:?}"),
     };
-    updates.iter().map(|update| update.changes.iter().map(price).collect()).collect()
+    updates.iter().map(|update| update.changes.iter().filter_map(price).collect()).collect()
 }
 
 #[test]
@@ -81,7 +82,7 @@ fn the_trades_of_any_candle_add_up_to_it() {
         let volume = random.pick(&[0, 1, 2, 7, 40, 1 << 40]);
         let bought = random.pick(&[0, 1.min(volume), volume / 2, volume]);
         let (time, candle) = candle(index, ticks, (volume, bought));
-        let updates = paths.expand((0, &listing()), time, &candle);
+        let updates = paths.expand(&[listing()], time, &[(0, candle)]).concat();
         assert!(updates.is_sorted_by_key(|it| it.time));
         assert_eq!((updates[0].time, updates[STEPS].time), (time, candle.until));
         let all = prices(&updates).concat();
@@ -110,7 +111,7 @@ fn the_trades_of_any_candle_add_up_to_it() {
 fn the_seed_decides_the_path() {
     let path = |seed| {
         let mut paths = CandlePaths::new(seed);
-        let expand = |(time, candle)| paths.expand((0, &listing()), time, &candle);
+        let expand = |(time, candle)| paths.expand(&[listing()], time, &[(0, candle)]).concat();
         random_walk(1, 5, 100, 1).flat_map(expand).collect::<Vec<_>>()
     };
     assert_eq!(path(1), path(1));
@@ -146,7 +147,7 @@ fn profits(
 ) -> BTreeMap<&'static str, Vec<i64>> {
     let (mut paths, mut profits) = (CandlePaths::new(seed), BTreeMap::<_, Vec<i64>>::new());
     for (time, candle) in candles {
-        let steps = prices(&paths.expand((0, &listing()), time, &candle));
+        let steps = prices(&paths.expand(&[listing()], time, &[(0, candle)]).concat());
         let last = |step: usize| steps[step][steps[step].len() - 1];
         for step in ENTRY_STEPS {
             let (price, rest) = (last(step), steps[step + 1..].concat());

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use feed::update::{Candle, Change, Listing, MarketUpdate};
+use feed::update::{Change, MarketUpdate};
 use protocol::random::Random;
 use protocol::{MILLISECOND_NS, Price, Quantity, Side, Stamp};
 
@@ -12,45 +12,45 @@ use super::walk::{MOVES, POINTS, STEPS};
 pub(crate) const TRADES_MAX: usize = 1 + 3 * STEPS;
 
 /// A point of the path at which there is a trade.
-struct PathTrade {
-    point: usize,
-    taker: Side,
-    lots: u64,
+pub(super) struct PathTrade {
+    pub(super) point: usize,
+    pub(super) taker: Side,
+    pub(super) quantity: Quantity,
 }
 
+/// `volume_left` is the volume after the first trade.
 pub(super) fn updates(
+    listing: usize,
     prices: &[Price; POINTS],
-    (index, listing): (usize, &Listing),
-    (time, candle): (Stamp, &Candle),
-    random: &mut Random,
+    (trades, volume_left): (Vec<PathTrade>, Quantity),
+    (open, close): (Stamp, Stamp),
 ) -> Vec<MarketUpdate> {
-    let lot = listing.lot.0.max(1);
-    let mut trades = place_trades(prices, random);
-    let bought = candle.bought.min(candle.volume).0 / lot;
-    share_volume(&mut trades, [bought, candle.volume.0 / lot - bought], random);
-    let mut trades = trades.into_iter().peekable();
-    let mut change_at = |point: usize| match trades.next_if(|it| it.point == point) {
-        Some(it) => Change::Trade {
-            taker: it.taker,
-            price: prices[point],
-            quantity: Quantity(it.lots * lot),
-        },
-        None => Change::Waypoint { price: prices[point] },
+    let trade = |it: PathTrade| Change::Trade {
+        taker: it.taker,
+        price: prices[it.point],
+        quantity: it.quantity,
     };
-    let update = |time, changes| MarketUpdate { listing: index, time, update_id: 0, changes };
+    let mut trades = trades.into_iter().peekable();
+    let mut change_at = |point: usize| {
+        trades
+            .next_if(|it| it.point == point)
+            .map_or(Change::Waypoint { price: prices[point] }, trade)
+    };
+    let update = |time, changes| MarketUpdate { listing, time, update_id: 0, changes };
     let mut updates = Vec::with_capacity(STEPS + 1);
-    updates.push(update(time, vec![change_at(0)]));
+    updates.push(update(open, vec![change_at(0), Change::Volume { quantity: volume_left }]));
     for step in 1..=STEPS {
         let first = (step - 1) * MOVES;
         let mut turns = turning_points(&prices[first..=first + MOVES]);
-        let mut changes = Vec::with_capacity(turns.count_ones() as usize + 1);
+        let mut changes = Vec::with_capacity(turns.count_ones() as usize + 2);
         changes.push(Change::Waypoint { price: prices[first] });
         while turns != 0 {
             changes.push(change_at(first + turns.trailing_zeros() as usize));
             turns &= turns - 1;
         }
-        updates.push(update(step_time(time, candle.until, step as u64), changes));
+        updates.push(update(step_time(open, close, step as u64), changes));
     }
+    updates[STEPS].changes.extend(trades.map(trade));
     updates
 }
 
@@ -63,15 +63,16 @@ fn turning_points(step: &[Price]) -> u64 {
     })
 }
 
-/// Steps end at whole milliseconds, so that no clock rounds a trade into the next candle.
-fn step_time(open: Stamp, close: Stamp, step: u64) -> Stamp {
+/// The time of a step inside a candle. Steps end at whole milliseconds, so that no clock rounds a trade
+/// into the next candle.
+pub fn step_time(open: Stamp, close: Stamp, step: u64) -> Stamp {
     let last = close.0.saturating_sub(open.0) / MILLISECOND_NS;
     Stamp(open.0 + last.min((last + 1) * step / STEPS as u64) * MILLISECOND_NS)
 }
 
 /// There is a trade at the open, at the end of each step, and where a step sets a new high or low. None of
 /// this depends on later prices.
-fn place_trades(prices: &[Price; POINTS], random: &mut Random) -> Vec<PathTrade> {
+pub(super) fn place(prices: &[Price; POINTS], random: &mut Random) -> Vec<PathTrade> {
     let mut points = Vec::with_capacity(TRADES_MAX);
     points.push(0);
     let (mut low, mut high) = (prices[0], prices[0]);
@@ -89,6 +90,10 @@ fn place_trades(prices: &[Price; POINTS], random: &mut Random) -> Vec<PathTrade>
     }
     points.sort_unstable();
     points.dedup();
+    // The last step needs a trade for the remaining volume of each side.
+    if points[points.len() - 2] < POINTS - MOVES {
+        points.push(POINTS - 1);
+    }
     let mut before = prices[0];
     let trade = |point: usize| {
         let taker = match prices[point].cmp(&std::mem::replace(&mut before, prices[point])) {
@@ -96,33 +101,7 @@ fn place_trades(prices: &[Price; POINTS], random: &mut Random) -> Vec<PathTrade>
             Ordering::Less => Side::Sell,
             Ordering::Equal => random.pick(Side::ALL),
         };
-        PathTrade { point, taker, lots: 0 }
+        PathTrade { point, taker, quantity: Quantity::ZERO }
     };
     points.into_iter().map(trade).collect()
-}
-
-/// Splits the lots that takers bought and sold into random parts. Each trade gets one, if there are enough.
-fn share_volume(trades: &mut [PathTrade], lots: [u64; 2], random: &mut Random) {
-    let count =
-        |trades: &[PathTrade], side| trades.iter().filter(|it| it.taker == side).count() as u64;
-    for &side in Side::ALL {
-        let (own, other) = (lots[side as usize], lots[side.opposite() as usize]);
-        let most = own.min(trades.len() as u64 - other.min(1));
-        while count(trades, side) > most && count(trades, side.opposite()) < other {
-            let nth = random.below(count(trades, side)) as usize;
-            let changed = trades.iter_mut().filter(|it| it.taker == side).nth(nth);
-            changed.into_iter().for_each(|it| it.taker = side.opposite());
-        }
-    }
-    for &side in Side::ALL {
-        let least = u64::from(lots[side as usize] >= count(trades, side));
-        let mut rest = lots[side as usize] - least * count(trades, side);
-        let of_side = trades.iter_mut().filter(|it| it.taker == side);
-        let weighted: Vec<_> = of_side.map(|it| (it, random.between(1, 32).pow(2))).collect();
-        let mut weights: u64 = weighted.iter().map(|it| it.1).sum();
-        for (trade, weight) in weighted {
-            let share = (u128::from(rest) * u128::from(weight) / u128::from(weights)) as u64;
-            (trade.lots, rest, weights) = (least + share, rest - share, weights - weight);
-        }
-    }
 }

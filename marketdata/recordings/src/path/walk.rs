@@ -64,6 +64,12 @@ impl Walk {
         Walk(points)
     }
 
+    /// The standard deviation of the last point.
+    pub(super) fn deviation(roughness: Roughness) -> usize {
+        const FOUR_BYTES_VARIANCE: usize = 21_845;
+        (FOUR_BYTES_VARIANCE * roughness.moves * STEPS).isqrt() * MOVES
+    }
+
     pub(super) fn shape(&self) -> Shape {
         let (low, high) =
             self.0.iter().fold((0, 0), |(low, high), it| (low.min(*it), high.max(*it)));

@@ -138,7 +138,10 @@ fn follow(book: &mut Option<Naive>, change: &Change, listing: &Listing) {
         (Change::Snapshot, _) => *book = Some(Vec::new()),
         (Change::Lost { .. }, _) => *book = None,
         (Change::Trade { .. } | Change::Waypoint { .. } | Change::Depth { .. }, _) => {}
-        (Change::Mark { .. } | Change::FundingRate { .. }, _) => {}
+        (
+            Change::Mark { .. } | Change::FundingRate { .. } | Change::Volume { .. } | Change::Gap,
+            _,
+        ) => {}
         (Change::Candle(_) | Change::MarkCandle(_), _) => panic!("a candle is played"),
         (_, None) => panic!("{change:?} without a book"),
         (Change::Level { side, price, quantity }, Some(book)) => {
@@ -168,6 +171,8 @@ fn described(update: &MarketUpdate) -> String {
     };
     let changes = update.changes.iter().map(|change| match *change {
         Change::Snapshot => "whole".to_owned(),
+        Change::Gap => "gap".to_owned(),
+        Change::Volume { quantity } => format!("volume {}", short(quantity.0)),
         Change::Lost { .. } => "lost".to_owned(),
         Change::Candle(_) | Change::MarkCandle(_) => "candle".to_owned(),
         Change::Mark { mark, .. } => format!("mark {}", short(mark.0)),

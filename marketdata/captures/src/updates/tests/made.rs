@@ -30,6 +30,8 @@ fn word(change: &Change) -> String {
     match change {
         Change::Candle(_)
         | Change::Waypoint { .. }
+        | Change::Gap
+        | Change::Volume { .. }
         | Change::Depth { .. }
         | Change::Mark { .. }
         | Change::MarkCandle(_)

@@ -1,0 +1,39 @@
+//! Warnings about candles that cannot be played as they were recorded.
+
+use feed::escaped::Escaped;
+use feed::update::{Change, Listing, MarketUpdate};
+
+use crate::interval::Interval;
+use crate::time::shown;
+
+/// The number of updates at the start of a recording whose times are checked.
+const CHECKED_MAX: usize = 2_000;
+
+/// Returns whole sentences.
+pub(crate) fn of(listings: &[Listing], updates: impl Iterator<Item = MarketUpdate>) -> Vec<String> {
+    let longest = listings.iter().filter(|it| it.candle_ns > 0).max_by_key(|it| it.candle_ns);
+    let Some(longest) = longest else { return Vec::new() };
+    let off_grid = updates.take(CHECKED_MAX).find_map(|it| off_grid(&listings[it.listing], &it));
+    let finer = listings.iter().find(|it| it.candle_ns < longest.candle_ns / 10 * 9).map(|it| {
+        format!(
+            "{} has finer data than {}, so they do not move together inside its candles. A bot that \
+             compares them sees price differences that never existed: take the same interval for all symbols.",
+            Escaped(&it.symbol),
+            Escaped(&longest.symbol)
+        )
+    });
+    off_grid.into_iter().chain(finer).collect()
+}
+
+fn off_grid(listing: &Listing, update: &MarketUpdate) -> Option<String> {
+    let Some(Change::Candle(candle)) = update.changes.last() else { return None };
+    let interval = Interval::of_length(candle.until.0.saturating_sub(update.time.0));
+    (!interval.is_on_grid(update.time.0)).then(|| {
+        format!(
+            "{} has a candle of {interval} that opens at {}, which is not on the UTC grid. Klines in UTC then \
+             mix two candles, and have generated prices. If the times are local, name their zone with --timezone.",
+            Escaped(&listing.symbol),
+            shown(update.time.0)
+        )
+    })
+}
