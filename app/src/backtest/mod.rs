@@ -6,6 +6,7 @@ mod clock;
 mod options;
 mod plan;
 mod results;
+mod review;
 mod run;
 mod venue;
 mod watch;

@@ -23,6 +23,7 @@ pub(super) struct Results {
     /// What happens after the end of the recording depends on when the bot is stopped, and is left out.
     end: Stamp,
     has_jumped: bool,
+    has_gaps: bool,
     account: AccountId,
     liquidations: Liquidations,
 }
@@ -40,6 +41,7 @@ impl Results {
             tracker: EventTracker::new(ACCOUNT, tracker),
             end: clock.to.unwrap_or(Stamp::NEVER),
             has_jumped: false,
+            has_gaps: false,
         })
     }
 
@@ -48,6 +50,9 @@ impl Results {
         self.reader.poll_some(EVENTS_PER_POLL, |seen| {
             if let Event::ClockMoved(it) = seen.event {
                 self.has_jumped |= it.movement.action == ClockAction::Jump;
+            }
+            if let Event::MirrorWithdrawn(it) = seen.event {
+                self.has_gaps |= it.reason.as_str() == mirror::NO_DATA;
             }
             if seen.command.stamp <= self.end {
                 self.tracker.apply(seen.event, seen.command.stamp);
@@ -89,10 +94,14 @@ impl Results {
                 !wrong_key.is_empty(),
                 "Orders with an unknown API key were rejected: use $KEY_A and $SECRET_A.",
             ),
+            (
+                self.has_gaps,
+                "The recording has gaps, in which no order is accepted or filled. `outcry market info` lists them.",
+            ),
             (summary.fills == 0, "The bot had no fills."),
             (
                 summary.fills > performance::ROWS_MAX as u64,
-                "Only the first 1,000,000 fills are listed.",
+                "Only the first 1,000,000 fills are listed and revalued.",
             ),
         ];
         warnings.extend(all.into_iter().filter(|it| it.0).map(|it| it.1.to_owned()));
@@ -101,6 +110,7 @@ impl Results {
                 "The skipped mark prices liquidated no position. Funding was paid.".to_owned(),
             );
         }
+        warnings.extend_from_slice(exchange.recording.caveats());
         warnings.extend(exchange.contracts.iter().flat_map(|it| it.warnings.clone()));
         Ok((summary, self.tracker.tracker.take_history().unwrap_or_default(), self.liquidations))
     }

@@ -19,6 +19,7 @@ use super::bot::Bot;
 use super::options::Backtest;
 use super::plan::{Pace, Plan};
 use super::results::Results;
+use super::review::revalue;
 use super::venue::Recorded;
 use super::watch::{Ending, Observation, Watch, announce};
 use super::{clock, venue};
@@ -131,7 +132,7 @@ impl Run<'_> {
         let (summary, history, liquidations) = results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
         let words = options.command.iter().map(|it| shell_word(&it.to_string_lossy()));
-        Ok(Outcome {
+        let outcome = Outcome {
             command: Vec::from_iter(words).join(" "),
             recordings: options.markets.market.iter().map(|it| it.display().to_string()).collect(),
             kinds: Vec::from_iter(BTreeSet::from_iter(exchange.listings.iter().map(kind))),
@@ -150,7 +151,10 @@ impl Run<'_> {
             summary,
             history,
             liquidations,
-        })
+            revaluation: None,
+            symbols: exchange.instruments.iter().map(|it| it.symbol.to_string()).collect(),
+        };
+        Ok(Outcome { revaluation: revalue(exchange, &outcome), ..outcome })
     }
 }
 

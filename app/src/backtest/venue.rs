@@ -56,7 +56,8 @@ pub(super) fn start(
     };
     let now = options.markets.now || plan.pace == Pace::RealTime;
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };
-    let (options, is_lockstep) = (options.clone(), plan.speed().is_none());
+    let (options, speed) = (options.clone(), plan.speed());
+    let is_lockstep = speed.is_none();
     serve_embedded(
         serve,
         markets,
@@ -68,8 +69,11 @@ pub(super) fn start(
             if is_lockstep && !config.is_given("server.rate_limits") {
                 config.local.gateway.rate_limits = false;
             }
-            if is_lockstep && !config.is_given("server.stream_messages_per_second") {
-                config.local.gateway.stream_messages_per_second = 0;
+            // This limit counts real seconds, in which a faster clock lets the bot send more.
+            if !config.is_given("server.stream_messages_per_second") {
+                let limit = &mut config.local.gateway.stream_messages_per_second;
+                let factor = speed.and_then(|it| it.0.div_ceil(SCALE).try_into().ok());
+                *limit = limit.saturating_mul(factor.unwrap_or(0));
             }
             demo.venue.deposits = deposits(&options, config, Recorded { instruments, contracts })?;
             Ok(())

@@ -7,9 +7,11 @@ mod json;
 mod outcome;
 pub mod progress;
 pub mod requests;
+mod revaluation;
 #[cfg(test)]
 mod tests;
 
 pub use html::html;
 pub use json::write_json;
 pub use outcome::{DataKind, Mode, Outcome, Problem, span_text};
+pub use revaluation::Revaluation;

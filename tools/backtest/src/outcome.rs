@@ -4,14 +4,19 @@ use std::fmt;
 use std::time::Duration;
 
 use certify::text::one_line;
-use performance::text::time;
-use performance::{History, Summary};
+use performance::text::{Figures, rounded, signed, time};
+use performance::{History, Ratio, Summary};
 use protocol::futures::LiquidationBegan;
-use protocol::{InstrumentId, MILLISECOND_NS, Stamp};
+use protocol::text::grouped;
+use protocol::{Amount, InstrumentId, MILLISECOND_NS, Stamp};
+
+use crate::revaluation::Revaluation;
 
 /// The exit code of a run that is not whole, and of one that a signal has stopped.
 const INCOMPLETE: u8 = 1;
 const INTERRUPTED: u8 = 130;
+/// The most symbols that a title names.
+const TITLE_SYMBOLS_MAX: usize = 4;
 /// A longer line is cut short in a terminal.
 const LINE_LENGTH_MAX: usize = 1_000;
 
@@ -152,6 +157,7 @@ pub struct Outcome {
     /// The bot's command line, and the recordings as they were named.
     pub command: String,
     pub recordings: Vec<String>,
+    pub symbols: Vec<String>,
     pub kinds: Vec<DataKind>,
     pub mode: Mode,
     pub mode_reason: String,
@@ -166,6 +172,8 @@ pub struct Outcome {
     pub settings: Vec<(&'static str, String)>,
     pub summary: Summary,
     pub history: History,
+    /// `None` unless candles were played.
+    pub revaluation: Option<Revaluation>,
     pub liquidations: Vec<(Stamp, LiquidationBegan)>,
 }
 
@@ -190,10 +198,47 @@ impl Outcome {
     }
 
     /// The name of a symbol that was traded, or that buy-and-hold holds.
-    pub(crate) fn symbol(&self, id: InstrumentId) -> &str {
+    pub fn symbol(&self, id: InstrumentId) -> &str {
         let traded = self.summary.symbols.iter().map(|it| (it.instrument, &it.symbol));
         let held = self.summary.benchmark.iter().map(|it| (it.0, &it.1));
         traded.chain(held).find(|it| it.0 == id).map_or("", |it| it.1)
+    }
+
+    /// The symbols of the recording, those with fills first.
+    pub(crate) fn title(&self) -> String {
+        let mut names = Vec::from_iter(self.symbols.iter().map(String::as_str));
+        names.sort_by_cached_key(|name| self.summary.symbols.iter().all(|it| it.symbol != *name));
+        match names.split_at_checked(TITLE_SYMBOLS_MAX) {
+            Some((first, more @ [_, ..])) => {
+                format!("{} and {} more", first.join(", "), more.len())
+            }
+            _ => names.join(", "),
+        }
+    }
+
+    /// The figures of the summary, and those that only a backtest has.
+    pub(crate) fn figures(&self) -> Figures {
+        let Outcome { summary, history, .. } = self;
+        let [mut result, money, mut trading] = summary.figures();
+        let number =
+            |ratio: Option<Ratio>| ratio.map_or("–".to_owned(), |it| rounded(Amount(it.0), 2));
+        if let Some(it) = self.revaluation {
+            let (revalued, all) = (grouped(it.fills), grouped(summary.fills));
+            let remark =
+                format!("{}, {revalued} of {all} fills at the next recorded price", summary.quote);
+            result.push(("Revalued profit", signed(summary.money(it.profit(summary))), remark));
+        }
+        result.push(("Sharpe ratio", number(history.sharpe_ratio()), String::new()));
+        trading.insert(2, ("Profit factor", number(history.profit_factor()), String::new()));
+        [result, money, trading]
+    }
+
+    fn revaluation_warning(&self) -> Option<String> {
+        self.revaluation?.warning(&self.summary)
+    }
+
+    pub(crate) fn all_warnings(&self) -> impl Iterator<Item = String> {
+        self.revaluation_warning().into_iter().chain(self.warnings.iter().cloned())
     }
 
     /// What any result of this run cannot know.
@@ -223,9 +268,10 @@ impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let line = |text: &str| one_line(text, LINE_LENGTH_MAX);
         let title = if self.problems.is_empty() { "Backtest" } else { "INCOMPLETE backtest" };
-        writeln!(f, "\n{title}: {}", self.played())?;
+        writeln!(f, "\n{title}: {}, {}", self.played(), line(&self.title()))?;
+        self.revaluation_warning().map_or(Ok(()), |it| writeln!(f, "Warning: {}", line(&it)))?;
         writeln!(f, "Mode: {}, because {}", self.mode.as_str(), line(&self.mode_reason))?;
-        write!(f, "{}", self.summary)?;
+        self.summary.write(self.figures(), f)?;
         if !(self.warnings.is_empty() && self.problems.is_empty()) {
             writeln!(f)?;
         }

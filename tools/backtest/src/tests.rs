@@ -38,6 +38,8 @@ fn outcome(minutes: u64) -> Outcome {
                 commission: Amount(1_000),
                 commission_asset: quote,
                 expected: None,
+                placed: time,
+                last_stop: Stamp(0),
             });
             tracker.close_order(order);
         }
@@ -57,6 +59,8 @@ fn outcome(minutes: u64) -> Outcome {
         summary: tracker.summary("a", vec![rejected]).unwrap(),
         history: tracker.take_history().unwrap(),
         liquidations: Vec::new(),
+        symbols: vec![MARKUP.to_owned()],
+        revaluation: None,
     }
 }
 
@@ -100,7 +104,8 @@ fn every_report_of_a_partial_run_says_so_and_has_the_recorded_dates() {
         Outcome { problems: vec![Problem::BotExited], end, shift_ms: 86_400_000, ..outcome(101) };
     let played = "2024-02-29 00:00:00 to 2024-02-29 01:40:00 UTC, 25 % of the recording";
     assert!(outcome.to_string().contains(&format!("INCOMPLETE backtest: {played}")));
-    assert!(html(&outcome).contains(&format!("Incomplete</p>\n<h1>{played}")));
+    let page = html(&Outcome { symbols: vec!["BTCUSDT".to_owned()], ..outcome.clone() });
+    assert!(page.contains(&format!("Incomplete</p>\n<h1>BTCUSDT, {played}")));
     let json = json(&outcome);
     assert_eq!((&json["complete"], &json["status"]), (&false.into(), &"bot-exited".into()));
     assert_eq!((outcome.exit_code(), &json["recordedFrom"]), (1, &(START_MS - 86_400_000).into()));

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use protocol::{Amount, InstrumentId, OrderId, Price, Quantity, SECOND_NS, Side, Stamp};
 
-use crate::math::Ratio;
+use crate::math::{Ratio, UNIT, mul_div};
 
 /// Fills and round trips beyond this number are counted, but not listed.
 pub const ROWS_MAX: usize = 1_000_000;
 /// When a run has more intervals than this, they become longer.
 const INTERVALS_MAX: u64 = 500;
+/// The same for the curves that charts zoom into.
+const FINE_INTERVALS_MAX: u64 = 2_000;
+const YEAR_NS: u64 = 365 * 86_400 * SECOND_NS;
 /// Candles are kept for this many symbols, and for all that the account trades.
 const UNTRADED_SYMBOLS_MAX: usize = 64;
 /// The lengths of intervals in seconds. Each divides the next, and beyond the last they double.
@@ -49,9 +52,14 @@ pub struct FillRow {
     pub quantity: Quantity,
     pub commission: Amount,
     pub commission_asset: String,
-    /// The commission and the slippage, in the quote asset of the report.
+    /// Its value, its commission and its slippage, in the quote asset of the report.
+    pub value: Amount,
     pub fee: Amount,
     pub slippage: Amount,
+    /// When its order was placed, moved or activated.
+    pub placed: Stamp,
+    /// When the account last had a stop order on the symbol.
+    pub last_stop: Stamp,
 }
 
 /// An order that sold something or closed a position, with its result. Amounts are in the quote asset of the report.
@@ -83,6 +91,8 @@ pub struct History {
     pub candles: BTreeMap<InstrumentId, Vec<Candle>>,
     pub fills: Vec<FillRow>,
     pub round_trips: Vec<RoundTrip>,
+    /// `equity` and `candles` with shorter intervals.
+    pub fine: Option<Box<History>>,
     began: Option<Stamp>,
 }
 
@@ -93,12 +103,12 @@ impl History {
     }
 
     pub(crate) fn add_equity(&mut self, point: EquityPoint) {
-        self.fit(point.time);
+        self.fit(point.time, FINE_INTERVALS_MAX);
         push_equity(&mut self.equity, point, self.interval_ns);
     }
 
     pub(crate) fn add_price(&mut self, id: InstrumentId, time: Stamp, price: Price) {
-        self.fit(time);
+        self.fit(time, FINE_INTERVALS_MAX);
         if self.candles.len() < UNTRADED_SYMBOLS_MAX || self.candles.contains_key(&id) {
             let candle = Candle { time, open: price, high: price, low: price, close: price };
             push_candle(self.candles.entry(id).or_default(), candle, self.interval_ns);
@@ -114,13 +124,46 @@ impl History {
         self.round_trips.extend((self.round_trips.len() < ROWS_MAX).then_some(trip));
     }
 
+    /// Returns the history of a run that has ended at `time`.
+    pub(crate) fn finish(mut self, time: Stamp) -> History {
+        let (equity, candles) = (self.equity.clone(), self.candles.clone());
+        self.fine = Some(Box::new(History { equity, candles, ..History::new(self.interval_ns) }));
+        self.fit(time, INTERVALS_MAX);
+        self
+    }
+
+    /// The mean return of the intervals divided by its standard deviation, scaled to a year. An interval without a
+    /// price has the return 0.
+    pub fn sharpe_ratio(&self) -> Option<Ratio> {
+        let [first, last] =
+            [self.equity.first()?, self.equity.last()?].map(|it| it.time.0 / self.interval_ns);
+        let count = i128::from(last - first + 1);
+        let (mut before, mut sum, mut squares) = (UNIT, 0, 0);
+        for growth in self.equity.iter().map(|it| UNIT + it.total_return.0) {
+            let change = mul_div(growth - before, UNIT, before);
+            (before, sum, squares) = (growth, sum + change, squares + mul_div(change, change, 1));
+        }
+        let deviations = Some(count * squares - mul_div(sum, sum, 1)).filter(|it| *it > 0)?;
+        let of_interval = mul_div(mul_div(sum, sum * (count - 1), count), UNIT * UNIT, deviations);
+        Some(Ratio(
+            mul_div(of_interval, YEAR_NS.into(), self.interval_ns.into()).isqrt() * sum.signum(),
+        ))
+    }
+
+    /// The profit of the winning round trips divided by the loss of the losing ones.
+    pub fn profit_factor(&self) -> Option<Ratio> {
+        let sum =
+            |sign: i128| self.round_trips.iter().map(|it| (it.profit().0 * sign).max(0)).sum();
+        Ratio::of(sum(1), sum(-1))
+    }
+
     /// Merges intervals until the run up to `time` has few enough.
-    fn fit(&mut self, time: Stamp) {
+    fn fit(&mut self, time: Stamp, intervals_max: u64) {
         let span = time.0.saturating_sub(self.began.get_or_insert(time).0);
-        if span / INTERVALS_MAX < self.interval_ns {
+        if span / intervals_max < self.interval_ns {
             return;
         }
-        let interval_ns = length_from(span / INTERVALS_MAX + 1);
+        let interval_ns = length_from(span / intervals_max + 1);
         for point in std::mem::take(&mut self.equity) {
             push_equity(&mut self.equity, point, interval_ns);
         }

@@ -15,6 +15,7 @@ mod history;
 mod ledger;
 mod math;
 mod prices;
+mod stops;
 mod summary;
 #[cfg(test)]
 mod tests;

@@ -49,6 +49,8 @@ fn run(quote: &str, script: &str) -> Tracker {
                     commission: amount(fee),
                     commission_asset: asset(fee_asset),
                     expected,
+                    placed: Stamp(0),
+                    last_stop: Stamp(0),
                 });
                 tracker.close_order(order);
             }

@@ -12,6 +12,9 @@ use crate::summary::Summary;
 /// The most symbols and reasons that are printed. The JSON has all.
 const LINES_MAX: usize = 10;
 
+/// Figures in groups, each figure as its label, its number and a remark.
+pub type Figures = [Vec<(&'static str, String, String)>; 3];
+
 /// A number rounded to at most 8 decimals, with groups of digits.
 pub fn rounded(Amount(units): Amount, decimals: u32) -> String {
     let step = 10u128.pow(8 - decimals);
@@ -52,8 +55,7 @@ impl Summary {
         rounded(amount, if is_small { 8 } else { 2 })
     }
 
-    /// The figures in groups, each figure as its label, its number and a remark.
-    pub fn figures(&self) -> [Vec<(&'static str, String, String)>; 3] {
+    pub fn figures(&self) -> Figures {
         let amount = |label, it| (label, self.money(it), self.quote.clone());
         let change = |label, it| (label, signed(self.money(it)), self.quote.clone());
         let plain = |label, number| (label, number, String::new());
@@ -143,12 +145,9 @@ impl Summary {
         let digits = price.0.unsigned_abs().checked_ilog10().unwrap_or(0);
         rounded(price, 13u32.saturating_sub(digits).clamp(2, 8))
     }
-}
 
-/// Lines for a terminal, indented by two spaces. Control characters in names are escaped.
-impl fmt::Display for Summary {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let groups = self.figures();
+    /// Writes lines for a terminal, indented by two spaces. Control characters in names are escaped.
+    pub fn write(&self, groups: Figures, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = groups.iter().flatten().map(|it| it.1.chars().count()).max().unwrap_or(0);
         let mut lines = Vec::new();
         for group in groups {
@@ -161,6 +160,12 @@ impl fmt::Display for Summary {
             f.write_char('\n')?;
         }
         Ok(())
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(self.figures(), f)
     }
 }
 

@@ -29,6 +29,9 @@ pub struct Fill {
     pub commission_asset: AssetId,
     /// The price against which a taker's slippage is measured.
     pub expected: Option<Price>,
+    /// As in [`FillRow`].
+    pub placed: Stamp,
+    pub last_stop: Stamp,
 }
 
 impl Fill {
@@ -390,6 +393,9 @@ impl Tracker {
             quantity,
             commission,
             commission_asset: self.prices.name(fill.commission_asset).to_owned(),
+            value: Amount(totals.turnover),
+            placed: fill.placed,
+            last_stop: fill.last_stop,
             fee: Amount(totals.fees),
             slippage: Amount(totals.slippage),
         });
@@ -409,7 +415,7 @@ impl Tracker {
             .into_iter()
             .for_each(|it| self.close_order(it));
         self.mark();
-        self.history.take()
+        self.history.take().map(|it| it.finish(self.now))
     }
 
     pub(crate) fn value(&self) -> i128 {

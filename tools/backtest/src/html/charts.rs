@@ -2,12 +2,13 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use certify::report_file::escaped;
 use certify::text::count;
 use performance::text::{exact, time};
-use performance::{Candle, Ratio, mul_div};
+use performance::{Candle, History, Ratio, mul_div};
 use protocol::{Amount, InstrumentId, SCALE, Side, Stamp};
 
 use super::plot::Plot;
@@ -20,8 +21,27 @@ const ONE: i128 = SCALE as i128;
 const BUY: &str = "M0 0l4.5 8h-9z";
 const SELL: &str = "M0 0l4.5 -8h-9z";
 
-fn times(outcome: &Outcome) -> (Stamp, Stamp) {
-    (outcome.recorded(outcome.summary.from), outcome.recorded(outcome.summary.to))
+/// What the charts show of a run.
+pub(super) struct View<'a> {
+    pub(super) outcome: &'a Outcome,
+    pub(super) history: &'a History,
+    /// By the exchange's clock.
+    pub(super) span: RangeInclusive<Stamp>,
+    pub(super) markers_max: usize,
+}
+
+impl View<'_> {
+    pub(super) fn charts(&self) -> String {
+        [equity(self), drawdown(self), markets(self)].concat()
+    }
+
+    fn times(&self) -> (Stamp, Stamp) {
+        (self.outcome.recorded(*self.span.start()), self.outcome.recorded(*self.span.end()))
+    }
+
+    fn points(&self) -> impl Iterator<Item = &performance::EquityPoint> + Clone {
+        self.history.equity.iter().filter(|it| self.span.contains(&it.time))
+    }
 }
 
 fn figure(class: &str, title: &str, legend: &str, chart: &str) -> String {
@@ -31,18 +51,21 @@ fn figure(class: &str, title: &str, legend: &str, chart: &str) -> String {
 }
 
 /// Both curves show what the start value has become, so transfers do not appear in them.
-pub(super) fn equity(outcome: &Outcome) -> String {
-    let Outcome { summary, history, .. } = outcome;
+fn equity(view: &View<'_>) -> String {
+    let outcome = view.outcome;
+    let (summary, history) = (&outcome.summary, view.history);
     let grown = |by: Ratio| mul_div(summary.start_value.0, ONE + by.0, ONE);
     let curve = |at: &dyn Fn(&performance::EquityPoint) -> Option<Ratio>| {
-        let points = history.equity.iter();
-        let points = points.filter_map(|it| Some((outcome.recorded(it.time), grown(at(it)?))));
-        Vec::from_iter([(times(outcome).0, summary.start_value.0)].into_iter().chain(points))
+        let before = history.equity.iter().rfind(|it| it.time < *view.span.start());
+        let first = grown(before.and_then(at).unwrap_or_default());
+        let points =
+            view.points().filter_map(|it| Some((outcome.recorded(it.time), grown(at(it)?))));
+        Vec::from_iter([(view.times().0, first)].into_iter().chain(points))
     };
     let own = curve(&|it| Some(it.total_return));
     let held = curve(&|it| summary.buy_and_hold_at(history, it.time));
     let values = own.iter().chain(&held).map(|it| it.1);
-    let plot = Plot::new(times(outcome), values, (summary.start_value.0 / 100_000).max(1));
+    let plot = Plot::new(view.times(), values, (summary.start_value.0 / 100_000).max(1));
     let shapes = format!(
         "<path class=\"held\" d=\"{}\"/><path class=\"own\" d=\"{}\"/>",
         plot.line(held.into_iter()),
@@ -54,10 +77,10 @@ pub(super) fn equity(outcome: &Outcome) -> String {
     figure("tall", &format!("Equity in {}", escaped(&summary.quote)), legend, &chart)
 }
 
-pub(super) fn drawdown(outcome: &Outcome) -> String {
-    let (from, to) = times(outcome);
-    let points = outcome.history.equity.iter();
-    let points = points.map(|it| (outcome.recorded(it.time), -100 * it.drawdown.0));
+fn drawdown(view: &View<'_>) -> String {
+    let outcome = view.outcome;
+    let (from, to) = view.times();
+    let points = view.points().map(|it| (outcome.recorded(it.time), -100 * it.drawdown.0));
     let points = [(from, 0)].into_iter().chain(points).chain([(to, 0)]);
     let plot = Plot::new((from, to), points.clone().map(|it| it.1), ONE / 100);
     let shape = format!("<path class=\"drawdown\" d=\"{}z\"/>", plot.line(points));
@@ -66,7 +89,8 @@ pub(super) fn drawdown(outcome: &Outcome) -> String {
 }
 
 /// The symbols with the most fills, or without any fills that of buy-and-hold.
-pub(super) fn markets(outcome: &Outcome) -> String {
+fn markets(view: &View<'_>) -> String {
+    let outcome = view.outcome;
     let mut symbols =
         Vec::from_iter(outcome.summary.symbols.iter().map(|it| (Reverse(it.fills), it.instrument)));
     if symbols.is_empty() {
@@ -76,7 +100,7 @@ pub(super) fn markets(outcome: &Outcome) -> String {
     let charts = symbols
         .iter()
         .take(MARKETS_MAX)
-        .filter_map(|(_, id)| Some(market(outcome, *id, outcome.history.candles.get(id)?)));
+        .filter_map(|(_, id)| Some(market(view, *id, view.history.candles.get(id)?)));
     let more = symbols.len().saturating_sub(MARKETS_MAX);
     let more = (more > 0).then(|| {
         format!("<small>Without a chart: {} with fills.</small>\n", count(more, "more symbol"))
@@ -84,20 +108,18 @@ pub(super) fn markets(outcome: &Outcome) -> String {
     charts.chain(more).collect()
 }
 
-fn market(outcome: &Outcome, id: InstrumentId, candles: &[Candle]) -> String {
-    let interval_ns = outcome.history.interval_ns;
+fn market(view: &View<'_>, id: InstrumentId, candles: &[Candle]) -> String {
+    let outcome = view.outcome;
+    let interval_ns = view.history.interval_ns;
+    let candles = Vec::from_iter(candles.iter().filter(|it| view.span.contains(&it.time)));
     let middle =
         |time: Stamp| outcome.recorded(Stamp(time.0 - time.0 % interval_ns + interval_ns / 2));
-    let groups = fill_groups(outcome, id);
+    let groups = fill_groups(view, id, interval_ns);
     let prices = candles.iter().flat_map(|it| [it.low.0, it.high.0]).map(i128::from);
     let step_min = prices.clone().max().unwrap_or(0) / 1_000_000;
-    let plot = Plot::new(
-        times(outcome),
-        prices.chain(groups.values().map(|it| it.price)),
-        step_min.max(1),
-    );
-    let half =
-        (plot.x(Stamp(times(outcome).0.0.saturating_add(interval_ns))) * 7 / 20).clamp(1, 60);
+    let plot =
+        Plot::new(view.times(), prices.chain(groups.values().map(|it| it.price)), step_min.max(1));
+    let half = (plot.x(Stamp(view.times().0.0.saturating_add(interval_ns))) * 7 / 20).clamp(1, 60);
     let [mut wicks, mut rising, mut falling] = [(); 3].map(|()| String::new());
     for it in candles {
         let x = plot.x(middle(it.time));
@@ -143,10 +165,16 @@ struct FillGroup {
     price: i128,
 }
 
-fn fill_groups(outcome: &Outcome, id: InstrumentId) -> BTreeMap<(u64, bool), FillGroup> {
+/// If there would be too many groups, each covers several candles.
+fn fill_groups(
+    view: &View<'_>,
+    id: InstrumentId,
+    interval_ns: u64,
+) -> BTreeMap<(u64, bool), FillGroup> {
     let mut groups = BTreeMap::new();
-    for fill in outcome.history.fills.iter().filter(|it| it.instrument == id) {
-        let key = (fill.time.0 / outcome.history.interval_ns, fill.side == Side::Buy);
+    let fills = view.outcome.history.fills.iter();
+    for fill in fills.filter(|it| it.instrument == id && view.span.contains(&it.time)) {
+        let key = (fill.time.0 / interval_ns, fill.side == Side::Buy);
         let group = groups.entry(key).or_insert(FillGroup {
             time: fill.time,
             fills: 0,
@@ -157,5 +185,5 @@ fn fill_groups(outcome: &Outcome, id: InstrumentId) -> BTreeMap<(u64, bool), Fil
         (group.fills, group.quantity) = (group.fills + 1, group.quantity + quantity);
         group.price += mul_div(price - group.price, quantity, group.quantity);
     }
-    groups
+    if groups.len() > view.markers_max { fill_groups(view, id, 2 * interval_ns) } else { groups }
 }

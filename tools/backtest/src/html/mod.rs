@@ -3,6 +3,7 @@
 mod charts;
 mod plot;
 mod tables;
+mod zoom;
 
 use certify::report_file::{escaped, html_page};
 
@@ -16,9 +17,7 @@ pub fn html(outcome: &Outcome) -> String {
     let limits = outcome.limits().into_iter().map(|it| format!("<li>{}", escaped(it)));
     let parts = [
         head(outcome),
-        charts::equity(outcome),
-        charts::drawdown(outcome),
-        charts::markets(outcome),
+        zoom::charts(outcome),
         format!("<h2>Figures</h2>\n{}", figures(outcome)),
         tables::symbols(outcome),
         tables::liquidations(outcome),
@@ -31,7 +30,7 @@ pub fn html(outcome: &Outcome) -> String {
             limits.collect::<String>()
         ),
     ];
-    html_page("Backtest", STYLE, &parts.concat())
+    html_page(&format!("Backtest of {}", escaped(&outcome.title())), STYLE, &parts.concat())
 }
 
 fn head(outcome: &Outcome) -> String {
@@ -39,20 +38,27 @@ fn head(outcome: &Outcome) -> String {
         true => ("good", "Complete"),
         false => ("bad", "Incomplete"),
     };
-    let figures = outcome.summary.figures().concat();
+    let figures = outcome.figures().concat();
     let last = match outcome.summary.futures {
         Some(_) => ["Funding", "Liquidations"],
         None => ["Trades", "Win rate"],
     };
-    let shown = [["Profit", "Return"], ["Buy and hold", "Maximum drawdown"], last].concat();
+    let shown = [
+        ["Profit", "Return"],
+        ["Buy and hold", "Maximum drawdown"],
+        ["Revalued profit", "Sharpe ratio"],
+        last,
+    ]
+    .concat();
     let totals =
         figures.iter().filter(|it| shown.contains(&it.0)).map(|(label, number, remark)| {
             format!("<div><dt>{label}<dd>{number} <span>{}</span></div>", escaped(remark))
         });
-    let warnings = outcome.warnings.iter().cloned().chain(outcome.summary.caveats());
+    let warnings = outcome.all_warnings().chain(outcome.summary.caveats());
     format!(
-        "<p class=\"state {class}\">{state}</p>\n<h1>{}</h1>\n<p class=\"command\"><code>{}</code></p>\n\
+        "<p class=\"state {class}\">{state}</p>\n<h1>{}, {}</h1>\n<p class=\"command\"><code>{}</code></p>\n\
          {}{}<dl class=\"totals\">{}</dl>\n",
+        escaped(&outcome.title()),
         outcome.played(),
         escaped(&outcome.command),
         notes("bad", "These are not the figures of a whole run", outcome.problems.iter()),
@@ -72,7 +78,7 @@ fn notes(class: &str, title: &str, lines: impl Iterator<Item = impl ToString>) -
 }
 
 fn figures(outcome: &Outcome) -> String {
-    let groups = outcome.summary.figures().map(|group| {
+    let groups = outcome.figures().map(|group| {
         let rows = group.iter().map(|(label, number, remark)| {
             format!("<div><dt>{label}<dd>{number} <span>{}</span></div>", escaped(remark))
         });

@@ -302,6 +302,8 @@ impl Day<'_> {
                 commission,
                 commission_asset,
                 expected,
+                placed: Stamp(0),
+                last_stop: Stamp(0),
             };
             Some((trade, fill))
         })?;
