@@ -155,9 +155,11 @@ fn run(command: Command) -> Result<u8> {
             verify::inspect(bundle::open(&data.path())?.folder(), out).map(|()| true)?
         }
         Command::ReplayCapture(Capture::Lobster { messages, book }) => {
-            captures::lobster(&messages, book.as_deref(), out)?
+            recordings::captures::lobster(&messages, book.as_deref(), out)?
         }
-        Command::ReplayCapture(Capture::Bitstamp { log }) => captures::bitstamp(&log, out)?,
+        Command::ReplayCapture(Capture::Bitstamp { log }) => {
+            recordings::captures::bitstamp(&log, out)?
+        }
         Command::Report(args) => report_query::report(&args, &signals()?).map(|()| true)?,
         Command::Feed(Feed::Watch(args)) => feed::watch(&args, &signals()?).map(|()| true)?,
         Command::Feed(Feed::Record(args)) => feed::record(&args, &signals()?, out)?,
@@ -168,7 +170,9 @@ fn run(command: Command) -> Result<u8> {
         Command::Bench(Bench::Engine(args)) => {
             workload::bench_engine(&args.ops, args.book_only, out).map(|()| true)?
         }
-        Command::ReplayCapture(Capture::CmeMbo { files }) => captures::cme_mbo(&files, out)?,
+        Command::ReplayCapture(Capture::CmeMbo { files }) => {
+            recordings::captures::cme_mbo(&files, out)?
+        }
     };
     out.flush()?;
     Ok(u8::from(!passed))

@@ -10,8 +10,8 @@ mod watch;
 
 use clap::Subcommand;
 
-pub use captures::feeds::{Replay, replay};
 pub use record::{Record, record};
+pub use recordings::captures::feeds::{Replay, replay};
 pub use venues::Venues;
 pub use watch::{Watch, watch};
 

@@ -20,8 +20,6 @@ mod message;
 pub mod multiplier;
 pub mod naive;
 pub mod normalizer;
-pub mod player;
-pub mod recordings;
 pub mod scan;
 pub mod session;
 pub mod shell;

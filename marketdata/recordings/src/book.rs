@@ -6,6 +6,8 @@ use anyhow::{Result, ensure};
 use feed::update::{Change, MarketUpdate};
 use protocol::{Price, Quantity, Side, Stamp};
 
+use crate::ladder::Ladders;
+
 /// The maximum number of levels or orders in one book.
 pub(crate) const ENTRIES_MAX: usize = 4_000_000;
 
@@ -24,7 +26,7 @@ pub(crate) struct Book {
     pub(crate) is_valid: bool,
     pub(crate) is_in_gap: bool,
     update_id: u64,
-    levels: [BTreeMap<Price, Quantity>; 2],
+    levels: Ladders<Quantity>,
     orders: BTreeMap<u64, Order>,
     queues: [BTreeSet<(Price, u64, u64)>; 2],
     arrivals: u64,
@@ -64,7 +66,7 @@ impl Book {
     }
 
     pub(crate) fn size(&self) -> usize {
-        self.levels.iter().map(BTreeMap::len).sum::<usize>() + self.orders.len()
+        self.levels.count() + self.orders.len()
     }
 
     pub(crate) fn apply(&mut self, change: &Change) {
@@ -97,9 +99,9 @@ impl Book {
 
     pub(crate) fn set(&mut self, side: Side, price: Price, quantity: Quantity) {
         match quantity.is_zero() {
-            true => self.levels[side as usize].remove(&price),
-            false => self.levels[side as usize].insert(price, quantity),
-        };
+            true => _ = self.levels.remove(side, price.0),
+            false => self.levels.set(side, price.0, quantity),
+        }
     }
 
     fn reduce(&mut self, id: u64, left: Quantity) {
@@ -120,12 +122,12 @@ impl Book {
     }
 
     pub(crate) fn quantity(&self, side: Side, price: Price) -> Quantity {
-        self.levels[side as usize].get(&price).copied().unwrap_or_default()
+        self.levels.get(side, price.0).copied().unwrap_or_default()
     }
 
     pub(crate) fn best(&self, side: Side) -> Option<Price> {
-        let orders = self.queues[side as usize].iter().map(|(price, ..)| price);
-        let mut prices = self.levels[side as usize].keys().chain(orders).copied();
+        let orders = self.queues[side as usize].iter().map(|(price, ..)| *price);
+        let mut prices = self.levels.best(side).map(Price).into_iter().chain(orders);
         match side {
             Side::Buy => prices.next_back(),
             Side::Sell => prices.next(),
@@ -138,15 +140,15 @@ impl Book {
 
     /// Returns [`Change::Snapshot`] and the contents: levels from the best on, and orders in arrival order.
     pub(crate) fn snapshot(&self) -> Vec<Change> {
-        let [bids, asks] = &self.levels;
         let mut changes = vec![Change::Snapshot];
         if let Some(quantity) = self.depth {
             changes.push(Change::Depth { quantity });
             changes.extend(self.price.map(|price| Change::Waypoint { price }));
             changes.extend(self.volume.map(|quantity| Change::Volume { quantity }));
         }
-        changes.extend(bids.iter().rev().map(|(price, it)| level(Side::Buy, price.0, it.0)));
-        changes.extend(asks.iter().map(|(price, it)| level(Side::Sell, price.0, it.0)));
+        for &side in Side::ALL {
+            changes.extend(self.levels.levels(side).map(|(price, it)| level(side, price, it.0)));
+        }
         let mut orders: Vec<_> = self.orders.iter().collect();
         orders.sort_unstable_by_key(|(_, order)| order.arrival);
         changes.extend(orders.into_iter().map(|(&order, it)| Change::Add {

@@ -1,5 +1,4 @@
-//! The adapter for files that `captures` reads. That crate pushes updates, so a thread and a channel turn
-//! them into an iterator.
+//! The files that `captures` replays, as a part of a recording.
 
 use std::mem::take;
 use std::ops::ControlFlow;
@@ -8,8 +7,8 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::{iter, thread};
 
+use crate::captures::updates::{Kind, listings_and_end, updates};
 use anyhow::{Result, anyhow};
-use captures::updates::{Kind, listings_and_end, play};
 use feed::escaped::Escaped;
 use feed::update::{Listing, MarketUpdate};
 use protocol::Stamp;
@@ -18,10 +17,6 @@ use crate::date::{self, DateOrder, WrittenTime};
 use crate::input::Input;
 use crate::part::{Findings, Part, UpdateIterator};
 use crate::symbol::{Options, assets, in_path};
-
-/// The number of changes per batch, and the maximum number of queued batches.
-const BATCH_CHANGES: usize = 2_048;
-const BATCHES_MAX: usize = 4;
 
 pub(crate) struct CaptureFiles {
     kind: Kind,
@@ -59,22 +54,6 @@ impl CaptureFiles {
             found.into_iter().zip(named).filter(|(_, it)| options.wants(&it.symbol)).unzip();
         Ok(CaptureFiles { kind, paths, played, listings, end })
     }
-
-    /// Sends the updates until the receiver is dropped.
-    fn send(&self, to: &SyncSender<Vec<MarketUpdate>>) -> Result<()> {
-        let (mut batch, mut changes) = (Vec::new(), 0);
-        let played = play(self.kind, &self.paths, &self.played, &mut |update| {
-            changes += update.changes.len().max(1);
-            batch.push(update);
-            if changes < BATCH_CHANGES {
-                return ControlFlow::Continue(());
-            }
-            changes = 0;
-            to.send(take(&mut batch)).map_or(ControlFlow::Break(()), ControlFlow::Continue)
-        });
-        let _ = to.send(batch);
-        played
-    }
 }
 
 /// Returns the first bytes of a file, or none if it cannot be read; its reader reports the error later.
@@ -109,14 +88,6 @@ impl Part for CaptureFiles {
     }
 
     fn updates(self: Arc<Self>, _: u64) -> Result<UpdateIterator> {
-        let (sender, batches) = sync_channel(BATCHES_MAX);
-        let reader =
-            thread::Builder::new().name("capture".into()).spawn(move || self.send(&sender))?;
-        let end = iter::once_with(|| {
-            reader.join().unwrap_or_else(|_| Err(anyhow!("the reader of a capture has failed")))
-        });
-        Ok(Box::new(
-            batches.into_iter().flatten().map(Ok).chain(end.filter_map(Result::err).map(Err)),
-        ))
+        updates(self.kind, &self.paths, &self.played)
     }
 }

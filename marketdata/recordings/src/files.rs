@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use crate::captures::updates::Kind as Capture;
+use crate::databento::OtherSchema;
 use anyhow::{Context, Result, bail, ensure};
-use captures::databento::OtherSchema;
-use captures::updates::Kind as Capture;
 use cli_support::open::{Archive, Kind, home};
 use cli_support::progress::Progress;
 

@@ -6,7 +6,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow, ensure};
-use captures::databento::as_csv;
+use crate::databento::as_csv;
 use cli_support::open::{self, Archive, Stream};
 use feed::escaped::Escaped;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use captures::updates::divisor;
+use crate::captures::listing::divisor;
 use feed::time::{MILLISECOND_NS, SECOND_NS};
 use protocol::MINUTE_NS;
 use protocol::date::{day_of_month, month_of_day};

@@ -5,15 +5,19 @@
 //! converts them to updates. `captured` and `compact` read captures and our own format. `merge` merges all
 //! three, after `path` has converted candles to trades. `contracts` adds the mark prices and funding rates of
 //! futures. No file of prices is ever loaded into memory as a whole.
+//!
+//! `messages` reads recorded feeds, and `captures` replays those and recorded orders. Both use `lines`.
 #![deny(clippy::float_arithmetic)]
 
 mod archives;
 mod book;
 mod captured;
+pub mod captures;
 mod caveats;
 mod compact;
 mod contracts;
 mod convert;
+mod databento;
 mod date;
 mod files;
 mod formats;
@@ -21,7 +25,10 @@ mod gaps;
 mod info;
 mod input;
 mod interval;
+mod ladder;
+mod lines;
 mod merge;
+pub mod messages;
 mod part;
 mod path;
 mod recording;

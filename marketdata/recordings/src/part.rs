@@ -9,6 +9,20 @@ use feed::update::{Listing, MarketUpdate};
 /// Market updates in time order. It is not polled again after its end or an error.
 pub(crate) type UpdateIterator = Box<dyn Iterator<Item = Result<MarketUpdate>> + Send>;
 
+/// The updates of a reader that appends some with each call, and returns whether there are more.
+pub(crate) fn in_batches(
+    mut read: impl FnMut(&mut Vec<MarketUpdate>) -> Result<bool> + Send + 'static,
+) -> UpdateIterator {
+    let mut has_more = true;
+    let batches = std::iter::from_fn(move || {
+        let mut updates = Vec::new();
+        let outcome = has_more.then(|| read(&mut updates))?;
+        has_more = matches!(outcome, Ok(true));
+        Some(updates.into_iter().map(Ok).chain(outcome.err().map(Err)))
+    });
+    Box::new(batches.flatten())
+}
+
 /// Files that are played together.
 pub(crate) trait Part: Send + Sync {
     fn listings(&self) -> &[Listing];

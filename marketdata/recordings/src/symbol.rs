@@ -1,6 +1,6 @@
 //! The options for reading files, the symbol in a file's path, and its base and quote assets.
 
-use captures::updates::split_symbol;
+use crate::captures::listing::split_symbol;
 use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
 

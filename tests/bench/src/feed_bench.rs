@@ -10,12 +10,12 @@ use clap::Args;
 use feed::adapter::{Action, Depth, ParsedMessage, Sink, Venue};
 use feed::binance::Binance;
 use feed::naive::{BookTicker, CombinedMessage, NaiveBook, Snapshot, TradeMessage, Update};
-use feed::recordings::{MarketOption, RecordedKind, Recordings};
 use feed::session::{Session, SessionOptions, Source};
 use marketdata::{Imbalance, OBI_LEVELS};
 use protocol::Side;
 use protocol::feed::FeedEvent;
 use protocol::text::grouped;
+use recordings::messages::{MarketOption, RecordedKind, Recordings};
 
 use crate::{Result, machine};
 

@@ -15,7 +15,7 @@ fn contains(report: &[u8], lines: &[&str]) {
 #[track_caller]
 fn check_lobster(messages: &Path, book: Option<&Path>, lines: &[&str]) {
     let mut report = Vec::new();
-    let passed = captures::lobster(messages, book, &mut report).unwrap();
+    let passed = recordings::captures::lobster(messages, book, &mut report).unwrap();
     contains(&report, lines);
     assert!(passed, "{}", String::from_utf8_lossy(&report));
 }
@@ -61,7 +61,7 @@ fn files_that_are_no_pair_are_rejected_with_their_location() {
     let messages = recording("lobster-nasdaq/AAPL_2012-06-21_first999_message_10.csv.gz");
     let Some(messages) = messages else { return };
     let rejected = |book: Option<&Path>| {
-        let error = captures::lobster(&messages, book, &mut Vec::new()).unwrap_err();
+        let error = recordings::captures::lobster(&messages, book, &mut Vec::new()).unwrap_err();
         format!("{error:#}")
     };
     assert!(
@@ -77,7 +77,7 @@ fn files_that_are_no_pair_are_rejected_with_their_location() {
 fn bitstamps_trades_are_made_in_order() {
     let Some(log) = recording("bitstamp-l3/bitstamp_btcusd_20150501_part1.log.gz") else { return };
     let mut report = Vec::new();
-    let passed = captures::bitstamp(&log, &mut report).unwrap();
+    let passed = recordings::captures::bitstamp(&log, &mut report).unwrap();
     contains(&report, &["trades: 328 printed", "engine fills: 290, 7 of them not printed"]);
     let text = String::from_utf8_lossy(&report);
     let in_order =
@@ -93,7 +93,7 @@ fn bitstamps_trades_are_made_in_order() {
 fn cmes_trades_fill_the_exchanges_orders() {
     let Some(file) = recording("cme-mbo/esh4_20231225_part1.csv.gz") else { return };
     let mut report = Vec::new();
-    let passed = captures::cme_mbo(&[file], &mut report).unwrap();
+    let passed = recordings::captures::cme_mbo(&[file], &mut report).unwrap();
     contains(
         &report,
         &[

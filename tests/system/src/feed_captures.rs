@@ -8,14 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::path::PathBuf;
 
-use captures::feeds::{Expectations, Pace, Replay, play, replay};
 use cli_support::Signals;
 use feed::adapter::{Action, Note, Sink};
 use feed::decimal::Decimal;
-use feed::player::Player;
-use feed::recordings::{RecordedEvent, RecordedKind, Recordings};
 use feed::session::SessionOptions;
 use protocol::feed::FeedEvent;
+use recordings::captures::feeds::{Expectations, Pace, Replay, play, replay};
+use recordings::messages::{Player, RecordedEvent, RecordedKind, Recordings};
 use serde_json::Value;
 
 use test_support::recording;
@@ -132,7 +131,7 @@ fn a_recording_says_the_same_in_pieces_of_any_length() {
     for capture in [&CAPTURES[1], &CAPTURES[6], &CAPTURES[7]] {
         let (Some(files), Some(expect)) = (files(capture), prefix(capture)) else { continue };
         for lengths in [vec![1], vec![7, 1, 4_096, 13]] {
-            let sources = files.iter().map(|path| -> (&str, Box<dyn Read>) {
+            let sources = files.iter().map(|path| -> (&str, Box<dyn Read + Send>) {
                 let lengths = lengths.clone().into_iter().cycle();
                 ("pieces", Box::new(Pieces { reader: std::fs::File::open(path).unwrap(), lengths }))
             });

@@ -38,8 +38,7 @@ const ROWS: &[Row] = &[
     row("marketdata/feed", "feed", "protocol store marketdata"),
     row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
     row("marketdata/itch", "itch", "protocol cli-support tls store bus marketdata"),
-    row("marketdata/captures", "captures", "protocol cli-support engine marketdata feed"),
-    row("marketdata/recordings", "recordings", "protocol cli-support feed captures"),
+    row("marketdata/recordings", "recordings", "protocol cli-support engine marketdata feed"),
     row("gateway/accounts", "accounts", "protocol"),
     row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts"),
     row("gateway/core", "gateway-core", "protocol tls marketdata accounts"),
@@ -123,11 +122,11 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed report client clients bench xtask inspect captures recordings certify drill soak performance backtest sbe",
+        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed report client clients bench xtask inspect recordings certify drill soak performance backtest sbe",
     ),
     (
         "anyhow",
-        "outcry config xtask bus colo cli-support node inspect captures certify drill workload recordings mirror itch simulation soak",
+        "outcry config xtask bus colo cli-support node inspect certify drill workload recordings mirror itch simulation soak",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.

@@ -71,7 +71,9 @@ impl<R: Read> Read for Decompressor<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.0.read(buffer).map_err(|error| {
             let what = match error.kind() {
-                ErrorKind::UnexpectedEof => format!("the {} ends in the middle", self.1),
+                ErrorKind::UnexpectedEof => {
+                    return io::Error::new(ErrorKind::InvalidData, Truncated(self.1));
+                }
                 ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::Other => {
                     format!("the {} is damaged ({error})", self.1)
                 }
@@ -79,5 +81,23 @@ impl<R: Read> Read for Decompressor<R> {
             };
             io::Error::new(ErrorKind::InvalidData, format!("{what}: download or copy it again"))
         })
+    }
+}
+
+/// Error: a compressed file lacks its end. What was read before is valid.
+#[derive(Debug, Clone, Copy, thiserror::Error)]
+#[error("the {0} ends in the middle: download or copy it again")]
+pub struct Truncated(&'static str);
+
+impl Truncated {
+    pub fn of(error: &io::Error) -> Option<Truncated> {
+        error.get_ref()?.downcast_ref().copied()
+    }
+}
+
+/// The missing part of the file.
+impl Read for Truncated {
+    fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+        Err(io::Error::new(ErrorKind::InvalidData, *self))
     }
 }

@@ -5,7 +5,7 @@ use std::io::{BufReader, Cursor, Read};
 use anyhow::{Context, Result, bail};
 
 use super::buffer::{BUFFER_LENGTH, Stream};
-use super::compression::{self, Container};
+use super::compression::{self, Container, Truncated};
 use super::unicode;
 
 /// The most nested layers of compression. A `.csv.gz` in a zip archive has two.
@@ -26,7 +26,9 @@ pub(super) fn decoded(
 ) -> Result<Stream> {
     let mut head = Vec::with_capacity(HEAD_LENGTH);
     let read = reader.by_ref().take(HEAD_LENGTH as u64).read_to_end(&mut head);
-    read.context("cannot read")?;
+    if let Err(error) = read {
+        reader = Box::new(Truncated::of(&error).ok_or(error).context("cannot read")?);
+    }
     let form = Container::of(&head);
     let content = Cursor::new(head).chain(reader).take(STREAMED_BYTES_MAX);
     let unpacked = match form {

@@ -22,6 +22,7 @@ use anyhow::{Context, Result, anyhow, bail};
 
 pub use archive::Archive;
 pub use buffer::Stream;
+pub use compression::Truncated;
 pub use decode::STREAMED_BYTES_MAX;
 pub use file::InputFile;
 pub use kind::Kind;
@@ -44,6 +45,11 @@ pub fn stream(path: &Path) -> Result<Stream> {
     }
     let file = if is_input { File::open("/dev/stdin") } else { File::open(&path) };
     decode_file(Box::new(file.context("cannot read")?), &path)
+}
+
+/// As [`stream`], for content that is no file.
+pub fn reader(content: Box<dyn Read + Send>) -> Result<Stream> {
+    decoded(content, None, LAYERS_MAX)
 }
 
 /// As [`stream`], but reads the entire file, which may have at most `max` bytes after decompression.

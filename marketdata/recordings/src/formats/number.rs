@@ -1,7 +1,7 @@
 //! Conversion of external numbers, decimal text or IEEE 754 bits, to fixed point in units of 10^-12.
 
+pub(crate) use crate::captures::listing::divisor;
 use anyhow::{Context, Result, bail, ensure};
-pub(crate) use captures::updates::divisor;
 
 const PLACES: u32 = 12;
 pub(crate) const ONE: u128 = 10u128.pow(PLACES);
@@ -83,6 +83,17 @@ pub(super) fn rate(text: &[u8], is_percent: bool) -> Result<i64> {
     let size = size.context("not a rate from -1 to 1, such as 0.0001 or 0.01%")?;
     let unit = ONE / u128::from(protocol::SCALE);
     Ok(sign * ((size + unit / 2) / unit) as i64)
+}
+
+/// Rounds half to even to at most 8 decimal places, as Bitstamp does. The result is in units of 10^-8.
+pub(crate) fn round_half_even(text: &str, places: u32) -> Option<u64> {
+    let (number, places) = (Decimal::plain(text.as_bytes())?, places.min(8));
+    let unit = 10u128.checked_pow(number.places.abs_diff(places.into()).try_into().ok()?)?;
+    let count = match (number.digits / unit, number.digits % unit) {
+        _ if number.places <= places.into() => number.digits.checked_mul(unit)?,
+        (whole, rest) => whole + u128::from(rest + whole % 2 > unit / 2),
+    };
+    i64::try_from(count.checked_mul(10u128.pow(8 - places))?).ok().map(i64::cast_unsigned)
 }
 
 pub(super) fn is_number(text: &[u8]) -> bool {
@@ -381,5 +392,38 @@ mod tests {
         for bits in [0x3fd5_5555_5555_5555, 0xbff << 52, 0x7ff8 << 48, 1, 0x7fe << 52] {
             assert_eq!(double(bits), None, "{bits:x}");
         }
+    }
+
+    #[track_caller]
+    fn check_rounding(text: &str, places: u32, expected: Option<u64>) {
+        assert_eq!(round_half_even(text, places), expected, "{text:?} to {places} places");
+    }
+
+    #[test]
+    fn printed_floats_are_rounded_half_to_even_from_their_text() {
+        check_rounding("235.91999999999999", 2, Some(23_592_000_000));
+        check_rounding("236.00999999999999", 2, Some(23_601_000_000));
+        check_rounding("1.7885566900000001", 8, Some(178_855_669));
+        check_rounding("0.069000000000000006", 8, Some(6_900_000));
+        check_rounding("2.0", 8, Some(200_000_000));
+        check_rounding("5.0000000000000002e-05", 8, Some(5_000));
+        check_rounding("1e-08", 8, Some(1));
+        check_rounding("1E+2", 2, Some(10_000_000_000));
+        check_rounding("0.125", 2, Some(12_000_000));
+        check_rounding("0.135", 2, Some(14_000_000));
+        check_rounding("0.12500000000000001", 2, Some(13_000_000));
+        check_rounding("0.000000005", 8, Some(0));
+        check_rounding("0.000000015", 8, Some(2));
+        check_rounding("3", 0, Some(300_000_000));
+        check_rounding("92233720368.54775807", 8, Some(i64::MAX as u64));
+    }
+
+    #[test]
+    fn what_is_not_a_number_or_too_large_is_rejected() {
+        for text in ["", "-1", ".", "1e", "e5", "1.2.3", "NaN", "1e400", "1 "] {
+            check_rounding(text, 8, None);
+        }
+        check_rounding("92233720368.54775808", 8, None);
+        check_rounding(&"9".repeat(65), 8, None);
     }
 }

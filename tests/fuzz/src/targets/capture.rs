@@ -1,6 +1,6 @@
 //! Fuzzes recordings of other venues. Each is replayed and compared, or rejected with its file and line.
 
-use captures::{bitstamp, lobster};
+use recordings::captures::{bitstamp, lobster};
 
 use crate::feedback::{note, rule};
 use crate::scratch::Scratch;

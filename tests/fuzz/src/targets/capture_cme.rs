@@ -1,6 +1,6 @@
 //! Fuzzes CME market-by-order recordings. Each is replayed and compared, or rejected with its file and line.
 
-use captures::cme_mbo;
+use recordings::captures::cme_mbo;
 
 use crate::feedback::{note, rule};
 use crate::scratch::Scratch;

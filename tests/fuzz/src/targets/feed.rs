@@ -9,11 +9,10 @@ use feed::adapter::{CollectingSink, Depth, Input, Item, ParsedMessage, Venue};
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
 use feed::naive;
-use feed::player::Player;
-use feed::recordings::Recordings;
 use feed::session::{Session, SessionOptions, Source};
 use protocol::Side;
 use protocol::feed::{FeedEvent, FeedState};
+use recordings::messages::{Player, Recordings};
 
 use crate::feedback::note;
 use crate::target::Target;
@@ -245,8 +244,8 @@ pub fn recording(data: &[u8]) {
 
 fn read_in_pieces(data: &[u8], piece: usize) -> Result<Vec<String>, String> {
     let data: Arc<[u8]> = data.into();
-    let reader: Box<dyn Reader> = Box::new(Pieces { data, at: 0, piece });
-    let text = |error: feed::recordings::Error| error.to_string();
+    let reader: Box<dyn Reader + Send> = Box::new(Pieces { data, at: 0, piece });
+    let text = |error: recordings::messages::Error| error.to_string();
     let mut recordings = Recordings::from_readers([("fuzz", reader)], None).map_err(text)?;
     let mut player = Player::new(SessionOptions::replay());
     let (mut out, mut lines) = (CollectingSink::default(), Vec::new());

@@ -3,15 +3,14 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
 
-use captures::updates::{Kind, replayed_trades};
 use feed::adapter::{Action, Depth, ParsedMessage, Sink};
-use feed::player::Player;
-use feed::recordings::Recordings;
 use feed::session::{SessionOptions, Source};
 use feed::update::{Change, Listing, MarketUpdate};
 use protocol::mirror::{MirrorPolicy, UpdateScope};
 use protocol::{Event, FeedEvent, Price, Quantity, Side};
 use recordings::Recording;
+use recordings::captures::updates::{Kind, replayed_trades};
+use recordings::messages::{Player, Recordings};
 
 use super::exchange::Exchange;
 use super::policies::{compare, policies};

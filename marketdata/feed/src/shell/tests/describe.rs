@@ -3,7 +3,7 @@
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 use super::*;
-use crate::recordings::Recordings;
+
 use crate::shell::listings;
 use crate::shell::venues::{VenueSettings, venue};
 use crate::update::Listing;
@@ -142,8 +142,9 @@ fn a_recorded_description_is_not_taken_for_a_snapshot() {
         crate::shell::run(options, listener, stopping).await.unwrap_err().to_string()
     });
     assert!(line.contains("tickSize"), "{line}");
-    let reader: Box<dyn std::io::Read> = Box::new(std::io::Cursor::new(line));
-    let mut recordings = Recordings::from_readers([("a", reader)], None).unwrap();
-    assert_eq!((recordings.read_next().unwrap(), recordings.warnings()), (None, vec![]));
-    assert_eq!(recordings.descriptions().collect::<Vec<_>>(), [SPOT.replace('\n', " ").as_bytes()]);
+    assert!(line.contains(" #answer ") && line.contains(" 200 "), "{line}");
+    assert!(
+        line.trim_end().ends_with(&format!("/exchangeInfo {}", SPOT.replace('\n', " "))),
+        "{line}"
+    );
 }
