@@ -5,13 +5,13 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, anyhow, ensure};
 use crate::databento::as_csv;
+use anyhow::{Result, anyhow, ensure};
 use cli_support::open::{self, Archive, Stream};
 use feed::escaped::Escaped;
 
 /// The number of leading bytes that are used to detect a file's format.
-const HEAD_BYTES: u64 = 1 << 16;
+pub(crate) const HEAD_BYTES: u64 = 1 << 16;
 const PACKED: &str = "a Parquet or Feather file inside an archive: unpack it first";
 
 #[derive(Debug, Clone)]

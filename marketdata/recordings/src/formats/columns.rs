@@ -289,7 +289,11 @@ fn plain_row(cells: &[&[u8]]) -> Option<(&'static Signature, Vec<usize>, Vec<Pla
     let has_time_of_day = matches!(time, WrittenTime::Day(_)) && cells.get(1)?.contains(&b':');
     let at = 1 + usize::from(has_time_of_day);
     let [open, high, low, close] = cells.get(at..)?.first_chunk()?.map(|it| price(it, None).ok());
-    let mut optional = vec![(Column::Volume, "volume", at + 4)];
+    // Kraken's API has the mean price, the volume and the number of trades there.
+    let mean =
+        cells.get(at + 4).filter(|_| cells.len() == at + 7).and_then(|it| price(it, None).ok());
+    let has_mean = (low..=high).contains(&mean) && cells.last()?.iter().all(u8::is_ascii_digit);
+    let mut optional = vec![(Column::Volume, "volume", at + 4 + usize::from(has_mean))];
     optional.extend(has_time_of_day.then_some((Column::TimeOfDay, "time of day", 1)));
     let is_candle = low? <= open?.min(close?) && high? >= open?.max(close?);
     is_candle.then(|| (&layout::CANDLES, vec![0, at, at + 1, at + 2, at + 3], optional))

@@ -1,6 +1,6 @@
 //! The events that the rows of a table stand for.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use anyhow::{Context, Result, bail, ensure};
 use feed::time::{MILLISECOND_NS, SECOND_NS};
@@ -10,11 +10,16 @@ use super::layout::{Column, Layout, Publisher};
 use super::names::Names;
 use super::number::{self, ONE, flag, is_missing, is_zero};
 use super::row::{Event, Name, Notes, Origin, Reader, Row};
-use super::table::Table;
+use super::table::{Table, shown};
+use super::yahoo;
 use crate::interval::Interval;
 
 const WITHOUT_PRICES: &str = "a row has no prices: such rows are left out";
 const WIDENED: &str = "open or close is just outside low and high: such candles are widened";
+const QUOTE_VOLUME: &str =
+    "Yahoo has the volume of a coin in the quote currency: it is converted at the close";
+const BIDS: &str =
+    "the candles have bids and asks: the bids are played, with the spread of --spread";
 /// Open and close may be outside of low and high by this fraction of the price: with a note, and without one.
 const EXCESS_MAX: u128 = 100;
 const EXCESS_OF_NOISE: u128 = 1_000_000;
@@ -28,16 +33,26 @@ pub(super) struct TableReader {
     /// The events of the current row that are not returned yet.
     events: VecDeque<Event<u128>>,
     current: Row,
+    /// For each name: the exchange of its last candle, and the earliest and the latest time so far.
+    exchanges: BTreeMap<usize, (Vec<u8>, u64, u64)>,
 }
 
 impl TableReader {
     pub(super) fn new(table: Table, names: Names) -> TableReader {
+        let (columns, mut notes) = (&table.shape.columns, Notes::default());
+        let open = columns.position(Column::Open).and_then(|at| columns.names.get(at));
+        if open.is_some_and(|it| it.to_lowercase().contains("bid"))
+            && columns.names.iter().any(|it| it.to_lowercase().contains("ask"))
+        {
+            notes.add(1, BIDS);
+        }
         TableReader {
             table,
             names,
-            notes: Notes::default(),
+            notes,
             events: VecDeque::new(),
             current: Row::default(),
+            exchanges: BTreeMap::new(),
         }
     }
 
@@ -93,10 +108,16 @@ impl TableReader {
     }
 
     fn candle(&mut self, row: &mut Row) -> Result<Event<u128>> {
+        self.check_exchange(row)?;
         let prices = self.candle_prices(row.number)?;
         let given =
             |column| (!is_missing(self.table.cell(column))).then(|| self.table.quantity(column));
-        let volume = given(Column::Volume).transpose()?.unwrap_or(0);
+        let mut volume = given(Column::Volume).transpose()?.unwrap_or(0);
+        if self.has_quote_volume() {
+            volume =
+                (volume * (ONE / HALF_VOLUME_STEP) / prices[3]).saturating_mul(HALF_VOLUME_STEP);
+            self.notes.add(row.number, QUOTE_VOLUME);
+        }
         let half = volume / 2 / HALF_VOLUME_STEP * HALF_VOLUME_STEP;
         let bought = given(Column::TakerBuyVolume).transpose()?.unwrap_or(half).min(volume);
         let interval = self.table.shape.conventions.interval;
@@ -111,6 +132,36 @@ impl TableReader {
                 .context("the candle starts before 1970")?;
         }
         Ok(Event::Candle { prices, volume, bought, until: self.close_time(row.time, interval)? })
+    }
+
+    fn has_quote_volume(&self) -> bool {
+        let (table, conventions) = (&self.table, &self.table.shape.conventions);
+        conventions.is_from_yahoo
+            && match table.cell(Column::Symbol) {
+                [] => conventions.is_coin,
+                ticker => yahoo::is_coin(&String::from_utf8_lossy(ticker)),
+            }
+    }
+
+    /// A symbol may go on at another exchange, but two exchanges must not cover the same time.
+    fn check_exchange(&mut self, row: &Row) -> Result<()> {
+        let exchange = self.table.cell(Column::Source);
+        if exchange.is_empty() {
+            return Ok(());
+        }
+        let (before, first, last) = self
+            .exchanges
+            .entry(row.name)
+            .or_insert_with(|| (exchange.to_vec(), row.time, row.time));
+        ensure!(
+            before == exchange || !(*first..=*last).contains(&row.time),
+            "the exchanges `{}` and `{}` have candles for the same time: keep the rows of one",
+            shown(before),
+            shown(exchange)
+        );
+        exchange.clone_into(before);
+        (*first, *last) = (row.time.min(*first), row.time.max(*last));
+        Ok(())
     }
 
     fn candle_prices(&mut self, number: u64) -> Result<[u128; 4]> {

@@ -146,5 +146,11 @@ fn value<T: ArrowPrimitiveType>(column: &dyn Array, at: usize) -> Option<T::Nati
 }
 
 fn unreadable(error: ArrowError) -> anyhow::Error {
+    if matches!(error, ArrowError::MemoryError(_)) {
+        return anyhow!(
+            "a record batch does not fit in memory: save the file with `chunksize=65536`, or as Parquet. \
+             If the file is small, it is damaged"
+        );
+    }
     anyhow!("cannot be read ({}): download or copy it again", Escaped(&error.to_string()))
 }

@@ -80,13 +80,17 @@ fn undecorated(name: &str) -> String {
 }
 
 /// The text before and after the names of the four prices, as in `open_price`, `AAPL.Open` or `Open (USD)`.
+/// Of bids and asks, the bids are taken, as charts of currencies show them.
 fn affixes(names: &[String]) -> Option<(String, String)> {
     let has_all = |(before, after): &(&str, &str)| {
         PRICES.iter().all(|price| names.contains(&format!("{before}{price}{after}")))
     };
     let candidates = names.iter().filter_map(|name| name.split_once("open"));
-    let mut complete = candidates.filter(has_all);
+    let mut complete = Vec::from_iter(candidates.filter(has_all));
+    complete.retain(|it| {
+        ![it.0, it.1].contains(&"ask") || !names.iter().any(|name| name.contains("bid"))
+    });
     // With several sets, as of several symbols, none is chosen.
-    let (before, after) = complete.next().filter(|_| complete.next().is_none())?;
+    let &[(before, after)] = complete.as_slice() else { return None };
     Some((before.to_owned(), after.to_owned()))
 }

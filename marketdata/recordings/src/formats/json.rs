@@ -22,6 +22,7 @@ pub(super) struct JsonRecords {
     /// The length of the first row, if rows are arrays.
     width: Option<usize>,
     is_in_array: bool,
+    is_in_object: bool,
     rows: u64,
     text: Vec<u8>,
 }
@@ -29,7 +30,7 @@ pub(super) struct JsonRecords {
 impl JsonRecords {
     /// Returns the keys and the first rows, if the file begins like a table.
     pub(super) fn first(head: &[u8]) -> Option<(Vec<String>, Vec<ByteRecord>)> {
-        let mut records = JsonRecords::open(Box::new(Cursor::new(head.to_vec()))).ok()?;
+        let mut records = JsonRecords::open(Box::new(Cursor::new(head.to_vec())), 0).ok()?;
         let next = || {
             let mut record = ByteRecord::new();
             records.read(&mut record, &mut 0).ok()?.then_some(record)
@@ -38,7 +39,8 @@ impl JsonRecords {
         (!rows.is_empty()).then_some((records.keys, rows))
     }
 
-    pub(super) fn open(mut stream: Stream) -> Result<JsonRecords> {
+    pub(super) fn open(mut stream: Stream, offset: usize) -> Result<JsonRecords> {
+        std::io::copy(&mut stream.by_ref().take(offset as u64), &mut std::io::sink())?;
         let is_array = next_byte(&mut stream)? == Some(b'[');
         let after = stream.fill_buf()?.get(1..).unwrap_or_default().trim_ascii_start();
         let is_in_array = is_array && matches!(after.first(), None | Some(b'[' | b'{' | b']'));
@@ -48,6 +50,7 @@ impl JsonRecords {
             keys: Vec::new(),
             width: None,
             is_in_array,
+            is_in_object: offset > 0,
             rows: 0,
             text: Vec::new(),
         })
@@ -62,6 +65,14 @@ impl JsonRecords {
         }
         if next == Some(b']') && std::mem::take(&mut self.is_in_array) {
             self.stream.consume(1);
+            if self.is_in_object {
+                self.text = b"{".to_vec();
+                self.stream.by_ref().take(RECORD_BYTES_MAX).read_to_end(&mut self.text)?;
+                ensure!(
+                    inner_lists(&self.text).next().is_none(),
+                    "another list of rows follows: save each list in a file of its own"
+                );
+            }
             ensure!(
                 next_byte(&mut self.stream)?.is_none(),
                 "more text follows the array: remove it"
@@ -100,6 +111,18 @@ impl JsonRecords {
             "it does not end within the file or within {RECORD_BYTES_MAX} bytes: download the file again"
         )
     }
+}
+
+/// The offsets of the first fields of an object, at any depth, whose values are lists of rows.
+pub(super) fn inner_lists(text: &[u8]) -> impl Iterator<Item = usize> {
+    const LISTS_MAX: usize = 8;
+    let length = if text.trim_ascii_start().starts_with(b"{") { text.len() } else { 0 };
+    let is_list = |at: &usize| {
+        text[*at] == b'['
+            && text[..*at].trim_ascii_end().ends_with(b":")
+            && matches!(text[at + 1..].trim_ascii_start().first(), Some(b'[' | b'{'))
+    };
+    (0..length).filter(is_list).take(LISTS_MAX)
 }
 
 fn parse<'a, T: Deserialize<'a>>(text: &'a [u8]) -> Result<T> {

@@ -37,6 +37,8 @@ pub(super) enum Column {
     TimeOfDay,
     CloseTime,
     Exchange,
+    /// The exchange in a table of candles, which is only checked.
+    Source,
     Symbol,
     Id,
     Open,
@@ -208,6 +210,7 @@ pub(super) const CANDLES: Signature = Signature {
         (CloseTime, "close_time|close_time_ms|close_timestamp|time_close|end_time|time_period_end"),
         (TakerBuyVolume, TAKER_BUY_VOLUME),
         (RecordType, "rtype"),
+        (Column::Source, "exchange|venue"),
         SYMBOL,
     ],
 };

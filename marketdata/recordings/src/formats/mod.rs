@@ -23,6 +23,7 @@ pub(crate) mod row;
 mod sample;
 mod table;
 mod typed;
+mod yahoo;
 
 use anyhow::Result;
 

@@ -10,6 +10,7 @@ use protocol::MINUTE_NS;
 use super::layout::{Column, Layout, Publisher};
 use super::number::{DecimalMark, is_missing};
 use super::table::{Shape, Table, shown};
+use super::yahoo;
 use crate::date::{DateOrder, WrittenTime};
 use crate::input::Input;
 use crate::interval::Interval;
@@ -42,6 +43,10 @@ pub(super) fn infer(input: &Input, shape: &mut Shape, options: &Options) -> Resu
     if is_candles {
         let candles = CandleTimes::of(&mut Table::open(input, shape.clone())?);
         candles.settle(input, shape, options)?;
+        shape.conventions.is_from_yahoo = yahoo::is_header(&shape.columns, &candles.first_volume);
+        let ticker = shape.columns.symbol.as_deref();
+        shape.conventions.is_coin =
+            ticker.map_or_else(|| input.names().any(yahoo::is_coin), yahoo::is_coin);
     }
     Ok(())
 }
@@ -126,6 +131,7 @@ struct CandleTimes {
     is_mixed: bool,
     /// The interval of Databento's schema.
     stated: Option<Interval>,
+    first_volume: Vec<u8>,
     rows: usize,
 }
 
@@ -153,6 +159,9 @@ impl CandleTimes {
     }
 
     fn add(&mut self, table: &Table, time: u64) {
+        if self.rows == 0 {
+            self.first_volume = table.cell(Column::Volume).to_vec();
+        }
         self.rows += 1;
         self.stated = match table.cell(Column::RecordType) {
             b"32" => "1s".parse().ok(),

@@ -42,6 +42,9 @@ pub(super) struct Conventions {
     /// Times of day have no zone, and none was given.
     pub(super) is_utc_assumed: bool,
     pub(super) interval: Option<Interval>,
+    pub(super) is_from_yahoo: bool,
+    /// The ticker in the header, or else the name of the file, is that of a coin at Yahoo.
+    pub(super) is_coin: bool,
 }
 
 pub(super) struct Table {

@@ -196,3 +196,31 @@ fn no_strategy_has_an_edge_on_a_random_walk() {
         }
     }
 }
+
+#[test]
+fn the_paths_of_any_related_candles_have_their_four_prices() {
+    let pairs = [("BTC", "USDT"), ("ETH", "USDT"), ("ETH", "BTC"), ("BTC", "USDT")];
+    let listings =
+        pairs.map(|(base, quote)| Listing { base: base.into(), quote: quote.into(), ..listing() });
+    let mut random = Random::new(test_support::seed());
+    for size in [0, 1, 5, 1_000, 1 << 40] {
+        let mut paths = CandlePaths::new(1);
+        for index in 0..60 {
+            let common = [0; 4].map(|_| 1 + random.between(0, size));
+            let mut candles = Vec::from_iter((0..4).map(|listing| {
+                let all = common.map(|it| it + random.between(0, size / 4));
+                let ticks =
+                    [all[0], *all.iter().max().unwrap(), *all.iter().min().unwrap(), all[3]];
+                (listing, candle(index, ticks, (100, 50)).1)
+            }));
+            candles.retain(|_| random.chance(9, 10));
+            for (updates, (_, candle)) in
+                paths.expand(&listings, Stamp(index * MINUTE_NS), &candles).iter().zip(&candles)
+            {
+                let all = prices(updates).concat();
+                let found = [all.first(), all.iter().max(), all.iter().min(), all.last()];
+                assert_eq!(found.map(|it| Price(*it.unwrap() as u64 * TICK)), candle.prices);
+            }
+        }
+    }
+}

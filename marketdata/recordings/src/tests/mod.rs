@@ -7,8 +7,10 @@ mod captured;
 mod compact;
 mod folders;
 mod futures;
+mod gaps;
 mod hftbacktest;
 mod tardis;
+mod vendors;
 mod venues;
 
 use std::io::Write;

@@ -1,0 +1,26 @@
+//! Yahoo Finance gives the volume of a coin in the quote currency, and that of a share in shares.
+
+use super::columns::Columns;
+
+const CURRENCIES: [&str; 7] = ["USD", "EUR", "GBP", "JPY", "CAD", "AUD", "INR"];
+/// Columns that only Yahoo and yfinance write.
+const OWN_COLUMNS: [&str; 2] = ["Adj Close", "Stock Splits"];
+
+/// Whether a ticker, or the name of a file, has a pair as in `BTC-USD`.
+pub(super) fn is_coin(name: &str) -> bool {
+    let name = name.to_ascii_uppercase();
+    let mut after_dashes = name.split('-').skip(1);
+    after_dashes.any(|it| {
+        CURRENCIES.contains(&it.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default())
+    })
+}
+
+/// Whether the header is Yahoo's. Its shortest form is common, and counts only with a large whole volume.
+pub(super) fn is_header(columns: &Columns, first_volume: &[u8]) -> bool {
+    let has = |name: &&str| columns.names.iter().any(|it| it == name);
+    let whole = first_volume.strip_suffix(b".0").unwrap_or(first_volume);
+    let is_shortest = columns.names.len() == 6 && ["Date", "Volume"].iter().all(has);
+    columns.symbol.is_some()
+        || OWN_COLUMNS.iter().any(has)
+        || is_shortest && whole.len() > 6 && whole.iter().all(u8::is_ascii_digit)
+}
