@@ -88,7 +88,11 @@ fn environment(exchange: &Handles, folder: &Path) -> Result<Environment> {
         environment.key(letter, &key.key, &key.secret);
     }
     environment.set("ADMIN_TOKEN", exchange.gateway.options.admin_token.as_deref().unwrap_or(""));
-    environment.set("REF_PRICE", &exact(Amount(first.reference_price.0.into())).replace(',', ""));
+    let listing =
+        exchange.instruments.iter().zip(&exchange.listings).find(|it| it.0.symbol == first.symbol);
+    let price =
+        listing.filter(|_| contract.is_some()).map_or(first.reference_price, |it| it.1.price);
+    environment.set("REF_PRICE", &exact(Amount(price.0.into())).replace(',', ""));
     let own_folder = folder.join("bot");
     std::fs::create_dir(&own_folder)?;
     environment.set("BOT_DIR", &own_folder.to_string_lossy());

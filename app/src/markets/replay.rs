@@ -1,6 +1,5 @@
 //! Prepares the replay of a recording: the updates from `--from` on, and the history before them.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -29,8 +28,8 @@ const HEAD_MAX: usize = 50_000;
 pub(crate) struct Replay {
     /// Their prices are those at the start of the replay.
     pub(crate) listings: Vec<Listing>,
-    /// The listings whose data begins after the start. Their prices are future ones.
-    pub(crate) late: BTreeSet<usize>,
+    /// The mark at which each listing starts as a contract. It is 0 if its data begins later.
+    pub(crate) first_marks: Vec<Price>,
     pub(crate) recording: Arc<Recording>,
     pub(crate) pasts: Vec<Past>,
     pub(crate) rounds: Rounds,
@@ -56,16 +55,14 @@ impl Replay {
         if schedule.from > extent.start {
             set_prices(&mut listings, &pasts, &head, schedule.from);
         }
-        let mut late = BTreeSet::from_iter(0..listings.len());
-        let early = head
-            .iter()
-            .filter(|it| it.time.0 < schedule.from.0 + MINUTE_NS && !it.is_of_contract());
-        early.for_each(|it| _ = late.remove(&it.listing));
+        let first_marks = first_marks(&listings, &head, schedule.from);
+        let late = Vec::from_iter((0..listings.len()).filter(|it| first_marks[*it].is_none()));
+        let first_marks = first_marks.into_iter().map(Option::unwrap_or_default).collect();
         let updates = Box::new(head.into_iter().map(Ok).chain(rest));
         let recording = Arc::new(recording);
-        let (repeated, closed) = (Arc::clone(&recording), late.clone());
+        let repeated = Arc::clone(&recording);
         let open = move |from| {
-            let gaps = closed.clone().into_iter().map(move |it| Ok(MarketUpdate::gap(it, from)));
+            let gaps = late.clone().into_iter().map(move |it| Ok(MarketUpdate::gap(it, from)));
             Ok(Box::new(gaps.chain(repeated.updates(from)?)) as UpdateStream)
         };
         let mut rounds = Rounds::new(updates, open, schedule);
@@ -75,7 +72,7 @@ impl Replay {
         let first = schedule.repeats_from.unwrap_or(schedule.from);
         Ok(Replay {
             listings,
-            late,
+            first_marks,
             recording,
             pasts,
             rounds,
@@ -99,7 +96,7 @@ fn split_head(
         }
         let is_complete =
             head.len() > HEAD_MAX || head.last().is_some_and(|it| it.time.0 >= from.0 + MINUTE_NS);
-        if head.len() > books && (books == 1 || is_complete) {
+        if head.len() > books && is_complete {
             return Ok((head, Box::new(updates)));
         }
     }
@@ -147,6 +144,20 @@ fn set_prices(listings: &mut [Listing], pasts: &[Past], head: &[MarketUpdate], f
     for (listing, past) in listings.iter_mut().zip(pasts) {
         listing.price = past.last_price().unwrap_or(listing.price);
     }
+}
+
+/// For each listing that begins within the first minute: its recorded mark at `from`, or else its price.
+fn first_marks(listings: &[Listing], head: &[MarketUpdate], from: Stamp) -> Vec<Option<Price>> {
+    let mut marks = vec![None; listings.len()];
+    for update in head.iter().filter(|it| it.time.0 < from.0 + MINUTE_NS) {
+        let recorded = update.changes.iter().find_map(|it| match *it {
+            Change::Mark { mark, .. } if update.time <= from => Some(mark),
+            _ => None,
+        });
+        let price = (!update.is_of_contract()).then_some(listings[update.listing].price);
+        marks[update.listing] = recorded.or(marks[update.listing]).or(price);
+    }
+    marks
 }
 
 fn best_bid(update: &MarketUpdate) -> Option<Price> {

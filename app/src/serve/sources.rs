@@ -1,7 +1,6 @@
 //! The markets that `serve` mirrors or plays. They are resolved before the data folder is touched.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
@@ -16,7 +15,7 @@ use inspect::point_in_time::utc;
 use marketdata::{Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
-use protocol::{InstrumentDefinition, Price, Stamp};
+use protocol::{InstrumentDefinition, Stamp};
 use recordings::Recording;
 use tracing::{info, warn};
 
@@ -80,7 +79,7 @@ impl Sources {
             (markets.market.is_empty(), markets.shape.over(config.local.book_shape));
         let (sender, pasts) = mpsc::channel();
         let (mut venues, mut rounds, mut past_trades) = (None, None, Vec::new());
-        let (mut span, mut recording, mut late) = (None, None, BTreeSet::new());
+        let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
         let listings = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
             mirroring::listings(&markets.mirror, venues.insert(options))?
@@ -96,17 +95,13 @@ impl Sources {
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
             replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
             (rounds, span) = (Some(replay.rounds), Some(replay.span));
-            (recording, late) = (Some(replay.recording), replay.late);
+            (recording, first_marks) = (Some(replay.recording), replay.first_marks);
             replay.listings
         };
         let mut defined = instruments::define(&listings, is_live, markets.futures)?;
         // The mark of a contract starts at its reference price.
-        for (_, it) in defined
-            .iter_mut()
-            .enumerate()
-            .filter(|(at, it)| late.contains(at) && it.contract.is_some())
-        {
-            it.definition.reference_price = Price::ZERO;
+        for (it, mark) in defined.iter_mut().zip(first_marks).filter(|it| it.0.contract.is_some()) {
+            it.definition.reference_price = mark;
         }
         if !is_live {
             contracts::set_fixed_rates(&listings, &mut defined, markets.funding_rate, config)?;

@@ -1,16 +1,12 @@
 //! The files that `captures` replays, as a part of a recording.
 
-use std::mem::take;
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc::{SyncSender, sync_channel};
-use std::{iter, thread};
 
 use crate::captures::updates::{Kind, listings_and_end, updates};
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use feed::escaped::Escaped;
-use feed::update::{Listing, MarketUpdate};
+use feed::update::Listing;
 use protocol::Stamp;
 
 use crate::date::{self, DateOrder, WrittenTime};

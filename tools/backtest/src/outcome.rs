@@ -268,9 +268,10 @@ impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let line = |text: &str| one_line(text, LINE_LENGTH_MAX);
         let title = if self.problems.is_empty() { "Backtest" } else { "INCOMPLETE backtest" };
-        writeln!(f, "\n{title}: {}, {}", self.played(), line(&self.title()))?;
+        writeln!(f, "\n{title}: {}", self.played())?;
         self.revaluation_warning().map_or(Ok(()), |it| writeln!(f, "Warning: {}", line(&it)))?;
         writeln!(f, "Mode: {}, because {}", self.mode.as_str(), line(&self.mode_reason))?;
+        writeln!(f, "Symbols: {}", line(&self.title()))?;
         self.summary.write(self.figures(), f)?;
         if !(self.warnings.is_empty() && self.problems.is_empty()) {
             writeln!(f)?;

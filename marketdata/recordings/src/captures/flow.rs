@@ -1,7 +1,5 @@
 //! Types that the replays share when they produce market updates instead of a report.
 
-use std::ops::ControlFlow;
-
 use cli_support::progress::Progress;
 use protocol::MILLISECOND_NS;
 

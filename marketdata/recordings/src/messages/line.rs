@@ -5,7 +5,6 @@ use std::sync::Arc;
 use feed::adapter::{self, Venue};
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
-use feed::escaped::Escaped;
 use feed::scan::JsonScanner;
 use feed::time::{SECOND_NS, unit_ns};
 use feed::url;

@@ -1,18 +1,12 @@
 //! Reads the files of recorded feeds, and merges their events by receive time.
 
 use cli_support::open::{self, Stream, Truncated};
-use feed::adapter::{self, Venue};
-use feed::binance::Binance;
-use feed::bitget::{Bitget, Channel, Product, Version};
+use feed::adapter::Venue;
 use feed::escaped::Escaped;
-use feed::scan::JsonScanner;
-use feed::time::{SECOND_NS, unit_ns};
-use feed::url;
 
 use std::collections::VecDeque;
 use std::fmt;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read};
+use std::io::{BufRead, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

@@ -36,7 +36,9 @@ use walk::Walk;
 /// Converts the candles of any number of listings, each in time order.
 pub(crate) struct CandlePaths {
     seed: u64,
+    /// For the prices, and for the trades. The volumes of a file have no effect on its paths.
     random: Random,
+    trades_random: Random,
     libraries: Libraries,
     related: Option<RelatedPaths>,
     statistics: HashMap<usize, Statistics>,
@@ -47,7 +49,15 @@ impl CandlePaths {
     pub(crate) fn new(seed: u64) -> CandlePaths {
         let (random, libraries) = (Random::lane(seed, 0), Libraries::new(seed));
         let (related, statistics, volumes) = Default::default();
-        CandlePaths { seed, random, libraries, related, statistics, volumes }
+        CandlePaths {
+            seed,
+            random,
+            trades_random: Random::lane(seed, 4),
+            libraries,
+            related,
+            statistics,
+            volumes,
+        }
     }
 
     /// Takes the candles of one period that opens at `time`, each with the index of its listing. Returns the
@@ -74,10 +84,10 @@ impl CandlePaths {
                 let seed = self.libraries.pick(ticks.shape(), &estimate, &mut self.random);
                 ticks.fit(&Walk::new(seed, estimate.roughness))
             });
-            let mut trades = trades::place(&prices, &mut self.random);
+            let mut trades = trades::place(&prices, &mut self.trades_random);
             let volumes = self.volumes.entry(index).or_default();
             let volume_left =
-                volumes.share(candle, listings[index].lot, &mut trades, &mut self.random);
+                volumes.share(candle, listings[index].lot, &mut trades, &mut self.trades_random);
             all.push(trades::updates(index, &prices, (trades, volume_left), (time, candle.until)));
         }
         all

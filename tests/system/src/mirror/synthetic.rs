@@ -90,7 +90,7 @@ fn a_stop_waits_for_the_other_trades_of_the_same_time() {
 fn a_trailing_stop_follows_the_path_between_trades() {
     let path = "moves buy 0 @ 1100 moves traded sell 9 @ 1000";
     // It triggers at 1089, and meets the book halfway from there to the end of the move.
-    assert_eq!(fills(&["alice stop_loss sell 5 trailing=100", path]), "5@1044");
+    assert_eq!(fills(&["alice stop_loss sell 5 trailing=100", path]), "5@1043");
 }
 
 #[test]

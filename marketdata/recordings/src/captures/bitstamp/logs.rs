@@ -1,6 +1,5 @@
 //! Consecutive Bitstamp logs of one market, read as a recorded market.
 
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use anyhow::Result;
@@ -10,7 +9,7 @@ use protocol::{MILLISECOND_NS, Price, Quantity};
 
 use super::format::{self, Entry, Record};
 use super::replay::Replay;
-use crate::captures::flow::{Clock, EventCallback, ReplayStep, ReplayedEvent, Scan};
+use crate::captures::flow::{Clock, ReplayStep, ReplayedEvent, Scan};
 use crate::captures::listing::{CENT, PriceStats, found, split_symbol, words_of};
 use crate::formats::number::round_half_even;
 use crate::lines::Lines;

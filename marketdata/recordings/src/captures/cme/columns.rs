@@ -3,7 +3,7 @@
 
 use crate::date::{self, DateOrder, WrittenTime};
 use crate::lines::{bare, separator};
-use protocol::{Price, SECOND_NS};
+use protocol::Price;
 
 /// The number of 10^-9 units in one unit of a [`Price`].
 const PRICE_PARTS: u64 = 10;

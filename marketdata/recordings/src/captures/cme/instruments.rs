@@ -2,7 +2,6 @@
 //! instrument.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow, ensure};
@@ -13,7 +12,7 @@ use protocol::{Price, SCALE};
 use super::columns::{Cells, Columns, number, time};
 use super::format::{Action, EVENT_ROWS_MAX, Event, FLAG_LAST, Row, RowLocation, header, row_of};
 use super::replay::Replay;
-use crate::captures::flow::{Clock, EventCallback, ReplayStep, ReplayedEvent, Scan};
+use crate::captures::flow::{Clock, ReplayStep, ReplayedEvent, Scan};
 use crate::captures::listing::{PriceStats, found, words_of};
 use crate::lines::Lines;
 

@@ -11,7 +11,7 @@ use super::format::{PairReader, Step, price};
 use super::replay::Replay;
 use super::{RUN_LENGTH_MAX, is_same_aggressor};
 use crate::captures::cme;
-use crate::captures::flow::{Clock, EventCallback, ReplayStep, ReplayedEvent, Scan};
+use crate::captures::flow::{Clock, ReplayStep, ReplayedEvent, Scan};
 use crate::captures::listing::{CENT, PriceStats, found};
 use crate::lines;
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::io::BufRead;
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use crate::messages::{Player, RecordedEvent, RecordedKind, Recordings};
@@ -12,7 +11,7 @@ use cli_support::open;
 use feed::adapter::{Action, Mark, Sink, Trade};
 use feed::normalizer::Normalizer;
 use feed::session::SessionOptions;
-use feed::update::{Change, Listing, MarketUpdate};
+use feed::update::{Change, Listing};
 use protocol::feed::{FeedEvent, FeedSourceDefined, FeedState};
 
 use crate::captures::flow::Clock;

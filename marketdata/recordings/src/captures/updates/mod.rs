@@ -6,14 +6,13 @@ mod survey;
 #[cfg(test)]
 mod tests;
 
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail, ensure};
 use feed::update::{Listing, MarketUpdate};
 use protocol::{Price, Quantity, Side, Stamp};
 
-use crate::captures::flow::{EventCallback, ReplayStep, ReplayedEvent, Scan};
+use crate::captures::flow::{ReplayStep, ReplayedEvent, Scan};
 use crate::captures::{bitstamp, cme, lobster};
 use crate::part::{UpdateIterator, in_batches};
 
