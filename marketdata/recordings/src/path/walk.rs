@@ -36,30 +36,21 @@ impl Shape {
 pub(super) struct Walk(pub(super) [i32; POINTS]);
 
 impl Walk {
+    /// The numbers stay far below the limit of their type. Overflow checks would prevent vector instructions.
     pub(super) fn new(seed: u64, Roughness { moves, stretch }: Roughness) -> Walk {
-        let (mut random, mut points) = (Random::new(seed), [0; POINTS]);
-        let ends: [usize; MOVES + 1] = std::array::from_fn(|number| number * MOVES / moves);
+        let (mut random, mut points) = (Random::new(seed), [0i32; POINTS]);
         for step in 0..STEPS {
-            let (mut plain, mut bytes) = ([0; MOVES + 1], 0);
-            let mut from = 0;
-            for (number, &to) in (1..=moves).zip(&ends[1..]) {
-                bytes = if number % 2 == 1 { random.number() } else { bytes >> 32 };
-                // A sum of random bytes is close enough to a normal distribution.
-                let [a, b, c, d] = (bytes as u32).to_le_bytes().map(i32::from);
-                let size = (a + b - c - d) * MOVES as i32;
-                let slope = if to - from == 1 { size } else { size / (to - from) as i32 };
-                (from..to).for_each(|at| plain[at + 1] = plain[at] + slope);
-                from = to;
-            }
-            let (start, end) = (points[step * MOVES], plain[MOVES]);
-            let of_step = &mut points[step * MOVES..=(step + 1) * MOVES];
-            for count in 1..=MOVES {
-                let straight = end * count as i32 / MOVES as i32;
-                of_step[count] = start + straight + (plain[count] - straight) * stretch / 16;
+            let plain = plain_step(&mut random, moves);
+            let (start, end) = (points[step * MOVES], plain[MOVES - 1]);
+            let of_step = &mut points[step * MOVES + 1..][..MOVES];
+            for at in 0..MOVES {
+                let straight = end.wrapping_mul(at as i32 + 1) / MOVES as i32;
+                let distance = plain[at].wrapping_sub(straight).wrapping_mul(stretch) / 16;
+                of_step[at] = start.wrapping_add(straight).wrapping_add(distance);
             }
         }
         if points[POINTS - 1] < 0 {
-            points = points.map(|point| -point);
+            points = points.map(i32::wrapping_neg);
         }
         Walk(points)
     }
@@ -78,4 +69,27 @@ impl Walk {
             [close, high - close, low].map(|it| it.unsigned_abs().into());
         Shape { body, beyond_close, beyond_open }
     }
+}
+
+/// The points of one step after its start at 0, before they are stretched.
+fn plain_step(random: &mut Random, moves: usize) -> [i32; MOVES] {
+    let mut words = [[0; 8]; MOVES / 2];
+    words[..moves.div_ceil(2)].fill_with(|| random.number().to_le_bytes());
+    let (mut slopes, mut sum) = ([0; MOVES], 0i32);
+    for (slope, &[a, b, c, d]) in slopes.iter_mut().zip(words.as_flattened().as_chunks().0) {
+        // A sum of random bytes is close enough to a normal distribution.
+        *slope = (i32::from(a) + i32::from(b) - i32::from(c) - i32::from(d)) * MOVES as i32;
+    }
+    if moves < MOVES {
+        let (sizes, mut from) = (slopes, 0);
+        for (number, size) in (1..=moves).zip(sizes) {
+            let to = (number * MOVES) as u32 / moves as u32;
+            slopes[from as usize..to as usize].fill(size / (to - from) as i32);
+            from = to;
+        }
+    }
+    slopes.map(|slope| {
+        sum = sum.wrapping_add(slope);
+        sum
+    })
 }
