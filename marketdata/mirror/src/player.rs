@@ -220,7 +220,7 @@ impl Player {
         self.pause()?;
         match (request.action, until) {
             (ClockAction::Step, _) => {
-                let until = self.rounds.next_time().unwrap_or(Stamp(self.time.0 + TICK_NS));
+                let until = self.rounds.next_data_time().unwrap_or(Stamp(self.time.0 + TICK_NS));
                 return self.begin(request.action, Speed::MAX, until, Some(callback));
             }
             (ClockAction::Run, Some(until)) => {
@@ -338,7 +338,7 @@ impl Player {
             time: self.time,
             is_running: self.run.is_some(),
             speed: self.run.as_ref().map_or(self.speed, |run| run.speed),
-            next: self.rounds.next_time(),
+            next: self.rounds.next_data_time(),
             played: self.played,
             round: self.rounds.round,
             end: self.has_ended.then(end),

@@ -1,5 +1,6 @@
 //! The updates of a recording, played once or in a loop, with times that never decrease.
 
+use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
@@ -35,7 +36,9 @@ pub struct Rounds {
     updates: UpdateStream,
     /// Its `from` and `shift_ns` are those of the current round.
     schedule: Schedule,
+    /// The next update that has data, and the gaps that begin before it.
     next: Option<MarketUpdate>,
+    gaps: VecDeque<MarketUpdate>,
     /// The recorded time of the last update that was read.
     read_until: Stamp,
     /// The instant that corresponds to the start, if the clock has to equal the system's.
@@ -57,12 +60,13 @@ impl Rounds {
             updates,
             schedule,
             next: None,
+            gaps: VecDeque::new(),
             read_until: schedule.from,
             moved: None,
             round: 1,
             damage: None,
         };
-        rounds.next = rounds.read();
+        rounds.next = rounds.read_data();
         rounds
     }
 
@@ -88,17 +92,25 @@ impl Rounds {
     }
 
     pub(crate) fn peek(&self) -> Option<&MarketUpdate> {
-        self.next.as_ref()
+        self.gaps.front().or(self.next.as_ref())
     }
 
     pub(crate) fn next_time(&self) -> Option<Stamp> {
-        self.next.as_ref().map(|update| update.time)
+        self.peek().map(|update| update.time)
+    }
+
+    /// The time that clients see as the next one. The start of a gap is of no use to them.
+    pub(crate) fn next_data_time(&self) -> Option<Stamp> {
+        self.next.as_ref().or(self.gaps.back()).map(|update| update.time)
     }
 
     /// Returns the next update if it is due by `until`. Complete rounds before that time are skipped.
     pub(crate) fn take(&mut self, until: Stamp) -> Option<MarketUpdate> {
+        if !self.gaps.is_empty() {
+            return self.gaps.pop_front_if(|gap| gap.time <= until);
+        }
         let update = self.next.take_if(|update| update.time <= until)?;
-        self.next = self.read();
+        self.next = self.read_data();
         if let Some(from) = self.schedule.repeats_from.filter(|_| self.next.is_none()) {
             self.repeat(from, until);
         }
@@ -116,7 +128,16 @@ impl Rounds {
         self.schedule.shift_ns = self.schedule.shift_ns.saturating_add_unsigned(rounds * period);
         (self.schedule.from, self.read_until) = (from, from);
         self.updates = (self.open)(from).unwrap_or_else(|error| Box::new([Err(error)].into_iter()));
-        self.next = self.read();
+        self.next = self.read_data();
+    }
+
+    fn read_data(&mut self) -> Option<MarketUpdate> {
+        loop {
+            match self.read()? {
+                gap if gap.is_gap() => self.gaps.push_back(gap),
+                update => return Some(update),
+            }
+        }
     }
 
     fn read(&mut self) -> Option<MarketUpdate> {

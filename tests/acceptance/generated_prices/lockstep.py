@@ -38,9 +38,11 @@ class Backtest:
         signature = hmac.new(self.secret.encode(), text.encode(), "sha256").hexdigest()
         return self.request(method, f"/fapi/{route}?{text}&signature={signature}", {"X-MBX-APIKEY": self.key})
 
-    def run(self, time):
-        body = json.dumps({"action": "run", "until": time}).encode()
-        self.now = self.request("POST", "/admin/v1/clock", {"Authorization": f"Bearer {self.token}"}, body)["time"]
+    def run(self, time, action="run"):
+        body = json.dumps({"action": action, "until": time}).encode()
+        state = self.request("POST", "/admin/v1/clock", {"Authorization": f"Bearer {self.token}"}, body)
+        self.now = state["time"]
+        return state
 
     def price(self, symbol):
         return float(self.get("ticker/price", symbol=symbol)["price"])
