@@ -6,7 +6,7 @@ use feed::escaped::Escaped;
 
 use std::collections::VecDeque;
 use std::fmt;
-use std::io::{BufRead, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

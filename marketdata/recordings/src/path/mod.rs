@@ -16,7 +16,7 @@ mod trades;
 mod volume;
 mod walk;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use feed::update::{Candle, Listing, MarketUpdate};
 use protocol::Stamp;
@@ -74,7 +74,10 @@ impl CandlePaths {
             (index, ticks, estimate)
         }));
         let mut related = Vec::new();
-        if candles.len() > 1 {
+        // Files that overlap have a listing twice, just before that ends the replay.
+        if candles.len() > 1
+            && BTreeSet::from_iter(candles.iter().map(|it| it.0)).len() == candles.len()
+        {
             let paths = self.related.get_or_insert_with(|| RelatedPaths::new(listings, self.seed));
             related = paths.generate(time, &measured);
         }

@@ -101,8 +101,12 @@ fn converted_candles_have_the_path_of_the_seed_from_any_time_on() {
     let later = updates(&compact.open(), from);
     let (before, after) = all.split_at(all.partition_point(|it| it.time < from));
     let Some(Change::Trade { price, .. }) = before.last().unwrap().changes.last() else { panic!() };
-    let volume = before.iter().flat_map(|it| &it.changes).rfind(|it| matches!(it, Change::Volume { .. }));
-assert_eq!(later[0].changes[2..], [Change::Waypoint { price: *price }, volume.unwrap().clone()]);
+    let volume =
+        before.iter().flat_map(|it| &it.changes).rfind(|it| matches!(it, Change::Volume { .. }));
+    assert_eq!(
+        later[0].changes[2..],
+        [Change::Waypoint { price: *price }, volume.unwrap().clone()]
+    );
     assert!(later[1..] == *after);
 }
 

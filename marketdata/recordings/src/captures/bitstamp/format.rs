@@ -104,7 +104,10 @@ fn parse(text: &str) -> Result<(u64, Entry, u32), String> {
         _ => Entry::Deleted(order(&value)?),
     };
     let price_places = match event.starts_with("order_") {
-        true => digits(&value, "price")?.split_once('.').map_or(0, |it| it.1.len().min(8) as u32),
+        true => digits(&value, "price")
+            .unwrap_or_default()
+            .split_once('.')
+            .map_or(0, |it| it.1.len().min(8) as u32),
         false => 0,
     };
     Ok((received_ms, entry, price_places))

@@ -142,6 +142,6 @@ fn a_bad_line_is_an_error_with_file_and_line() {
     let bad = |log: &str| judge(log).unwrap_err();
     assert_eq!(bad(""), "log: empty");
     let log = taken(1, PRINTED) + "12 trade {\"price\": 1,\n";
-    assert_eq!(bad(&log), "log: line 7: JSON: EOF while parsing an object at byte 12");
+    assert_eq!(bad(&log), "log: line 7: JSON: EOF while parsing a value at byte 12");
     assert_eq!(bad("\nx\n"), "log: line 2: `<received, ms> <event> <json>` is expected");
 }
