@@ -39,6 +39,10 @@ impl View<'_> {
         (self.outcome.recorded(*self.span.start()), self.outcome.recorded(*self.span.end()))
     }
 
+    fn point_before(&self) -> Option<&performance::EquityPoint> {
+        self.history.equity.iter().rfind(|it| it.time < *self.span.start())
+    }
+
     fn points(&self) -> impl Iterator<Item = &performance::EquityPoint> + Clone {
         self.history.equity.iter().filter(|it| self.span.contains(&it.time))
     }
@@ -56,8 +60,7 @@ fn equity(view: &View<'_>) -> String {
     let (summary, history) = (&outcome.summary, view.history);
     let grown = |by: Ratio| mul_div(summary.start_value.0, ONE + by.0, ONE);
     let curve = |at: &dyn Fn(&performance::EquityPoint) -> Option<Ratio>| {
-        let before = history.equity.iter().rfind(|it| it.time < *view.span.start());
-        let first = grown(before.and_then(at).unwrap_or_default());
+        let first = grown(view.point_before().and_then(at).unwrap_or_default());
         let points =
             view.points().filter_map(|it| Some((outcome.recorded(it.time), grown(at(it)?))));
         Vec::from_iter([(view.times().0, first)].into_iter().chain(points))
@@ -81,7 +84,8 @@ fn drawdown(view: &View<'_>) -> String {
     let outcome = view.outcome;
     let (from, to) = view.times();
     let points = view.points().map(|it| (outcome.recorded(it.time), -100 * it.drawdown.0));
-    let points = [(from, 0)].into_iter().chain(points).chain([(to, 0)]);
+    let first = view.point_before().map_or(0, |it| -100 * it.drawdown.0);
+    let points = [(from, 0), (from, first)].into_iter().chain(points).chain([(to, 0)]);
     let plot = Plot::new((from, to), points.clone().map(|it| it.1), ONE / 100);
     let shape = format!("<path class=\"drawdown\" d=\"{}z\"/>", plot.line(points));
     let chart = plot.draw("The loss since the highest value so far", " %", &shape, "");
