@@ -637,7 +637,7 @@ fn a_log_of_older_rules_goes_on_under_the_newest() {
     exchange.apply(&joined.into());
     let plan = exchange.plan("server.idempotency_window_s = 5").unwrap();
     let expected = "\
-~ version of the rules  2 → 8
+~ version of the rules  2 → 9
 ~ venue server.idempotency_window_s  0 → 5
 ";
     assert_eq!(plan.to_string(), expected);
