@@ -31,7 +31,7 @@ use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 9;
+pub const RULES_VERSION: u32 = 10;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -469,6 +469,10 @@ impl Engine {
         (held.last_number, held.keys_seen) = (0, Sequence(0));
         let incarnation = held.incarnation;
         out.emit(GatewayAdmitted { node, slot, incarnation, nonce: joined.nonce });
+        if slot == rules::LEADER_SLOT && self.rules >= rules::RULES_LEADER_SLOT {
+            self.gateways.end_other_incarnations(node, slot);
+            self.withdraw_all_mirrors(out);
+        }
         Ok(())
     }
 

@@ -52,6 +52,13 @@ impl Gateways {
         &mut self.slots[at]
     }
 
+    /// Ends the incarnations that other nodes have of this slot, so that their commands are rejected.
+    pub(crate) fn end_other_incarnations(&mut self, node: u8, slot: u8) {
+        for held in self.slots.iter_mut().filter(|it| it.slot == slot && it.node != node) {
+            (held.incarnation, held.last_number) = (held.incarnation.wrapping_add(1), 0);
+        }
+    }
+
     fn position(&self, node: u8, slot: u8) -> Result<usize, usize> {
         self.slots.binary_search_by_key(&(node, slot), |held| (held.node, held.slot))
     }

@@ -9,8 +9,7 @@ use protocol::command::GatewayJoined;
 use protocol::{Command, Envelope, Event, Origin, RejectReason, Stamp};
 use store::ring::{Class, Consumer, Full, Producer, anonymous};
 
-use crate::{EventReader, LoggedEvent};
-use crate::{Readers, Waker};
+use crate::{EventReader, LoggedEvent, Readers, Waker};
 
 /// See [`Slot::disable_timeout`].
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -167,12 +166,17 @@ impl Slot {
                 self.request_join(first, nonce);
             }
         }
-        self.origin.incarnation = incarnation.unwrap_or_default();
-        self.origin.number = 0;
+        self.adopt(incarnation.unwrap_or_default());
         Ok(())
     }
 
-    fn request_join(&mut self, first: &[Command], nonce: u64) {
+    /// Continues with the incarnation of a join that is in the log.
+    pub fn adopt(&mut self, incarnation: u32) {
+        (self.origin.incarnation, self.origin.number) = (incarnation, 0);
+    }
+
+    /// Sends a join, and does not wait for it.
+    pub fn request_join(&mut self, first: &[Command], nonce: u64) {
         let origin = Origin { number: 0, ..self.origin };
         let join =
             GatewayJoined { envelope: Envelope { origin, ..Envelope::INTERNAL }, nonce }.into();

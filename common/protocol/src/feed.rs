@@ -35,7 +35,7 @@ words! {
         Synced = "synced",
         /// A gap was found: the book is the last one before it.
         Resyncing = "resyncing",
-        /// No message has arrived for too long.
+        /// Messages arrive too late, or none has arrived for too long.
         Stale = "stale",
         /// Reconnecting has stopped until it is requested again.
         Down = "down",
@@ -120,6 +120,71 @@ record! { 0x0405, length 28,
     }
 }
 
+words! {
+    /// A kind of data of a source.
+    pub enum FeedChannel {
+        Book = "book",
+        Trades = "trades",
+        Mark = "mark",
+    }
+}
+
+record! {
+    0x0406, length 95,
+    /// The freshness of one channel. The state of a book is that of its newest [`FeedStatusChanged`].
+    pub struct FeedChannelChanged {
+        pub source: u32,
+        pub channel: FeedChannel,
+        pub state: FeedState,
+        pub reason: FeedReason,
+        /// Receive time minus event time of the last message.
+        pub lag_ns: i64,
+        /// The part of the lag that the difference between the clocks and the shortest transit do not explain.
+        pub delay_ns: u64,
+        /// When the last message came; 0 before the first.
+        pub receive_ns: u64,
+    }
+}
+
+record! {
+    0x0407, length 24,
+    /// How far a book is complete. Beyond that, it has only the levels that have changed since its snapshot.
+    pub struct FeedDepthChanged {
+        pub source: u32,
+        /// The most levels per side that can be complete.
+        pub levels_max: u32,
+        /// The worst price of each side down to which no level is missing; 0 if the whole side is complete.
+        pub bid: u64,
+        pub ask: u64,
+    }
+}
+
+part! {
+    /// The best level of one side. Both fields are 0 if the side is empty.
+    #[derive(Default)]
+    pub struct FeedLevel {
+        pub price: u64,
+        pub quantity: u128,
+    }
+}
+
+record! {
+    0x0408, length 84,
+    /// Sets the running totals of a source: after its first definition, and as its last record in a checkpoint.
+    pub struct FeedSourceRestored {
+        pub source: u32,
+        /// When the writer defined the source, by its clock.
+        pub began_ns: u64,
+        /// The number of updates and changes of state since then.
+        pub sequence: u64,
+        /// The sum of the order flow imbalances of those updates, in units of 10^-12.
+        pub order_flow: i128,
+        /// As of the last complete message.
+        pub bid: FeedLevel,
+        pub ask: FeedLevel,
+    }
+}
+
 record_sum! {
     /// One record of the feed log.
     pub enum FeedEvent: FeedRecord, schemas FEED_SCHEMA {
@@ -129,6 +194,9 @@ record_sum! {
         FeedBookReset,
         FeedLevelChanged,
         FeedBookCommitted,
+        FeedChannelChanged,
+        FeedDepthChanged,
+        FeedSourceRestored,
     }
 }
 

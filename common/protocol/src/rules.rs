@@ -23,6 +23,13 @@ pub const RULES_FUTURES: u32 = 8;
 /// stop there has slippage (docs/internals/rules-venue.md §18).
 pub const RULES_RECORDED_VOLUME: u32 = 9;
 
+/// From this version on, a join of [`LEADER_SLOT`] has consequences (docs/internals/rules-venue.md §16).
+pub const RULES_LEADER_SLOT: u32 = 10;
+
+/// The slot through which a cluster's leader sends the updates of mirrors. Only one node holds it at a time, and
+/// each join suspends all mirrors.
+pub const LEADER_SLOT: u8 = 27;
+
 /// The asset in which commission can be paid at a discount.
 pub const DISCOUNT_ASSET: &str = "BNB";
 

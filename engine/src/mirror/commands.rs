@@ -9,6 +9,7 @@ use crate::sink::EventSink;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use protocol::futures::{ContractTerms, OrderSource};
+use protocol::mirror::WithdrawalReason;
 use protocol::mirror::*;
 use protocol::*;
 
@@ -61,15 +62,16 @@ impl Engine {
     ) -> CheckResult {
         let named = self.venue.instrument_named(&withdraw.symbol);
         let instrument = named.ok_or(RejectReason::UnknownInstrument)?;
-        let mut mirroring = self.mirror_updater(instrument, out)?;
-        mirroring.out.emit(MirrorWithdrawn { instrument, reason: withdraw.reason });
-        let mirror = mirroring.mirror_mut();
-        (mirror.is_trusted, mirror.staged) = (false, None);
-        if !withdraw.keeps_orders {
-            mirroring.cancel_all();
-        }
-        mirroring.update_status();
+        self.mirror_updater(instrument, out)?.withdraw(withdraw.reason, withdraw.keeps_orders);
         Ok(())
+    }
+
+    /// Suspends all mirrors, because another node is going to update them.
+    pub(crate) fn withdraw_all_mirrors(&mut self, out: &mut impl EventSink) {
+        let reason = WithdrawalReason::new("the cluster has a new leader").expect("it fits");
+        for instrument in self.venue.mirrored.iter().copied().collect::<Vec<_>>() {
+            MirrorUpdater { engine: self, instrument, out }.withdraw(reason, false);
+        }
     }
 
     pub(crate) fn update_mirror(
@@ -195,6 +197,16 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
             self.engine.change_phase(self.instrument, status, self.out);
             self.mirror_mut().has_stopped = status != InstrumentStatus::Trading;
         }
+    }
+
+    fn withdraw(mut self, reason: WithdrawalReason, keeps_orders: bool) {
+        self.out.emit(MirrorWithdrawn { instrument: self.instrument, reason });
+        let mirror = self.mirror_mut();
+        (mirror.is_trusted, mirror.staged) = (false, None);
+        if !keeps_orders {
+            self.cancel_all();
+        }
+        self.update_status();
     }
 
     /// Ends the mirroring, which makes the instrument an ordinary one.

@@ -72,11 +72,19 @@ pub struct ClusterOptions {
     pub proposal_queue_bytes_max: usize,
     /// A seed for member ids. The host takes it from the system's random source at each start.
     pub random: u64,
+    /// The record of a command that precedes all others in each term that this node leads, unless the log is empty.
+    pub first_command: Option<Vec<u8>>,
 }
 
 impl ClusterOptions {
     pub fn new(log: CommandLogOptions, random: u64) -> ClusterOptions {
-        ClusterOptions { log, cache_bytes: 32 << 20, proposal_queue_bytes_max: 2 << 20, random }
+        ClusterOptions {
+            log,
+            cache_bytes: 32 << 20,
+            proposal_queue_bytes_max: 2 << 20,
+            random,
+            first_command: None,
+        }
     }
 }
 
@@ -86,6 +94,8 @@ struct ProposalBase {
     term: u64,
     sequence: u64,
     stamp: u64,
+    /// Whether commands were proposed in this term.
+    has_commands: bool,
 }
 
 /// A `Ready` that is being processed. Once `is_begun` is set, processing resumes with the write.
@@ -221,7 +231,7 @@ impl Cluster {
             let log = &self.entries()?.log;
             let Tail { sequence, stamp, position, .. } = *log.tail();
             assert_eq!(log.written_position(), position, "a new leader has frames to write");
-            self.proposal_base = ProposalBase { term, sequence, stamp };
+            self.proposal_base = ProposalBase { term, sequence, stamp, has_commands: false };
         }
         Ok(self.proposal_base)
     }
@@ -253,6 +263,18 @@ impl Cluster {
         if is_full { Err(ProposeError::Full) } else { Ok(()) }
     }
 
+    /// Proposes a batch, after the first command of the term.
+    fn propose_batch(&mut self, records: Vec<u8>, count: u32, stamp: u64) -> Result<(), Error> {
+        let ProposalBase { has_commands, sequence, .. } = self.proposal_base()?;
+        if !has_commands
+            && sequence > 0
+            && let Some(first) = self.options.first_command.clone()
+        {
+            self.propose_entry(first, 1, stamp)?;
+        }
+        self.propose_entry(records, count, stamp)
+    }
+
     /// Proposes a batch as one entry, which will be one frame.
     fn propose_entry(&mut self, records: Vec<u8>, count: u32, stamp: u64) -> Result<(), Error> {
         assert!(
@@ -265,7 +287,8 @@ impl Cluster {
         let context = context(count, proposal_base.sequence + 1, stamp);
         if self.raw.propose(context, records).is_ok() {
             let sequence = proposal_base.sequence + u64::from(count);
-            self.proposal_base = ProposalBase { sequence, stamp, ..proposal_base };
+            self.proposal_base =
+                ProposalBase { sequence, stamp, has_commands: true, ..proposal_base };
         }
         Ok(())
     }
@@ -280,7 +303,7 @@ impl Cluster {
                 break;
             }
             let stamp = self.entries_mut()?.log.stamp_batch();
-            self.propose_entry(batch, count, stamp)?;
+            self.propose_batch(batch, count, stamp)?;
         }
         Ok(())
     }
@@ -293,7 +316,7 @@ impl Cluster {
         let log = &mut self.entries_mut()?.log;
         if let Some(stamp) = log.stamp_tick(last) {
             let record = log.tick_record().to_vec();
-            self.propose_entry(record, 1, stamp)?;
+            self.propose_batch(record, 1, stamp)?;
         }
         Ok(())
     }
@@ -426,7 +449,7 @@ impl Replication for Cluster {
         }
         let entries = self.entries_mut().map_err(ProposeError::Failed)?;
         let stamp = entries.log.stamp_batch();
-        self.propose_entry(records.to_vec(), count, stamp).map_err(ProposeError::Failed)
+        self.propose_batch(records.to_vec(), count, stamp).map_err(ProposeError::Failed)
     }
 
     fn step(&mut self, from: NodeId, message: &[u8]) -> Result<(), Error> {

@@ -143,6 +143,8 @@ pub struct FeedSettings {
     pub bitget_channel: Option<String>,
     /// Levels kept per side of a book; 0 keeps all.
     pub levels_max: usize,
+    /// Data that is delayed by more than this is stale.
+    pub delay_max_ms: u64,
     pub log_segment_bytes: u64,
     /// The limit for all segments together.
     pub log_bytes_max: u64,

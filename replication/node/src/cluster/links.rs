@@ -18,7 +18,7 @@ use super::health::{IndexRange, NodeStatus};
 use super::health_exchange::HealthExchange;
 use super::received_snapshot;
 use super::snapshot_transfer::{LogGap, SnapshotReceiver, SnapshotSender};
-use super::status::ClusterStatus;
+use super::status::{ClusterStatus, try_lock};
 use super::status_exchange::{RECOVER, StatusExchange};
 use super::view::ClusterView;
 use crate::flags::Flags;
@@ -161,6 +161,7 @@ impl Links {
             last_message_at,
             statuses,
             clocks,
+            cluster_status,
             ..
         } = self;
         transport.set_rules(flags.rules.load(Ordering::Relaxed));
@@ -168,6 +169,11 @@ impl Links {
         transport.receive(|node, event| match event {
             LinkEvent::Message([RECOVER]) => recover(log),
             LinkEvent::Message(message) if StatusExchange::is_status_message(message) => {
+                if let Some(text) = StatusExchange::announcement(message)
+                    && let Some(mut all) = try_lock(&cluster_status.shared.announcements)
+                {
+                    all.insert(node, text.to_owned());
+                }
                 echoes.extend(statuses.handle_message(node, message, now).map(|echo| (node, echo)));
                 Ok(())
             }
@@ -207,9 +213,15 @@ impl Links {
             has_leader: leadership.leader.is_some(),
             has_history_database: flags.has_history_database.load(Ordering::Relaxed),
         };
-        if let Some(ping) = self.statuses.ping(now, own) {
+        let mut announcement = try_lock(&self.cluster_status.shared.announcement);
+        if announcement.as_mut().is_some_and(|it| std::mem::take(&mut it.1)) {
+            self.statuses.ping_soon();
+        }
+        if let Some(mut ping) = self.statuses.ping(now, own) {
+            ping.extend(announcement.iter().flat_map(|it| it.0.bytes()));
             self.others.iter().for_each(|node| self.transport.send(*node, &ping));
         }
+        drop(announcement);
         let span = IndexRange { first_index, last_index: tail.index };
         if let Some(message) = self.health_exchange.as_mut().and_then(|it| it.message(span)) {
             self.others.iter().for_each(|node| self.transport.send(*node, &message));

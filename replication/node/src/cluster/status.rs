@@ -43,6 +43,9 @@ pub(super) struct SharedStatus {
     /// This node's last few state hashes.
     hashes: Mutex<Hashes>,
     others: Mutex<Others>,
+    /// The text that this node's gateway sends to the other gateways, and whether it has changed.
+    pub(super) announcement: Mutex<(String, bool)>,
+    pub(super) announcements: Mutex<BTreeMap<NodeId, String>>,
 }
 
 pub(crate) type Hashes = VecDeque<StateHash>;
@@ -104,6 +107,16 @@ impl ClusterStatus {
                     && view.statuses.get(&it.node).is_none_or(|it| it.secrets == self.secrets())
         };
         view.members.iter().all(is_same)
+    }
+
+    /// Sets the text that is sent to the other nodes, at once and then with each ping.
+    pub fn announce(&self, text: String) {
+        *lock(&self.shared.announcement) = (text, true);
+    }
+
+    /// Takes the newest text of each node that has sent one since the last call.
+    pub fn take_announcements(&self) -> Vec<String> {
+        std::mem::take(&mut *lock(&self.shared.announcements)).into_values().collect()
     }
 
     /// Records a new state hash.

@@ -9,7 +9,8 @@
 //! `sent` is the sender's clock, and the other fields are those of [`NodeStatus`]. `recover` comes from
 //! `outcry cluster recover`: the receiver is to continue the cluster from its own log.
 //!
-//! Nodes of the released version (commit `5ab5ab2`) ignore these messages. A later version may append fields.
+//! Nodes of the released version (commit `5ab5ab2`) ignore these messages. A ping may end with the
+//! announcement of the sender's gateway, as UTF-8.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -19,6 +20,7 @@ use replication::NodeId;
 use super::health::NodeStatus;
 
 const PING: u8 = 131;
+const PING_LENGTH: usize = 58;
 const ECHO: u8 = 132;
 pub(super) const RECOVER: u8 = 133;
 const PERIOD: Duration = Duration::from_millis(200);
@@ -53,7 +55,16 @@ impl StatusExchange {
     /// Resets a peer whose link came up or closed. The node may come back as another version.
     pub(super) fn link_changed(&mut self, node: NodeId) {
         self.peers.remove(&node);
+        self.ping_soon();
+    }
+
+    pub(super) fn ping_soon(&mut self) {
         self.due = self.zero;
+    }
+
+    /// The text at the end of a ping, if it has one.
+    pub(super) fn announcement(message: &[u8]) -> Option<&str> {
+        std::str::from_utf8(message.get(PING_LENGTH..)?).ok().filter(|it| !it.is_empty())
     }
 
     /// The ping for every other node, if it is due.

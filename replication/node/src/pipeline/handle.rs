@@ -45,6 +45,18 @@ impl NodeHandle {
         }
     }
 
+    /// See [`ClusterStatus::announce`].
+    pub fn announce(&self, text: String) {
+        if let Some(cluster_status) = &self.cluster_status {
+            cluster_status.announce(text);
+            self.waker.wake();
+        }
+    }
+
+    pub fn take_announcements(&self) -> Vec<String> {
+        self.cluster_status.as_ref().map(ClusterStatus::take_announcements).unwrap_or_default()
+    }
+
     /// Whether all nodes have reported the same configuration of the venue.
     pub fn is_same_venue(&self) -> bool {
         self.cluster_status.as_ref().is_none_or(ClusterStatus::is_same_venue)

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use bus::DataDir;
+use protocol::command::{Envelope, GatewayJoined, Origin};
+use protocol::rules::LEADER_SLOT;
 use replication::{
     ClockReading, Cluster, ClusterOptions, CommandLogOptions, CommandLogSyncer, Durability,
     LinkKey, Replication, SingleNode,
@@ -110,7 +112,12 @@ fn cluster_options(config: &ClusterConfig, log: CommandLogOptions) -> Result<Clu
     let proposal_queue_bytes_max = 2 * config.ring_bytes;
     let payload_length_max = log.payload_length_max.min(CLUSTER_BATCH_BYTES_MAX);
     let log = CommandLogOptions { payload_length_max, ..log };
-    Ok(ClusterOptions { proposal_queue_bytes_max, ..ClusterOptions::new(log, random) })
+    let first_command = Some(leader_join(log.identity.node.try_into()?));
+    Ok(ClusterOptions {
+        proposal_queue_bytes_max,
+        first_command,
+        ..ClusterOptions::new(log, random)
+    })
 }
 
 /// Makes a data folder, new or old, the first node of a new cluster. Its entire log counts as committed.
@@ -136,4 +143,14 @@ pub fn begin_cluster(options: &NodeOptions, key: LinkKey, now: ClockReading) -> 
         file.write(storage.as_ref(), &options.data)?;
     }
     Ok(())
+}
+
+/// The first command of a leader. It suspends the mirrors, so that no order trades with the books that the
+/// previous leader left.
+fn leader_join(node: u8) -> Vec<u8> {
+    let origin = Origin { node, slot: LEADER_SLOT, ..Origin::default() };
+    let join = GatewayJoined { envelope: Envelope { origin, ..Envelope::INTERNAL }, nonce: 0 };
+    let mut record = Vec::new();
+    protocol::record::encode(&join, &mut record);
+    record
 }

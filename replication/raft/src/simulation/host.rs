@@ -208,6 +208,7 @@ impl Host {
         log.uncommitted_bytes_max = 16 << 10;
         log.flush_thread = false;
         ClusterOptions {
+            first_command: None,
             cache_bytes: 4 << 10,
             proposal_queue_bytes_max: 2 * WINDOW * 64,
             log,

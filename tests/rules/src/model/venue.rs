@@ -43,6 +43,12 @@ impl Model {
         attached.keys_seen = 0;
         let incarnation = attached.incarnation;
         self.emit(GatewayAdmitted { node, slot, incarnation, nonce: command.nonce });
+        if slot == 27 && self.rules >= 10 {
+            for (_, other) in self.slots.iter_mut().filter(|it| it.0.1 == slot && it.0.0 != node) {
+                other.incarnation += 1;
+                other.last_number = 0;
+            }
+        }
         Ok(())
     }
 

@@ -85,6 +85,12 @@ pub(super) const SETTINGS: &[Setting] = &[
         ),
     },
     Setting {
+        key: "feed.delay_max_ms",
+        default: "2000",
+        about: "Data of another venue that is delayed by more than this is [stale](feed.md#freshness).",
+        value: Number(500..=3_600_000, "{} milliseconds", U64(|it| &mut it.feed.delay_max_ms)),
+    },
+    Setting {
         key: "feed.log_segment_bytes",
         default: "16777216",
         about: "Size of a segment file of the feed log.",
