@@ -1,7 +1,8 @@
 //! The consolidated book: one ladder over several books, with each book's quantity at each price.
 
-use crate::depth::{Depth, Level};
+use crate::depth::Depth;
 use crate::feed::FeedSource;
+use crate::signals::LevelBook;
 use protocol::Side;
 use std::collections::BTreeMap;
 
@@ -36,15 +37,22 @@ impl<'a> Ladder<'a> {
         Some(Ladder { price_scale, quantity_scale, bids, asks })
     }
 
-    /// A book of our own.
-    pub fn of_depth(depth: &'a Depth) -> Ladder<'a> {
-        let levels = |side| {
-            // A level's quantity is always positive.
-            let level = |it: Level| (it.price.0, it.quantity.0.unsigned_abs());
-            Box::new(depth.levels(side).map(level)) as _
+    /// A book of our own, less the quantities that it has copied from another one, by side and price.
+    pub fn of_depth(depth: &'a Depth, copied: [BTreeMap<u64, u128>; 2]) -> Ladder<'a> {
+        let levels = |side, copied: BTreeMap<u64, u128>| {
+            let local = move |(price, quantity): (u64, u128)| {
+                (price, quantity.saturating_sub(copied.get(&price).copied().unwrap_or(0)))
+            };
+            Box::new(depth.price_levels(side).map(local).filter(|it| it.1 > 0)) as _
         };
-        let [price_scale, quantity_scale] = [protocol::number::DECIMALS as u8; 2];
-        Ladder { price_scale, quantity_scale, bids: levels(Side::Buy), asks: levels(Side::Sell) }
+        let ([price_scale, quantity_scale], [bids, asks]) =
+            ([protocol::number::DECIMALS as u8; 2], copied);
+        Ladder {
+            price_scale,
+            quantity_scale,
+            bids: levels(Side::Buy, bids),
+            asks: levels(Side::Sell, asks),
+        }
     }
 }
 

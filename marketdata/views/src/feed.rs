@@ -1,7 +1,11 @@
 //! Books of other venues, rebuilt from the feed log.
 
-use crate::obi::Imbalance;
-use protocol::feed::{FEED_SCALE_MAX, FeedLevelChanged, FeedSourceDefined, FeedStatusChanged};
+use crate::signals::{BestLevels, LevelBook, ObiDepth, ObiDepths};
+use protocol::feed::{
+    FEED_SCALE_MAX, FeedBookCommitted, FeedBookReset, FeedChannel, FeedChannelChanged,
+    FeedCheckpointBegan, FeedDepthChanged, FeedLevel, FeedLevelChanged, FeedSourceDefined,
+    FeedSourceRestored, FeedStatusChanged,
+};
 use protocol::{FeedEvent, FeedState, MILLISECOND_NS, SECOND_NS, Side, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -29,11 +33,28 @@ pub struct Feeds {
 pub struct FeedSource {
     definition: FeedSourceDefined,
     status: Option<FeedStatusChanged>,
+    channels: [Option<FeedChannelChanged>; FeedChannel::ALL.len()],
     rate: Rate,
     book: FeedBook,
     progress: Progress,
+    totals: FeedTotals,
+    /// As of the last complete message.
+    best: BestLevels,
+    /// A checkpoint is repeating its state, which is no update.
+    is_restoring: bool,
     /// It predates the current checkpoint, and is removed unless that defines it.
     is_old: bool,
+}
+
+/// The running totals of a source. They are the same for all readers of a log.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct FeedTotals {
+    /// The time from which they count. It changes when the feed restarts.
+    pub began_ns: u64,
+    /// The number of updates of the book and changes of its state.
+    pub sequence: u64,
+    /// The sum of the order flow imbalances of all updates, in units of 10^-12.
+    pub order_flow: i128,
 }
 
 /// The completeness of a book.
@@ -52,6 +73,8 @@ enum Progress {
 pub struct FeedBook {
     bids: BTreeMap<u64, u128>,
     asks: BTreeMap<u64, u128>,
+    /// `None` if the source does not say how far the book is complete.
+    depth: Option<FeedDepthChanged>,
     /// The venue's id of the last update.
     pub update: u64,
     /// The venue's time; 0 if it sends none.
@@ -82,12 +105,6 @@ impl FeedBook {
         }
     }
 
-    /// Over the best `levels` of each side; see [`Imbalance::of`].
-    pub fn imbalance(&self, levels: usize) -> Option<Imbalance> {
-        let quantities = |side| self.levels(side).map(|level| level.1);
-        Imbalance::of(quantities(Side::Buy), quantities(Side::Sell), levels)
-    }
-
     fn change(&mut self, change: &FeedLevelChanged) {
         let levels = match change.side {
             Side::Buy => &mut self.bids,
@@ -104,6 +121,16 @@ impl FeedBook {
                 Side::Sell => levels.pop_last(),
             };
         }
+    }
+}
+
+impl LevelBook for FeedBook {
+    fn price_levels(&self, side: Side) -> impl Iterator<Item = (u64, u128)> {
+        self.levels(side)
+    }
+
+    fn complete_to(&self, side: Side) -> Option<u64> {
+        self.depth.map(|it| if side == Side::Buy { it.bid } else { it.ask }).filter(|it| *it > 0)
     }
 }
 
@@ -150,6 +177,10 @@ impl FeedSource {
             rate: Rate::default(),
             book: FeedBook::default(),
             progress: Progress::Empty,
+            channels: Default::default(),
+            totals: FeedTotals::default(),
+            best: BestLevels::default(),
+            is_restoring: false,
             is_old: false,
         }
     }
@@ -160,6 +191,65 @@ impl FeedSource {
 
     pub fn symbol(&self) -> &str {
         self.definition.symbol.as_str()
+    }
+
+    /// The name of its venue and market as in `--mirror`, such as `binance` or `binance-usdm`.
+    pub fn venue_name(&self) -> String {
+        match (self.definition.venue.as_str(), self.definition.market.as_str()) {
+            (venue, "spot") => venue.to_owned(),
+            ("bitget", "mix") if self.symbol().ends_with("USDT") => "bitget-usdt-futures".into(),
+            ("bitget", "mix") if self.symbol().ends_with("PERP") => "bitget-usdc-futures".into(),
+            ("bitget", "mix") => "bitget-coin-futures".into(),
+            (venue, market) => format!("{venue}-{market}"),
+        }
+    }
+
+    /// As in `binance-usdm:BTCUSDT`.
+    pub fn name(&self) -> String {
+        format!("{}:{}", self.venue_name(), self.symbol())
+    }
+
+    /// The decimal places of prices and of quantities.
+    pub fn scales(&self) -> (u8, u8) {
+        (self.definition.price_scale, self.definition.quantity_scale)
+    }
+
+    pub fn totals(&self) -> FeedTotals {
+        self.totals
+    }
+
+    /// Whether the feed no longer has it. That is only seen by the callback of [`Feeds::apply`].
+    pub fn is_removed(&self) -> bool {
+        self.is_old
+    }
+
+    /// Whether a message or a checkpoint is only partly applied.
+    pub fn is_changing(&self) -> bool {
+        self.is_restoring || self.state() == FeedState::Synced && self.book().is_none()
+    }
+
+    /// The freshness of its book, its trades and its mark price, as far as it has those.
+    pub fn channels(&self) -> impl Iterator<Item = FeedChannelChanged> {
+        self.channels.iter().flatten().map(|&it| match (it.channel, self.status) {
+            (FeedChannel::Book, Some(FeedStatusChanged { state, reason, .. })) => {
+                FeedChannelChanged { state, reason, ..it }
+            }
+            _ => it,
+        })
+    }
+
+    /// Fails if a depth has more levels than the book can have.
+    pub fn check_depths(&self, depths: &ObiDepths) -> Result<(), String> {
+        let kept = self.book.depth.map_or(self.definition.depth_max, |it| it.levels_max);
+        let is_beyond =
+            |it: &ObiDepth| matches!(*it, ObiDepth::Levels(count) if kept > 0 && count > kept);
+        let Some(depth) = depths.iter().find(is_beyond) else { return Ok(()) };
+        let other_step =
+            if kept == self.definition.depth_max { ", or raise feed.levels_max" } else { "" };
+        Err(format!(
+            "{} has {kept} levels, fewer than {depth}: choose a smaller depth{other_step}",
+            self.name()
+        ))
     }
 
     /// Returns the counters and the state, or `None` before the first status.
@@ -192,8 +282,56 @@ impl FeedSource {
             && self.definition.quantity_scale == definition.quantity_scale;
         if !same_scales {
             self.reset();
+            self.best = BestLevels::default();
         }
         (self.definition, self.is_old) = (*definition, false);
+    }
+
+    fn set_status(&mut self, status: &FeedStatusChanged, stamp: Stamp) {
+        let before = self.status.replace(*status).map(|it| (it.state, it.reason));
+        self.totals.sequence = self
+            .totals
+            .sequence
+            .wrapping_add((before != Some((status.state, status.reason))).into());
+        self.rate.add(stamp, status.messages);
+    }
+
+    fn commit(&mut self, committed: &FeedBookCommitted) {
+        // A checkpoint of release 0.3 has no last record for a source. It has ended when a second message is complete.
+        self.is_restoring &= self.book.receive_ns == 0;
+        self.progress = Progress::Complete;
+        self.book.update = committed.update;
+        self.book.event_ns = committed.event_ns;
+        self.book.receive_ns = committed.receive_ns;
+        let before = std::mem::replace(&mut self.best, self.book.best_levels());
+        // In other states this is a snapshot after a gap, and the change of state that follows is the update.
+        if matches!(self.state(), FeedState::Synced | FeedState::Stale) {
+            let factor = 10_i128.pow((FEED_SCALE_MAX - self.definition.quantity_scale).into());
+            let flow = self.best.order_flow_since(&before).wrapping_mul(factor);
+            self.totals.order_flow = self.totals.order_flow.wrapping_add(flow);
+            self.totals.sequence = self.totals.sequence.wrapping_add(1);
+        }
+    }
+
+    fn restore(&mut self, restored: &FeedSourceRestored) {
+        let FeedSourceRestored { began_ns, sequence, order_flow, bid, ask, .. } = *restored;
+        let [bid, ask] = [bid, ask].map(|it| Some(it).filter(|it| *it != FeedLevel::default()));
+        self.totals = FeedTotals { began_ns, sequence, order_flow };
+        (self.best, self.is_restoring) = (BestLevels { bid, ask }, false);
+    }
+
+    /// The record that gives a reader the same totals.
+    pub fn totals_record(&self) -> FeedSourceRestored {
+        let FeedTotals { began_ns, sequence, order_flow } = self.totals;
+        let [bid, ask] = [self.best.bid, self.best.ask].map(Option::unwrap_or_default);
+        FeedSourceRestored {
+            source: self.definition.source,
+            began_ns,
+            sequence,
+            order_flow,
+            bid,
+            ask,
+        }
     }
 
     fn reset(&mut self) {
@@ -233,8 +371,7 @@ impl Feeds {
             }
             FeedEvent::FeedStatusChanged(status) => {
                 let Some(source) = self.sources.get_mut(&status.source) else { return };
-                source.status = Some(*status);
-                source.rate.add(stamp, status.messages);
+                source.set_status(status, stamp);
                 touched(source);
             }
             FeedEvent::FeedBookReset(reset) => {
@@ -251,10 +388,22 @@ impl Feeds {
             }
             FeedEvent::FeedBookCommitted(committed) => {
                 let Some(source) = self.sources.get_mut(&committed.source) else { return };
-                source.progress = Progress::Complete;
-                source.book.update = committed.update;
-                source.book.event_ns = committed.event_ns;
-                source.book.receive_ns = committed.receive_ns;
+                source.commit(committed);
+                touched(source);
+            }
+            FeedEvent::FeedChannelChanged(changed) => {
+                if let Some(source) = self.sources.get_mut(&changed.source) {
+                    source.channels[changed.channel as usize] = Some(*changed);
+                }
+            }
+            FeedEvent::FeedDepthChanged(changed) => {
+                if let Some(source) = self.sources.get_mut(&changed.source) {
+                    source.book.depth = Some(*changed);
+                }
+            }
+            FeedEvent::FeedSourceRestored(restored) => {
+                let Some(source) = self.sources.get_mut(&restored.source) else { return };
+                source.restore(restored);
                 touched(source);
             }
         }
@@ -271,6 +420,7 @@ impl Feeds {
         } else {
             *source = FeedSource::new(defined);
         }
+        source.is_restoring = self.awaited > 0;
         Some(source)
     }
 
@@ -304,7 +454,6 @@ impl Feeds {
     /// Emits the full state as the records of a checkpoint. They do not depend on `stamp`: a reader that
     /// applies them has the same state as this one, except for rates.
     pub fn checkpoint(&self, mut emit: impl FnMut(FeedEvent)) {
-        use protocol::feed::{FeedBookCommitted, FeedBookReset, FeedCheckpointBegan};
         let sources = u32::try_from(self.sources.len()).unwrap_or(u32::MAX);
         emit(FeedCheckpointBegan { sources }.into());
         for (id, kept) in &self.sources {
@@ -319,10 +468,13 @@ impl Feeds {
                     emit(FeedLevelChanged { source, side, price, quantity }.into());
                 }
             }
+            kept.channels.iter().flatten().for_each(|it| emit((*it).into()));
+            kept.book.depth.into_iter().for_each(|it| emit(it.into()));
             if kept.progress == Progress::Complete {
                 let FeedBook { update, event_ns, receive_ns, .. } = kept.book;
                 emit(FeedBookCommitted { source, update, event_ns, receive_ns }.into());
             }
+            emit(kept.totals_record().into());
         }
     }
 }

@@ -73,6 +73,8 @@ pub struct ClockState {
     pub shift_ms: i64,
     /// The length of the longest candle of the recording; 0 if it has none.
     pub candle_ns: u64,
+    /// The name of each recorded book in the feed, and the sequence of its last update.
+    pub books: Vec<(String, u64)>,
 }
 
 /// The replay speed: the ratio of recorded time to real time, in units of 10^-8.
@@ -109,6 +111,8 @@ pub struct ClockRequest {
     until_ms: Option<u64>,
     /// The run stops at the end of the recording, or of its current loop.
     pub runs_to_end: bool,
+    /// It stops earlier, after the next update of a recorded book.
+    pub stops_at_book: bool,
 }
 
 impl ClockRequest {
@@ -118,9 +122,10 @@ impl ClockRequest {
         speed: Option<&str>,
         (for_ms, until): (Option<u64>, Option<&str>),
     ) -> Result<ClockRequest, &'static str> {
-        let runs_to_end = until == Some("end");
+        let stops_at_book = until == Some("book");
+        let runs_to_end = stops_at_book || until == Some("end");
         let until_ms = until.filter(|_| !runs_to_end).map(str::parse).transpose();
-        let until_ms = until_ms.map_err(|_| "until: milliseconds since 1970, or end")?;
+        let until_ms = until_ms.map_err(|_| "until: milliseconds since 1970, end, or book")?;
         let action = ClockAction::parse(action).ok_or("action: pause, step, run or jump")?;
         let speed = speed.map(str::parse).transpose()?;
         let ends = usize::from(for_ms.is_some()) + usize::from(until.is_some());
@@ -132,7 +137,7 @@ impl ClockRequest {
             _ if ends > 1 => Err("send `for` or `until`, not both"),
             ClockAction::Jump if ends == 0 => Err("a jump needs `for` or `until`"),
             ClockAction::Jump if runs_to_end => Err("only run goes until the end"),
-            _ => Ok(ClockRequest { action, speed, for_ms, until_ms, runs_to_end }),
+            _ => Ok(ClockRequest { action, speed, for_ms, until_ms, runs_to_end, stops_at_book }),
         }
     }
 

@@ -19,16 +19,9 @@ pub struct Imbalance {
 }
 
 impl Imbalance {
-    /// Over the best `levels` of each side, from the best outwards; fewer where a side has fewer.
-    ///
     /// `None` if the two totals add up to more than [`Imbalance::SUM_MAX`].
-    pub fn of(
-        bids: impl IntoIterator<Item = u128>,
-        asks: impl IntoIterator<Item = u128>,
-        levels: usize,
-    ) -> Option<Imbalance> {
-        let imbalance = Imbalance { bids: sum(bids, levels)?, asks: sum(asks, levels)? };
-        imbalance.total().map(|_| imbalance)
+    pub fn new(bids: u128, asks: u128) -> Option<Imbalance> {
+        Some(Imbalance { bids, asks }).filter(|it| it.total().is_some())
     }
 
     /// The maximum of both totals together. With one more decimal digit it still fits 128 bits.
@@ -62,10 +55,6 @@ impl Imbalance {
         count += i64::from(is_up);
         Some(Ratio(if self.bids < self.asks { -count } else { count }))
     }
-}
-
-fn sum(quantities: impl IntoIterator<Item = u128>, levels: usize) -> Option<u128> {
-    quantities.into_iter().take(levels).try_fold(0u128, u128::checked_add)
 }
 
 /// A number between −1 and 1, in units of 10^-12.
@@ -144,12 +133,8 @@ mod tests {
 
     #[test]
     fn sums_take_the_best_levels_and_are_rejected_when_too_large() {
-        let imbalance = Imbalance::of([1, 2, 3], [10, 20, 30, 40], 3);
-        assert_eq!(imbalance, Some(Imbalance { bids: 6, asks: 60 }));
-        assert_eq!(Imbalance::of([1], [], 5), Some(Imbalance { bids: 1, asks: 0 }));
-        assert_eq!(Imbalance::of([u128::MAX, 1], [], 5), None);
-        assert_eq!(Imbalance::of([Imbalance::SUM_MAX], [1], 5), None);
-        let most = Imbalance::of([Imbalance::SUM_MAX - 1], [1], 5).unwrap();
+        assert_eq!(Imbalance::new(Imbalance::SUM_MAX, 1), None);
+        let most = Imbalance::new(Imbalance::SUM_MAX - 1, 1).unwrap();
         assert_eq!(most.ratio(), Some(Ratio(ONE as i64)));
     }
 }

@@ -154,7 +154,7 @@ fn check(feeds: &Feeds, naive: &[Naive], levels: usize, seed: u64) {
         }
         for levels in OBI_LEVELS {
             let (bids, asks) = book.imbalance(levels);
-            let imbalance = shown.imbalance(levels).unwrap();
+            let imbalance = shown.imbalance(crate::ObiDepth::Levels(levels as u32)).unwrap();
             assert_eq!(imbalance, Imbalance { bids, asks }, "seed {seed}");
             let ratio = imbalance.ratio().map(|ratio| ratio.0);
             assert_eq!(ratio, rounded((bids, asks)), "seed {seed}: {bids} {asks}");
@@ -204,7 +204,8 @@ fn our_own_book_is_consolidated_like_others() {
     market.apply(&change.into(), Stamp(0));
     let depth = &market.instrument(ONE).unwrap().depth;
     let source = Ladder::of_source(feeds.source(0).unwrap()).unwrap();
-    let consolidated = Consolidated::of(vec![Ladder::of_depth(depth), source], 5);
+    let consolidated =
+        Consolidated::of(vec![Ladder::of_depth(depth, Default::default()), source], 5);
     let one = 10u128.pow(u32::from(CONSOLIDATED_SCALE));
     let [level] = consolidated.bids.as_slice() else { panic!("{consolidated:?}") };
     assert_eq!((level.price, level.quantity), (100 * one, 35 * one / 10));
