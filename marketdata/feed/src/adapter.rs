@@ -7,6 +7,7 @@
 //! venue, add one file that implements the trait.
 
 use crate::book::Scales;
+use crate::decimal::Decimal;
 use crate::source::Source;
 use protocol::Side;
 use protocol::feed::FeedEvent;
@@ -42,6 +43,10 @@ pub enum Input<'a> {
     Response { id: u64, status: u16, retry_after_s: Option<u64>, body: &'a [u8] },
     /// The request got no response, for example because the connection was refused or timed out.
     Failed { id: u64, reason: &'a str },
+    /// The venue's clock, as the response to a request that was sent at `sent_ns`.
+    VenueTime { sent_ns: u64, venue_ns: u64 },
+    /// Requests are waiting for the venue's rate limit.
+    RateLimited,
     /// A timer tick. It must come no later than [`Session::wake_ns`](crate::session::Session::wake_ns).
     Tick,
 }
@@ -134,7 +139,7 @@ pub enum Note<'a> {
     /// An update that was already applied: a duplicate, or out of order.
     Repeated { update: u64 },
     /// The bid is at or above the ask after a complete update.
-    Crossed { bid: u64, ask: u64 },
+    Crossed { bid: Decimal, ask: Decimal },
     /// A message that cannot be parsed.
     Unreadable { reason: &'a str },
     /// The venue rejected a request or a subscription.

@@ -4,7 +4,7 @@
 //!
 //! | | an update is old | the first after snapshot L | the next ones |
 //! |---|---|---|---|
-//! | spot | `u` ≤ L | `U` ≤ L + 1 ≤ `u` | `U` = previous `u` + 1 |
+//! | spot | `u` ≤ L | `U` ≤ L + 1 ≤ `u` | `U` ≤ previous `u` + 1 |
 //! | USD-M | `u` < L | `U` ≤ L ≤ `u`, or `pu` ≤ L | `pu` = previous `u` |
 //!
 //! USD-M serves books at `/public` and trades and mark prices at `/market`. Spot has separate hosts for data
@@ -103,6 +103,21 @@ impl Binance {
     pub fn with_snapshot_levels(mut self, levels: u32) -> Binance {
         self.snapshot_levels = levels;
         self
+    }
+
+    /// Chooses the smallest snapshot that has the levels that are kept (0 is all). With many books it is smaller, so
+    /// that all of them can start at once.
+    #[must_use]
+    pub fn with_snapshots_for(self, levels_kept: usize, books: usize) -> Binance {
+        let budget = self.limits().own_weight() as usize;
+        let mut chosen = CHECK_LEVELS;
+        for levels in [500, 1_000, 5_000].into_iter().filter(|it| *it <= self.snapshot_levels) {
+            let needs_more = levels_kept == 0 || levels_kept > chosen as usize;
+            if needs_more && books * (self.weight(levels) as usize) < budget {
+                chosen = levels;
+            }
+        }
+        self.with_snapshot_levels(chosen)
     }
 
     fn weight(&self, levels: u32) -> u32 {
@@ -212,6 +227,17 @@ impl Venue for Binance {
         })
     }
 
+    fn descriptions_request(&self, symbols: &[String]) -> Option<(String, u32)> {
+        let list = encoded(&serde_json::Value::from(symbols).to_string());
+        let url = format!("{}/api/v3/exchangeInfo?symbols={list}", self.rest_url);
+        (self.market == Market::Spot && symbols.len() > 1).then_some((url, 20))
+    }
+
+    fn time_url(&self) -> Option<String> {
+        let api = if self.market == Market::Spot { "api/v3" } else { "fapi/v1" };
+        Some(format!("{}/{api}/time", self.rest_url))
+    }
+
     fn candle_request(&self, symbol: &str, interval: Interval) -> Option<CandleRequest> {
         let (path, weight) = match (self.market, interval) {
             (Market::Spot, _) => ("/api/v3/klines", 2),
@@ -263,11 +289,7 @@ impl Venue for Binance {
 
 fn continuity_spot(last: LastUpdate, depth: &Depth) -> Continuity {
     let expected = last.update.saturating_add(1);
-    let follows = match last.is_snapshot {
-        true => depth.first <= expected,
-        false => depth.first == expected,
-    };
-    match follows {
+    match depth.first <= expected {
         _ if depth.last <= last.update => Continuity::Old,
         true => Continuity::Next,
         false => Continuity::Gap { expected, found: depth.first },
@@ -320,6 +342,8 @@ struct Fields<'a> {
     time: Option<u64>,
     message: Option<Cow<'a, [u8]>>,
     is_response: bool,
+    /// A futures trade that no order of the book took part in.
+    is_off_book: bool,
 }
 
 impl<'a> Fields<'a> {
@@ -391,6 +415,12 @@ impl<'a> Fields<'a> {
             b'm' => self.buyer_is_maker = scan.maybe(JsonScanner::boolean)?,
             b'i' => self.index = scan.maybe(JsonScanner::decimal)?,
             b'r' => self.rate = scan.maybe(JsonScanner::text)?,
+            b'X' => {
+                self.is_off_book = matches!(
+                    scan.maybe(JsonScanner::text)?.as_deref(),
+                    Some(b"INSURANCE_FUND" | b"ADL" | b"NA")
+                )
+            }
             b'T' => self.time = scan.maybe(JsonScanner::unsigned)?,
             _ => scan.skip()?,
         }
@@ -429,6 +459,7 @@ impl<'a> Fields<'a> {
         }
         match self.event.as_deref() {
             Some(b"depthUpdate") => self.update().map(|it| Some(Item::Depth(it))),
+            Some(b"trade" | b"aggTrade") if self.is_off_book => self.other().map(Some),
             Some(b"trade") => self.parsed_trade(self.trade).map(|it| Some(Item::Trade(it))),
             Some(b"aggTrade") => self.parsed_trade(self.aggregate).map(|it| Some(Item::Trade(it))),
             Some(b"bookTicker") => self.quote().map(|it| Some(Item::Quote(it))),
@@ -522,6 +553,7 @@ impl<'a> Fields<'a> {
             index: self.index,
             funding_rate: self.rate.as_deref().and_then(funding_rate),
             funding_ns: event_ns(self.time.unwrap_or(0)),
+            event_ns: event_ns(self.sent.unwrap_or(0)),
         }))
     }
 

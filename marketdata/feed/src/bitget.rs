@@ -210,6 +210,10 @@ impl Venue for Bitget {
         Some(MetadataRequests { description, last_price })
     }
 
+    fn time_url(&self) -> Option<String> {
+        Some(format!("{}/api/v2/public/time", self.rest_url.as_ref()?))
+    }
+
     fn candle_request(&self, symbol: &str, interval: Interval) -> Option<CandleRequest> {
         let (rest_url, symbol) = (self.rest_url.as_ref()?, encoded(symbol));
         let (granularity, rows_max) = candles::of_bitget(interval, self.product == Product::Spot)?;

@@ -6,7 +6,7 @@
 use crate::decimal::{ScaleError, power, write_count};
 use crate::ladder::{Entry, Ladder};
 use crate::message::ParsedLevel;
-use marketdata::{Imbalance, OBI_LEVELS};
+use marketdata::{Imbalance, LevelBook, OBI_LEVELS, ObiDepth};
 use protocol::Side;
 use std::collections::BTreeMap;
 
@@ -124,12 +124,8 @@ impl Book {
 
     /// Returns the total quantities of the best 5, 10 and 20 levels, or `None` if they overflow.
     pub fn imbalances(&self) -> Option<[Imbalance; OBI_LEVELS.len()]> {
-        let (bids, asks) = (self.bids.sums()?, self.asks.sums()?);
-        let mut all = [Imbalance::default(); OBI_LEVELS.len()];
-        for ((it, bids), asks) in all.iter_mut().zip(bids).zip(asks) {
-            *it = Imbalance { bids, asks };
-        }
-        Some(all)
+        let [five, ten, twenty] = OBI_LEVELS.map(|it| self.imbalance(ObiDepth::Levels(it as u32)));
+        Some([five?, ten?, twenty?])
     }
 
     /// Returns the worst price down to which no level is missing, or `None` if the side is complete.
@@ -163,6 +159,12 @@ impl Book {
         let Levels { ladder, known_from } = self.side_mut(side);
         let is_cut = ladder.len() >= snapshot_length_max;
         *known_from = if is_cut { ladder.first() } else { None };
+    }
+
+    /// After a merge, the book is complete as far as the other one is.
+    pub fn take_known_depth(&mut self, other: &Book) {
+        (self.bids.known_from, self.asks.known_from) =
+            (other.bids.known_from, other.asks.known_from);
     }
 
     pub fn clear(&mut self) {
@@ -312,21 +314,13 @@ impl Book {
     }
 }
 
-impl Levels {
-    /// Returns the total quantities of the best 5, 10 and 20 levels.
-    fn sums(&self) -> Option<[u128; OBI_LEVELS.len()]> {
-        let mut sums = [0; OBI_LEVELS.len()];
-        let (mut sum, mut begin) = (0_u128, 0);
-        let mut best = self.ladder.iter_back();
-        for (it, levels) in sums.iter_mut().zip(OBI_LEVELS) {
-            for (_, entry) in best.by_ref().take(levels - begin) {
-                sum = sum.checked_add(entry.quantity)?;
-            }
-            (*it, begin) = (sum, levels);
-        }
-        Some(sums)
+impl LevelBook for Book {
+    fn price_levels(&self, side: Side) -> impl Iterator<Item = (u64, u128)> {
+        self.levels(side)
     }
+}
 
+impl Levels {
     fn multiply(&mut self, side: Side, prices: u64, quantities: u64) -> Option<()> {
         let scaled = |it: u64| key(side, it).checked_mul(prices).map(|price| key(side, price));
         if let Some(from) = &mut self.known_from {

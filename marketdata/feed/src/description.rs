@@ -1,8 +1,8 @@
 //! Symbol metadata from a venue: Binance's exchangeInfo, and Bitget's symbols, products and contracts.
 //! Numbers here are in 10^-12 of the venue's own units.
 
-use protocol::Amount;
 use protocol::feed::FEED_SCALE_MAX;
+use protocol::{Amount, InstrumentStatus};
 use serde_json::{Map, Value};
 
 use crate::decimal::Decimal;
@@ -25,6 +25,8 @@ pub struct Description {
     pub tick: u128,
     pub lot: u128,
     pub notional_min: u128,
+    /// The status of a symbol that the venue does not trade at present.
+    pub halt: Option<InstrumentStatus>,
     /// For Binance only: the exchangeInfo response, reduced to this symbol.
     pub exchange_info: Option<String>,
 }
@@ -37,7 +39,8 @@ impl Description {
             .filter_map(move |exponent| self.listing(10_u64.pow(exponent), price))
     }
 
-    fn listing(&self, multiplier: u64, price: u128) -> Option<Listing> {
+    /// `None` if the tick, the lot or the price cannot be represented with this multiplier.
+    pub fn listing(&self, multiplier: u64, price: u128) -> Option<Listing> {
         let (base, quote) = (asset(&self.base), asset(&self.quote));
         let is_as_described = multiplier == 1 && base == self.base && quote == self.quote;
         Some(Listing {
@@ -121,7 +124,16 @@ impl Catalog {
             single.insert("symbols".to_owned(), Value::Array(vec![entry.clone()]));
             Value::Object(single).to_string()
         });
-        Ok(Some(Description { venue, market, symbol, exchange_info, ..found }))
+        Ok(Some(Description { venue, market, symbol, exchange_info, halt: halt(entry), ..found }))
+    }
+}
+
+fn halt(entry: &Value) -> Option<InstrumentStatus> {
+    match entry["status"].as_str().or(entry["symbolStatus"].as_str())? {
+        "TRADING" | "online" | "normal" | "limit_open" | "gray" => None,
+        "HALT" | "halt" | "maintain" | "restrictedAPI" => Some(InstrumentStatus::Halt),
+        "CANCEL_ONLY" => Some(InstrumentStatus::CancelOnly),
+        _ => Some(InstrumentStatus::Break),
     }
 }
 
@@ -163,6 +175,13 @@ pub fn last_price(body: &[u8]) -> Result<(String, u128), String> {
     let (ticker, field) =
         response.pointer("/data/0").map_or((&response, "price"), |it| (it, "lastPr"));
     Ok((text(ticker, "symbol")?, number(ticker, field)?.unwrap_or(0)))
+}
+
+/// Returns the time of either venue's clock, in nanoseconds.
+pub fn server_time(body: &[u8]) -> Option<u64> {
+    let response: Value = serde_json::from_slice(body).ok()?;
+    let time = response.get("serverTime").or(response.pointer("/data/serverTime"))?;
+    time.as_u64().or_else(|| time.as_str()?.parse().ok())?.checked_mul(protocol::MILLISECOND_NS)
 }
 
 fn text(entry: &Value, field: &str) -> Result<String, String> {

@@ -3,13 +3,18 @@
 
 /// The maximum number of times that the interval between two checks is doubled.
 const DOUBLINGS_MAX: u32 = 5;
-/// A follow-up check comes after the idle time divided by this.
-const RECHECK_DIVISOR: u64 = 5;
 
 /// A book is idle after this multiple of its longest recent pause.
 const IDLE_PAUSE_FACTOR: u64 = 4;
 /// Each update reduces the remembered longest pause by one part in this many.
 const DECAY_DIVISOR: u64 = 256;
+
+/// The longest and the shortest idle time after which a book is checked. The first is 0 if it never is.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct IdleTimes {
+    pub(crate) quiet_ns: u64,
+    pub(crate) recheck_ns: u64,
+}
 
 /// Tracks the pauses between the updates of a book.
 #[derive(Debug, Clone, Copy, Default)]
@@ -21,12 +26,16 @@ pub(crate) struct UpdatePace {
 impl UpdatePace {
     /// Records an update, and returns the idle time after which to check the book: `quiet_ns` or less.
     #[inline]
-    pub(crate) fn record_update(&mut self, now: u64, quiet_ns: u64) -> u64 {
-        // The pause before the first update counts as the maximum.
+    pub(crate) fn record_update(&mut self, now: u64, times: IdleTimes) -> u64 {
+        let IdleTimes { quiet_ns, recheck_ns } = times;
+        if self.updated_ns == 0 {
+            self.updated_ns = now;
+            return quiet_ns;
+        }
         let pause = now.saturating_sub(self.updated_ns).min(quiet_ns);
         self.updated_ns = now;
         self.longest_ns = pause.max(self.longest_ns - self.longest_ns / DECAY_DIVISOR);
-        (IDLE_PAUSE_FACTOR * self.longest_ns).clamp(quiet_ns / RECHECK_DIVISOR, quiet_ns)
+        (IDLE_PAUSE_FACTOR * self.longest_ns).max(recheck_ns).min(quiet_ns)
     }
 }
 
@@ -57,15 +66,15 @@ impl IdleCheck {
     }
 
     /// Schedules an early check after the connection was replaced.
-    pub(crate) fn switch_connection(&mut self, now: u64, quiet_ns: u64) {
+    pub(crate) fn switch_connection(&mut self, now: u64, times: IdleTimes) {
         self.was_dead |= std::mem::take(&mut self.is_dead);
-        self.check_soon(now, quiet_ns);
+        self.check_soon(now, times);
     }
 
     /// Schedules the next check early.
-    pub(crate) fn check_soon(&mut self, now: u64, quiet_ns: u64) {
-        if quiet_ns > 0 {
-            self.due_ns = now.saturating_add(quiet_ns / RECHECK_DIVISOR);
+    pub(crate) fn check_soon(&mut self, now: u64, times: IdleTimes) {
+        if times.quiet_ns > 0 {
+            self.due_ns = now.saturating_add(times.recheck_ns);
         }
     }
 

@@ -13,6 +13,7 @@ pub mod candles;
 pub mod decimal;
 pub mod description;
 pub mod escaped;
+mod freshness;
 mod idle;
 mod ladder;
 pub mod log;

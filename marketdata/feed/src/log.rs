@@ -14,24 +14,20 @@
 
 use std::collections::hash_map::RandomState;
 use std::hash::BuildHasher;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use bus::FEED_FOLDER;
 use marketdata::Feeds;
-use protocol::feed::{FeedSourceDefined, FeedStatusChanged};
+use protocol::feed::{FeedSourceDefined, FeedSourceRestored, FeedStatusChanged};
 use protocol::record::encoded_length;
-use protocol::{FEED_SCHEMA, FeedEvent, MILLISECOND_NS, Records, SECOND_NS, Stamp};
+use protocol::{FEED_SCHEMA, FeedEvent, Stamp};
 use store::frame::FRAME_HEADER_LENGTH;
-use store::reader::ReadFrom;
 use store::segment::{self, HeaderCheck, Identity};
 use store::{
-    CursorKind, Cursors, CursorsReader, Disk, Error, FrameFlags, FrameKind, FrameMeta, LogKind,
-    LogOptions, Reader, Runtime, Storage, Writer,
+    CursorKind, Cursors, Disk, Error, FrameFlags, FrameKind, FrameMeta, LogKind, LogOptions,
+    Runtime, Writer,
 };
-
-/// The name of the log's folder in the data folder.
-pub const FEED_FOLDER: &str = "feed";
 
 /// A frame is closed at this length, or at the maximum that a small segment allows.
 const FRAME_BYTES: usize = 64 << 10;
@@ -41,13 +37,6 @@ const _: () = assert!(encoded_length::<FeedStatusChanged>() <= RECORD_BYTES);
 const _: () = assert!(encoded_length::<FeedSourceDefined>() <= RECORD_BYTES);
 /// Appended but unpublished data is written once it reaches this length.
 const BATCH_BYTES: usize = 1 << 20;
-
-/// A writer whose heartbeat is older than this is considered down.
-pub const HEARTBEAT_MAX_NS: u64 = 5 * SECOND_NS;
-/// The interval at which a reader checks whether the log has appeared or been replaced.
-const POLL_INTERVAL_NS: u64 = 250 * MILLISECOND_NS;
-/// The maximum number of times that one poll reopens a log that changes while it is read.
-const OPENS_MAX: usize = 3;
 
 /// Size limits of the feed log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,6 +77,10 @@ pub struct FeedLog {
     /// Records in the open frame.
     count: u32,
     now: Stamp,
+    /// The wall clock when the log was opened. It tells the sources of this writer from those of an earlier one.
+    opened_ns: u64,
+    /// Whether `now` is the time of a recording.
+    is_recorded: bool,
     /// The end of the newest frame that ends on a message boundary.
     message_boundary: u64,
     checkpoint: Checkpoint,
@@ -131,6 +124,8 @@ impl FeedLog {
             record: Vec::with_capacity(RECORD_BYTES),
             count: 0,
             now: Stamp(0),
+            opened_ns: now_ns,
+            is_recorded: false,
             message_boundary,
             checkpoint: Checkpoint::default(),
             has_rolled: false,
@@ -157,9 +152,35 @@ impl FeedLog {
     /// Adds a record. Readers see it after the next [`FeedLog::publish`] at a message boundary. The log
     /// writes its own checkpoints, so a checkpoint record that is passed in is ignored.
     pub fn append(&mut self, event: &FeedEvent) {
-        if matches!(event, FeedEvent::FeedCheckpointBegan(_)) {
-            return;
+        match event {
+            FeedEvent::FeedCheckpointBegan(_) => {}
+            FeedEvent::FeedSourceDefined(defined)
+                if self.feeds.source(defined.source).is_none() =>
+            {
+                self.append_record(event);
+                if let Some(totals) = self.feeds.source(defined.source).map(|it| it.totals_record())
+                {
+                    self.append_record(
+                        &FeedSourceRestored { began_ns: self.opened_ns, ..totals }.into(),
+                    );
+                }
+            }
+            _ => self.append_record(event),
         }
+    }
+
+    /// Makes the log follow the clock of a recording. Call it between messages, before those of this time.
+    pub fn set_recorded_time(&mut self, time: Stamp) {
+        if !std::mem::replace(&mut self.is_recorded, true) {
+            self.opened_ns = time.0;
+        }
+        if self.count > 0 && time != self.now && !self.is_behind {
+            self.finish(true);
+        }
+        self.now = time;
+    }
+
+    fn append_record(&mut self, event: &FeedEvent) {
         if let FeedEvent::FeedBookCommitted(committed) = event {
             self.now = self.now.max(Stamp(committed.receive_ns));
         }
@@ -188,7 +209,9 @@ impl FeedLog {
     ///
     /// Errors: after `NoSpace` it may be retried, and nothing that matters is lost. Others are permanent.
     pub fn publish(&mut self, now_ns: u64) -> Result<(), Error> {
-        self.now = self.now.max(Stamp(now_ns));
+        if !self.is_recorded {
+            self.now = self.now.max(Stamp(now_ns));
+        }
         if self.is_behind {
             self.writer.write()?;
             self.is_behind = false;
@@ -214,6 +237,7 @@ impl FeedLog {
             self.message_boundary,
             self.writer.tail().index,
         );
+        self.cursors.publish(CursorKind::Applied, 0, if self.is_recorded { self.now.0 } else { 0 });
         // The raw clock, even if it was set back, because readers compare it with theirs.
         let heartbeat = now_ns.max(1);
         self.cursors.publish(CursorKind::Appended, self.writer.tail().position, heartbeat);
@@ -393,179 +417,6 @@ fn new_identity() -> Identity {
     // `RandomState` is seeded by the operating system.
     let random = || u128::from(RandomState::new().hash_one(std::process::id()));
     Identity { cluster: random() << 64 | random(), node: 0 }
-}
-
-/// The result of a reader's poll.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct FeedPoll {
-    /// The log exists.
-    pub exists: bool,
-    /// A writer is running.
-    pub is_live: bool,
-    /// The writer's time at its last heartbeat.
-    pub heartbeat: Stamp,
-    /// More records can be read immediately.
-    pub has_more: bool,
-}
-
-/// A reader of the feed log, in any process. The log may be missing, appear later or be replaced; the reader
-/// then resumes automatically from a checkpoint.
-pub struct FeedReader {
-    directory: PathBuf,
-    attached: Option<OpenLog>,
-    checked_ns: Option<u64>,
-    problem: Option<String>,
-}
-
-struct OpenLog {
-    cursors: CursorsReader,
-    /// The device and inode of the cursors file.
-    file: (u64, u64),
-    reader: Reader,
-}
-
-impl FeedReader {
-    pub fn new(data: &Path) -> FeedReader {
-        let directory = data.join(FEED_FOLDER);
-        FeedReader { directory, attached: None, checked_ns: None, problem: None }
-    }
-
-    /// Returns the reason why an existing log cannot be read, if there is one.
-    pub fn problem(&self) -> Option<&str> {
-        self.problem.as_deref()
-    }
-
-    /// Passes the records published since the last call to the callback, in order, each with the stamp of
-    /// its frame. It stops when there are no more, or at the first message boundary after `records_max`.
-    /// `now_ns` is the wall clock.
-    ///
-    /// The first record is the start of a checkpoint, and so is the first after the reader had to restart.
-    pub fn poll(
-        &mut self,
-        now_ns: u64,
-        records_max: usize,
-        mut on_record: impl FnMut(&FeedEvent, Stamp),
-    ) -> FeedPoll {
-        // If the segment was deleted or the log replaced, reopen immediately at the newest checkpoint, so that
-        // the caller is not left in the middle of a message.
-        for _ in 0..OPENS_MAX {
-            self.check_attachment(now_ns);
-            let Some(attached) = &mut self.attached else { return FeedPoll::default() };
-            let heartbeat = attached.cursors.load(CursorKind::Appended).sequence;
-            let is_live = heartbeat > 0 && heartbeat.abs_diff(now_ns) <= HEARTBEAT_MAX_NS;
-            match attached.read(records_max, &mut on_record) {
-                Ok(has_more) => {
-                    self.problem = None;
-                    let heartbeat = Stamp(heartbeat);
-                    return FeedPoll { exists: true, is_live, heartbeat, has_more };
-                }
-                Err(ReadError::Store(Error::Vanished { .. } | Error::LogTruncated { .. })) => {
-                    (self.attached, self.checked_ns) = (None, None);
-                }
-                Err(error) => {
-                    self.problem = Some(error.to_string());
-                    self.attached = None;
-                    break;
-                }
-            }
-        }
-        FeedPoll { exists: true, ..FeedPoll::default() }
-    }
-
-    /// Periodically checks whether the log has appeared or been replaced.
-    fn check_attachment(&mut self, now_ns: u64) {
-        let is_due =
-            self.checked_ns.is_none_or(|checked| checked.abs_diff(now_ns) >= POLL_INTERVAL_NS);
-        if !is_due {
-            return;
-        }
-        self.checked_ns = Some(now_ns);
-        let file = file_of(&self.directory.join("run").join("cursors"));
-        if file.is_none() {
-            self.problem = None;
-        }
-        if file.is_none() || self.attached.as_ref().is_some_and(|it| Some(it.file) != file) {
-            self.attached = None;
-        }
-        let (Some(file), None) = (file, &self.attached) else { return };
-        match OpenLog::open(&self.directory, file) {
-            Ok(attached) => self.attached = Some(attached),
-            // The segment was deleted while it was being opened.
-            Err(Error::Vanished { .. }) => {}
-            Err(error) => self.problem = Some(error.to_string()),
-        }
-    }
-}
-
-/// Returns the device and inode of a file, if it exists.
-fn file_of(path: &Path) -> Option<(u64, u64)> {
-    let facts = std::fs::metadata(path).ok()?;
-    Some((facts.dev(), facts.ino()))
-}
-
-/// The reason why a log cannot be read any further.
-enum ReadError {
-    Store(Error),
-    Record(protocol::RecordError),
-}
-
-impl std::fmt::Display for ReadError {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            ReadError::Store(error) => write!(out, "{error}"),
-            ReadError::Record(error) => write!(out, "feed log: {error}"),
-        }
-    }
-}
-
-impl OpenLog {
-    fn open(directory: &Path, file: (u64, u64)) -> Result<OpenLog, Error> {
-        let cursors = CursorsReader::open(&directory.join("run"))?;
-        let limit = cursors.position(CursorKind::Published);
-        let storage: Arc<dyn Storage> = Arc::new(Disk);
-        let open =
-            |from| Reader::open(Arc::clone(&storage), directory, LogKind::Feed, from, limit, true);
-        let mut numbers = segment::list(storage.as_ref(), directory, LogKind::Feed)?;
-        while let Some(number) = numbers.pop() {
-            let header = segment::open_header(storage.as_ref(), directory, LogKind::Feed, number)?;
-            let HeaderCheck::Good(header) = header else { continue };
-            if header.first_position >= limit {
-                continue;
-            }
-            let from = ReadFrom::Position(header.first_position);
-            let begins = open(from)?.next(limit)?.is_some_and(|frame| is_checkpoint(frame.payload));
-            if begins {
-                return Ok(OpenLog { cursors, file, reader: open(from)? });
-            }
-        }
-        Ok(OpenLog { cursors, file, reader: open(ReadFrom::Start)? })
-    }
-
-    /// Returns true if there is more to read.
-    fn read(
-        &mut self,
-        records_max: usize,
-        on_record: &mut impl FnMut(&FeedEvent, Stamp),
-    ) -> Result<bool, ReadError> {
-        let published = self.cursors.position(CursorKind::Published);
-        let mut seen = 0;
-        while let Some(frame) = self.reader.next(published).map_err(ReadError::Store)? {
-            for view in Records::new(frame.payload) {
-                let event = view.and_then(|view| FeedEvent::decode(&view));
-                on_record(&event.map_err(ReadError::Record)?, Stamp(frame.header.stamp));
-                seen += 1;
-            }
-            if seen >= records_max && frame.header.flags.ends_command() {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-}
-
-fn is_checkpoint(payload: &[u8]) -> bool {
-    let first = Records::new(payload).next().and_then(Result::ok);
-    first.is_some_and(|view| view.is::<protocol::feed::FeedCheckpointBegan>())
 }
 
 #[cfg(test)]

@@ -106,6 +106,7 @@ pub struct ParsedMark {
     pub funding_rate: Option<i64>,
     /// The next funding time; 0 if there is none.
     pub funding_ns: u64,
+    pub event_ns: u64,
 }
 
 /// A venue's symbol as it appears in its messages (upper case at both venues).

@@ -30,6 +30,8 @@ pub struct Normalizer {
     /// The sources that the current message affects.
     touched: Vec<u32>,
     clock_ns: u64,
+    /// A mark price is valid for this long.
+    pub mark_valid_ns: u64,
 }
 
 #[derive(Debug)]
@@ -64,7 +66,13 @@ impl Normalizer {
             trades: SeenTrades::default(),
         };
         let listed = listings.into_iter().map(listed).collect();
-        Normalizer { listed, sources: FxHashMap::default(), touched: Vec::new(), clock_ns: 0 }
+        Normalizer {
+            listed,
+            sources: FxHashMap::default(),
+            touched: Vec::new(),
+            clock_ns: 0,
+            mark_valid_ns: MARK_VALID_NS,
+        }
     }
 
     /// Takes all changes from one message, and appends the resulting updates. A loss of the book is emitted
@@ -118,7 +126,7 @@ impl Normalizer {
         let Some(mark) = price(mark).filter(|it| !it.is_zero()) else { return };
         let index = index.and_then(price).unwrap_or_default();
         let changes = vec![
-            Change::Mark { mark, index, until: Stamp(time.0.saturating_add(MARK_VALID_NS)) },
+            Change::Mark { mark, index, until: Stamp(time.0.saturating_add(self.mark_valid_ns)) },
             Change::FundingRate { rate, time: Stamp(funding_ns) },
         ];
         self.clock_ns = time.0;
@@ -133,7 +141,10 @@ impl Normalizer {
     /// `None` if the change is not for a tracked source.
     fn apply(&mut self, change: &FeedEvent) -> Option<()> {
         match change {
-            FeedEvent::FeedCheckpointBegan(_) => {}
+            FeedEvent::FeedCheckpointBegan(_)
+            | FeedEvent::FeedChannelChanged(_)
+            | FeedEvent::FeedDepthChanged(_)
+            | FeedEvent::FeedSourceRestored(_) => {}
             FeedEvent::FeedSourceDefined(defined) => self.define(defined)?,
             FeedEvent::FeedStatusChanged(status) => self.apply_status(status)?,
             FeedEvent::FeedBookReset(reset) => {

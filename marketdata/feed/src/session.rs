@@ -7,6 +7,7 @@
 
 mod connection;
 mod idle;
+mod lateness;
 mod later_snapshot;
 mod options;
 mod status;
@@ -20,7 +21,7 @@ use crate::idle::IdleCheck;
 use crate::message::{Item, ParsedMessage, Symbol};
 use crate::venue::Venue;
 use protocol::SECOND_NS;
-use protocol::feed::{FeedEvent, FeedState};
+use protocol::feed::{FeedChannel, FeedChannelChanged, FeedEvent, FeedState};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
@@ -36,6 +37,7 @@ pub use sync::CHECKSUM_LEVELS;
 
 /// The delay before a rejected subscription is retried.
 const REJECTED_RETRY_NS: u64 = 600 * SECOND_NS;
+const RATE_LIMITED: &str = "waits: the request weight of this minute is used up";
 const UNREADABLE: &str = "a message could not be read";
 /// Bitget accepts a subscription to a symbol that it has renamed, and then sends nothing.
 const NO_SNAPSHOT: &str = "no snapshot came: check the symbol's name at the venue";
@@ -112,6 +114,13 @@ impl Session {
         self.sources.get(*self.by_symbol.get(&Symbol::new(symbol).ok()?)?)
     }
 
+    /// Returns the freshness of each channel of each source.
+    pub fn channels(&self, now: u64) -> impl Iterator<Item = FeedChannelChanged> {
+        self.sources.iter().flat_map(move |source| {
+            FeedChannel::ALL.iter().filter_map(move |it| self.connection.channel(source, *it, now))
+        })
+    }
+
     /// Returns the number of unparsable messages that belong to no source.
     pub fn rejected(&self) -> u64 {
         self.connection.rejected
@@ -147,9 +156,23 @@ impl Session {
                 if self.connection.rejected > rejected && self.connection.options.is_traded {
                     self.mark_stale(now, sink);
                 }
+                self.connection.review_lateness(&mut self.sources, now, sink);
             }
             Input::Secondary(bytes) => self.text(now, bytes, sink),
-            Input::Ping => self.mark_alive(now, sink),
+            Input::Ping => {
+                self.mark_alive(now, sink);
+                self.connection.review_lateness(&mut self.sources, now, sink);
+            }
+            Input::VenueTime { sent_ns, venue_ns } => {
+                self.connection.lowest_lag.confirm(sent_ns, now, venue_ns)
+            }
+            Input::RateLimited => {
+                for source in
+                    self.sources.iter_mut().filter(|it| it.request.is_some() && !it.is_synced())
+                {
+                    set_state(source, source.state, RATE_LIMITED, sink);
+                }
+            }
             Input::Response { id, status, retry_after_s, body } => {
                 self.response(now, id, status, retry_after_s, body, sink);
             }
@@ -248,6 +271,10 @@ impl Session {
         if !std::mem::take(&mut self.connection.is_stale) {
             return;
         }
+        // What comes first after a silence may have been held up for all that time.
+        if self.connection.options.delay_max_ns > 0 {
+            self.connection.mark_late(&mut self.sources, now, sink);
+        }
         let are_stale = |it: &&mut Source| {
             it.state == FeedState::Stale && !it.idle.is_dead && it.suspect_until.is_none()
         };
@@ -336,12 +363,13 @@ impl Session {
             }
         };
         let Some(index) = self.source_index(now, symbol, sink) else { return };
+        let is_late = self.connection.measure((&mut self.sources, index), item, now, sink);
         let Some(source) = self.sources.get_mut(index) else { return };
         source.counts.messages += 1;
         match item {
             Item::Depth(depth) => {
                 source.counts.depths += 1;
-                source.lag_ns = lag(now, depth.event_ns).unwrap_or(source.lag_ns);
+
                 let mut context = SyncContext {
                     connection: &mut self.connection,
                     changes: &mut self.changes,
@@ -356,6 +384,7 @@ impl Session {
                     }
                 }
             }
+            _ if is_late => source.counts.rejected += 1,
             Item::Trade(trade) => emit_trade(source, now, trade, sink),
             Item::Quote(quote) => emit_quote(source, now, quote, sink),
             &Item::Mark(prices) => sink.mark(&Mark { source: source.id, prices, receive_ns: now }),
@@ -467,6 +496,9 @@ impl Session {
     fn handle_snapshot<S: Sink>(&mut self, index: usize, now: u64, body: &[u8], sink: &mut S) {
         let Some(source) = self.sources.get_mut(index) else { return };
         source.counts.responses += 1;
+        if source.refill_ns.is_some() && source.is_synced() {
+            source.offered = Some(body.into());
+        }
         let mut parsed = std::mem::take(&mut self.parsed);
         let mut context =
             SyncContext { connection: &mut self.connection, changes: &mut self.changes, now };
@@ -486,12 +518,4 @@ impl Session {
         }
         self.parsed = parsed;
     }
-}
-
-/// Returns the receive time minus the venue's event time, in nanoseconds.
-fn lag(now: u64, event_ns: u64) -> Option<i64> {
-    if event_ns == 0 {
-        return None;
-    }
-    i64::try_from(i128::from(now) - i128::from(event_ns)).ok()
 }

@@ -1,10 +1,13 @@
 //! The state of one symbol of a session: its book, status, counters and buffered updates.
 
 use crate::book::{Book, Scales};
-use crate::idle::{IdleCheck, UpdatePace};
+use crate::freshness::Arrival;
+use crate::idle::{IdleCheck, IdleTimes, UpdatePace};
 use crate::message::Symbol;
 use crate::venue::LastUpdate;
-use protocol::feed::{FeedBookCommitted, FeedReason, FeedState, FeedStatusChanged};
+use protocol::feed::{
+    FeedBookCommitted, FeedChannel, FeedDepthChanged, FeedReason, FeedState, FeedStatusChanged,
+};
 use std::collections::VecDeque;
 
 /// Where each idle check costs a subscription, a book counts as busy again after this many updates.
@@ -84,7 +87,17 @@ pub struct Source {
     pub(crate) recent: VecDeque<BufferedUpdate>,
     pub(crate) recent_bytes: usize,
     pub(crate) trade: Option<u64>,
-    pub(crate) lag_ns: i64,
+    /// The last message of each channel.
+    arrivals: [Arrival; FeedChannel::ALL.len()],
+    /// Its updates arrive late, or may be held up behind late ones.
+    pub(crate) is_late: bool,
+    /// When its last update came, if that was on time; otherwise 0.
+    pub(crate) on_time_ns: u64,
+    /// The event time of the update that `seen` names.
+    pub(crate) seen_event_ns: u64,
+    /// When a snapshot was requested to complete the book's deeper levels; `None` once it is merged.
+    pub(crate) refill_ns: Option<u64>,
+    pub(crate) published_depth: Option<FeedDepthChanged>,
     pub(crate) committed: Option<FeedBookCommitted>,
 }
 
@@ -125,7 +138,12 @@ impl Source {
             recent: VecDeque::new(),
             recent_bytes: 0,
             trade: None,
-            lag_ns: 0,
+            arrivals: Default::default(),
+            is_late: false,
+            on_time_ns: 0,
+            seen_event_ns: 0,
+            refill_ns: None,
+            published_depth: None,
             committed: None,
         }
     }
@@ -168,7 +186,15 @@ impl Source {
 
     /// Returns the receive time minus the event time of the last message, which may be negative.
     pub fn lag_ns(&self) -> i64 {
-        self.lag_ns
+        self.arrival(FeedChannel::Book).lag_ns
+    }
+
+    pub(crate) fn arrival(&self, channel: FeedChannel) -> Arrival {
+        self.arrivals[channel as usize]
+    }
+
+    pub(crate) fn set_arrival(&mut self, channel: FeedChannel, arrival: Arrival) {
+        self.arrivals[channel as usize] = arrival;
     }
 
     /// Returns the id of the pending snapshot request.
@@ -185,7 +211,7 @@ impl Source {
             gaps: self.counts.gaps,
             resyncs: self.counts.resyncs,
             dropped: self.counts.rejected + self.counts.repeated,
-            lag_ns: self.lag_ns,
+            lag_ns: self.lag_ns(),
         }
     }
 
@@ -200,20 +226,18 @@ impl Source {
 
     /// Restarts the idle timer after an update was applied.
     #[inline]
-    pub(crate) fn record_update(&mut self, now: u64, quiet_ns: u64, streams_snapshots: bool) {
+    pub(crate) fn record_update(&mut self, now: u64, times: IdleTimes, streams_snapshots: bool) {
         // Where a check costs a subscription, a single update does not make a quiet market count as busy.
         let is_quiet = streams_snapshots && self.applied_since_snapshot < BUSY_UPDATES;
         let agreed = if is_quiet { self.idle.agreed } else { 0 };
-        let quiet_ns = match streams_snapshots {
-            true => quiet_ns,
-            false => self.pace.record_update(now, quiet_ns),
-        };
+        let by_pace = self.pace.record_update(now, times);
+        let quiet_ns = if is_quiet { times.quiet_ns } else { by_pace };
         self.idle.record_update(now, quiet_ns, agreed);
     }
 
     /// Restarts the idle timer after a snapshot was loaded. A stream snapshot that an idle check requested
     /// counts as a passed check.
-    pub(crate) fn record_snapshot(&mut self, now: u64, quiet_ns: u64, streams_snapshots: bool) {
+    pub(crate) fn record_snapshot(&mut self, now: u64, times: IdleTimes, streams_snapshots: bool) {
         let IdleCheck { agreed, is_suspected, was_dead: is_doubted, .. } = self.idle;
         let agreed = match streams_snapshots {
             // The next check comes twice as late as it would with REST snapshots.
@@ -221,9 +245,9 @@ impl Source {
             true => agreed,
             false => 0,
         };
-        self.idle.record_update(now, quiet_ns, agreed);
+        self.idle.record_update(now, times.quiet_ns, agreed);
         if is_doubted && !streams_snapshots {
-            self.idle.check_soon(now, quiet_ns);
+            self.idle.check_soon(now, times);
         }
     }
 

@@ -194,7 +194,7 @@ fn what_follows_what_at_each_venue() {
         (11, 12, 10, true, "next"),
         (12, 13, 10, true, "gap"),
         (11, 12, 10, false, "next"),
-        (10, 12, 10, false, "gap"),
+        (10, 12, 10, false, "next"),
         (12, 12, 10, false, "gap"),
         (5, 10, 10, false, "old"),
     ] {
@@ -298,23 +298,16 @@ fn a_snapshot_that_is_too_old_or_truncated_is_requested_again_later() {
 #[test]
 fn a_snapshot_behind_what_was_seen_is_not_taken_though_nothing_is_kept() {
     let options = SessionOptions { known_levels_min: 2, ..SessionOptions::default() };
-    let venue = Binance::spot().with_snapshot_levels(2);
-    let mut harness = Harness::new(venue, options);
-    harness.respond(200, None, &snapshot(10, "1@99 1@98/1@101 1@102"));
-    harness.text(spot(11, 12, "0@99/"));
+    let mut harness = Harness::new(Binance::spot().with_snapshot_levels(4), options);
+    harness.respond(200, None, &snapshot(10, "1@99 1@98 1@97 1@96/1@101"));
+    harness.text(spot(11, 12, "0@99 0@98 0@97/"));
     assert_eq!(harness.source().reason(), "the snapshot is used up");
-    assert_eq!(
-        (harness.state(), harness.book().as_str()),
-        (FeedState::Resyncing, "1@98/1@101 1@102")
-    );
-    harness.respond(200, None, &snapshot(11, "1@99 1@98/1@101 1@102"));
+    assert_eq!((harness.state(), harness.book().as_str()), (FeedState::Resyncing, "1@96/1@101"));
+    harness.respond(200, None, &snapshot(11, "1@99 1@98 1@97 1@96/1@101"));
     assert_eq!(harness.state(), FeedState::Resyncing);
     harness.later(60);
-    harness.respond(200, None, &snapshot(12, "1@98 1@97/1@101 1@102"));
-    assert_eq!(
-        (harness.state(), harness.book().as_str()),
-        (FeedState::Synced, "1@98 1@97/1@101 1@102")
-    );
+    harness.respond(200, None, &snapshot(12, "1@96 1@95/1@101"));
+    assert_eq!((harness.state(), harness.book().as_str()), (FeedState::Synced, "1@96 1@95/1@101"));
 }
 
 #[test]

@@ -37,6 +37,16 @@ pub trait Venue: fmt::Debug + Send + Sync {
     /// Returns the requests for a symbol's metadata, or `None` if the address of the REST API is unknown.
     fn metadata_requests(&self, symbol: &str) -> Option<MetadataRequests>;
 
+    /// Returns one request for the descriptions of several symbols, if that weighs less than one for each.
+    fn descriptions_request(&self, _symbols: &[String]) -> Option<(String, u32)> {
+        None
+    }
+
+    /// Returns the URL of the venue's clock, which weighs 1.
+    fn time_url(&self) -> Option<String> {
+        None
+    }
+
     /// Returns the request for a symbol's candles, or `None` if the venue lacks the interval.
     fn candle_request(&self, symbol: &str, interval: Interval) -> Option<CandleRequest>;
 
@@ -95,6 +105,13 @@ pub struct Limits {
     pub subscriptions: u32,
     pub subscriptions_window_ns: u64,
     pub subscriptions_per_symbol: u32,
+}
+
+impl Limits {
+    /// The weight that this process uses at most. The other half is left for the user's bot.
+    pub fn own_weight(&self) -> u32 {
+        self.weight / 2
+    }
 }
 
 /// The position of a book in the venue's update sequence.

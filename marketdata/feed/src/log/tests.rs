@@ -1,7 +1,8 @@
 use super::*;
+use bus::{FeedPoll, FeedReader, HEARTBEAT_MAX_NS};
 use protocol::feed::*;
 use protocol::random::Random;
-use protocol::{Side, Text};
+use protocol::{MILLISECOND_NS, SECOND_NS, Side, Text};
 
 const SMALL: FeedLogOptions = FeedLogOptions { segment_bytes: 8192, log_bytes: 5 * 8192 };
 
@@ -58,7 +59,7 @@ impl TestReader {
     #[track_caller]
     fn poll_all(&mut self, now_ns: u64) {
         for _ in 0..100 {
-            let (mut seen, now_ns) = (0, now_ns.max(self.now_ns + POLL_INTERVAL_NS));
+            let (mut seen, now_ns) = (0, now_ns.max(self.now_ns + 250 * protocol::MILLISECOND_NS));
             self.now_ns = now_ns;
             let TestReader { reader, feeds, .. } = self;
             let polled = reader.poll(now_ns, 50, |event, stamp| {
@@ -66,7 +67,7 @@ impl TestReader {
                 feeds.apply(event, stamp, |_| {});
             });
             assert_eq!(reader.problem(), None);
-            if polled.exists && seen == 0 && reader.attached.is_some() {
+            if polled.exists && seen == 0 && reader.problem().is_none() {
                 return;
             }
         }

@@ -4,14 +4,16 @@ use super::options::SessionOptions;
 use super::status::set_state;
 use crate::adapter::{Action, Note, Sink};
 use crate::budget::Budget;
+use crate::freshness::LowestLag;
 use crate::source::Source;
 use crate::venue::{KeepAlive, SnapshotMethod, Venue};
 use protocol::SECOND_NS;
 use protocol::feed::{FeedEvent, FeedMarket, FeedSourceDefined, FeedState, FeedVenue};
 use std::sync::Arc;
 
-/// The minimum interval between optional renewals, those of a connection that is not about to close.
-const RENEWAL_INTERVAL_NS: u64 = 300 * SECOND_NS;
+/// The interval between optional renewals, those of a connection that is not about to close, doubles from the first
+/// of these to the second. It starts over after a connection that has lasted twice as long.
+const RENEWAL_INTERVALS_NS: (u64, u64) = (10 * SECOND_NS, 300 * SECOND_NS);
 
 /// The state that all sources of a connection share.
 #[derive(Debug)]
@@ -37,16 +39,38 @@ pub(super) struct Connection {
     pub(super) is_renewing: bool,
     /// No optional renewal starts before this time.
     next_renewal_ns: u64,
+    renewal_interval_ns: u64,
+    /// Trades and mark prices come on a connection of their own.
+    pub(super) has_secondary: bool,
+    pub(super) lowest_lag: LowestLag,
+    /// When an update last came on time.
+    pub(super) on_time_ns: u64,
+    /// While a book is late: the last sign of that, and the first late update on this connection.
+    pub(super) late_ns: Option<u64>,
+    pub(super) late_since: Option<u64>,
+    pub(super) trades_late_since: Option<u64>,
+    /// The levels per side at which the venue truncates a snapshot.
+    pub(super) snapshot_levels: usize,
 }
 
 impl Connection {
     pub(super) fn new(venue: Arc<dyn Venue>, options: SessionOptions) -> Connection {
+        let (SnapshotMethod::Url { levels_max, .. } | SnapshotMethod::Stream { levels_max, .. }) =
+            venue.snapshot("");
         Connection {
             streams_snapshots: matches!(venue.snapshot(""), SnapshotMethod::Stream { .. }),
             subscriptions: subscriptions(&*venue),
             renewal_reason: None,
             is_renewing: false,
             next_renewal_ns: 0,
+            renewal_interval_ns: 0,
+            has_secondary: venue.secondary_url(&[]).is_some(),
+            lowest_lag: LowestLag::default(),
+            on_time_ns: 0,
+            late_ns: None,
+            late_since: None,
+            trades_late_since: None,
+            snapshot_levels: levels_max,
             venue,
             options,
             is_open: false,
@@ -69,6 +93,8 @@ impl Connection {
     pub(super) fn begin(&mut self, now: u64, sources: usize) {
         (self.opened_ns, self.received_ns, self.probed_ns) = (now, now, now);
         (self.renewal_reason, self.is_renewing, self.closing) = (None, false, false);
+        (self.late_since, self.trades_late_since) = (None, None);
+        self.lowest_lag.begin_connection();
         let each = self.venue.limits().subscriptions_per_symbol;
         self.subscriptions = subscriptions(&*self.venue);
         let spent = each.saturating_mul(u32::try_from(sources).unwrap_or(u32::MAX));
@@ -84,8 +110,9 @@ impl Connection {
         sink: &mut S,
     ) {
         source.overlaps = true;
-        let was_dead = source.idle.is_dead;
-        source.idle.switch_connection(now, self.options.quiet_ns);
+        let reason = if source.is_late { "the stream was late" } else { "the stream was silent" };
+        let was_dead = source.idle.is_dead || source.is_late;
+        source.idle.switch_connection(now, self.options.idle_times());
         if was_dead {
             // The gap is already known, so do not report it again.
             source.seen = None;
@@ -98,7 +125,7 @@ impl Connection {
                 self.expect_snapshot(source, now);
                 set_state(source, FeedState::Buffering, "", sink);
             }
-            false if was_dead => self.resync(source, now, "the stream was silent", sink),
+            false if was_dead => self.resync(source, now, reason, sink),
             _ => {}
         }
     }
@@ -123,7 +150,11 @@ impl Connection {
     pub(super) fn renew<S: Sink>(&mut self, sources: &[Source], now: u64, sink: &mut S) {
         let Some(reason) = self.renewal_reason.take() else { return };
         self.is_renewing = true;
-        self.next_renewal_ns = now.saturating_add(RENEWAL_INTERVAL_NS);
+        let (shortest, longest) = RENEWAL_INTERVALS_NS;
+        let was_steady = now.saturating_sub(self.opened_ns) > 2 * longest;
+        let doubled = if was_steady { 0 } else { 2 * self.renewal_interval_ns };
+        self.renewal_interval_ns = doubled.clamp(shortest, longest);
+        self.next_renewal_ns = now.saturating_add(self.renewal_interval_ns);
         sink.note(None, Note::Renewing { reason });
         let symbols = names(sources);
         let (url, texts) = (self.venue.connect_url(&symbols), self.venue.subscribe(&symbols));
@@ -242,36 +273,40 @@ impl Connection {
         if !self.is_open || self.closing {
             return None;
         }
-        let SessionOptions { probe_ns, stale_ns, dead_ns, .. } = self.options;
+        let SessionOptions { stale_ns, dead_ns, .. } = self.options;
         let age = self.opened_ns.saturating_add(self.venue.limits().connection_age_ns);
         let silent =
             self.received_ns.saturating_add(if self.is_stale { dead_ns } else { stale_ns });
-        let every = match self.venue.keep_alive() {
-            KeepAlive::Frame => self.received_ns.max(self.probed_ns).saturating_add(probe_ns),
-            KeepAlive::Text { every_ns, .. } => self.probed_ns.saturating_add(every_ns),
-        };
         let age = if self.renewal_reason.is_some() || self.is_renewing { u64::MAX } else { age };
         let renews_at = self.renews_at().unwrap_or(u64::MAX);
-        Some(age.min(silent).min(every).min(renews_at))
+        Some(age.min(silent).min(self.probes_at()).min(renews_at))
+    }
+
+    fn probes_at(&self) -> u64 {
+        let when_idle = self.received_ns.max(self.probed_ns).saturating_add(self.options.probe_ns);
+        match self.venue.keep_alive() {
+            KeepAlive::Frame => when_idle,
+            KeepAlive::Text { every_ns, .. } => {
+                when_idle.min(self.probed_ns.saturating_add(every_ns))
+            }
+        }
     }
 
     /// Sends a keep-alive if one is due.
     pub(super) fn probe<S: Sink>(&mut self, now: u64, sink: &mut S) {
-        match self.venue.keep_alive() {
-            KeepAlive::Frame => {
-                let since = now.saturating_sub(self.received_ns.max(self.probed_ns));
-                if since >= self.options.probe_ns {
-                    self.probed_ns = now;
-                    sink.action(Action::Ping);
-                }
-            }
-            KeepAlive::Text { text, every_ns } => {
-                if now.saturating_sub(self.probed_ns) >= every_ns {
-                    self.probed_ns = now;
-                    sink.action(Action::Send { text: text.into() });
-                }
-            }
+        if now >= self.probes_at() {
+            self.probed_ns = now;
+            sink.action(match self.venue.keep_alive() {
+                KeepAlive::Frame => Action::Ping,
+                KeepAlive::Text { text, .. } => Action::Send { text: text.into() },
+            });
         }
+    }
+
+    /// The most levels per side that a book can have complete.
+    pub(super) fn levels_kept(&self, source: &Source) -> usize {
+        let sent = source.snapshot_levels.unwrap_or(self.snapshot_levels);
+        if self.options.depth_max == 0 { sent } else { sent.min(self.options.depth_max) }
     }
 
     pub(super) fn end_when_due<S: Sink>(&mut self, now: u64, sink: &mut S) {

@@ -53,7 +53,7 @@ impl Connection {
                 }
                 texts.into_iter().for_each(|text| sink.action(Action::Send { text }));
                 source.idle.is_suspected = true;
-                source.idle.check_soon(now, quiet_ns);
+                source.idle.check_soon(now, self.options.idle_times());
             }
         }
     }
@@ -96,7 +96,7 @@ impl SyncContext<'_> {
                 } else {
                     // The update may still be in flight.
                     source.idle.is_suspected = true;
-                    source.idle.check_soon(self.now, quiet_ns);
+                    source.idle.check_soon(self.now, self.connection.options.idle_times());
                 }
             }
             _ => self.connection.check_later(source, self.now),

@@ -1,4 +1,4 @@
-//! Snapshots that a recording has while its book is in sync. They bring the levels that were beyond the depth
+//! Snapshots that arrive while their book is in sync. They bring the levels that were beyond the depth
 //! of the first snapshot and have not changed since.
 //!
 //! A snapshot is usually a little older than the book, so the updates since then are applied to it first.
@@ -19,7 +19,7 @@ const RECENT_BYTES_MAX: usize = 4 << 20;
 impl SyncContext<'_> {
     /// Keeps an update that was applied, for a snapshot that arrives after it.
     pub(super) fn keep_recent(&self, source: &mut Source, bytes: &[u8]) {
-        if !self.connection.options.merges_snapshots || self.connection.streams_snapshots {
+        if !self.merges_snapshots(source) || self.connection.streams_snapshots {
             return;
         }
         source.recent_bytes += bytes.len();
@@ -45,6 +45,10 @@ impl SyncContext<'_> {
         for (side, end) in ends {
             source.book.merge(side, &book, end, self.changes);
         }
+        if source.refill_ns.take().is_some() {
+            source.book.take_known_depth(&book);
+            (source.recent, source.recent_bytes, source.offered) = Default::default();
+        }
         source.book.trim(self.changes);
         for change in self.changes.iter() {
             let level = FeedLevelChanged {
@@ -55,6 +59,7 @@ impl SyncContext<'_> {
             };
             sink.change(FeedEvent::FeedLevelChanged(level));
         }
+        self.publish_known_depth(source, sink);
         if !self.changes.is_empty() {
             sink.change(FeedEvent::FeedBookCommitted(FeedBookCommitted {
                 receive_ns: self.now,
@@ -71,6 +76,7 @@ impl SyncContext<'_> {
         let snapshot = depths(&parsed).next()?;
         let mut last = LastUpdate { update: snapshot.last, is_snapshot: true };
         self.set(&mut book, snapshot, &parsed, &mut 0).ok()?;
+        Side::ALL.iter().for_each(|it| book.ends_at_snapshot(*it, self.connection.snapshot_levels));
         let ends = Side::ALL
             .iter()
             .filter_map(|&side| Some((side, book.levels(side).last()?.0)))

@@ -2,6 +2,8 @@
 
 use protocol::SECOND_NS;
 
+use crate::idle::IdleTimes;
+
 /// The options of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SessionOptions {
@@ -12,7 +14,7 @@ pub struct SessionOptions {
     pub known_levels_min: usize,
     /// Whether an update that crosses the book is rejected and a new snapshot requested.
     pub rejects_crossed: bool,
-    /// Whether local orders trade against the books. If so, trades are subscribed to too. An unparsable message
+    /// Whether local orders trade against the books. If so, an unparsable message
     /// may have been an update, so it makes each book stale until its next update follows without a gap. A
     /// book without such an update within `retry_first_ns` is resynchronized.
     pub is_traded: bool,
@@ -27,6 +29,10 @@ pub struct SessionOptions {
     pub dead_ns: u64,
     /// The idle time of one book after which it is compared with a new snapshot; 0 disables it.
     pub quiet_ns: u64,
+    /// A message that is delayed by more than this is late; 0 means no limit.
+    pub delay_max_ns: u64,
+    /// Whether a snapshot is merged into a synced book of which less than half is still known to be complete.
+    pub refills: bool,
     /// The interval of extra full snapshots, which let a recording be read from those points on; 0 disables
     /// them. There are none if snapshots come in the stream.
     pub refresh_ns: u64,
@@ -50,6 +56,8 @@ impl Default for SessionOptions {
             stale_ns: 25 * SECOND_NS,
             dead_ns: 60 * SECOND_NS,
             quiet_ns: 25 * SECOND_NS,
+            delay_max_ns: 0,
+            refills: false,
             refresh_ns: 0,
             snapshot_timeout_ns: 10 * SECOND_NS,
             retry_first_ns: SECOND_NS,
@@ -59,6 +67,29 @@ impl Default for SessionOptions {
 }
 
 impl SessionOptions {
+    /// The options for a live venue, whose data may be delayed by this much.
+    pub fn live(delay_max_ns: u64) -> SessionOptions {
+        let default = SessionOptions::default();
+        let (probe_ns, stale_ns) = (delay_max_ns, 2 * delay_max_ns);
+        SessionOptions {
+            delay_max_ns,
+            refills: true,
+            probe_ns,
+            stale_ns,
+            dead_ns: 5 * stale_ns,
+            ..default
+        }
+    }
+
+    /// A mark price, which comes each second, is stale after this long.
+    pub fn mark_timeout_ns(&self) -> u64 {
+        self.stale_ns + SECOND_NS
+    }
+
+    pub(crate) fn idle_times(&self) -> IdleTimes {
+        IdleTimes { quiet_ns: self.quiet_ns, recheck_ns: self.probe_ns.min(self.quiet_ns / 5) }
+    }
+
     /// The options for replay: all levels are kept, and nothing is requested that a recording cannot supply.
     pub fn replay() -> SessionOptions {
         SessionOptions {

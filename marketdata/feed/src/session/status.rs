@@ -5,25 +5,30 @@ use crate::source::Source;
 use protocol::feed::{FeedEvent, FeedReason, FeedState};
 use std::fmt::Display;
 
-/// Sets the state and the reason, and publishes the status if either has changed.
+pub(super) const LATE: &str = "messages arrive late";
+
+/// Sets the state and the reason, and publishes the status if either has changed. A late book is never synced.
 pub(super) fn set_state<S: Sink>(
     source: &mut Source,
     state: FeedState,
     reason: impl Display,
     sink: &mut S,
 ) {
-    let reason = truncated(&reason.to_string());
+    source.suspect_until.take_if(|_| state != FeedState::Stale);
+    let (state, reason) = match state {
+        FeedState::Synced if source.is_late => (FeedState::Stale, truncated(LATE)),
+        _ => (state, truncated(&reason.to_string())),
+    };
     if (source.state, source.reason) == (state, reason) {
         return;
     }
-    source.suspect_until.take_if(|_| state != FeedState::Stale);
     source.state = state;
     source.reason = reason;
     sink.change(FeedEvent::FeedStatusChanged(source.status()));
 }
 
 /// Truncates a text to the length that fits into a record.
-fn truncated(text: &str) -> FeedReason {
+pub(super) fn truncated(text: &str) -> FeedReason {
     let mut end = text.len().min(64);
     while !text.is_char_boundary(end) {
         end -= 1;

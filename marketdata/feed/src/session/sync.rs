@@ -4,12 +4,14 @@ use super::connection::Connection;
 use super::status::set_state;
 use crate::adapter::{Note, Sink};
 use crate::book::{Book, LevelChange};
-use crate::decimal::ScaleError;
+use crate::decimal::{Decimal, ScaleError};
 use crate::message::{Depth, Item, ParsedMessage};
 use crate::source::{BufferedUpdate, Source};
-use crate::venue::{Continuity, LastUpdate, SnapshotMethod};
-use protocol::Side;
-use protocol::feed::{FeedBookCommitted, FeedBookReset, FeedEvent, FeedLevelChanged, FeedState};
+use crate::venue::{Continuity, LastUpdate};
+use protocol::feed::{
+    FeedBookCommitted, FeedBookReset, FeedDepthChanged, FeedEvent, FeedLevelChanged, FeedState,
+};
+use protocol::{SECOND_NS, Side};
 
 /// The number of best levels that a checksum covers.
 pub const CHECKSUM_LEVELS: usize = 25;
@@ -20,6 +22,9 @@ const REPEATS_MAX: u32 = 5;
 /// Limits on the updates that are buffered for one symbol until its snapshot arrives: count and bytes.
 const BUFFERED_MAX: usize = 10_000;
 const BUFFERED_BYTES_MAX: usize = 32 << 20;
+
+/// A snapshot that has not completed the deeper levels by then is requested again.
+const REFILL_RETRY_NS: u64 = 10 * SECOND_NS;
 
 /// The current time and the session state that are needed to update a source.
 pub(super) struct SyncContext<'a> {
@@ -56,7 +61,7 @@ impl SyncContext<'_> {
             }
             Continuity::Restart { found } => sink.note(Some(source.id), Note::Restarted { found }),
         }
-        source.seen = Some(depth.last);
+        (source.seen, source.seen_event_ns) = (Some(depth.last), depth.event_ns);
         source.overlaps = false;
         match (source.is_synced(), continuity) {
             (true, Continuity::Next) => self.follow(source, depth, parsed, bytes, sink),
@@ -92,6 +97,12 @@ impl SyncContext<'_> {
             is_by_stream && source.last == Some(LastUpdate { update, is_snapshot: true });
         let continuity =
             self.connection.venue.continuity(LastUpdate { update, is_snapshot }, depth);
+        // A duplicate has an old event time too. Two servers may differ a little in the time of one update.
+        let margin_ns = if source.overlaps { SECOND_NS } else { 0 };
+        let is_newer = depth.event_ns > source.seen_event_ns.saturating_add(margin_ns);
+        if !is_by_stream && depth.last < update && is_newer {
+            return Continuity::Restart { found: depth.last };
+        }
         let Some(book) = source.committed.filter(|_| is_by_stream && continuity == Continuity::Old)
         else {
             source.repeats = 0;
@@ -181,7 +192,7 @@ impl SyncContext<'_> {
         if source.is_synced() {
             source.attempts = 0;
             source.retry_at = self.connection.refresh_at(self.now);
-            source.unmerged = self.connection.options.merges_snapshots.then_some(depth.last);
+            source.unmerged = self.merges_snapshots(source).then_some(depth.last);
             return;
         }
         if let Some(first) = self.gap_after_snapshot(source, depth.last) {
@@ -265,13 +276,11 @@ impl SyncContext<'_> {
             self.connection.resync(source, self.now, "the snapshot's checksum is wrong", sink);
             return false;
         }
-        let levels_max = match self.connection.venue.snapshot(source.symbol()) {
-            SnapshotMethod::Url { levels_max, .. } | SnapshotMethod::Stream { levels_max, .. } => {
-                levels_max
-            }
-        };
         for side in [Side::Buy, Side::Sell] {
-            book.ends_at_snapshot(side, depth.levels_max.unwrap_or(levels_max));
+            book.ends_at_snapshot(
+                side,
+                depth.levels_max.unwrap_or(self.connection.snapshot_levels),
+            );
         }
         source.snapshot_levels = depth.levels_max;
         book.trim(self.changes);
@@ -279,11 +288,11 @@ impl SyncContext<'_> {
         source.counts.snapshots += 1;
         source.applied_since_snapshot = 0;
         source.recent.clear();
-        source.recent_bytes = 0;
+        (source.recent_bytes, source.refill_ns) = (0, None);
         source.retry_at = self.connection.refresh_at(self.now);
         source.record_snapshot(
             self.now,
-            self.connection.options.quiet_ns,
+            self.connection.options.idle_times(),
             self.connection.streams_snapshots,
         );
         source.last = Some(LastUpdate { update: depth.last, is_snapshot: true });
@@ -306,6 +315,7 @@ impl SyncContext<'_> {
         sink: &mut S,
     ) {
         sink.change(FeedEvent::FeedBookReset(FeedBookReset { source: source.id }));
+        source.published_depth = None;
         for side in [Side::Buy, Side::Sell] {
             for (price, quantity) in source.book.levels(side) {
                 let level = FeedLevelChanged { source: source.id, side, price, quantity };
@@ -360,7 +370,10 @@ impl SyncContext<'_> {
         let crossed = source.book.crossed();
         let rejected = match (checksum(&source.book, depth), crossed) {
             (Some((sent, computed)), _) => Some(Note::Checksum { sent, computed }),
-            (None, Some((bid, ask))) => {
+            (None, Some(prices)) => {
+                let places = source.book.scales().price;
+                let [bid, ask] =
+                    <[u64; 2]>::from(prices).map(|it| Decimal { digits: it.into(), places });
                 sink.note(Some(source.id), Note::Crossed { bid, ask });
                 let rejects = self.connection.options.rejects_crossed && !was_crossed;
                 rejects.then_some(Note::Crossed { bid, ask })
@@ -395,7 +408,7 @@ impl SyncContext<'_> {
         let was_dead = source.idle.is_dead;
         source.record_update(
             self.now,
-            self.connection.options.quiet_ns,
+            self.connection.options.idle_times(),
             self.connection.streams_snapshots,
         );
         if was_dead || source.suspect_until.is_some() {
@@ -429,6 +442,7 @@ impl SyncContext<'_> {
     fn republish_book<S: Sink>(&mut self, source: &mut Source, sink: &mut S) {
         let Some(committed) = source.committed else { return };
         sink.change(FeedEvent::FeedBookReset(FeedBookReset { source: source.id }));
+        source.published_depth = None;
         for side in [Side::Buy, Side::Sell] {
             for (price, quantity) in source.book.levels(side) {
                 let level = FeedLevelChanged { source: source.id, side, price, quantity };
@@ -468,22 +482,47 @@ impl SyncContext<'_> {
             receive_ns: self.now,
         };
         source.committed = Some(committed);
+        self.publish_known_depth(source, sink);
         sink.applied(source, depth, parsed);
         sink.change(FeedEvent::FeedBookCommitted(committed));
     }
 
+    /// Publishes how far a live book is complete, if that has changed.
+    pub(super) fn publish_known_depth<S: Sink>(&self, source: &mut Source, sink: &mut S) {
+        if !self.connection.options.refills {
+            return;
+        }
+        let [bid, ask] = [Side::Buy, Side::Sell].map(|it| source.book.known_to(it).unwrap_or(0));
+        let levels_max = u32::try_from(self.connection.levels_kept(source)).unwrap_or(u32::MAX);
+        let depth = FeedDepthChanged { source: source.id, levels_max, bid, ask };
+        if source.published_depth.replace(depth) != Some(depth) {
+            sink.change(depth.into());
+        }
+    }
+
     /// Requests a new snapshot if too few levels are known to be correct.
     fn check_known<S: Sink>(&mut self, source: &mut Source, sink: &mut S) {
-        // A shallow snapshot must not count as used up at its first update.
-        let half = source.snapshot_levels.map_or(usize::MAX, |levels| levels / 2);
+        // A shallow book must not count as used up at its first update.
+        let half = self.connection.levels_kept(source).div_ceil(2);
         let least = self.connection.options.known_levels_min.min(half);
         if least == 0 {
             return;
         }
         let known = [Side::Buy, Side::Sell].map(|side| source.book.known_levels(side));
-        if known.into_iter().flatten().any(|levels| levels < least) {
+        let Some(known) = known.into_iter().flatten().min() else { return };
+        let may_refill = self.connection.options.refills
+            && !self.connection.streams_snapshots
+            && source.refill_ns.is_none_or(|it| self.now.saturating_sub(it) > REFILL_RETRY_NS);
+        if known < least {
             self.connection.resync(source, self.now, "the snapshot is used up", sink);
+        } else if known < half && may_refill {
+            source.refill_ns = Some(self.now);
+            self.connection.request_snapshot(source, self.now, sink);
         }
+    }
+
+    pub(super) fn merges_snapshots(&self, source: &Source) -> bool {
+        self.connection.options.merges_snapshots || source.refill_ns.is_some()
     }
 
     /// Marks the symbol as down, because its numbers do not fit a book.

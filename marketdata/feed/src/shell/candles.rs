@@ -43,11 +43,8 @@ impl CandleClient {
     pub fn of_markets(options: &FeedOptions, net: &Net) -> Vec<CandleClient> {
         let blocked = BlockedHosts::default();
         let clients = options.markets.iter().map(|market| {
-            let limits = market.venue.limits();
-            // The other half is left for the snapshots of the books.
-            let (weight, window_ns) = (limits.weight / 2, limits.weight_window_ns);
-            let rest =
-                RestClient::new(net.clone(), blocked.clone(), options.http, weight, window_ns);
+            let rest = RestClient::new(net.clone(), blocked.clone(), options.http, &*market.venue)
+                .in_background();
             CandleClient { venue: Arc::clone(&market.venue), rest }
         });
         clients.collect()

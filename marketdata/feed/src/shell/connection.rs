@@ -14,22 +14,23 @@ use super::clock::{now_ns, sleep_until_ns};
 use super::error::Error;
 use super::http::Response;
 use super::listener::{Failure, SharedListener};
+use super::monitor::Monitor;
 use super::record::RecordingLine;
 use super::renewal::{Renewal, RenewalPlan, ready};
 use super::rest::RestClient;
 use super::secondary::{SecondaryConnection, SecondaryEvent};
 use super::socket::{Incoming, Socket};
 use crate::adapter::{Action, Input, Mark, Note, Sink, Trade};
+use crate::description::server_time;
 use crate::session::Session;
 use protocol::FeedEvent;
-use protocol::feed::FeedStatusChanged;
 
 /// The maximum number of queued outgoing messages: the subscriptions of one connection and a keep-alive.
 const TEXTS_MAX: usize = 4_096;
 /// The capacity of the channel for responses. Each request has one, and each symbol at most one request.
 const RESPONSES_MAX: usize = 64;
-/// The interval at which counters are published.
-const COUNT_EVERY_NS: u64 = 500 * MILLISECOND_NS;
+/// The id of the request for the venue's clock. Those of a session count from 1.
+const CLOCK_REQUEST: u64 = 0;
 const MILLISECOND_NS: u64 = 1_000_000;
 const SECOND_NS: u64 = 1_000_000_000;
 
@@ -42,6 +43,8 @@ pub(super) struct ConnectionParts {
     pub(super) market: &'static str,
     pub(super) symbols: String,
     pub(super) texts_per_second: u32,
+    /// The secondary connection is replaced when its marks have been stale for this long.
+    pub(super) secondary_timeout_ns: u64,
     pub(super) rest: Rc<RestClient>,
     pub(super) backoff: Backoff,
     pub(super) listener: SharedListener,
@@ -56,9 +59,10 @@ pub(super) async fn drive(
 ) -> Result<(), Failure> {
     let (replies, incoming) = mpsc::channel(RESPONSES_MAX);
     let (task, secondary) = parts.secondary.take().unzip();
+    let reconnect = task.as_ref().map(|it| (Rc::clone(&it.reconnect), parts.secondary_timeout_ns));
     // The task ends when the receiver is dropped.
     let _ = task.map(|it: SecondaryConnection| spawn_local(it.run()));
-    let output = vec![None; parts.session.sources().len()];
+
     let mut driver = Driver {
         parts,
         link: Link::Idle,
@@ -71,8 +75,7 @@ pub(super) async fn drive(
         requests: BTreeMap::new(),
         replies,
         out: Outbox::default(),
-        counted_ns: 0,
-        published: output,
+        monitor: Monitor::new(reconnect),
     };
     let ended = driver.run(incoming, &mut stop).await;
     driver.end().await;
@@ -127,6 +130,7 @@ struct Reply {
     url: String,
     response: Result<Response, String>,
     is_recorded: bool,
+    sent_ns: u64,
 }
 
 /// An event that wakes the driver's loop.
@@ -157,9 +161,7 @@ struct Driver {
     requests: BTreeMap<u64, AbortHandle>,
     replies: mpsc::Sender<Reply>,
     out: Outbox,
-    /// The time when counters were last published, and the last published status of each source.
-    counted_ns: u64,
-    published: Vec<Option<FeedStatusChanged>>,
+    monitor: Monitor,
 }
 
 enum Text {
@@ -206,23 +208,27 @@ impl Driver {
             if self.parts.session.wake_ns() <= now {
                 self.input(now, Input::Tick);
             }
-            self.publish_counters(now);
+            if self.monitor.is_due(now) {
+                self.check(now);
+            }
             self.flush(now).await?;
         }
     }
 
-    /// Periodically publishes the counters of the sources where they have changed. The session itself
-    /// publishes state changes as they happen.
-    fn publish_counters(&mut self, now: u64) {
-        if now.abs_diff(self.counted_ns) < COUNT_EVERY_NS {
-            return;
+    fn check(&mut self, now: u64) {
+        if self.parts.rest.is_rate_limited(now) {
+            self.input(now, Input::RateLimited);
         }
-        self.counted_ns = now;
-        for (source, output) in self.parts.session.sources().iter().zip(&mut self.published) {
-            let status = source.status();
-            if output.replace(status) != Some(status) {
-                self.out.changes.push(status.into());
-            }
+        if self.monitor.check(&self.parts.session, now, &mut self.out.changes) {
+            self.read_clock();
+        }
+    }
+
+    fn read_clock(&mut self) {
+        if let Some(url) = self.parts.session.venue().time_url()
+            && !self.requests.contains_key(&CLOCK_REQUEST)
+        {
+            self.request(CLOCK_REQUEST, url, 1, false);
         }
     }
 
@@ -250,6 +256,7 @@ impl Driver {
 
     fn take_link(&mut self, now: u64, socket: Box<Socket>) -> Result<(), Failure> {
         self.link = Link::Open(socket);
+        self.read_clock();
         (self.opened_ns, self.next_text_ns) = (Some(now), now);
         let ConnectionParts { number, venue, market, symbols, .. } = &self.parts;
         let line =
@@ -317,7 +324,7 @@ impl Driver {
     }
 
     fn reply(&mut self, now: u64, reply: &Reply) -> Result<(), Failure> {
-        let Reply { id, url, response, is_recorded } = reply;
+        let Reply { id, url, response, is_recorded, sent_ns } = reply;
         // The request was canceled just as it completed.
         if self.requests.remove(id).is_none() {
             return Ok(());
@@ -332,6 +339,11 @@ impl Driver {
             self.parts.listener.borrow_mut().line(now, &line)?;
         }
         match response {
+            _ if *id == CLOCK_REQUEST => {
+                if let Some(venue_ns) = server_time(body) {
+                    self.input(now, Input::VenueTime { sent_ns: *sent_ns, venue_ns });
+                }
+            }
             Ok(_) => self.input(now, Input::Response { id: *id, status, retry_after_s, body }),
             Err(reason) => self.input(now, Input::Failed { id: *id, reason }),
         }
@@ -414,9 +426,10 @@ impl Driver {
     fn request(&mut self, id: u64, url: String, weight: u32, is_recorded: bool) {
         let (rest, replies) = (Rc::clone(&self.parts.rest), self.replies.clone());
         let task = spawn_local(async move {
+            let sent_ns = now_ns();
             let response = rest.get(&url, weight).await.map_err(|error| error.to_string());
             // The receiver is dropped when the session has ended.
-            let _ = replies.send(Reply { id, url, response, is_recorded }).await;
+            let _ = replies.send(Reply { id, url, response, is_recorded, sent_ns }).await;
         });
         if let Some(before) = self.requests.insert(id, task.abort_handle()) {
             before.abort();
@@ -456,7 +469,7 @@ impl Driver {
     fn wake_ns(&self) -> u64 {
         let session_ns = self.parts.session.wake_ns();
         let text_ns = if self.texts.is_empty() { u64::MAX } else { self.next_text_ns };
-        session_ns.min(text_ns).min(self.counted_ns.saturating_add(COUNT_EVERY_NS))
+        session_ns.min(text_ns).min(self.monitor.wake_ns())
     }
 
     async fn end(self) {

@@ -1,5 +1,9 @@
 //! Requests for symbol metadata from the venues.
 
+use std::cell::Cell;
+use std::time::Duration;
+
+use futures_util::future::join_all;
 use hyper::body::Bytes;
 use protocol::Price;
 
@@ -21,15 +25,22 @@ const EXPENSIVE_QUOTES: [&str; 4] = ["BTC", "ETH", "BNB", "SOL"];
 /// The maximum number of characters of a venue's text that an error quotes.
 const QUOTED_CHARACTERS_MAX: usize = 160;
 
-/// Returns the listing of each source, in the order of the options. Nothing is retried.
+/// The most symbols in one request for descriptions.
+const SYMBOLS_PER_REQUEST: usize = 100;
+/// Descriptions are requested again after this long, or later if they are large.
+const WATCH_INTERVAL: Duration = Duration::from_secs(10);
+const WATCH_BYTES_PER_SECOND: u64 = 16 << 10;
+
+/// Returns the listing and the description of each source, in the order of the options. Nothing is retried.
 ///
 /// Errors: a venue does not respond, does not have a symbol, or responds with another symbol.
-pub async fn listings(options: &FeedOptions) -> Result<Vec<Listing>, Failure> {
+pub async fn listings(options: &FeedOptions) -> Result<Vec<(Listing, Description)>, Failure> {
     let net = Net::new(&options.net)?;
     let mut listings = Vec::new();
     for Market { venue, symbols } in &options.markets {
         let mut client = MetadataClient::new(&**venue, &net, options);
-        for symbol in symbols {
+        for (at, symbol) in symbols.iter().enumerate() {
+            client.prefetch(symbols, at).await;
             let listing = client.listing(symbol).await.map_err(|cause| {
                 let words = format!("{} {} {symbol}: {cause}", venue.name(), venue.market());
                 Escaped(&words).to_string()
@@ -38,6 +49,38 @@ pub async fn listings(options: &FeedOptions) -> Result<Vec<Listing>, Failure> {
         }
     }
     Ok(listings)
+}
+
+/// Requests the descriptions again and again, and passes each result to the callback with the index of its source.
+/// It returns only if the options are invalid.
+pub async fn watch_descriptions(
+    options: &FeedOptions,
+    on_result: impl Fn(usize, Result<Description, String>),
+) -> Result<(), Failure> {
+    let net = Net::new(&options.net)?;
+    let watch = async |first: usize, Market { venue, symbols }: &Market| {
+        let mut client = MetadataClient::new(&**venue, &net, options);
+        client.rest = client.rest.in_background();
+        loop {
+            let by_size =
+                Duration::from_secs(client.received_bytes.take() / WATCH_BYTES_PER_SECOND);
+            tokio::time::sleep(WATCH_INTERVAL.max(by_size)).await;
+            (client.last, client.prefetched) = (None, None);
+            for (at, symbol) in symbols.iter().enumerate() {
+                client.prefetch(symbols, at).await;
+                if let Some(requests) = venue.metadata_requests(symbol) {
+                    on_result(first + at, client.description(&requests.description, symbol).await);
+                }
+            }
+        }
+    };
+    let mut end = 0;
+    join_all(options.markets.iter().map(|market| {
+        end += market.symbols.len();
+        watch(end - market.symbols.len(), market)
+    }))
+    .await;
+    Ok(())
 }
 
 /// Passes the descriptions to the listener as they arrive. Failed requests are ignored.
@@ -76,23 +119,29 @@ struct MetadataClient<'a> {
     rest: RestClient,
     /// The last response and its URL, cached because some responses describe all symbols at once.
     last: Option<(String, Catalog)>,
+    /// The response to the last request for several symbols.
+    prefetched: Option<Catalog>,
+    received_bytes: Cell<u64>,
 }
 
 impl<'a> MetadataClient<'a> {
     fn new(venue: &'a dyn Venue, net: &Net, options: &FeedOptions) -> MetadataClient<'a> {
-        let limits = venue.limits();
-        let (weight_max, window_ns) = (limits.weight, limits.weight_window_ns);
-        let rest = RestClient::new(
-            net.clone(),
-            BlockedHosts::default(),
-            options.http,
-            weight_max,
-            window_ns,
-        );
-        MetadataClient { venue, rest, last: None }
+        let rest = RestClient::new(net.clone(), BlockedHosts::default(), options.http, venue);
+        MetadataClient { venue, rest, last: None, prefetched: None, received_bytes: Cell::new(0) }
     }
 
-    async fn listing(&mut self, symbol: &str) -> Result<Listing, String> {
+    /// Requests a group of symbols before its first one is described. If that fails, each is requested singly, and
+    /// the error names the symbol.
+    async fn prefetch(&mut self, symbols: &[String], at: usize) {
+        if at.is_multiple_of(SYMBOLS_PER_REQUEST)
+            && let Some(group) = symbols.chunks(SYMBOLS_PER_REQUEST).nth(at / SYMBOLS_PER_REQUEST)
+            && let Some(request) = self.venue.descriptions_request(group)
+        {
+            self.prefetched = self.get(&request).await.ok().and_then(|it| Catalog::read(&it));
+        }
+    }
+
+    async fn listing(&mut self, symbol: &str) -> Result<(Listing, Description), String> {
         let unknown = "its streams are at another address; name that of its REST API too";
         let MetadataRequests { description, last_price: ticker } =
             self.venue.metadata_requests(symbol).ok_or(unknown)?;
@@ -100,7 +149,7 @@ impl<'a> MetadataClient<'a> {
         let (url, body) = (&ticker.0, self.get(&ticker).await?);
         match last_price(&body).map_err(|cause| format!("{url}: {cause}"))? {
             (named, _) if named != symbol => Err(wrong_symbol(url, &named)),
-            (_, price) => best_listing(&description, price).ok_or_else(|| {
+            (_, price) => best_listing(&description, price).map(|it| (it, description)).ok_or_else(|| {
                 "its tick and its lot together have more than 16 decimal places, or are too large".to_owned()
             }),
         }
@@ -111,14 +160,17 @@ impl<'a> MetadataClient<'a> {
         request: &(String, u32),
         symbol: &str,
     ) -> Result<Description, String> {
-        let url = &request.0;
+        let (url, name) = (&request.0, [self.venue.name(), self.venue.market(), symbol]);
+        if let Some(Ok(Some(found))) = self.prefetched.as_ref().map(|it| it.find(name)) {
+            return Ok(found);
+        }
         let catalog = match self.last.take().filter(|(sent_request, _)| sent_request == url) {
             Some((_, catalog)) => catalog,
             None => Catalog::read(&self.get(request).await?)
                 .ok_or_else(|| format!("{url} describes no symbols; check the address"))?,
         };
         let (_, catalog) = self.last.insert((url.clone(), catalog));
-        let found = catalog.find([self.venue.name(), self.venue.market(), symbol]);
+        let found = catalog.find(name);
         found.map_err(|cause| format!("{url}: {cause}"))?.ok_or_else(|| {
             match catalog.names().collect::<Vec<_>>().as_slice() {
                 [[_, _, named]] if *named != symbol => wrong_symbol(url, named),
@@ -131,6 +183,7 @@ impl<'a> MetadataClient<'a> {
         let response = self.rest.get(url, *weight).await;
         let response = response
             .map_err(|error| format!("{url}: {error}; check the address and the network"))?;
+        self.received_bytes.update(|it| it + response.body.len() as u64);
         let advice = match response.status {
             200 => return Ok(response.body),
             400 => "write the symbol as the venue does",

@@ -29,13 +29,6 @@ pub trait Listener {
     /// A diagnostic for the operator.
     fn note(&mut self, _source: Option<u32>, _note: &str) {}
 
-    /// Whether the listener wants trades that a venue serves at a different address than its books. They need
-    /// a secondary connection, which
-    /// [`SessionOptions::is_traded`](crate::session::SessionOptions::is_traded) also enables.
-    fn wants_trades(&self) -> bool {
-        false
-    }
-
     /// Whether [`Listener::line`] should receive the venues' symbol metadata, once, as responses.
     fn wants_descriptions(&self) -> bool {
         false

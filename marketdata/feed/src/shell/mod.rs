@@ -4,7 +4,6 @@
 //! ```text
 //! run ─┬─ connection ── Session        one for some symbols of a market of a venue
 //!      │   └─ secondary                 a second WebSocket, if a venue serves its trades elsewhere
-//!      │                                and the listener wants them
 //!      ├─ connection ── Session  ─changes, notes, raw lines→  Listener
 //!      └─ rest           one for each market: rate limit, snapshots, new connections
 //! ```
@@ -32,6 +31,7 @@ pub mod download;
 pub mod error;
 pub mod http;
 mod listener;
+mod monitor;
 pub mod net;
 mod options;
 pub mod record;
@@ -59,7 +59,7 @@ use crate::message::Symbol;
 use crate::session::Session;
 use backoff::Backoff;
 use connection::ConnectionParts;
-pub use describe::listings;
+pub use describe::{listings, watch_descriptions};
 pub use error::Error;
 use listener::SharedListener;
 pub use listener::{Failure, Listener};
@@ -113,12 +113,11 @@ fn connections(
     let mut parts = Vec::new();
     let (mut first_source, mut number) = (0, 0);
     let blocked = BlockedHosts::default();
-    let wants_trades = options.session.is_traded || listener.borrow().wants_trades();
     for Market { venue, symbols } in &options.markets {
         let limits = venue.limits();
-        let (weight_max, window_ns) = (limits.weight, limits.weight_window_ns);
+
         let blocked = Rc::clone(&blocked);
-        let rest = RestClient::new(net.clone(), blocked, options.http, weight_max, window_ns);
+        let rest = RestClient::new(net.clone(), blocked, options.http, &**venue);
         let rest = Rc::new(rest);
         for symbols in symbols.chunks(limits.symbols_per_connection.max(1)) {
             if let Some(long) = symbols.iter().find(|symbol| Symbol::new(symbol).is_err()) {
@@ -126,14 +125,13 @@ fn connections(
             }
             let backoff = |of: u64| Backoff::new(options.backoff, options.seed ^ of);
             let (sent, received) = mpsc::channel(SECONDARY_QUEUE_MAX);
-            let secondary_url = venue.secondary_url(symbols).filter(|_| wants_trades);
+            let secondary_url = venue.secondary_url(symbols);
             let secondary = secondary_url.map(|url| SecondaryConnection {
                 venue: Arc::clone(venue),
                 url,
                 rest: Rc::clone(&rest),
                 backoff: backoff(!u64::from(number)),
-                probe: Duration::from_nanos(options.session.probe_ns),
-                dead: Duration::from_nanos(options.session.dead_ns),
+                reconnect: Rc::default(),
                 events: sent,
             });
             parts.push(ConnectionParts {
@@ -144,6 +142,7 @@ fn connections(
                 market: venue.market(),
                 symbols: symbols.join(","),
                 texts_per_second: limits.texts_per_second,
+                secondary_timeout_ns: options.session.mark_timeout_ns(),
                 rest: Rc::clone(&rest),
                 backoff: backoff(u64::from(number)),
                 listener: Rc::clone(listener),

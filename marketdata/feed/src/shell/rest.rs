@@ -1,12 +1,14 @@
 //! The rate-limited client of one market of a venue, for HTTP requests and new WebSockets. All connections
-//! and symbols of the market share one limit. If a host blocks our IP address, all markets pause their
+//! and clients of the market share one limit. If a host blocks our IP address, all markets pause their
 //! requests to it.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use protocol::SECOND_NS;
 use tokio::sync::Semaphore;
 
 use super::clock::{now_ns, sleep_until_ns};
@@ -14,6 +16,7 @@ use super::error::Error;
 use super::http::{self, HttpOptions, Response};
 use super::net::{Net, Target};
 use super::socket::Socket;
+use crate::adapter::{Limits, Venue};
 use crate::budget::{Budget, is_ip_block};
 
 /// The maximum number of concurrent requests.
@@ -27,11 +30,25 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(15);
 /// The hosts that have blocked our IP address, and until when. There is at most one entry per URL.
 pub(crate) type BlockedHosts = Rc<RefCell<BTreeMap<String, u64>>>;
 
+/// The request weight that is left in one market: of this process's share, and of the whole IP address.
+struct Weights {
+    own: Budget,
+    address: Budget,
+}
+
+/// By host and market. A venue counts by IP address, so the threads for books, rules and candles share these.
+static WEIGHTS: Mutex<BTreeMap<(String, &str), Weights>> = Mutex::new(BTreeMap::new());
+
 pub(crate) struct RestClient {
     net: Net,
     blocked: BlockedHosts,
     options: HttpOptions,
-    requests: RefCell<Budget>,
+    market: &'static str,
+    limits: Limits,
+    /// The weight that it leaves for more urgent clients.
+    reserve: u32,
+    /// When a request last had to wait for weight.
+    waited_ns: Cell<u64>,
     connects: RefCell<Budget>,
     /// Limits concurrent requests; first come, first served.
     permits: Semaphore,
@@ -42,28 +59,41 @@ impl RestClient {
         net: Net,
         blocked: BlockedHosts,
         options: HttpOptions,
-        weight_max: u32,
-        window_ns: u64,
+        venue: &dyn Venue,
     ) -> RestClient {
         RestClient {
             net,
             blocked,
             options,
-            requests: RefCell::new(Budget::new(weight_max, window_ns)),
+            market: venue.market(),
+            limits: venue.limits(),
+            reserve: 0,
+            waited_ns: Cell::new(0),
             connects: RefCell::new(Budget::new(CONNECTS_MAX, CONNECTS_WINDOW_NS)),
             permits: Semaphore::new(REQUESTS_MAX),
         }
+    }
+
+    /// Makes it leave half of the weight for the snapshots of books.
+    pub(crate) fn in_background(self) -> RestClient {
+        RestClient { reserve: self.limits.own_weight() / 2, ..self }
+    }
+
+    pub(crate) fn is_rate_limited(&self, now: u64) -> bool {
+        now.saturating_sub(self.waited_ns.get()) < SECOND_NS
     }
 
     /// Waits for a permit and for the budget, then sends the request. Cancel-safe.
     pub(crate) async fn get(&self, url: &str, weight: u32) -> Result<Response, Error> {
         let _permit = self.permits.acquire().await;
         let host = Target::parse(url)?.authority;
-        self.wait_for(&host, &self.requests, weight).await;
+        self.wait_for(&host, |now| self.spend(&host, now, weight)).await;
         let response = http::get(&self.net, url, self.options).await?;
         let Response { status, retry_after_s, used_weight, .. } = response;
-        self.requests.borrow_mut().handle_response(now_ns(), status, retry_after_s, used_weight);
-        self.record_block(host, status, &self.requests);
+        self.with_weights(&host, |it| {
+            it.address.handle_response(now_ns(), status, retry_after_s, used_weight);
+            self.record_block(&host, status, &it.address);
+        });
         Ok(response)
     }
 
@@ -71,24 +101,41 @@ impl RestClient {
     pub(crate) async fn open(&self, url: &str, wait: Duration) -> Result<Socket, Error> {
         tokio::time::sleep(wait).await;
         let host = Target::parse(url)?.authority;
-        self.wait_for(&host, &self.connects, 1).await;
+        self.wait_for(&host, |now| self.connects.borrow_mut().spend(now, 1)).await;
         let opened = Socket::open(&self.net, url, OPEN_TIMEOUT).await;
         if let Err(Error::Rejected { status, retry_after_s }) = opened {
             self.connects.borrow_mut().handle_response(now_ns(), status, retry_after_s, None);
-            self.record_block(host, status, &self.connects);
+            self.record_block(&host, status, &self.connects.borrow());
         }
         opened
     }
 
-    async fn wait_for(&self, host: &str, budget: &RefCell<Budget>, weight: u32) {
+    fn with_weights<T>(&self, host: &str, work: impl FnOnce(&mut Weights) -> T) -> T {
+        let budget = |weight| Budget::new(weight, self.limits.weight_window_ns);
+        let unused = || Weights {
+            own: budget(self.limits.own_weight()),
+            address: budget(self.limits.weight),
+        };
+        let mut all = WEIGHTS.lock().unwrap_or_else(PoisonError::into_inner);
+        work(all.entry((host.to_owned(), self.market)).or_insert_with(unused))
+    }
+
+    /// The error is the time at which to retry.
+    fn spend(&self, host: &str, now: u64, weight: u32) -> Result<(), u64> {
+        let spent = self.with_weights(host, |Weights { own, address }| {
+            if own.remaining(now) < (weight + self.reserve).min(self.limits.own_weight()) {
+                return Err(now + SECOND_NS / 4);
+            }
+            address.spend(now, weight).and_then(|()| own.spend(now, weight))
+        });
+        spent.inspect_err(|_| self.waited_ns.set(now))
+    }
+
+    async fn wait_for(&self, host: &str, spend: impl Fn(u64) -> Result<(), u64>) {
         loop {
             let now = now_ns();
             let blocked = self.blocked.borrow().get(host).copied().filter(|&until| until > now);
-            let spent = match blocked {
-                Some(until) => Err(until),
-                None => budget.borrow_mut().spend(now, weight),
-            };
-            match spent {
+            match blocked.map_or_else(|| spend(now), Err) {
                 Ok(()) => return,
                 Err(again_ns) => sleep_until_ns(again_ns).await,
             }
@@ -96,12 +143,11 @@ impl RestClient {
     }
 
     /// Records a block of our IP address, which applies to all requests to the host.
-    fn record_block(&self, host: String, status: u16, budget: &RefCell<Budget>) {
+    fn record_block(&self, host: &str, status: u16, budget: &Budget) {
         if is_ip_block(status) {
-            let until = budget.borrow().blocked_until_ns();
             let mut blocked = self.blocked.borrow_mut();
-            let known = blocked.entry(host).or_default();
-            *known = until.max(*known);
+            let known = blocked.entry(host.to_owned()).or_default();
+            *known = budget.blocked_until_ns().max(*known);
         }
     }
 }

@@ -1,12 +1,13 @@
 //! A session's secondary connection, for messages that no book depends on. It is reopened when it is lost,
-//! replaced before the venue closes it, and pinged when it is idle.
+//! silent or late, and replaced before the venue closes it.
 
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tokio::sync::mpsc::{self, error::SendError};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tokio_tungstenite::tungstenite::Utf8Bytes;
 
 use super::backoff::Backoff;
@@ -30,9 +31,8 @@ pub(super) struct SecondaryConnection {
     pub(super) url: String,
     pub(super) rest: Rc<RestClient>,
     pub(super) backoff: Backoff,
-    /// The idle times after which the connection is pinged, and considered dead.
-    pub(super) probe: Duration,
-    pub(super) dead: Duration,
+    /// Notified when its mark prices have stopped or are late. They come each second, so pongs would prove nothing.
+    pub(super) reconnect: Rc<Notify>,
     pub(super) events: mpsc::Sender<SecondaryEvent>,
 }
 
@@ -61,7 +61,8 @@ impl SecondaryConnection {
     /// Forwards messages until the connection is lost, and returns the reason.
     async fn listen(&mut self, mut socket: Box<Socket>) -> Result<String, ReceiverDropped> {
         let age = Duration::from_nanos(self.venue.limits().connection_age_ns);
-        let (mut began, mut last_received) = (Instant::now(), Instant::now());
+        let (mut began, reconnect) = (Instant::now(), Rc::clone(&self.reconnect));
+        let mut is_stale = std::pin::pin!(reconnect.notified());
         let (mut renewal, mut parsed) = (None, ParsedMessage::default());
         loop {
             if renewal.is_none() && began.elapsed() >= age {
@@ -73,17 +74,18 @@ impl SecondaryConnection {
                     renewal = match next {
                         Ok(next) => {
                             std::mem::replace(&mut socket, next).close().await;
-                            (began, last_received) = (Instant::now(), Instant::now());
+                            began = Instant::now();
                             None
                         }
                         Err(_) => Some(self.renew(Instant::now())),
                     };
                     continue;
                 }
-                incoming = timeout(self.probe, socket.next()) => incoming,
+                () = &mut is_stale => return Ok("no mark prices arrive on time, so it reconnects".to_owned()),
+                incoming = socket.next() => incoming,
             };
             match incoming {
-                Ok(Incoming::Text(text)) => {
+                Incoming::Text(text) => {
                     let is_read = self.venue.parse(text.as_bytes(), &mut parsed).is_ok();
                     if is_read && renewal.is_none() && parsed.items.contains(&Item::ServerShutdown)
                     {
@@ -91,23 +93,12 @@ impl SecondaryConnection {
                     }
                     self.events.send(SecondaryEvent::Text(text)).await?;
                 }
-                Ok(Incoming::Closed(reason)) => match renewal.take().and_then(Renewal::take_open) {
+                Incoming::Closed(reason) => match renewal.take().and_then(Renewal::take_open) {
                     Some(next) => (socket, began) = (next, Instant::now()),
                     None => return Ok(reason),
                 },
-                Ok(Incoming::Binary(_) | Incoming::Heartbeat) => {}
-                Err(_) if last_received.elapsed() >= self.dead => {
-                    let seconds = last_received.elapsed().as_secs();
-                    return Ok(format!("silent for {seconds} s"));
-                }
-                Err(_) => {
-                    if let Err(error) = socket.ping().await {
-                        return Ok(error.to_string());
-                    }
-                    continue;
-                }
+                Incoming::Binary(_) | Incoming::Heartbeat => {}
             }
-            last_received = Instant::now();
         }
     }
 

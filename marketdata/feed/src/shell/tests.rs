@@ -18,9 +18,9 @@ use tokio_tungstenite::accept_async;
 use tokio_tungstenite::tungstenite::Message;
 
 use super::http::HttpOptions;
-use super::net::{Net, NetOptions};
+use super::net::NetOptions;
 use super::record::RecordingLine;
-use super::{Failure, FeedOptions, Listener, Market, SharedListener, connections};
+use super::{Failure, FeedOptions, Listener, Market, connections};
 use crate::adapter::{Trade, Venue};
 use crate::binance::Binance;
 use crate::session::SessionOptions;
@@ -206,10 +206,6 @@ impl Listener for FeedOutput {
         self.notes.push(note.to_owned());
     }
 
-    fn wants_trades(&self) -> bool {
-        true
-    }
-
     fn line(&mut self, _receive_ns: u64, line: &RecordingLine<'_>) -> Result<(), Failure> {
         self.strays += usize::from(self.opened == 0 && matches!(line, RecordingLine::Text { .. }));
         match line {
@@ -295,30 +291,6 @@ fn trades_are_handed_over_between_the_updates_that_they_came_between() {
         until("traded", &output, || output.borrow().handed.len() > 3).await;
         let handed = &output.borrow().handed;
         assert!(handed.iter().all(|&(id, update)| update == Some(id)), "{handed:?}");
-    });
-}
-
-/// A listener that wants only books.
-struct Books;
-
-impl Listener for Books {
-    fn changes(&mut self, _receive_ns: u64, _changes: &[FeedEvent]) -> Result<(), Failure> {
-        Ok(())
-    }
-}
-
-#[test]
-fn trades_that_nobody_reads_get_no_connection() {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let options = Mock::start().await.options(&[Binance::usdm()]);
-        let net = Net::new(&options.net).unwrap();
-        let has_beside = |listener: SharedListener| {
-            let parts = connections(&options, &net, &listener).unwrap();
-            parts.iter().any(|it| it.secondary.is_some())
-        };
-        assert!(has_beside(Rc::new(RefCell::new(FeedOutput::default()))));
-        assert!(!has_beside(Rc::new(RefCell::new(Books))));
     });
 }
 

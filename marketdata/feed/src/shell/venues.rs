@@ -26,6 +26,9 @@ pub struct VenueSettings {
     pub rest_url: Option<String>,
     /// Binance: the levels per side of a snapshot.
     pub snapshot_levels: Option<u32>,
+    /// The levels that are kept per side (0 is all), and the number of books. They decide its default.
+    pub levels_kept: usize,
+    pub books: usize,
     /// Bitget: `v2` or `v3`.
     pub version: Option<String>,
     /// Bitget: one of [`BITGET_CHANNELS`].
@@ -47,7 +50,7 @@ pub fn venue(name: &str, settings: &VenueSettings) -> Result<Arc<dyn Venue>, Unk
         let market = market.at(settings.ws_url.as_deref(), settings.rest_url.as_deref());
         Ok(match settings.snapshot_levels {
             Some(levels) => Arc::new(market.with_snapshot_levels(levels)),
-            None => Arc::new(market),
+            None => Arc::new(market.with_snapshots_for(settings.levels_kept, settings.books)),
         })
     };
     match name {

@@ -66,7 +66,7 @@ fn a_book_that_is_never_silent_is_checked_sooner() {
     let mut harness = synced();
     for update in 11..1_500 {
         harness.text(spot(update, update, "5@99/"));
-        wait(&mut harness, if update % 100 == 0 { 20 } else { 1 });
+        wait(&mut harness, if update % 100 == 11 { 20 } else { 1 });
     }
     wait(&mut harness, 22);
     assert_eq!((pending_check(&harness), harness.state()), (None, FeedState::Synced));
@@ -94,14 +94,22 @@ fn a_dead_stream_is_stale_and_replaced() {
     assert_eq!(harness.state(), FeedState::Resyncing);
     harness.respond(200, None, &snapshot(50, "7@99/1@101"));
     assert_eq!((harness.state(), harness.book().as_str()), (FeedState::Synced, "7@99/1@101"));
-    // The new connection is silent too, which is detected sooner. The next renewal has to wait.
+    // The new connection is silent too, which is detected sooner. Each renewal waits longer than the last.
     wait(&mut harness, 6);
     respond_to_check(&mut harness, "8@99/1@101");
     wait(&mut harness, 6);
     respond_to_check(&mut harness, "8@99/1@101");
-    assert_eq!((harness.state(), renewals(&harness)), (FeedState::Stale, 1));
-    wait(&mut harness, 300);
-    assert_eq!(renewals(&harness), 2);
+    assert_eq!((harness.state(), renewals(&harness)), (FeedState::Stale, 2));
+    harness.input(Input::Renewed);
+    wait(&mut harness, 3);
+    harness.respond(200, None, &snapshot(60, "7@99/1@101"));
+    for _ in 0..2 {
+        wait(&mut harness, 6);
+        respond_to_check(&mut harness, "8@99/1@101");
+    }
+    assert_eq!((harness.state(), renewals(&harness)), (FeedState::Stale, 2));
+    wait(&mut harness, 10);
+    assert_eq!(renewals(&harness), 3);
 }
 
 #[test]

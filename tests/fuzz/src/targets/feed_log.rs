@@ -1,7 +1,9 @@
 //! Fuzzes the records of a feed's log. Books must stay sorted and within their limit, totals must be exact or
 //! rejected, and a checkpoint must give another reader the same state.
 
-use marketdata::{Consolidated, FEED_LEVELS_MAX, FEED_SOURCES_MAX, Feeds, Ladder, OBI_LEVELS};
+use marketdata::{
+    Consolidated, FEED_LEVELS_MAX, FEED_SOURCES_MAX, Feeds, Ladder, LevelBook, OBI_LEVELS, ObiDepth,
+};
 use protocol::feed::*;
 use protocol::{FeedEvent, FeedState, Records, Side, Stamp, Text};
 
@@ -108,7 +110,9 @@ fn run_queries(feeds: &Feeds) {
             }));
         }
         for levels in OBI_LEVELS {
-            let ratio = book.imbalance(levels).and_then(|it| it.ratio());
+            let ratio = book
+                .imbalance(ObiDepth::Levels(levels.try_into().unwrap_or(u32::MAX)))
+                .and_then(|it| it.ratio());
             assert!(ratio.is_none_or(|it| it.0.abs() <= 1_000_000_000_000));
         }
     }

@@ -53,8 +53,8 @@ fn check(name: &str, paths: [&str; 2], bodies: [&str; 2], expected: &str) {
     let words = match with_venue(name, paths, bodies, async |options| listings(&options).await) {
         Ok(listings) => {
             let Listing { base, quote, multiplier: bundle, tick, lot, notional_min, price, .. } =
-                &listings[0];
-            let has_response = listings[0].exchange_info.is_some();
+                &listings[0].0;
+            let has_response = listings[0].0.exchange_info.is_some();
             format!("{bundle} {base}/{quote} {tick} {lot} {notional_min} {price} {has_response}")
         }
         Err(error) => error.to_string(),

@@ -54,8 +54,16 @@ pub enum MarketName {
     Usdm,
 }
 
+/// Gets each change of a book or of its state, with the time of the message that caused it.
+pub type OnChange<'a> = &'a mut dyn FnMut(&FeedEvent, u64) -> Result<()>;
+
 /// Plays the files. Returns `Ok(false)` if something is not as expected.
-pub fn replay(args: &Replay, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
+pub fn replay(
+    args: &Replay,
+    on_change: OnChange<'_>,
+    signals: &Signals,
+    out: &mut dyn Write,
+) -> Result<bool> {
     let market = args.market.map(|it| match it {
         MarketName::Spot => MarketOption::Spot,
         MarketName::Usdm => MarketOption::UsdM,
@@ -63,20 +71,27 @@ pub fn replay(args: &Replay, signals: &Signals, out: &mut dyn Write) -> Result<b
     let pace = Pace::new(&args.speed)?;
     let expectations = args.expect.as_deref().map(Expectations::open).transpose()?;
     let recordings = Recordings::open(&args.files, market).map_err(|error| anyhow!(error))?;
-    play(recordings, pace, expectations, signals, out)
+    play(recordings, pace, (expectations, on_change), signals, out)
 }
 
 /// Like [`replay`], for recordings that are already open.
 pub fn play(
     mut recordings: Recordings,
     mut pace: Pace,
-    expectations: Option<Expectations>,
+    (expectations, on_change): (Option<Expectations>, OnChange<'_>),
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<bool> {
     let mut player = Player::new(SessionOptions::replay());
-    let mut sink =
-        ReplaySink { expectations, out, notes: 0, error: None, symbols: BTreeMap::new(), now: 0 };
+    let mut sink = ReplaySink {
+        expectations,
+        on_change,
+        out,
+        notes: 0,
+        error: None,
+        symbols: BTreeMap::new(),
+        now: 0,
+    };
     let (begin, mut messages) = (Instant::now(), 0_u64);
     while let Some(recorded) = recordings.read_next().map_err(|error| anyhow!(error))? {
         if signals.stop.load(Ordering::Relaxed) {
@@ -172,6 +187,7 @@ fn best(source: &Source, side: Side, scales: Scales) -> String {
 /// A sink that prints diagnostics, and checks each book against the expected results.
 struct ReplaySink<'a> {
     expectations: Option<Expectations>,
+    on_change: OnChange<'a>,
     out: &'a mut dyn Write,
     notes: u64,
     error: Option<anyhow::Error>,
@@ -181,6 +197,7 @@ struct ReplaySink<'a> {
 
 impl Sink for ReplaySink<'_> {
     fn change(&mut self, change: FeedEvent) {
+        self.error = self.error.take().or_else(|| (self.on_change)(&change, self.now).err());
         if let FeedEvent::FeedSourceDefined(defined) = change
             && self.symbols.len() < SOURCES_MAX
         {
