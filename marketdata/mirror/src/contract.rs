@@ -64,9 +64,10 @@ impl SourceContract {
         }
     }
 
-    /// Continues an earlier run, so that the funding times since its end are paid.
+    /// Continues an earlier run or another node, so that the funding times since its end are paid.
     pub(crate) fn restore(&mut self, stored: &ContractPricesSet) {
         (self.rate, self.next_funding) = (Some(stored.funding_rate), stored.next_funding);
+        self.sent = None;
     }
 
     /// Takes a change of the source at the time `now`.

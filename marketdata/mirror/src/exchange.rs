@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use protocol::command::OrderRequest;
+use protocol::command::{DefineInstrument, OrderRequest, Origin};
 use protocol::event::CommandBegan;
 use protocol::futures::{PositionChanged, PositionSide, SettleFunding};
-use protocol::instrument::Symbol;
-use protocol::mirror::UpdateMirror;
+use protocol::instrument::{InstrumentDefinition, Symbol};
+use protocol::mirror::{MirrorPolicy, UpdateMirror};
+use protocol::rules::LEADER_SLOT;
 use protocol::synthetic::PlayTrades;
 use protocol::{
     AccountId, Event, InstrumentId, InstrumentStatus, OrderId, Record, RejectReason, Sequence,
@@ -31,6 +32,10 @@ pub(crate) struct Mirror {
     pub(crate) instrument: InstrumentId,
     pub(crate) account: AccountId,
     pub(crate) depth: u32,
+    pub(crate) policy: Option<MirrorPolicy>,
+    pub(crate) definition: Option<Box<InstrumentDefinition>>,
+    /// The venue does not trade the symbol, so the mirror is withdrawn.
+    pub(crate) is_halted: bool,
     pub(crate) book: SourceBook,
     /// Set while the engine computes the book, in place of `book`.
     pub(crate) points: Option<PointQueue>,
@@ -57,6 +62,13 @@ pub(crate) struct InFlightUpdate {
 /// The state that is built from the exchange's events.
 pub(crate) struct ExchangeState {
     pub(crate) status: Arc<MirrorStatus>,
+    pub(crate) rules: u32,
+    /// The last join of the leader's slot, until it is handled. Our commands from before it are void.
+    pub(crate) leader_join: Option<Origin>,
+    /// Another node updates the mirrors.
+    pub(crate) is_standby: bool,
+    /// The kind of the current command.
+    pub(crate) command_kind: u16,
     pub(crate) mirrors: Vec<Mirror>,
     pub(crate) listings: BTreeMap<InstrumentId, usize>,
     /// All contracts of the venue, mirrored or not.
@@ -87,11 +99,16 @@ impl ExchangeState {
         match event {
             Event::CommandBegan(began) => {
                 self.compare_touched();
+                self.command_kind = began.kind;
                 self.status.stamp.store(began.stamp.0, Ordering::Release);
             }
             Event::BookChanged(change) => {
                 let Some(listing) = listing(change.instrument) else { return };
-                lock(&self.status.gauges[listing]).book_changed(change);
+                let mut gauge = lock(&self.status.gauges[listing]);
+                gauge.book_changed(change);
+                if self.is_standby && self.command_kind == UpdateMirror::KIND {
+                    gauge.updated_elsewhere();
+                }
                 self.touched.extend((!is_own).then_some(listing));
             }
             Event::SyntheticBookSet(it) => {
@@ -103,13 +120,25 @@ impl ExchangeState {
                 lock(&self.status.gauges[listing]).withdrawn(it.reason, self.now());
             }
             Event::PositionChanged(it) => self.follow_position(it),
-            _ if is_own => {}
             Event::InstrumentDefined(it) => {
                 let is_it = |mirror: &Mirror| mirror.symbol == it.definition.symbol;
                 let Some(listing) = self.mirrors.iter().position(is_it) else { return };
                 self.mirrors[listing].instrument = it.instrument;
+                self.mirrors[listing].definition = Some(Box::new(it.definition));
                 self.listings.insert(it.instrument, listing);
             }
+            Event::InstrumentStatusSet(it) => {
+                let Some(listing) = listing(it.instrument) else { return };
+                self.mirrors[listing].definition.iter_mut().for_each(|own| own.status = it.status);
+                self.incomplete
+                    .extend((!is_own && it.status == InstrumentStatus::Trading).then_some(listing));
+            }
+            Event::GatewayAdmitted(it) if it.slot == LEADER_SLOT => {
+                let origin =
+                    Origin { node: it.node, slot: it.slot, incarnation: it.incarnation, number: 0 };
+                (self.leader_join, self.is_standby) = (Some(origin), true);
+            }
+            _ if is_own => {}
             Event::ContractDefined(it) => {
                 let contract = self.contracts.entry(it.instrument);
                 contract.or_insert_with(|| SourceContract::new(it)).definition = it.contract;
@@ -117,7 +146,9 @@ impl ExchangeState {
             Event::MirrorSet(it) => {
                 let Some(listing) = listing(it.instrument) else { return };
                 let mirror = &mut self.mirrors[listing];
-                self.incomplete.extend((mirror.depth != it.policy.depth).then_some(listing));
+                let is_new = mirror.policy.replace(it.policy).is_none();
+                self.incomplete
+                    .extend((is_new || mirror.depth != it.policy.depth).then_some(listing));
                 (mirror.account, mirror.depth) = (it.account, it.policy.depth);
             }
             Event::OrderClosed(it) => {
@@ -127,9 +158,12 @@ impl ExchangeState {
                 };
                 self.incomplete.extend(listing(it.instrument).filter(is_mirrors));
             }
-            Event::InstrumentStatusSet(it) if it.status == InstrumentStatus::Trading => {
-                self.incomplete.extend(listing(it.instrument));
-            }
+            Event::RulesSet(it) => self.rules = it.rules,
+            Event::ContractPricesSet(it) if self.is_standby => self
+                .contracts
+                .get_mut(&it.instrument)
+                .into_iter()
+                .for_each(|contract| contract.restore(it)),
             _ => {}
         }
     }
@@ -184,6 +218,13 @@ impl ExchangeState {
 
     pub(crate) fn handle_own_event(&mut self, event: &Event, command: &CommandBegan) {
         match event {
+            // A command was lost between the nodes. A new join starts over.
+            Event::CommandRefused(it) if it.reason == RejectReason::NumberGap => {
+                self.is_standby = true
+            }
+            Event::CommandRefused(it) if command.kind == DefineInstrument::KIND => {
+                warn!("a venue's new rules were not applied: {}", it.reason.as_str())
+            }
             Event::CommandRefused(it)
                 if [UpdateMirror::KIND, PlayTrades::KIND].contains(&command.kind) =>
             {
@@ -191,10 +232,11 @@ impl ExchangeState {
                 pending.top = None;
                 self.rejected.entry(pending.listing).or_insert(it.reason.as_str());
             }
-            // A contract without a mark has not begun, so nobody has a position.
+            // A contract without a mark has not begun, so nobody has a position. An earlier leader may have paid already.
             Event::CommandRefused(it)
                 if command.kind == SettleFunding::KIND
-                    && it.reason != RejectReason::MarketClosed =>
+                    && ![RejectReason::MarketClosed, RejectReason::NoChange]
+                        .contains(&it.reason) =>
             {
                 warn!("a mirror's funding was not paid: {}", it.reason.as_str());
             }

@@ -96,6 +96,16 @@ impl Gauge {
         self.local_update = change.update;
     }
 
+    pub(crate) fn forget_local_book(&mut self) {
+        self.local = Default::default();
+    }
+
+    /// Records an update by another node, which is the one that measures.
+    pub(crate) fn updated_elsewhere(&mut self) {
+        (self.counted, self.metrics.withdrawn, self.metrics.local_update) =
+            (None, None, self.local_update);
+    }
+
     pub(crate) fn set_local_update(&mut self, update: UpdateId) {
         self.local_update = update;
     }
@@ -130,7 +140,7 @@ impl Gauge {
 
     pub(crate) fn compare(&mut self, now: Stamp) {
         self.pass_time(now);
-        if self.metrics.withdrawn.is_some() {
+        if self.metrics.withdrawn.is_some() || self.counted.is_none() {
             return;
         }
         let [bid, ask] = [0, 1].map(|side| {

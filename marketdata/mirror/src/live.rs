@@ -1,9 +1,9 @@
 //! Mirrors of live sources. The feed's thread submits each update itself, which saves a thread wake-up. A
-//! second thread reads the events.
+//! second thread reads the events. In a cluster every node keeps the sources' books, and only the leader submits.
 
 use std::sync::{Arc, Mutex};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use feed::shell::clock::now_ns;
@@ -12,6 +12,10 @@ use protocol::Stamp;
 
 use crate::mirrors::{IDLE, Mirrors};
 use crate::status::lock;
+
+/// A leader that does not hold the leader's slot after this long requests it. That is needed in the first term of a
+/// cluster, and after an upgrade of the rules.
+const JOIN_AFTER: Duration = Duration::from_millis(300);
 
 #[derive(Clone)]
 pub struct LiveMirrors(Arc<Mutex<Mirrors>>);
@@ -40,18 +44,27 @@ impl LiveMirrors {
         Ok(())
     }
 
-    /// Runs until [`MirrorStatus::stop`](crate::MirrorStatus::stop) is called.
-    pub fn run(&self) -> Result<()> {
+    /// Runs until [`MirrorStatus::stop`](crate::MirrorStatus::stop) is called. `leads` returns whether this node
+    /// leads its cluster, or `None` on a single node.
+    pub fn run(&self, leads: impl Fn() -> Option<bool>) -> Result<()> {
         let status = Arc::clone(lock(&self.0).status());
         status.register_thread();
+        let (mut waiting_since, mut timeout) = (Instant::now(), JOIN_AFTER);
         while !status.is_stopped() {
             let mut mirrors = lock(&self.0);
             mirrors.poll()?;
+            if !leads().is_some_and(|it| mirrors.follow_leader(it)) {
+                (waiting_since, timeout) = (Instant::now(), JOIN_AFTER);
+            } else if waiting_since.elapsed() > timeout {
+                mirrors.request_leader_slot();
+                (waiting_since, timeout) = (Instant::now(), 2 * timeout);
+            }
             let sent = mirrors.sent();
             match status.is_disk_full() {
                 true => mirrors.interrupt("the disk is full")?,
                 false => mirrors.resume(),
             }
+            mirrors.follow_venue_rules()?;
             mirrors.repair()?;
             pass_time(&mut mirrors)?;
             if mirrors.sent() > sent {

@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use bus::Slot;
 use feed::update::{Change, MarketUpdate};
-use protocol::command::Tick;
+use protocol::command::{DefineInstrument, Tick};
 use protocol::mirror::{UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason};
+use protocol::rules::{LEADER_SLOT, RULES_LEADER_SLOT};
 use protocol::synthetic::{BookShape, PlayTrades, SkipTradeIds};
 use protocol::{Command, Envelope, Event, Origin, Record, Sequence, Stamp};
 use tracing::warn;
@@ -86,10 +87,15 @@ impl Mirrors {
         before: &[Event],
         may_wait: MayWait,
     ) -> Result<Mirrors> {
+        status.begin();
         let symbols = status.gauges.iter().map(|gauge| lock(gauge).symbol());
         let mut exchange = ExchangeState {
             mirrors: symbols.map(|symbol| Mirror { symbol, ..Mirror::default() }).collect(),
             status,
+            rules: 0,
+            leader_join: None,
+            is_standby: slot.origin().slot == LEADER_SLOT,
+            command_kind: 0,
             listings: BTreeMap::new(),
             contracts: BTreeMap::new(),
             positions: BTreeSet::new(),
@@ -122,6 +128,7 @@ impl Mirrors {
         };
         mirrors.poll()?;
         mirrors.exchange.incomplete.clear();
+        mirrors.follow_venue_rules()?;
         Ok(mirrors)
     }
 
@@ -155,12 +162,12 @@ impl Mirrors {
         next: Option<&MarketUpdate>,
         received: Instant,
     ) -> Result<()> {
-        let is_exact = self.reaches_orders(update);
+        let (is_exact, is_interrupted) = (self.reaches_orders(update), self.is_interrupted());
         let mirrors = &mut self.exchange.mirrors;
         let mirror = mirrors.get_mut(update.listing).context("an update of an unknown listing")?;
         if let Some(contract) = self.exchange.contracts.get_mut(&mirror.instrument) {
             update.changes.iter().for_each(|change| contract.apply(change, update.time));
-            if self.is_interrupted {
+            if is_interrupted {
                 contract.skip_marks();
             }
         }
@@ -189,12 +196,10 @@ impl Mirrors {
                 && !it.is_of_contract()
         };
         match update.changes.first() {
-            Some(Change::Lost { reason }) if !self.is_interrupted => {
+            Some(Change::Lost { reason }) if !is_interrupted && !mirror.is_halted => {
                 self.withdraw(update.listing, reason, false)
             }
-            Some(Change::Gap) if !self.is_interrupted => {
-                self.withdraw(update.listing, NO_DATA, false)
-            }
+            Some(Change::Gap) if !is_interrupted => self.withdraw(update.listing, NO_DATA, false),
             // A replay that begins in a gap must not open the market for a moment.
             _ if starts_over(update) && next.is_some_and(|it| continues(it) && it.is_gap()) => {
                 Ok(())
@@ -255,7 +260,7 @@ impl Mirrors {
     }
 
     pub(crate) fn is_interrupted(&self) -> bool {
-        self.is_interrupted
+        self.is_interrupted || self.exchange.is_standby
     }
 
     /// Whether the prices or marks of an update of a synthetic book may make a local order act.
@@ -285,7 +290,7 @@ impl Mirrors {
             || update.changes.iter().rev().take(2).any(|it| matches!(it, Change::Mark { .. }));
         let is_at_gap = update.is_gap() || mirror.is_some_and(|it| it.is_in_gap);
         match () {
-            () if self.is_interrupted || starts_over(update) => Timing::OnTime,
+            () if self.is_interrupted() || starts_over(update) => Timing::OnTime,
             () if self.reaches_orders(update) => Timing::ReachesOrders,
             () if is_at_gap || update.is_of_contract() || has_marks() => Timing::OnTime,
             () if points.has_room_for(update) => Timing::Ahead,
@@ -341,9 +346,10 @@ impl Mirrors {
         if self.exchange.mirrors[listing].points.is_some() {
             return self.send_points(listing, received, false);
         }
-        let Mirror { instrument, depth, ref mut book, is_in_gap, .. } =
+        let is_interrupted = self.is_interrupted();
+        let Mirror { instrument, depth, ref mut book, is_in_gap, is_halted, policy, .. } =
             self.exchange.mirrors[listing];
-        if self.is_interrupted || is_in_gap {
+        if is_interrupted || is_in_gap || is_halted || policy.is_none() {
             book.resend_snapshot();
             return Ok(());
         }
@@ -421,6 +427,57 @@ impl Mirrors {
         Ok(())
     }
 
+    /// In a cluster, takes the mirrors over once this node leads and holds the leader's slot. Returns whether it
+    /// leads without that slot, which [`Mirrors::request_leader_slot`] then requests.
+    pub(crate) fn follow_leader(&mut self, leads: bool) -> bool {
+        let exchange = &mut self.exchange;
+        let may_mirror = leads && exchange.rules >= RULES_LEADER_SLOT;
+        let join = exchange.leader_join.take().filter(|it| it.node == self.slot.origin().node);
+        exchange.is_standby |= !may_mirror;
+        if let Some(join) = join.filter(|_| may_mirror) {
+            self.slot.adopt(join.incarnation);
+            (exchange.is_standby, exchange.completed) = (false, self.sent);
+            exchange.in_flight.clear();
+            exchange.incomplete.extend(0..exchange.mirrors.len());
+            exchange.mirrors.iter_mut().for_each(|it| it.is_halted = false);
+        }
+        may_mirror && exchange.is_standby
+    }
+
+    pub(crate) fn request_leader_slot(&mut self) {
+        self.slot.request_join(&[], 0);
+    }
+
+    /// Applies the venues' changes of rules and status.
+    pub(crate) fn follow_venue_rules(&mut self) -> Result<()> {
+        let status = Arc::clone(self.status());
+        // A definition includes the status, which a command in flight may be about to change.
+        let is_settled = self.exchange.completed == self.sent && !self.is_interrupted();
+        for (listing, rules) in lock(&status.venue_rules).iter_mut().enumerate() {
+            let mirror = &mut self.exchange.mirrors[listing];
+            let was_halted = std::mem::replace(&mut mirror.is_halted, rules.halt.is_some());
+            match rules.halt {
+                Some(halt) if !was_halted => {
+                    self.withdraw(listing, &format!("the venue's status is {halt}"), false)?;
+                    continue;
+                }
+                None if was_halted => _ = self.exchange.incomplete.insert(listing),
+                _ => {}
+            }
+            let Some((local, policy)) = mirror.definition.as_deref().zip(mirror.policy) else {
+                continue;
+            };
+            let definition = rules.applied_to(local, policy.withdrawn_status);
+            if definition == *local {
+                rules.definition = None;
+            } else if is_settled {
+                rules.definition = None;
+                self.send(DefineInstrument { envelope: Envelope::INTERNAL, definition }.into())?;
+            }
+        }
+        Ok(())
+    }
+
     /// Advances the stored time of a recorded market to `time`.
     pub(crate) fn tick(&mut self, time: Stamp) -> Result<()> {
         let origin = Origin { number: 0, ..self.slot.origin() };
@@ -429,6 +486,9 @@ impl Mirrors {
     }
 
     pub(crate) fn send(&mut self, command: Command) -> Result<()> {
+        if self.exchange.is_standby {
+            return Ok(());
+        }
         self.status().set_awaiting(true);
         loop {
             let put = match command.is_numbered() {
@@ -476,7 +536,7 @@ impl Mirrors {
     pub(crate) fn poll(&mut self) -> Result<bool> {
         let (origin, exchange) = (self.slot.origin(), &mut self.exchange);
         self.slot.poll(|seen| {
-            let is_own = Slot::is_own(&origin, &seen);
+            let is_own = Slot::is_own(&origin, &seen) && !exchange.is_standby;
             exchange.handle_event(seen.event, is_own && seen.command.kind != Tick::KIND);
             if is_own {
                 exchange.handle_own_event(seen.event, seen.command);
@@ -486,7 +546,7 @@ impl Mirrors {
         exchange.compare_touched();
         let is_done =
             exchange.completed == self.sent && exchange.status.served() >= exchange.sequence;
-        exchange.status.set_awaiting(!is_done);
+        exchange.status.set_awaiting(!is_done && !exchange.is_standby);
         Ok(is_done)
     }
 }

@@ -13,6 +13,7 @@ use tracing::info;
 
 use crate::gauge::ENDED;
 use crate::mirrors::{IDLE, Mirrors, Timing};
+use crate::recorded_feed::RecordedFeed;
 use crate::rounds::Rounds;
 use crate::status::{MirrorStatus, lock};
 
@@ -28,6 +29,10 @@ pub struct Player {
     mirrors: Mirrors,
     status: Arc<MirrorStatus>,
     rounds: Rounds,
+    /// `None` if the recording has no books.
+    feed: Option<RecordedFeed>,
+    /// A recorded book has changed since the run began.
+    has_book_update: bool,
     time: Stamp,
     /// The time of the last update, or the start of the last run.
     last_activity: Stamp,
@@ -47,18 +52,26 @@ struct Run {
     until: Stamp,
     /// The loop at whose end it stops, if it does.
     last_round: Option<u64>,
+    stops_at_book: bool,
     /// Called when the run ends.
     callback: Option<ClockCallback>,
 }
 
 impl Player {
     /// The recording's initial state is in the book when this returns.
-    pub fn new(mirrors: Mirrors, rounds: Rounds, speed: Speed) -> Result<Player> {
+    pub fn new(
+        mirrors: Mirrors,
+        rounds: Rounds,
+        feed: Option<RecordedFeed>,
+        speed: Speed,
+    ) -> Result<Player> {
         let time = rounds.start();
         let mut player = Player {
             status: Arc::clone(mirrors.status()),
             mirrors,
             rounds,
+            feed,
+            has_book_update: false,
             time,
             last_activity: time,
             speed,
@@ -96,7 +109,7 @@ impl Player {
         let Some(run) = self.run.as_ref().filter(|_| !self.status.is_disk_full()) else {
             return self.sleep(IDLE);
         };
-        let (speed, until, last_round) = (run.speed, run.until, run.last_round);
+        let Run { speed, until, last_round, stops_at_book, .. } = *run;
         self.mirrors.is_batching = speed == Speed::MAX;
         let limit =
             self.next_boundary(speed).min(self.mirrors.next_due().max(self.time)).min(until);
@@ -119,7 +132,8 @@ impl Player {
             }
             _ => self.advance(time)?,
         };
-        if time == until || self.is_round_over(last_round) {
+        if time == until || self.is_round_over(last_round) || stops_at_book && self.has_book_update
+        {
             return self.finish_run(time != until);
         }
         if until == Stamp::NEVER && last_round.is_none() {
@@ -168,7 +182,7 @@ impl Player {
         if !self.mirrors.poll()? {
             self.mirrors.wake();
         }
-        self.publish_state();
+        self.publish_state()?;
         thread::park_timeout(span);
         self.mirrors.poll().map(drop)
     }
@@ -197,11 +211,13 @@ impl Player {
         if self.rounds.next_time().is_none() && !std::mem::replace(&mut self.has_ended, true) {
             info!("{ENDED}; --loop repeats it");
             self.mirrors.end(ENDED, true)?;
+            self.feed.iter_mut().for_each(|it| it.end(ENDED, time));
         }
         let mut has_reached_orders = false;
         while let Some(update) = self.rounds.take(time) {
             has_reached_orders |= self.mirrors.timing(&update) == Timing::ReachesOrders;
             self.mirrors.follow(&update, self.rounds.peek(), Instant::now())?;
+            self.has_book_update |= self.feed.as_mut().is_some_and(|it| it.follow(&update));
             (self.last_activity, self.played) = (time, self.played + 1);
         }
         self.mirrors.pass_time(time)?;
@@ -231,7 +247,10 @@ impl Player {
                 if self.rounds.next_time().is_some() {
                     let speed = request.speed.unwrap_or(Speed::MAX);
                     self.begin(request.action, speed, Stamp::NEVER, Some(callback))?;
-                    self.run.iter_mut().for_each(|run| run.last_round = Some(self.rounds.round));
+                    if let Some(run) = &mut self.run {
+                        (run.last_round, run.stops_at_book) =
+                            (Some(self.rounds.round), request.stops_at_book);
+                    }
                     return Ok(());
                 }
             }
@@ -265,8 +284,9 @@ impl Player {
         callback: Option<ClockCallback>,
     ) -> Result<()> {
         let began = (self.rounds.moved.take().unwrap_or_else(Instant::now), self.time);
-        self.run = Some(Run { speed, began, until, last_round: None, callback });
-        self.last_activity = self.time;
+        self.run =
+            Some(Run { speed, began, until, last_round: None, stops_at_book: false, callback });
+        (self.last_activity, self.has_book_update) = (self.time, false);
         self.log(action, speed, until)
     }
 
@@ -301,6 +321,7 @@ impl Player {
             ensure!(!self.status.is_stopped(), "the exchange stops");
             self.pay_skipped_funding(update.time)?;
             self.mirrors.follow(&update, None, Instant::now())?;
+            self.feed.iter_mut().for_each(|it| _ = it.follow(&update));
         }
         self.pay_skipped_funding(to)?;
         self.advance(to)?;
@@ -328,10 +349,12 @@ impl Player {
         self.mirrors.repair()?;
         self.mirrors.drain()?;
         self.drained = self.mirrors.sent();
-        Ok(self.publish_state())
+        self.publish_state()
     }
 
-    fn publish_state(&self) -> ClockState {
+    /// The feed is published after the commands were sent, so that no reader sees a book before the engine does.
+    fn publish_state(&mut self) -> Result<ClockState> {
+        self.feed.iter_mut().try_for_each(|it| it.publish(self.time))?;
         let end = || self.rounds.damage.clone().unwrap_or_else(|| ENDED.to_owned());
         let (from, to) = self.rounds.span();
         let state = ClockState {
@@ -347,9 +370,10 @@ impl Player {
             to,
             shift_ms: self.rounds.shift_ms(),
             candle_ns: self.status.candle_ns,
+            books: self.feed.as_ref().map(RecordedFeed::sequences).unwrap_or_default(),
         };
         *lock(&self.status.clock) = Some(state.clone());
-        state
+        Ok(state)
     }
 }
 

@@ -75,6 +75,22 @@ impl SourceBook {
         }
     }
 
+    /// Applies a change of an order, for a book that is not sent to the engine. Returns the order's level after it.
+    pub(crate) fn apply_to_level(&mut self, change: &Change) -> Option<(Side, Price, u128)> {
+        let at = match *change {
+            Change::Add { side, price, .. } => Some((side, price)),
+            Change::Reduce { order, .. } | Change::Fill { order, .. } => {
+                self.orders.get(&order).copied()
+            }
+            _ => None,
+        };
+        self.apply(change);
+        self.changes.clear();
+        let (side, price) = at?;
+        let queue = self.sides[side as usize].get(&rank(side, price.0)).into_iter().flatten();
+        Some((side, price, queue.map(|it| u128::from(it.1.0)).sum()))
+    }
+
     pub(crate) fn is_trusted(&self) -> bool {
         self.is_trusted
     }

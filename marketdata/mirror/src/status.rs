@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering, fence};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use protocol::instrument::Symbol;
 use protocol::{Sequence, Stamp};
 
 use crate::gauge::Gauge;
+use crate::venue_rules::VenueRules;
 
 /// The maximum number of queued clock requests.
 const CLOCK_REQUESTS_MAX: usize = 64;
@@ -20,6 +21,7 @@ const CLOCK_REQUESTS_MAX: usize = 64;
 pub struct MirrorStatus {
     /// In the order of the listings.
     pub(crate) gauges: Vec<Mutex<Gauge>>,
+    pub(crate) venue_rules: Mutex<Vec<VenueRules>>,
     /// The stamp of the newest command that the gauges have seen.
     pub(crate) stamp: AtomicU64,
     /// `None` if the sources are live.
@@ -35,7 +37,7 @@ pub struct MirrorStatus {
     is_awaiting: AtomicBool,
     is_disk_full: AtomicBool,
     is_stopped: AtomicBool,
-    thread: OnceLock<Thread>,
+    thread: Mutex<Option<Thread>>,
 }
 
 impl MirrorStatus {
@@ -44,6 +46,7 @@ impl MirrorStatus {
         let gauges = listed.iter().map(|it| Gauge::new(it.0, &it.1, is_live).map(Mutex::new));
         Ok(MirrorStatus {
             gauges: gauges.collect::<Result<_>>()?,
+            venue_rules: Mutex::new(vec![VenueRules::default(); listed.len()]),
             stamp: AtomicU64::new(0),
             clock: Mutex::new(None),
             clock_requests: Mutex::new((!is_live).then(VecDeque::new)),
@@ -54,13 +57,26 @@ impl MirrorStatus {
             is_awaiting: AtomicBool::new(false),
             is_disk_full: AtomicBool::new(false),
             is_stopped: AtomicBool::new(false),
-            thread: OnceLock::new(),
+            thread: Mutex::new(None),
         })
     }
 
     pub fn fidelity(&self) -> Vec<Fidelity> {
         let now = Stamp(self.stamp.load(Ordering::Acquire));
         self.gauges.iter().map(|gauge| lock(gauge).metrics(now)).collect()
+    }
+
+    /// Passes on what the venue says about a listing. Without a definition, an earlier one is still applied.
+    pub fn set_venue_rules(&self, listing: usize, rules: VenueRules) {
+        if let Some(it) = lock(&self.venue_rules).get_mut(listing) {
+            *it = VenueRules { definition: rules.definition.or(it.definition), ..rules };
+        }
+    }
+
+    /// Prepares for a run. A node of a cluster may start again within its process.
+    pub(crate) fn begin(&self) {
+        self.is_stopped.store(false, Ordering::Release);
+        self.gauges.iter().for_each(|it| lock(it).forget_local_book());
     }
 
     pub fn clock(&self) -> Option<ClockState> {
@@ -135,7 +151,7 @@ impl MirrorStatus {
 
     /// Registers the calling thread as the one to wake.
     pub(crate) fn register_thread(&self) {
-        self.thread.get_or_init(thread::current);
+        *lock(&self.thread) = Some(thread::current());
     }
 
     fn is_awaiting(&self) -> bool {
@@ -144,7 +160,7 @@ impl MirrorStatus {
     }
 
     fn wake(&self) {
-        self.thread.get().into_iter().for_each(Thread::unpark);
+        lock(&self.thread).iter().for_each(Thread::unpark);
     }
 }
 
