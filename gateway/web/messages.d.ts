@@ -206,6 +206,9 @@ interface Source {
   reason: string | null;
   bid: Level | null;
   ask: Level | null;
+  obi: { obi: string | null }[];
+  /** Of book, trades and mark. The exchange's own book has none. */
+  channels?: Record<string, { state: string; reason: string; lagMs: string | null }>;
 }
 
 /** The events that panels emit, with their payloads. */
@@ -232,8 +235,6 @@ interface Events {
   positions: null;
   /** They were loaded. */
   margin: null;
-  imbalance: any;
-  consolidated: any;
   /** An event of the account. */
   user: any;
   refusal: Refusal;

@@ -127,7 +127,7 @@ export const socket = (path) => new WebSocket(`${S.base.replace(/^http/, 'ws')}$
 
 function streams() {
   const symbol = S.symbol.toLowerCase();
-  const topics = ['depth20@100ms', 'trade', 'kline_' + S.interval, 'obi', 'consolidated'];
+  const topics = ['depth20@100ms', 'trade', 'kline_' + S.interval];
   return S.isPolling ? [] : ['!miniTicker@arr', ...(symbol ? topics : []).map((it) => `${symbol}@${it}`)];
 }
 
@@ -177,8 +177,6 @@ const TOPICS = {
   trade: 'trade',
   depth20: 'depth',
   kline: 'candle',
-  obi: 'imbalance',
-  consolidated: 'consolidated',
 };
 
 /** @param {{ stream?: string, data: any }} message */

@@ -1,20 +1,15 @@
 // The venues view: order book imbalance per venue, and the consolidated book.
-import { $, draw, fill, grouped, h, on, set, setAttr, signed, size, throttle } from './base.js';
-import { M, instrument } from './market.js';
+import { $, draw, exact, fill, grouped, h, on, placesOf, set, setAttr, signed, size } from './base.js';
+import { instrument } from './market.js';
 import { S, get } from './net.js';
+import { addSample, chart, clearChart, drawChart } from './venues-chart.js';
 
 const POLL_MS = 1000;
-const LADDER_MS = 250;
 const LEVELS = 12;
 /** The depths for which the exchange publishes an imbalance. */
 const DEPTHS = ['5 levels', '10 levels', '20 levels'];
 /** @type {Record<string, string>} */
-const NAMES = {
-  outcry: 'This exchange',
-  binance: 'Binance',
-  'binance-usdm': 'Binance futures',
-  bitget: 'Bitget',
-};
+const NAMES = { outcry: 'This exchange', binance: 'Binance', bitget: 'Bitget' };
 /** @type {Record<string, string>} */
 const STATES = {
   synced: 'live',
@@ -25,14 +20,19 @@ const STATES = {
   down: 'down',
 };
 
-/** @type {Source[]} */
+/** The symbol as other venues write it. */
+let symbol = '';
+/** Its books, the exchange's own first. @type {Source[]} */
 let sources = [];
-/** Imbalances by venue and market. @type {Map<string, any>} */
-const imbalanceByVenue = new Map();
 /** @type {any} */
 let consolidated = null;
-let ladderDrawnAt = 0;
+/** The symbol and the sequence of the last poll. */
+let polledAt = '';
 
+const symbols = /** @type {HTMLSelectElement} */ (
+  h('select', { 'aria-label': 'Symbol', hidden: true, onchange: () => chooseSymbol(symbols.value) })
+);
+const title = h('h1', {}, 'Venues');
 const list = h('div', { class: 'venues num' });
 const hint = h(
   'p',
@@ -47,7 +47,7 @@ export function openVenues() {
   const about = h('span', { class: 'dim' }, 'order book imbalance: bids against asks at the top levels');
   fill(
     $('v-venues'),
-    h('header', {}, h('h1', {}, 'Venues'), about),
+    h('header', {}, title, about, symbols),
     h(
       'div',
       { class: 'venue heads' },
@@ -55,42 +55,53 @@ export function openVenues() {
     ),
     list,
     hint,
+    chart,
     h('div', { class: 'subhead' }, h('h3', {}, 'Consolidated book'), note),
     ladder,
   );
   setInterval(poll, POLL_MS);
 }
 
-/** @param {Level | null | undefined} bid @param {Level | null | undefined} ask */
-const middle = (bid, ask) => (bid && ask ? (Number(bid[0]) + Number(ask[0])) / 2 : null);
+/** @param {Source | undefined} it */
+const middle = (it) =>
+  it?.state === 'synced' && it.bid && it.ask ? (Number(it.bid[0]) + Number(it.ask[0])) / 2 : null;
+
+/** @param {{ venue: string, market: string }} it */
+const nameOf = (it) => (NAMES[it.venue] ?? it.venue) + (it.market === 'spot' ? '' : ' futures');
+
+/** The decimal places that the prices (0) or the quantities (1) of the book need. @param {0 | 1} column */
+const places = (column) =>
+  Math.max(0, ...[...consolidated.bids, ...consolidated.asks].map((it) => placesOf(it[column])));
 
 function drawVenues() {
-  if (!size(list)[0]) return;
-  const { price } = instrument();
-  const own = middle(M.book?.bids[0], M.book?.asks[0]);
-  const here = { venue: 'outcry', market: 'spot', state: 'synced', reason: null, middle: own };
-  const ownState = S.state?.clock ? 'recording' : 'live';
-  const others = sources
-    .filter((it) => it.symbol === S.symbol)
-    .map((it) => ({ ...it, middle: middle(it.bid, it.ask) }));
-  const all = [here, ...others];
-  hint.hidden = others.length > 0;
-  if (list.children.length !== all.length) fill(list, ...all.map(line));
-  all.forEach((it, index) => {
+  if (!size(list)[0] || !consolidated) return;
+  const [price, first] = [places(0), middle(sources[0])];
+  hint.hidden = sources.some((it) => it.channels);
+  if (list.children.length !== sources.length) fill(list, ...sources.map(line));
+  sources.forEach((it, index) => {
     const [name, state, at, difference, ...bars] = /** @type {HTMLElement[]} */ ([
       .../** @type {Element} */ (list.children[index]).children,
     ]);
-    set(name, NAMES[it.venue] ?? it.venue);
+    const [mid, isRecorded] = [middle(it), it.state === 'synced' && S.state?.clock];
+    set(name, nameOf(it));
     setAttr(/** @type {HTMLElement} */ (state), 'data-state', it.state === 'synced' ? 'ok' : 'warn');
-    setAttr(/** @type {HTMLElement} */ (state), 'title', it.reason ?? '');
-    set(state?.lastChild, it === here ? ownState : (STATES[it.state] ?? it.state));
-    set(at, it.middle ? grouped(it.middle.toFixed(price), price) : '\u2013');
-    set(difference, index && it.middle && own ? signed(it.middle - own, price) : '');
-    const imbalances = imbalanceByVenue.get(it.venue + it.market)?.i;
-    bars.forEach((bar, depth) => imbalanceBar(bar, imbalances?.[depth]?.r));
+    set(state?.lastChild, isRecorded ? 'recording' : (STATES[it.state] ?? it.state));
+    set(at, mid ? exact(mid.toFixed(price + 1), price) : '\u2013');
+    set(difference, index && mid && first ? signed(mid - first, price) : '');
+    fill(/** @type {HTMLElement} */ (bars.pop()), ...freshness(it));
+    bars.forEach((bar, depth) => imbalanceBar(bar, it.obi[depth]?.obi));
   });
-  if (consolidated) drawLadder(price);
+  drawChart(price);
+  drawLadder(price, places(1));
 }
+
+/** The state and the lag of a source's book, trades and mark price. @param {Source} source */
+const freshness = (source) =>
+  Object.entries(source.channels ?? {}).map(([name, { state, reason, lagMs }]) => {
+    const lag = lagMs === null || S.state?.clock ? '' : `, lag ${Math.round(Number(lagMs))} ms`;
+    const text = `${name} ${state}${reason && ` (${reason})`}${lag}`;
+    return h('span', { 'data-state': state === 'synced' ? 'ok' : 'warn' }, text);
+  });
 
 /** The row of one venue. A phone has no column headings, and shows each `data-label` instead. */
 function line() {
@@ -102,6 +113,7 @@ function line() {
     h('span', { 'data-label': 'Mid price' }),
     h('span', { class: 'dim', 'data-label': 'Difference' }),
     DEPTHS.map((depth) => h('span', { class: 'imbalance', 'data-label': depth }, h('i'), h('em'))),
+    h('div', { class: 'freshness dim' }),
   );
 }
 
@@ -113,17 +125,14 @@ function imbalanceBar(bar, ratio) {
   set(bar.lastChild, ratio == null ? '\u2013' : signed(value, 2));
 }
 
-/** @param {number} price decimal places */
-function drawLadder(price) {
-  if (performance.now() - ladderDrawnAt < LADDER_MS) return;
-  ladderDrawnAt = performance.now();
-  const { quantity } = instrument();
-  const names = consolidated.v.map((/** @type {any} */ it) => NAMES[it.v] ?? it.v);
+/** @param {number} price decimal places @param {number} quantity decimal places */
+function drawLadder(price, quantity) {
+  const names = consolidated.venues.map(nameOf);
   const at = (/** @type {any} */ level) => {
-    const { v } = consolidated.v[level[2][0][0]];
-    return v === 'outcry' ? 'here' : `at ${NAMES[v] ?? v}`;
+    const venue = consolidated.venues[level[2][0][0]];
+    return venue.venue === 'outcry' ? 'here' : `at ${nameOf(venue)}`;
   };
-  const [bid, ask] = [consolidated.b[0], consolidated.a[0]];
+  const [bid, ask] = [consolidated.bids[0], consolidated.asks[0]];
   const gap = bid && ask ? Number(bid[0]) - Number(ask[0]) : 0;
   const crossed = () => `crossed by ${grouped(gap.toFixed(price), price)}: buy ${at(ask)}, sell ${at(bid)}`;
   set(note, gap > 0 ? crossed() : 'not crossed');
@@ -144,34 +153,57 @@ function drawLadder(price) {
         { class: 'columns' },
         [name, 'Amount', 'Venues'].map((it) => h('span', {}, it)),
       ),
-      levels.slice(0, LEVELS).map(row),
+      levels.map(row),
     );
-  fill(ladder, side(consolidated.b, 'bids', 'Bid'), side(consolidated.a, 'asks', 'Ask'));
+  fill(ladder, side(consolidated.bids, 'bids', 'Bid'), side(consolidated.asks, 'asks', 'Ask'));
 }
 
 async function poll() {
-  if (!S.isLive) return;
+  // Nothing changes in a paused recording, whose rate limits are not reset either.
+  const [asked, now] = [symbol, `${symbol} ${S.state?.sequence}`];
+  if (!S.isLive || !size(list)[0] || (S.state?.clock && now === polledAt)) return;
   try {
-    sources = (await get('/feed/v1/status')).sources;
+    const all = /** @type {Source[]} */ ((await get('/feed/v1/status')).sources);
+    const [own, others] = [await ownBook(), all.filter((it) => it.symbol === asked)];
+    const named = encodeURIComponent((others[0] ?? own[0])?.symbol ?? asked);
+    const book = await get(`/feed/v1/book?symbol=${named}&limit=${LEVELS}`);
+    if (asked !== symbol) return;
+    [sources, consolidated, polledAt] = [[...own, ...others], book, now];
+    listSymbols(all);
+    const values = sources.map((it) => ({ name: nameOf(it), price: middle(it), ratios: it.obi }));
+    addSample(S.state?.clock?.time ?? Date.now() + S.ahead, values);
     draw(drawVenues);
   } catch {
     // The connection status already shows the failure.
   }
 }
 
-const soon = throttle(drawVenues, LADDER_MS);
-on('live', poll);
-on('symbol', () => {
-  imbalanceByVenue.clear();
-  consolidated = null;
-  soon();
-});
-on('imbalance', (it) => {
-  imbalanceByVenue.set(it.v + it.m, it);
-  soon();
-});
-on('consolidated', (it) => {
-  consolidated = it;
-  soon();
-});
-on('size', () => draw(drawVenues));
+/** The selected instrument as other venues write it. A mirror's own symbol may have a suffix. */
+const venueSymbol = () => instrument().base + instrument().quote;
+
+/** @returns {Promise<Source[]>} */
+async function ownBook() {
+  const own = symbol === venueSymbol() ? instrument() : S.instruments.get(symbol);
+  if (!own) return [];
+  const [name, venue] = own.contract ? [own.contract.name, 'outcry-usdm'] : [own.symbol, 'outcry'];
+  return get(`/feed/v1/obi?symbol=${encodeURIComponent(name)}&venue=${venue}`);
+}
+
+/** @param {Source[]} all */
+function listSymbols(all) {
+  const names = [...new Set([venueSymbol(), ...all.map((it) => it.symbol)])];
+  symbols.hidden = names.length < 2;
+  if (names.join('') !== symbols.textContent) fill(symbols, ...names.map((it) => h('option', {}, it)));
+  if (symbols.value !== symbol) symbols.value = symbol;
+}
+
+/** @param {string} name */
+function chooseSymbol(name) {
+  [symbol, polledAt] = [name, ''];
+  set(title, `Venues: ${name}`);
+  clearChart();
+  void poll();
+}
+
+on('symbol', () => chooseSymbol(venueSymbol()));
+on('size', () => (consolidated ? draw(drawVenues) : void poll()));

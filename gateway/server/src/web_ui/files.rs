@@ -71,6 +71,7 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "rule-form.js" SCRIPT,
     "ticket.js" SCRIPT,
     "venues.js" SCRIPT,
+    "venues-chart.js" SCRIPT,
 ];
 
 /// A file as it is sent.
