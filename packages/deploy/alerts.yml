@@ -114,3 +114,8 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.venue }} {{ $labels.symbol }}: the mirrored book is out of sync"
+      - alert: OutcryFeedStale
+        expr: avg_over_time(outcry_feed_fresh[5m]) < 0.9
+        for: 5m
+        annotations:
+          summary: "{{ $labels.venue }} {{ $labels.symbol }}: the {{ $labels.channel }} channel is often late or silent"

@@ -20,7 +20,7 @@ mod document;
 pub mod endpoint;
 mod executions;
 mod expect;
-mod feeds;
+pub mod feeds;
 pub mod history_query;
 mod ids;
 mod market;

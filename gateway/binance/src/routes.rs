@@ -8,7 +8,7 @@ use axum::extract::{ConnectInfo, Request, State};
 use axum::http::header::HOST;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{any, get};
+use axum::routing::any;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
@@ -48,7 +48,6 @@ pub fn routes() -> Router<Arc<Api>> {
         .route("/stream", any(streams_route))
         // Some clients append a connection number to the path. It is ignored.
         .route("/stream/{*number}", any(streams_route))
-        .route("/stream/sse", get(sse_route))
         .route("/sbe/ws", any(streams_route))
         .route("/sbe/ws/{*names}", any(streams_route))
         .route("/sbe/stream", any(streams_route))
@@ -306,7 +305,8 @@ fn serve_streams(
     })
 }
 
-async fn sse_route(
+/// Serves streams as server-sent events.
+pub async fn sse_route(
     State(api): Shared,
     ConnectInfo(peer): FromPeer,
     headers: HeaderMap,
@@ -320,7 +320,7 @@ async fn sse_route(
     if let Err(rejected) = count_connect(&api.gateway, &peer) {
         return *rejected;
     }
-    let names = stream_names(&uri);
+    let names = stream_names_of("/stream", query);
     let header = headers.get("last-event-id").and_then(|it| it.to_str().ok()).map(str::to_owned);
     let last = header.or_else(|| query_value(query, "lastEventId"));
     let response = streams::events::handle(api, names, last, unit, peer.fairness).await;

@@ -85,7 +85,7 @@ impl ClientApi for SpotStreams {
     }
 
     fn began(&mut self, command: &CommandBegan, views: &Views) {
-        self.streams.advance(command.stamp, command.sequence, &views.market, &views.venues);
+        self.streams.advance(command.stamp, command.sequence, &views.market, views);
         views.order_books.iter().for_each(|books| self.streams.start_orders(books));
     }
 
@@ -114,12 +114,20 @@ impl ClientApi for SpotStreams {
         views.order_books.iter().for_each(|books| self.streams.send_orders(books, &views.market));
     }
 
-    fn source_changed(&mut self, source: &FeedSource) {
-        self.streams.source_changed(source);
+    fn feeds_began(&mut self, views: &Views) {
+        self.streams.feeds_began(&views.market, &views.venues);
+    }
+
+    fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
+        self.streams.source_changed(source, is_live);
     }
 
     fn feeds_settled(&mut self, now: Stamp, views: &Views) {
-        self.streams.advance_feeds(now, &views.market, &views.venues);
+        self.streams.advance_feeds(now, &views.market, views);
+    }
+
+    fn wants_each_update(&self) -> bool {
+        self.streams.wants_each_update()
     }
 
     fn wake_subscribers(&mut self) {

@@ -24,7 +24,6 @@ use protocol::ApiKey;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use crate::binary;
 use crate::connection::without_listen_key;
 use crate::faults::Faults;
 use crate::injected::{Injected, is_json, weight_per_minute};
@@ -33,8 +32,8 @@ use crate::rule::target::without_version;
 use crate::rule::types::{Api, Cut, Via};
 use crate::rule_set::ALL_ACTIONS;
 use crate::socket::{Handshake, SocketInterceptor};
-use crate::sse;
 use crate::state::Client;
+use crate::{binary, sse};
 
 const SSE_PATH: &str = "/stream/sse";
 const STATUS_PATH: &str = "/sapi/v1/system/status";
@@ -108,7 +107,7 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
             Err(error) => return Ok(with_cors(error_response(status_of(error.status), &error))),
         };
     let (uri, is_handshake) = (parts.uri.clone(), is_handshake(parts.uri.path()));
-    let via = if is_handshake && uri.path() != SSE_PATH { Via::Socket } else { Via::Rest };
+    let via = if is_handshake && !uri.path().ends_with(SSE_PATH) { Via::Socket } else { Via::Rest };
     let api = match Address::parse(&uri) {
         Some(_) if is_handshake => Api::Futures,
         _ => gateway_futures::table_of(uri.path()).scope,
@@ -232,7 +231,7 @@ fn open(faults: &Faults, client: Client, peer: &Peer, uri: &Uri, response: Respo
     let connection = faults.add_connection(Client { is_sbe: sbe.is_some(), ..client });
     let path = shown_address(faults, uri);
     connection.subscribe(subscribed_names(uri));
-    if uri.path() == SSE_PATH {
+    if uri.path().ends_with(SSE_PATH) {
         return response
             .map(|body| sse::intercept(body, connection, &path, Arc::clone(&peer.fairness)));
     }

@@ -12,6 +12,7 @@ pub mod description;
 mod metrics;
 mod readiness;
 pub mod server;
+mod sse;
 pub mod standby;
 mod tasks;
 mod web_ui;

@@ -17,6 +17,7 @@ use gateway_core::state::venues::LogState;
 use gateway_core::state::{NodeFaults, Views};
 use gateway_core::wire::http;
 use gateway_fix::metrics::Counts;
+use marketdata::{ObiDepths, RATIO_DECIMALS};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, text};
 use prometheus_client::metrics::MetricType;
@@ -72,6 +73,15 @@ impl MetricSet {
 /// A metric's value. Floats are fine, because no prices or amounts are exported.
 trait Value {
     fn float(self) -> f64;
+}
+
+/// A number with this many decimal places.
+struct Fixed(i64, u32);
+
+impl Value for Fixed {
+    fn float(self) -> f64 {
+        self.0 as f64 / 10_u64.pow(self.1) as f64
+    }
 }
 
 impl Value for u64 {
@@ -476,7 +486,7 @@ fn feeds(metrics: &mut MetricSet, views: &Views) {
         vec![("venue", venue), ("market", market), ("symbol", source.symbol().to_owned())]
     };
     let sources = || venues.feeds.sources();
-    let synced = sources().map(|it| (labels(it), venues.state(it) == FeedState::Synced));
+    let synced = sources().map(|it| (labels(it), venues.current(it).state == FeedState::Synced));
     metrics.each("feed_synced", "1 while the book of the other venue is synced", false, synced);
     let status = || sources().filter_map(|it| Some((labels(it), it.status()?)));
     let messages = status().map(|(labels, it)| (labels, it.messages));
@@ -485,6 +495,38 @@ fn feeds(metrics: &mut MetricSet, views: &Views) {
     metrics.each("feed_gaps", "Gaps in the messages of the other venue", true, gaps);
     let dropped = status().map(|(labels, it)| (labels, it.dropped));
     metrics.each("feed_dropped", "Messages rejected or too late", true, dropped);
+    let with = |source, name, value: String| [labels(source), vec![(name, value)]].concat();
+    let channels = || {
+        sources().flat_map(|source| {
+            venues
+                .channels(source)
+                .map(move |it| (with(source, "channel", it.channel.to_string()), it))
+        })
+    };
+    let fresh = channels().map(|(labels, it)| (labels, it.state == FeedState::Synced));
+    metrics.each(
+        "feed_fresh",
+        "1 while the book, the trades or the mark price arrive on time",
+        false,
+        fresh,
+    );
+    let received = || channels().filter(|it| it.1.receive_ns > 0);
+    let lags = received().map(|(labels, it)| (labels, Fixed(it.lag_ns, 9)));
+    metrics.each(
+        "feed_lag_seconds",
+        "Receive time minus event time of the last message",
+        false,
+        lags,
+    );
+    let delays = received().map(|(labels, it)| (labels, Fixed(it.delay_ns.cast_signed(), 9)));
+    metrics.each("feed_delay_seconds", "The lag above its lowest recent value", false, delays);
+    let imbalances = sources().flat_map(|source| {
+        let signals = venues.current(source).signals(&ObiDepths::default());
+        signals.into_iter().flat_map(|it| it.imbalances).filter_map(move |(depth, it)| {
+            Some((with(source, "levels", depth.to_string()), Fixed(it?.ratio()?.0, RATIO_DECIMALS)))
+        })
+    });
+    metrics.each("feed_obi", "Order book imbalance of a synced book", false, imbalances);
 }
 
 #[cfg(test)]

@@ -155,14 +155,19 @@ impl Problems {
             self.warnings.push(format!("feed: its log cannot be read: {why}"));
         }
         for source in venues.feeds.sources() {
-            let (state, definition) = (venues.state(source), source.definition());
+            let (state, definition) = (venues.current(source).state, source.definition());
             if state == FeedState::Synced {
+                let stale = venues.channels(source).filter(|it| it.state == FeedState::Stale);
+                self.warnings
+                    .extend(stale.map(|it| {
+                        format!("feed: {} {}: {}", source.name(), it.channel, it.reason)
+                    }));
                 continue;
             }
             let (venue, market) = (definition.venue.as_str(), definition.market.as_str());
             let (symbol, state) = (source.symbol(), state.as_str());
             let mut what = format!("feed: {venue} {market} {symbol} is {state}");
-            match venues.reason(source) {
+            match venues.current(source).reason {
                 "" => {}
                 why => what += &format!(": {why}"),
             }

@@ -11,15 +11,13 @@ use axum::response::Response;
 use axum::routing::{any, get};
 use axum::{Extension, Router};
 use gateway_binance::Api;
-use gateway_core::Gateway;
-use gateway_core::Options;
 use gateway_core::error::ApiError;
 use gateway_core::options::Role;
 use gateway_core::state::EventLogError;
 use gateway_core::wire::http::error_response;
-use gateway_core::wire::listener::LanePorts;
-use gateway_core::wire::listener::{Peer, Port};
+use gateway_core::wire::listener::{LanePorts, Peer, Port};
 use gateway_core::wire::threads::Threads;
+use gateway_core::{Gateway, Options};
 use gateway_faults::{Faults, LaneListeners, ServeLane};
 use gateway_fix::Fix;
 use gateway_fix::metrics::Metrics;
@@ -30,8 +28,7 @@ use tokio::task::JoinSet;
 
 use crate::apis::Apis;
 use crate::connections::{App, HEADERS_BYTES_MAX, accept, healthy, stopped};
-use crate::tasks;
-use crate::{admin, description, metrics, readiness, web_ui};
+use crate::{admin, description, metrics, readiness, sse, tasks, web_ui};
 
 /// Connections have this long to close at shutdown.
 const DRAIN: Duration = Duration::from_millis(1_500);
@@ -86,6 +83,7 @@ pub async fn serve(
     }
     pumps.spawn_on(tasks::pump_views(Arc::clone(gateway)), &threads.views);
     threads.views.spawn(tasks::pump_feed(Arc::clone(gateway)));
+    threads.views.spawn(sse::exchange_announcements(apis.clone()));
     threads.views.spawn(web_ui::state::follow(Arc::clone(&apis.spot), faults.clone()));
     if gateway.shared.latency.is_on() {
         tokio::spawn(tasks::aggregate_latency(Arc::clone(gateway)));
@@ -168,6 +166,7 @@ fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
         .route("/openapi.yaml", get(openapi_route))
         .route("/asyncapi.yaml", get(asyncapi_route))
         .with_state(Arc::clone(&apis.gateway))
+        .merge(sse::routes(apis))
         .merge(gateway_futures::routes().with_state(Arc::clone(&apis.futures)))
         .merge(gateway_binance::routes::routes().with_state(Arc::clone(&apis.spot)));
     match role {

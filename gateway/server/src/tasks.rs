@@ -14,6 +14,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// How often a feed is polled. Its writer may be another process, which cannot wake us.
 const FEED_INTERVAL: Duration = Duration::from_millis(20);
+/// The same while a client wants each update. The timer rounds it up to the next millisecond.
+const EACH_UPDATE_INTERVAL: Duration = Duration::from_micros(100);
 /// The same while there is no feed log.
 const ABSENT_FEED_INTERVAL: Duration = Duration::from_millis(250);
 /// How often pending requests are checked for timeouts.
@@ -103,7 +105,9 @@ fn batch_interval(gateway: &Gateway) -> Option<Duration> {
 /// Reads the feed's log as it grows.
 pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
     loop {
+        let is_urgent = gateway.views().apis.each().any(|api| api.wants_each_update());
         let wait = match gateway.views().views.venues.log {
+            LogState::Live if is_urgent => EACH_UPDATE_INTERVAL,
             LogState::Absent => ABSENT_FEED_INTERVAL,
             LogState::Silent | LogState::Live => FEED_INTERVAL,
         };

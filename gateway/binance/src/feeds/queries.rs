@@ -5,23 +5,23 @@ use gateway_core::json::Json;
 use gateway_core::mirror::write_fidelity;
 use gateway_core::state::Views;
 use gateway_core::state::venues::{Venues, own};
-use marketdata::{FeedSource, Instrument};
-use protocol::{FeedState, Side, Stamp};
+use marketdata::{FeedSource, FeedUpdate, Instrument, LevelBook, ObiDepths};
 
-use super::payload::{ConsolidatedView, imbalances, level, levels, own_imbalance, scales};
-use super::{OWN_MARKET, OWN_VENUE};
+use super::consolidated::ConsolidatedView;
+use super::payload::{
+    BookRow, OWN_SCALE, OWN_VENUE, own_names, write_best, write_channels, write_levels,
+};
 use crate::endpoint::{Call, Endpoint, weight};
 use crate::market::query;
 use crate::params::Params;
 
 const LIMIT_DEFAULT: usize = 100;
 const LIMIT_MAX: usize = 5_000;
-const NAMES: [&str; 4] = ["levels", "bids", "asks", "obi"];
 
 /// REST only.
 pub(crate) const ENDPOINTS: &[Endpoint] = &[
     query("", "/feed/v1/status", &[], &["symbol", "venue", "market"], weight::<2>, status),
-    query("", "/feed/v1/obi", &["symbol"], &["venue", "market"], weight::<2>, obi),
+    query("", "/feed/v1/obi", &["symbol"], &["venue", "market", "depth"], weight::<2>, obi),
     query("", "/feed/v1/book", &["symbol"], &["venue", "market", "limit"], weight::<5>, book),
     query("", "/feed/v1/mirror", &[], &["symbol"], weight::<2>, mirror),
 ];
@@ -39,48 +39,66 @@ impl<'a> SourceFilter<'a> {
         SourceFilter { symbol: get("symbol"), venue: get("venue"), market: get("market") }
     }
 
-    fn is_own(&self) -> bool {
-        let is = |source_filter: Option<&str>, name| {
-            source_filter.is_none_or(|source_filter| source_filter == name)
-        };
-        is(self.venue, OWN_VENUE) && is(self.market, OWN_MARKET)
-    }
-
-    fn wants(&self, source: &FeedSource) -> bool {
-        let definition = source.definition();
-        let is = |source_filter: Option<&str>, name: &str| {
-            source_filter.is_none_or(|source_filter| source_filter == name)
-        };
-        let is_symbol =
-            self.symbol.is_none_or(|it| it.to_lowercase() == source.symbol().to_lowercase());
-        is_symbol
-            && is(self.venue, definition.venue.as_str())
-            && is(self.market, definition.market.as_str())
+    /// `full_name` is that of the venue and its market, as in `binance-usdm`.
+    fn wants(&self, venue: &str, market: &str, full_name: &str) -> bool {
+        self.venue.is_none_or(|it| it == venue || it == full_name)
+            && self.market.is_none_or(|it| it == market)
     }
 
     fn sources<'v>(&self, view: &'v Venues) -> Vec<&'v FeedSource> {
-        view.feeds.sources().filter(|source| self.wants(source)).collect()
+        let is_wanted = |source: &&FeedSource| {
+            let definition = source.definition();
+            self.symbol.is_none_or(|it| it.to_lowercase() == source.symbol().to_lowercase())
+                && self.wants(
+                    definition.venue.as_str(),
+                    definition.market.as_str(),
+                    &source.venue_name(),
+                )
+        };
+        view.feeds.sources().filter(is_wanted).collect()
+    }
+
+    /// Our own book. That of a contract is chosen only if nothing else matches.
+    fn own<'v>(&self, views: &'v Views) -> Option<&'v Instrument> {
+        let [spot, contract] = self.own_books(views);
+        let is_contract = || {
+            self.wants(OWN_VENUE, "usdm", "outcry-usdm") && self.sources(&views.venues).is_empty()
+        };
+        spot.filter(|_| self.wants(OWN_VENUE, "spot", OWN_VENUE))
+            .or(contract.filter(|_| is_contract()))
+    }
+
+    fn own_books<'v>(&self, views: &'v Views) -> [Option<&'v Instrument>; 2] {
+        let symbol = self.symbol.unwrap_or_default();
+        [
+            own(&views.market, symbol),
+            views.market.contract_by_symbol(&symbol.to_uppercase()).map(|it| it.0),
+        ]
     }
 
     /// Returns the error for a filter that matches nothing. It lists what exists.
     fn no_match(&self, views: &Views) -> ApiError {
-        let of_symbol: Vec<String> = match self.symbol {
-            Some(symbol) => {
-                let own = own(&views.market, symbol).map(|_| format!("{OWN_VENUE}/{OWN_MARKET}"));
-                own.into_iter().chain(views.venues.sources_of(symbol).map(name_of)).collect()
+        let sources = views.venues.sources_of(self.symbol.unwrap_or_default());
+        let text = match names(self.own_books(views).into_iter().flatten(), sources).as_str() {
+            "" if self.symbol.is_none() => {
+                "Invalid venue or market; GET /feed/v1/status lists the sources.".to_owned()
             }
-            None => Vec::new(),
-        };
-        let text = match of_symbol.as_slice() {
-            [] => "Invalid symbol.".to_owned(),
-            there => format!("Invalid venue or market; the symbol is at {}.", there.join(", ")),
+            "" => "Invalid symbol; GET /feed/v1/status lists the sources.".to_owned(),
+            there => format!("Invalid venue or market; the symbol is at {there}."),
         };
         ApiError::new(-1121, text)
     }
 }
 
-fn name_of(source: &FeedSource) -> String {
-    format!("{}/{}", source.definition().venue, source.definition().market)
+fn names<'a>(
+    own: impl IntoIterator<Item = &'a Instrument>,
+    sources: impl IntoIterator<Item = &'a FeedSource>,
+) -> String {
+    let own = own.into_iter().map(|it| own_names(it)[..2].join("/"));
+    let others = sources
+        .into_iter()
+        .map(|it| format!("{}/{}", it.definition().venue, it.definition().market));
+    Vec::from_iter(own.chain(others)).join(", ")
 }
 
 /// `mirror`: one object for each mirror.
@@ -128,15 +146,15 @@ fn status(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
 }
 
 fn source_status(json: &mut Json, view: &Venues, source: &FeedSource) {
-    head(json, source);
-    json.text_field("state", view.state(source).as_str());
-    json.text_field("reason", view.reason(source));
-    top(json, source);
-    json.array_field("obi", |json| {
-        if let Some(book) = source.book().filter(|_| view.is_synced(source)) {
-            imbalances(json, NAMES, scales(source).1, |levels| book.imbalance(levels));
-        }
-    });
+    let row = BookRow::of_update(&view.current(source), &ObiDepths::default());
+    row.write_head(json);
+    let best = source.book().map(LevelBook::best_levels).unwrap_or_default();
+    write_best(json, ["bid", "ask"], best, source.scales());
+    match best.bid.zip(best.ask).map(|(bid, ask)| i128::from(ask.price) - i128::from(bid.price)) {
+        Some(spread) => json.fixed_field("spread", spread, source.scales().0.into()),
+        None => json.null_field("spread"),
+    }
+    row.write_obi(json);
     let status = source.status();
     let count = |of: fn(&protocol::feed::FeedStatusChanged) -> u64| status.map_or(0, of);
     json.number_field("messages", count(|it| it.messages));
@@ -152,100 +170,32 @@ fn source_status(json: &mut Json, view: &Venues, source: &FeedSource) {
     json.number_field("priceScale", definition.price_scale);
     json.number_field("quantityScale", definition.quantity_scale);
     json.number_field("depthMax", definition.depth_max);
-    times(json, source);
-}
-
-fn head(json: &mut Json, source: &FeedSource) {
-    let definition = source.definition();
-    json.text_field("venue", definition.venue.as_str());
-    json.text_field("market", definition.market.as_str());
-    json.text_field("symbol", source.symbol());
-}
-
-/// Writes the best bid, the best ask and the values derived from both; null if a side is empty.
-fn top(json: &mut Json, source: &FeedSource) {
-    let best = |side| source.book().and_then(|book| book.best(side));
-    let (bid, ask) = (best(Side::Buy), best(Side::Sell));
-    for (name, best) in [("bid", bid), ("ask", ask)] {
-        match best {
-            Some(best) => {
-                let mut of = Json::new(json.unit());
-                level(&mut of, best, scales(source));
-                json.raw_field(name, &of.finish());
-            }
-            None => json.null_field(name),
-        }
-    }
-    match (bid, ask) {
-        (Some(bid), Some(ask)) => {
-            let spread = i128::from(ask.0) - i128::from(bid.0);
-            json.fixed_field("spread", spread, usize::from(scales(source).0));
-        }
-        _ => json.null_field("spread"),
-    }
-}
-
-fn times(json: &mut Json, source: &FeedSource) {
-    match source.book() {
-        Some(book) => {
-            json.number_field("lastUpdateId", book.update);
-            json.time_field("eventTime", Stamp(book.event_ns));
-            json.time_field("receiveTime", Stamp(book.receive_ns));
-        }
-        None => {
-            let names = ["lastUpdateId", "eventTime", "receiveTime"];
-            names.into_iter().for_each(|name| json.null_field(name));
-        }
-    }
+    row.write_times(json);
+    json.text_field("name", &source.name());
+    json.object_field("channels", |json| write_channels(json, view.channels(source)));
 }
 
 /// `obi`: one object for each venue that has the symbol, our own first.
 fn obi(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
-    let (source_filter, view) = (SourceFilter::of(call.params), &views.venues);
-    let symbol = call.params.required("symbol")?;
-    let own = own(&views.market, symbol).filter(|_| source_filter.is_own());
-    let sources = source_filter.sources(view);
+    call.params.required("symbol")?;
+    let source_filter = SourceFilter::of(call.params);
+    let (own, sources) = (source_filter.own(views), source_filter.sources(&views.venues));
     if own.is_none() && sources.is_empty() {
         return Err(source_filter.no_match(views));
     }
+    let checked = |text: &str| {
+        let depths = text.parse::<ObiDepths>()?;
+        sources.iter().try_for_each(|it| it.check_depths(&depths)).map(|()| depths)
+    };
+    let depths = call.params.get("depth").map(checked).transpose();
+    let depths = depths
+        .map_err(|why| ApiError::new(-1130, format!("Invalid depth: {why}.")))?
+        .unwrap_or_default();
+    let own = own.map(|it| BookRow::own(it, &depths, None, views.stamp));
+    let others = sources.iter().map(|it| BookRow::of_update(&views.venues.current(it), &depths));
     Ok(Json::list(call.unit, |json| {
-        if let Some(own) = own {
-            json.object(|json| own_row(json, own, views.stamp));
-        }
-        for source in sources {
-            json.object(|json| {
-                head(json, source);
-                json.text_field("state", view.state(source).as_str());
-                json.text_field("reason", view.reason(source));
-                json.array_field("obi", |json| {
-                    if let Some(book) = source.book().filter(|_| view.is_synced(source)) {
-                        let quantity_scale = scales(source).1;
-                        imbalances(json, NAMES, quantity_scale, |levels| book.imbalance(levels));
-                    }
-                });
-                times(json, source);
-            });
-        }
+        own.into_iter().chain(others).for_each(|row| json.object(|json| row.write_signals(json)));
     }))
-}
-
-fn own_row(json: &mut Json, own: &Instrument, now: Stamp) {
-    own_head(json, own);
-    json.array_field("obi", |json| {
-        let of = |levels| own_imbalance(&own.depth, levels);
-        imbalances(json, NAMES, protocol::number::DECIMALS as u8, of);
-    });
-    json.number_field("lastUpdateId", own.depth.last_update().0);
-    json.time_field("eventTime", now);
-    json.time_field("receiveTime", now);
-}
-
-fn own_head(json: &mut Json, own: &Instrument) {
-    json.text_field("venue", OWN_VENUE);
-    json.text_field("market", OWN_MARKET);
-    json.text_field("symbol", own.symbol());
-    json.text_field("state", FeedState::Synced.as_str());
-    json.text_field("reason", "");
 }
 
 /// `book`: that of one venue, or the consolidated one.
@@ -253,9 +203,9 @@ fn book(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     let symbol = call.params.required("symbol")?;
     let source_filter = SourceFilter::of(call.params);
-    let own = own(&views.market, symbol);
+    let own = source_filter.own(views);
     if source_filter.venue.is_none() && source_filter.market.is_none() {
-        let together = ConsolidatedView::of(&views.venues, own, symbol, limit);
+        let together = ConsolidatedView::of(views.into(), own, symbol, limit);
         if !together.is_known() {
             return Err(source_filter.no_match(views));
         }
@@ -264,58 +214,34 @@ fn book(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
             together.fields(json);
         }));
     }
-    let sources = source_filter.sources(&views.venues);
-    match (own.filter(|_| source_filter.is_own()), sources.as_slice()) {
-        (Some(own), []) => Ok(own_book(call, own, views.stamp, limit)),
-        (None, [source]) => source_book(&views.venues, source, call, limit),
+    let respond = |row: BookRow<'_>, levels: &dyn Fn(&mut Json)| {
+        Ok(Json::of(call.unit, |json| {
+            row.write_head(json);
+            row.write_times(json);
+            levels(json);
+        }))
+    };
+    match (own, source_filter.sources(&views.venues).as_slice()) {
+        (Some(own), []) => {
+            let row = BookRow::own(own, &ObiDepths::default(), None, views.stamp);
+            respond(row, &|json| write_levels(json, &own.depth, (OWN_SCALE, OWN_SCALE), limit))
+        }
+        (None, [source]) => {
+            let update = views.venues.current(source);
+            let book = source.book().ok_or_else(|| no_book(&update))?;
+            let row = BookRow::of_update(&update, &ObiDepths::default());
+            respond(row, &|json| write_levels(json, book, source.scales(), limit))
+        }
         (None, []) => Err(source_filter.no_match(views)),
         (own, several) => {
-            let own = own.map(|_| format!("{OWN_VENUE}/{OWN_MARKET}"));
-            let names: Vec<String> =
-                own.into_iter().chain(several.iter().copied().map(name_of)).collect();
-            let text = format!("Send 'venue' and 'market' of one of {}.", names.join(", "));
-            Err(ApiError::new(-1128, text))
+            let names = names(own, several.iter().copied());
+            Err(ApiError::new(-1128, format!("Send 'venue' and 'market' of one of {names}.")))
         }
     }
 }
 
-fn own_book(call: &Call<'_>, own: &Instrument, now: Stamp, limit: usize) -> String {
-    Json::of(call.unit, |json| {
-        own_head(json, own);
-        json.number_field("lastUpdateId", own.depth.last_update().0);
-        json.time_field("eventTime", now);
-        json.time_field("receiveTime", now);
-        for (name, side) in [("bids", Side::Buy), ("asks", Side::Sell)] {
-            json.array_field(name, |json| {
-                for level in own.depth.levels(side).take(limit) {
-                    json.array(|json| {
-                        json.decimal(level.price);
-                        json.decimal(level.quantity);
-                    });
-                }
-            });
-        }
-    })
-}
-
-fn source_book(
-    view: &Venues,
-    source: &FeedSource,
-    call: &Call<'_>,
-    limit: usize,
-) -> Result<String, ApiError> {
-    let state = view.state(source);
-    let Some(book) = source.book() else {
-        let (name, reason) = (name_of(source), view.reason(source));
-        let colon = if reason.is_empty() { "" } else { ": " };
-        let text = format!("No book of {name} yet, the feed is {state}{colon}{reason}.");
-        return Err(ApiError::new(-1000, text).with_status(503));
-    };
-    Ok(Json::of(call.unit, |json| {
-        head(json, source);
-        json.text_field("state", state.as_str());
-        json.text_field("reason", view.reason(source));
-        times(json, source);
-        levels(json, source, book, limit);
-    }))
+fn no_book(FeedUpdate { source, state, reason, .. }: &FeedUpdate<'_>) -> ApiError {
+    let (name, colon) = (names(None, [*source]), if reason.is_empty() { "" } else { ": " });
+    let text = format!("No book of {name} yet, the feed is {state}{colon}{reason}.");
+    ApiError::new(-1000, text).with_status(503)
 }

@@ -24,7 +24,7 @@ impl FakeFeed {
     pub(crate) fn write(&self, events: impl IntoIterator<Item = FeedEvent>) {
         let mut log = self.0.lock().unwrap();
         log.0.extend(events);
-        log.1 = FeedPollResult { exists: true, is_live: true, has_more: false };
+        log.1 = FeedPollResult { exists: true, is_live: true, ..FeedPollResult::default() };
     }
 
     pub(crate) fn fall_silent(&self) {
@@ -158,6 +158,7 @@ fn the_status_shows_all_that_is_known_of_a_source() {
                 "messages": 7, "messagesPerSecond": "0.000",
                 "gaps": 1, "resyncs": 2, "dropped": 3, "lagMs": "-1.500000",
                 "priceScale": 8, "quantityScale": 8, "depthMax": 100,
+                "name": "binance:LTCBTC", "channels": {},
                 "lastUpdateId": 42, "eventTime": time, "receiveTime": time + 2,
             }],
         })
@@ -231,9 +232,10 @@ fn the_book_of_one_venue_is_requested_by_its_name() {
 fn rejections_list_what_exists() {
     let (core, _) = core();
     let book = "/feed/v1/book";
-    check_rejected(&core, book, "symbol=NONE", 400, -1121, "Invalid symbol.");
-    check_rejected(&core, "/feed/v1/obi", "symbol=NONE", 400, -1121, "Invalid symbol.");
-    check_rejected(&core, "/feed/v1/status", "symbol=NONE", 400, -1121, "Invalid symbol.");
+    let text = "Invalid symbol; GET /feed/v1/status lists the sources.";
+    check_rejected(&core, book, "symbol=NONE", 400, -1121, text);
+    check_rejected(&core, "/feed/v1/obi", "symbol=NONE", 400, -1121, text);
+    check_rejected(&core, "/feed/v1/status", "symbol=NONE", 400, -1121, text);
     let text = "Invalid venue or market; the symbol is at outcry/spot, binance/spot, binance/usdm.";
     check_rejected(&core, book, "symbol=LTCBTC&venue=bitget", 400, -1121, text);
     let text = "Send 'venue' and 'market' of one of binance/spot, binance/usdm.";

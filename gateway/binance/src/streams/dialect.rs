@@ -5,6 +5,7 @@ use marketdata::{AggregateTrade, Depth, DepthDiff, Instrument, Market};
 use protocol::event::Trade;
 use protocol::{InstrumentId, Stamp, UpdateId};
 
+use super::name::{Name, Stream};
 use super::payload::{self, Top};
 
 /// The instruments that streams show, and the payloads that differ. Each function gets the symbol, and writes the
@@ -13,6 +14,8 @@ use super::payload::{self, Top};
 pub struct Dialect {
     /// Whether it shows the contracts, or the spot instruments.
     pub is_futures: bool,
+    /// Returns the stream that a name stands for over HTTP.
+    pub stream_of: fn(&Name) -> Option<Stream>,
     pub trade: fn(&mut Json, &str, &Trade, Stamp),
     pub aggregate_trade: fn(&mut Json, &str, &AggregateTrade),
     pub book_ticker: fn(&mut Json, &str, UpdateId, &Top, Stamp),
@@ -32,6 +35,7 @@ pub struct BookHistory {
 
 pub(super) static SPOT: Dialect = Dialect {
     is_futures: false,
+    stream_of: |name| name.stream.clone(),
     trade: payload::trade,
     aggregate_trade: payload::aggregate_trade,
     book_ticker: |json, symbol, update, top, _| payload::book_ticker(json, symbol, update, top),

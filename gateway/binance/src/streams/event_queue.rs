@@ -11,7 +11,8 @@ use gateway_core::wire::pool::Share;
 use protocol::Sequence;
 use tokio::sync::Notify;
 
-use super::history::EventId;
+use super::history::{EventId, MessageKind};
+use super::position::EventWriter;
 
 /// A chunk of the body ends when it has this many bytes.
 pub(super) const CHUNK_BYTES: usize = 64 * 1024;
@@ -26,7 +27,7 @@ pub(super) enum End {
 
 #[derive(Debug)]
 struct QueueState {
-    messages: VecDeque<(EventId, Arc<str>)>,
+    messages: VecDeque<(EventId, MessageKind, Arc<str>)>,
     bytes: usize,
     /// Id of the newest message that was pushed.
     newest: EventId,
@@ -66,10 +67,11 @@ impl EventQueue {
         self.lock().newest = at;
     }
 
-    /// Queues a message. The reader is woken by `wake_list`.
+    /// Queues a message. The reader is woken by `wake_list`. Without a sequence, it has the id of the one before.
     pub(super) fn push(
         self: &Arc<Self>,
-        sequence: Sequence,
+        sequence: Option<Sequence>,
+        kind: MessageKind,
         message: Arc<str>,
         wake_list: &mut WakeList,
     ) {
@@ -77,10 +79,10 @@ impl EventQueue {
         if waiting.end.is_some() {
             return;
         }
-        let id = waiting.newest.next(sequence);
+        let id = sequence.map_or(waiting.newest, |it| waiting.newest.next(it));
         waiting.newest = id;
         waiting.bytes += message.len();
-        waiting.messages.push_back((id, message));
+        waiting.messages.push_back((id, kind, message));
         let QueueState { messages, bytes, .. } = &*waiting;
         let has_room = self.share.set(SHARED_BYTES * messages.len());
         let is_full = messages.len() > self.limits.messages_max || *bytes > self.limits.bytes_max;
@@ -102,15 +104,15 @@ impl EventQueue {
     }
 
     /// Takes the messages for one chunk. Returns the reason if the stream ends after them.
-    pub(super) fn take(&self, into: &mut String) -> Option<End> {
+    pub(super) fn take(&self, writer: &mut EventWriter, into: &mut String) -> Option<End> {
         let mut waiting = self.lock();
         while into.len() < CHUNK_BYTES {
-            let Some((id, message)) = waiting.messages.pop_front() else {
+            let Some((id, kind, message)) = waiting.messages.pop_front() else {
                 return waiting.end.clone();
             };
             let _ = self.share.set(SHARED_BYTES * waiting.messages.len());
             waiting.bytes -= message.len();
-            write_event(into, id, &message);
+            writer.write(into, id, kind, &message);
         }
         None
     }
@@ -120,8 +122,4 @@ impl Wake for EventQueue {
     fn wake(self: Arc<Self>) {
         self.ready.notify_one();
     }
-}
-
-pub(super) fn write_event(out: &mut String, id: EventId, message: &str) {
-    out.push_str(&format!("id: {id}\ndata: {message}\n\n"));
 }

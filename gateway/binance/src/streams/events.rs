@@ -26,21 +26,29 @@ use futures_util::stream;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
 use gateway_core::json::TimeUnit;
+use gateway_core::state::venues::Venues;
 use gateway_core::wire::fairness::{Fairness, TIME_SLICE};
 use gateway_core::wire::outbox::SHARED_BYTES;
 use gateway_core::wire::pool::Share;
+use marketdata::ObiDepths;
+use protocol::Sequence;
 use tokio::time::sleep;
 
 use super::connected::ConnectionGuard;
-use super::event_queue::{CHUNK_BYTES, End, EventQueue, write_event};
-use super::history::EventId;
+use super::event_queue::{CHUNK_BYTES, End, EventQueue};
 use super::missed::{Backlog, SubscriptionStart};
-use super::name::Name;
+use super::name::{Name, Stream, VenueTopic};
+use super::other_nodes::{SeenBooks, remove_seen};
+use super::position::{ClusterPosition, EventWriter};
 use super::subscribers::combined;
 use crate::api::Api;
 
 /// After this long without a message a comment is sent, so that proxies keep the connection open.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
+/// In a cluster, the first subscriber of a stream waits this long, so that the other nodes keep all its messages.
+const ANNOUNCE_TIME: Duration = Duration::from_millis(150);
+/// How long a subscriber from another node waits for this one to reach its position.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The legal format of the parameter `streams`.
 const STREAMS_RANGE: &str = "^<symbol>@<stream>(/<symbol>@<stream>)*$";
 
@@ -60,6 +68,8 @@ pub async fn handle(
             let headers = [
                 (header::CONTENT_TYPE, "text/event-stream; charset=utf-8"),
                 (header::CACHE_CONTROL, "no-store"),
+                // Otherwise nginx holds events back until its buffer is full.
+                (header::HeaderName::from_static("x-accel-buffering"), "no"),
             ];
             (headers, Body::from_stream(chunks)).into_response()
         }
@@ -79,20 +89,33 @@ async fn open(
     fairness: Arc<Fairness>,
 ) -> Result<Reader, ApiError> {
     let gateway = &api.gateway;
-    let names = parse_names(streams, gateway.options.streams_max)?;
+    let stream_of = api.streams.lock().market_streams().publisher.dialect.stream_of;
+    let names = parse_names(streams, gateway.options.streams_max, stream_of)?;
     let _admitted = gateway.admit().ok_or_else(ApiError::busy)?;
     // An invalid id is treated like one that is no longer kept.
-    let resume = last_event_id.map(|text| text.parse::<EventId>().ok());
+    let (id, position) = last_event_id.and_then(ClusterPosition::parse).unzip();
+    let (mut resume, position) = (last_event_id.map(|_| id), position.flatten());
+    let node = gateway.host.cluster_state().map(|it| it.node);
+    let _announced = match node {
+        Some(_) => join_cluster(api, (&names, unit), id.map(|it| it.sequence)).await,
+        None => Vec::new(),
+    };
+    let moved = position.as_ref().filter(|it| Some(it.node) != node);
     let queue = Arc::new(EventQueue::sharing(gateway.options.outbox, gateway.unsent.share()));
+    let mut seen = SeenBooks::new();
     let (id, mut start) = {
         let views = &gateway.current_views().map_err(|_| ApiError::shutting_down())?.views;
-        api.streams.lock().market_streams().listen(
-            &names,
-            unit,
-            resume,
-            Arc::clone(&queue),
-            &views.market,
-        )?
+        check_depths(&names, &views.venues)?;
+        let mut streams = api.streams.lock();
+        if let Some(position) = moved {
+            let (id, books) =
+                streams.market_streams().locate(position, (&names, unit), &views.market).unzip();
+            (resume, seen) = (Some(id), books.unwrap_or_default());
+        }
+        let streams = streams.market_streams();
+        let listening = streams.listen(&names, unit, resume, Arc::clone(&queue), &views.market)?;
+        streams.feeds_began(&views.market, &views.venues);
+        listening
     };
     let _connected = ConnectionGuard { api: Arc::clone(api), id };
     let unsent = gateway.unsent.share();
@@ -103,12 +126,64 @@ async fn open(
     if !unsent.set(SHARED_BYTES * length) {
         return Err(ApiError::busy());
     }
-    let resources = Resources { unsent, fairness, _connected, _admitted };
-    Ok(Reader::new(queue, start, Some(resources)))
+    let follows_log = matches!(names.as_slice(), [Name { stream: Some(Stream::Of { .. }), .. }]);
+    let mut writer = EventWriter::default();
+    if let Some(node) = node.filter(|_| !follows_log) {
+        let sequence = start.missed.as_ref().map_or(start.at, |it| it.after).sequence;
+        let mut own = ClusterPosition { node, sequence, ..ClusterPosition::default() };
+        if let Some((missed, position)) = start.missed.as_mut().zip(position.as_ref()) {
+            remove_seen(&mut missed.backlog, position, &seen);
+            own = ClusterPosition { node, ..position.clone() };
+            writer.ahead = moved.map(|it| it.books.clone()).unwrap_or_default();
+        }
+        writer.position = Some(own);
+    }
+    let resources = Resources { unsent, fairness, _connected, _admitted, _announced };
+    Ok(Reader::new(queue, start, writer, Some(resources)))
+}
+
+/// Announces the streams to the other nodes. A new subscriber then waits for those, and one that resumes waits until
+/// this node has reached its sequence.
+async fn join_cluster(
+    api: &Api,
+    (names, unit): (&[Name], TimeUnit),
+    resumes_at: Option<Sequence>,
+) -> Vec<Arc<str>> {
+    let (announced, is_new) = api.streams.lock().market_streams().announce(names, unit);
+    if is_new && resumes_at.is_none() {
+        sleep(ANNOUNCE_TIME).await;
+    }
+    let began = Instant::now();
+    while resumes_at > Some(api.gateway.views().views.sequence)
+        && began.elapsed() < CATCH_UP_TIMEOUT
+    {
+        sleep(Duration::from_millis(10)).await;
+    }
+    announced
+}
+
+fn check_depths(names: &[Name], venues: &Venues) -> Result<(), ApiError> {
+    for name in names {
+        if let Some(Stream::Venues { symbol, topic: VenueTopic::Imbalance(depths, _) }) =
+            &name.stream
+            && *depths != ObiDepths::default()
+        {
+            // The stream is of use as long as one venue has the depth.
+            let best =
+                venues.sources_of(symbol).map(|it| it.check_depths(depths)).reduce(Result::or);
+            best.transpose()
+                .map_err(|why| ApiError::new(-1130, format!("Invalid depth: {why}.")))?;
+        }
+    }
+    Ok(())
 }
 
 /// Parses the names of streams that exist, without duplicates.
-pub(super) fn parse_names(streams: &[String], streams_max: usize) -> Result<Vec<Name>, ApiError> {
+pub(super) fn parse_names(
+    streams: &[String],
+    streams_max: usize,
+    stream_of: fn(&Name) -> Option<Stream>,
+) -> Result<Vec<Name>, ApiError> {
     if streams.is_empty() {
         return Err(ApiError::mandatory("streams"));
     }
@@ -121,8 +196,12 @@ pub(super) fn parse_names(streams: &[String], streams_max: usize) -> Result<Vec<
     for text in streams {
         let illegal = || ApiError::illegal("streams", STREAMS_RANGE);
         let name = Name::parse(text).map_err(|_| illegal())?;
-        name.stream.as_ref().ok_or_else(illegal)?;
-        names.push(name);
+        let unknown = || {
+            let advice =
+                "Spot streams are at /stream/sse, and futures streams at /market/stream/sse.";
+            ApiError::new(-1100, format!("This path has no stream '{text}'. {advice}"))
+        };
+        names.push(Name { stream: Some(stream_of(&name).ok_or_else(unknown)?), ..name });
     }
     names.sort_by(|a, b| a.text.cmp(&b.text));
     names.dedup();
@@ -135,6 +214,7 @@ pub(super) struct Reader {
     /// The text that is written first.
     begin: String,
     backlog: Backlog,
+    writer: EventWriter,
     is_ended: bool,
     resources: Option<Resources>,
 }
@@ -147,21 +227,22 @@ pub(super) struct Resources {
     /// Unsubscribes when dropped.
     _connected: ConnectionGuard,
     _admitted: ConnectionPermit,
+    _announced: Vec<Arc<str>>,
 }
 
 impl Reader {
     pub(super) fn new(
         queue: Arc<EventQueue>,
         start: SubscriptionStart,
+        writer: EventWriter,
         resources: Option<Resources>,
     ) -> Reader {
         let SubscriptionStart { is_reset, at, missed } = start;
         let (at, backlog) = missed.map_or((at, Backlog::new()), |it| (it.after, it.backlog));
-        let begin = match is_reset {
-            true => format!("event: reset\nid: {at}\ndata: {{}}\n\n"),
-            false => format!("id: {at}\n\n"),
-        };
-        Reader { queue, begin, backlog, is_ended: false, resources }
+        let (head, tail) = if is_reset { ("event: reset\n", "data: {}\n\n") } else { ("", "\n") };
+        let mut begin = head.to_owned();
+        writer.write_id(&mut begin, at);
+        Reader { queue, begin: begin + tail, backlog, writer, is_ended: false, resources }
     }
 
     pub(super) async fn next(&mut self) -> Option<Result<Bytes, io::Error>> {
@@ -175,7 +256,7 @@ impl Reader {
             }
             self.take_backlog(&mut chunk);
             let end = match self.backlog.is_empty() {
-                true => self.queue.take(&mut chunk),
+                true => self.queue.take(&mut self.writer, &mut chunk),
                 false => None,
             };
             match end {
@@ -202,8 +283,8 @@ impl Reader {
     /// Takes at least one message from the backlog, if it has any.
     fn take_backlog(&mut self, chunk: &mut String) {
         let began = Instant::now();
-        while let Some((id, name, payload)) = self.backlog.pop_front() {
-            write_event(chunk, id, &combined(&name, &payload));
+        while let Some((id, name, message)) = self.backlog.pop_front() {
+            self.writer.write(chunk, id, message.kind, &combined(&name, &message.payload));
             if chunk.len() >= CHUNK_BYTES || began.elapsed() >= TIME_SLICE {
                 break;
             }

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::collections::vec_deque::Iter;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::str::FromStr;
 use std::sync::Arc;
 use std::{fmt, mem};
@@ -47,12 +48,29 @@ impl FromStr for EventId {
     }
 }
 
+/// How a message is found among those of another node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum MessageKind {
+    /// Every node sends the same bytes at the same sequence.
+    Log,
+    /// It shows a state at the time of this node's clock.
+    Local,
+    /// It shows a book of another venue after this update of the venue; 0 if the book is not synced.
+    Venue { book: u32, update: u64 },
+}
+
+/// A hash that all nodes agree on. It is never 0.
+pub(super) fn short_hash(value: impl Hash) -> u32 {
+    (BuildHasherDefault::<DefaultHasher>::default().hash_one(value) as u32).max(1)
+}
+
 /// One message that was sent.
 #[derive(Debug, Clone)]
 pub(super) struct SentMessage {
     pub(super) sequence: Sequence,
     /// An ordinal that increases over all messages of all streams.
     pub(super) ordinal: u64,
+    pub(super) kind: MessageKind,
     pub(super) payload: Arc<str>,
 }
 
@@ -164,6 +182,7 @@ mod tests {
     #[test]
     fn all_recordings_together_are_bounded() {
         let message = |sequence, length| SentMessage {
+            kind: MessageKind::Log,
             sequence: Sequence(sequence),
             ordinal: sequence,
             payload: "x".repeat(length).into(),

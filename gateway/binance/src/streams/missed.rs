@@ -16,8 +16,8 @@ use super::name::{Name, Stream};
 use super::registry::Streams;
 use super::subscribers::{ConnectionId, Sink};
 
-/// Id, name of the stream and raw payload.
-pub(super) type Backlog = VecDeque<(EventId, Arc<str>, Arc<str>)>;
+/// Id, name of the stream and message.
+pub(super) type Backlog = VecDeque<(EventId, Arc<str>, SentMessage)>;
 
 /// The messages that were sent while the subscriber was disconnected, as far as they are collected.
 #[derive(Debug)]
@@ -38,8 +38,7 @@ impl MissedMessages {
         self.newest = self.newest.next(message.sequence);
         (self.ordinal, self.name) = (message.ordinal, Arc::clone(name));
         if self.newest > self.after {
-            let payload = Arc::clone(&message.payload);
-            self.backlog.push_back((self.newest, Arc::clone(name), payload));
+            self.backlog.push_back((self.newest, Arc::clone(name), message.clone()));
         }
     }
 }
@@ -84,6 +83,11 @@ impl Streams {
             Some(Some(after)) if after <= at => self.missed(id, after),
             _ => None,
         };
+        if missed.is_some() {
+            self.venue_streams
+                .iter_mut()
+                .for_each(|it| it.new_subscribers.retain(|new| *new != id));
+        }
         let is_reset = resume.is_some() && missed.is_none();
         Ok((id, SubscriptionStart { is_reset, at, missed }))
     }

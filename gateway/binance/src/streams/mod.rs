@@ -18,7 +18,9 @@ mod missed;
 pub mod name;
 mod order_feed;
 mod order_stream;
+mod other_nodes;
 pub mod payload;
+mod position;
 mod registry;
 mod relay;
 mod route;
@@ -30,6 +32,7 @@ mod subscribers;
 mod symbol_stream;
 #[cfg(test)]
 mod tests;
+mod venue_feed;
 mod venue_stream;
 
 pub use control::{Control, Rejection, Request, parse_control};

@@ -6,7 +6,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use marketdata::Interval;
+use marketdata::{Interval, ObiDepths};
 use protocol::{MILLISECOND_NS, MINUTE_NS};
 
 /// Longer than any name with the longest symbol, and than the listen keys that old clients send.
@@ -347,7 +347,7 @@ impl fmt::Display for MarketTopic {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum VenueTopic {
     /// Order book imbalance, a message for each venue.
-    Imbalance,
+    Imbalance(ObiDepths, Speed),
     /// One book over all venues.
     Consolidated,
     /// How closely our book follows the one that it mirrors.
@@ -357,21 +357,36 @@ pub enum VenueTopic {
 impl VenueTopic {
     fn parse(text: &str) -> Option<VenueTopic> {
         match text {
-            "obi" => Some(VenueTopic::Imbalance),
             "consolidated" => Some(VenueTopic::Consolidated),
             "mirror" => Some(VenueTopic::Mirror),
-            _ => None,
+            _ => {
+                let (depths, speed) = match text.split_once('@').unwrap_or((text, "100ms")) {
+                    (kind, "0ms") => (kind.strip_prefix("obi")?, Speed::AtOnce),
+                    (kind, "100ms") => (kind.strip_prefix("obi")?, Speed::Fast),
+                    _ => return None,
+                };
+                let depths =
+                    if depths.is_empty() { ObiDepths::default() } else { depths.parse().ok()? };
+                Some(VenueTopic::Imbalance(depths, speed))
+            }
         }
     }
 }
 
 impl fmt::Display for VenueTopic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            VenueTopic::Imbalance => "obi",
-            VenueTopic::Consolidated => "consolidated",
-            VenueTopic::Mirror => "mirror",
-        })
+        match self {
+            VenueTopic::Imbalance(depths, speed) => {
+                let named = depths
+                    .iter()
+                    .filter(|_| *depths != ObiDepths::default())
+                    .map(|it| it.to_string());
+                let speed = if *speed == Speed::AtOnce { speed.suffix() } else { "" };
+                write!(f, "obi{}{speed}", Vec::from_iter(named).join("_"))
+            }
+            VenueTopic::Consolidated => f.write_str("consolidated"),
+            VenueTopic::Mirror => f.write_str("mirror"),
+        }
     }
 }
 
@@ -489,8 +504,12 @@ mod tests {
         streams.push(Stream::Market(MarketTopic::Latency));
         streams.extend(kinds.iter().map(|kind| Stream::Market(MarketTopic::Tickers(*kind))));
         streams.extend(
-            [VenueTopic::Imbalance, VenueTopic::Consolidated]
-                .map(|topic| Stream::Venues { symbol: "btcusdt".into(), topic }),
+            [
+                VenueTopic::Imbalance(ObiDepths::default(), Speed::Fast),
+                VenueTopic::Imbalance("1,2.5bps".parse().unwrap(), Speed::AtOnce),
+                VenueTopic::Consolidated,
+            ]
+            .map(|topic| Stream::Venues { symbol: "btcusdt".into(), topic }),
         );
         for stream in streams {
             assert_eq!(parsed(&stream.to_string()).as_ref(), Some(&stream), "{stream}");
@@ -528,7 +547,7 @@ mod tests {
             "btcusdt",
             "btcusdt@referencePrice@1000ms",
             "btcusdt@blockTrade",
-            "btcusdt@obi@100ms",
+            "btcusdt@obi@250ms",
             "btcusdt@depth7",
             "btcusdt@depth@250ms",
             "btcusdt@kline_1H",

@@ -6,10 +6,9 @@ use std::sync::Arc;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{LatencyStats, report};
 use gateway_core::options::Options;
-use gateway_core::state::venues::{Venues, own};
 use gateway_core::wire::outbox::{Close, Outbox};
 use marketdata::mirror::Fidelity;
-use marketdata::{FeedSource, Instrument, Market};
+use marketdata::{Instrument, Market};
 use protocol::event::InstrumentDefined;
 use protocol::{ApiKey, Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
@@ -17,7 +16,7 @@ use super::control::{self, Control, Request};
 use super::dialect::{Dialect, SPOT, shown_symbol};
 use super::elapsed::Elapsed;
 use super::event_queue::End;
-use super::history::{REPLAY_BYTES_MAX, ReplayBudget};
+use super::history::{MessageKind, REPLAY_BYTES_MAX, ReplayBudget};
 use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
 use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
@@ -28,6 +27,7 @@ use super::subscribers::{
 use super::symbol_stream::SymbolStream;
 use super::venue_stream::VenueStream;
 use crate::executions;
+use crate::feeds::VenueBooks;
 
 /// The interval of each periodic stream is a multiple of this.
 const INTERVAL_MIN_NS: u64 = 10 * MILLISECOND_NS;
@@ -69,7 +69,7 @@ pub struct TooManyStreams;
 pub struct Streams {
     streams_max: usize,
     /// Stored time of the newest command.
-    now: Stamp,
+    pub(super) now: Stamp,
     /// The time of the instruments whose trades are ahead of `now`.
     ahead: BTreeMap<InstrumentId, Stamp>,
     pub(super) publisher: Publisher,
@@ -86,7 +86,9 @@ pub struct Streams {
     /// Instruments whose books changed since the cross-venue streams were last checked.
     own_changed: BTreeSet<InstrumentId>,
     /// The newest time of the feed.
-    feed_now: Stamp,
+    pub(super) feed_now: Stamp,
+    /// The lines that tell other nodes which streams are read here over HTTP. Each reader holds its own.
+    pub(super) announced: BTreeSet<Arc<str>>,
     /// Subscriptions to instruments that are not defined yet, by symbol.
     pub(super) awaited: HashMap<Box<str>, Vec<(ConnectionId, Arc<str>)>>,
     /// Instruments of this command's events.
@@ -120,6 +122,7 @@ impl Streams {
             venue_streams: Vec::new(),
             own_changed: BTreeSet::new(),
             feed_now: Stamp(0),
+            announced: BTreeSet::new(),
             awaited: HashMap::new(),
             touched: Vec::new(),
             new_order_streams: BTreeSet::new(),
@@ -144,7 +147,13 @@ impl Streams {
 
     /// Called when a command begins, before its events are in the market. Sends what was due at every
     /// interval boundary up to `now`, as of that boundary.
-    pub fn advance(&mut self, now: Stamp, sequence: Sequence, market: &Market, view: &Venues) {
+    pub fn advance<'a>(
+        &mut self,
+        now: Stamp,
+        sequence: Sequence,
+        market: &Market,
+        view: impl Into<VenueBooks<'a>> + Copy,
+    ) {
         if self.publisher.sequence == Sequence::NONE {
             self.begin(now, Sequence(sequence.0.saturating_sub(1)));
         }
@@ -172,10 +181,10 @@ impl Streams {
         for stream in &mut self.market_streams {
             stream.send_due(elapsed, market, &mut self.publisher);
         }
-        self.notify_own_changed(market);
+
         for stream in &mut self.venue_streams {
-            let own = own(market, &stream.symbol);
-            stream.send_due_own(elapsed, own, view, &mut self.publisher);
+            let own = self.publisher.dialect.find(&stream.symbol, market);
+            stream.send_due_own(elapsed, own, view.into(), &mut self.publisher);
         }
         if elapsed.first(SECOND_NS).is_some() {
             self.drop_unused();
@@ -199,42 +208,6 @@ impl Streams {
             }
         }
     }
-
-    fn notify_own_changed(&mut self, market: &Market) {
-        let changed = std::mem::take(&mut self.own_changed);
-        for instrument in changed.into_iter().filter_map(|id| market.instrument(id)) {
-            let symbol = instrument.symbol().to_lowercase();
-            let streams = self.venue_streams.iter_mut().filter(|stream| *stream.symbol == *symbol);
-            streams.for_each(VenueStream::own_changed);
-        }
-    }
-
-    // Following a feed.
-
-    /// Called when a source of a feed has changed or is removed.
-    pub fn source_changed(&mut self, source: &FeedSource) {
-        if self.venue_streams.is_empty() {
-            return;
-        }
-        let (id, symbol) = (source.definition().source, source.symbol().to_lowercase());
-        for stream in self.venue_streams.iter_mut().filter(|stream| *stream.symbol == *symbol) {
-            stream.source_changed(id);
-        }
-    }
-
-    /// Sends what is due. Called when everything that a feed has published up to `now` is in the view.
-    pub fn advance_feeds(&mut self, now: Stamp, market: &Market, view: &Venues) {
-        // The first call passes no boundary.
-        let before = if self.feed_now == Stamp(0) { now } else { self.feed_now };
-        let elapsed = Elapsed { before, now: now.max(before) };
-        self.feed_now = elapsed.now;
-        for stream in &mut self.venue_streams {
-            let own = own(market, &stream.symbol);
-            stream.send_due_sources(elapsed, own, view, &mut self.publisher);
-        }
-    }
-
-    // Following the event log.
 
     /// Handles one event of the command, after the market has applied it.
     pub fn apply(&mut self, event: &Event, stamp: Stamp, sequence: Sequence, market: &Market) {
@@ -316,6 +289,13 @@ impl Streams {
     pub fn settle(&mut self, stamp: Stamp, sequence: Sequence, market: &Market) {
         self.publisher.sequence = sequence;
         self.now = self.now.max(stamp);
+        while let Some(id) = self.own_changed.pop_first() {
+            let Some(own) = self.publisher.dialect.instrument(market, id) else { continue };
+            let symbol = shown_symbol(own).to_lowercase();
+            for stream in self.venue_streams.iter_mut().filter(|stream| *stream.symbol == *symbol) {
+                stream.own_changed(own, stamp, &mut self.publisher);
+            }
+        }
         for id in self.touched.drain(..) {
             let (Some(streams), Some(instrument)) = (
                 streams_mut(&mut self.symbol_streams, id),
@@ -343,7 +323,9 @@ impl Streams {
     /// Like [`Streams::publish`], for a stream of all instruments.
     pub fn publish_to_market(&mut self, topic: MarketTopic, write: &dyn Fn(&mut Json)) {
         if let Some(stream) = self.market_streams.iter_mut().find(|it| it.topic == topic) {
-            self.publisher.publish(&mut stream.subscribers, write);
+            let kind =
+                if topic == MarketTopic::State { MessageKind::Local } else { MessageKind::Log };
+            self.publisher.publish_as(kind, &mut stream.subscribers, write);
         }
     }
 
@@ -376,7 +358,7 @@ impl Streams {
     pub fn publish_latency(&mut self, stats: &LatencyStats, now: (Stamp, u64)) {
         let streams = self.market_streams.iter_mut();
         for stream in streams.filter(|stream| stream.topic == MarketTopic::Latency) {
-            self.publisher.publish(&mut stream.subscribers, |json| {
+            self.publisher.publish_as(MessageKind::Local, &mut stream.subscribers, |json| {
                 json.object(|json| report::event(json, stats, now));
             });
         }
@@ -607,7 +589,7 @@ impl Streams {
     }
 
     pub(super) fn join(&mut self, id: ConnectionId, name: &Name, market: &Market) {
-        let (sequence, now) = (self.publisher.sequence, self.now);
+        let sequence = self.publisher.sequence;
         let Some(connection) = self.connections.get_mut(&id) else { return };
         if connection.names.contains_key(&name.text) {
             return;
@@ -617,45 +599,51 @@ impl Streams {
         connection.subscribed += 1;
         connection.names.insert(Arc::clone(&name.text), (connection.subscribed, source.clone()));
         let (form, sink) = (connection.form(&name.text), connection.sink.clone());
-        match source {
-            Source::Silent => {}
-            Source::Awaited(symbol) => {
-                self.awaited.entry(symbol).or_default().push((id, form.name));
-            }
+        if let Source::Awaited(symbol) = source {
+            self.awaited.entry(symbol).or_default().push((id, form.name));
+        } else if let Some(subscribers) = self.open_stream(&source, Some(id), market) {
+            subscribers.join(form, id, sink, sequence);
+        }
+    }
+
+    /// Returns the subscribers of a stream, which is started if need be. `subscriber` is about to join it.
+    pub(super) fn open_stream(
+        &mut self,
+        source: &Source,
+        subscriber: Option<ConnectionId>,
+        market: &Market,
+    ) -> Option<&mut Subscribers> {
+        match *source {
+            Source::Silent | Source::Awaited(_) => None,
             Source::Of(instrument, topic) => {
-                let Some(instrument) = dialect.instrument(market, instrument) else { return };
+                let instrument = self.publisher.dialect.instrument(market, instrument)?;
                 if topic == Topic::Orders {
                     self.new_order_streams.insert(instrument.id);
                 }
-                if let Some(stream) = self.stream(instrument, topic) {
-                    stream.on_subscribe();
-                    stream.subscribers.join(form, id, sink, sequence);
-                }
+                let stream = self.stream(instrument, topic)?;
+                subscriber.iter().for_each(|_| stream.on_subscribe());
+                Some(&mut stream.subscribers)
             }
             Source::Market(topic) => {
                 let streams = &mut self.market_streams;
                 let at = streams.binary_search_by_key(&topic, |stream| stream.topic);
                 let at = at.unwrap_or_else(|at| {
-                    streams.insert(at, MarketStream::new(topic, market, now));
+                    streams.insert(at, MarketStream::new(topic, market, self.now));
                     at
                 });
-                if let Some(stream) = streams.get_mut(at) {
-                    stream.subscribers.join(form, id, sink, sequence);
-                }
+                streams.get_mut(at).map(|it| &mut it.subscribers)
             }
-            Source::Venues(symbol, topic) => {
+            Source::Venues(ref symbol, topic) => {
                 let streams = &mut self.venue_streams;
-                let at = streams.binary_search_by(|stream| {
-                    (&stream.symbol, stream.topic).cmp(&(&symbol, topic))
-                });
+                let at =
+                    streams.binary_search_by(|it| (&it.symbol, it.topic).cmp(&(symbol, topic)));
                 let at = at.unwrap_or_else(|at| {
-                    streams.insert(at, VenueStream::new(&symbol, topic));
+                    streams.insert(at, VenueStream::new(symbol, topic));
                     at
                 });
-                if let Some(stream) = streams.get_mut(at) {
-                    stream.on_subscribe();
-                    stream.subscribers.join(form, id, sink, sequence);
-                }
+                let stream = streams.get_mut(at)?;
+                subscriber.into_iter().for_each(|id| stream.on_subscribe(id));
+                Some(&mut stream.subscribers)
             }
         }
     }

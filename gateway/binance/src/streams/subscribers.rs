@@ -10,7 +10,7 @@ use protocol::{Sequence, Stamp};
 use super::ccxt_symbols::CcxtSymbols;
 use super::dialect::Dialect;
 use super::event_queue::EventQueue;
-use super::history::{ReplayBudget, ReplayBuffer, SentMessage};
+use super::history::{MessageKind, ReplayBudget, ReplayBuffer, SentMessage};
 use super::message_buffer::MessageBuffer;
 
 /// Identifies a connection for the lifetime of the gateway.
@@ -37,7 +37,7 @@ pub(super) enum Sink {
 impl Sink {
     fn push(
         &self,
-        sequence: Sequence,
+        (sequence, kind): (Option<Sequence>, MessageKind),
         name: &Arc<str>,
         message: &Arc<str>,
         wake_list: &mut WakeList,
@@ -47,7 +47,7 @@ impl Sink {
             Sink::CcxtSocket(outbox, symbols) => {
                 outbox.publish(&symbols.rename(message), wake_list)
             }
-            Sink::Events(queue) => queue.push(sequence, Arc::clone(message), wake_list),
+            Sink::Events(queue) => queue.push(sequence, kind, Arc::clone(message), wake_list),
             Sink::Buffer(basket) => basket.put(name, message),
         }
     }
@@ -77,13 +77,8 @@ struct Group {
 }
 
 impl Group {
-    fn send(&self, sequence: Sequence, payload: &Arc<str>, wake_list: &mut WakeList) {
-        let message = match self.form.is_combined {
-            true => combined(&self.form.name, payload),
-            false => Arc::clone(payload),
-        };
-        let name = &self.form.name;
-        self.members.iter().for_each(|(_, sink)| sink.push(sequence, name, &message, wake_list));
+    fn wrap(&self, payload: &Arc<str>) -> Arc<str> {
+        if self.form.is_combined { combined(&self.form.name, payload) } else { Arc::clone(payload) }
     }
 }
 
@@ -135,6 +130,15 @@ impl Subscribers {
 
     fn replay_buffer_mut(&mut self, unit: TimeUnit) -> Option<&mut Option<ReplayBuffer>> {
         self.replay_buffers.get_mut(unit_index(unit))
+    }
+
+    /// Keeps its messages as if a subscriber over HTTP had just left.
+    pub(super) fn keep_messages(&mut self, unit: TimeUnit, sequence: Sequence, now: Stamp) {
+        if let Some(buffer) = self.replay_buffer_mut(unit) {
+            let buffer = buffer.get_or_insert_with(|| ReplayBuffer::new(sequence));
+            buffer.join();
+            buffer.leave(now);
+        }
     }
 
     /// Adds a new subscriber. `now` is the last complete sequence.
@@ -206,6 +210,31 @@ impl Publisher {
 
     /// `write` writes one JSON value: the raw payload.
     pub(super) fn publish(&mut self, subscribers: &mut Subscribers, write: impl Fn(&mut Json)) {
+        self.publish_as(MessageKind::Log, subscribers, write);
+    }
+
+    /// Sends an object with these fields to some subscribers only. It has no event id of its own, and is not kept.
+    pub(super) fn send_to(
+        &mut self,
+        subscribers: &Subscribers,
+        ids: &[ConnectionId],
+        kind: MessageKind,
+        fields: impl Fn(&mut Json),
+    ) {
+        for group in &subscribers.groups {
+            let message = group.wrap(&Json::of(group.form.unit, &fields).into());
+            for (_, sink) in group.members.iter().filter(|it| ids.contains(&it.0)) {
+                sink.push((None, kind), &group.form.name, &message, &mut self.wake_list);
+            }
+        }
+    }
+
+    pub(super) fn publish_as(
+        &mut self,
+        kind: MessageKind,
+        subscribers: &mut Subscribers,
+        write: impl Fn(&mut Json),
+    ) {
         self.ordinal += 1;
         for unit in [TimeUnit::Millisecond, TimeUnit::Microsecond] {
             if !subscribers.wants(unit) {
@@ -217,11 +246,14 @@ impl Publisher {
             if let Some(Some(buffer)) = subscribers.replay_buffer_mut(unit) {
                 let (sequence, order) = (self.sequence, self.ordinal);
                 let message =
-                    SentMessage { sequence, ordinal: order, payload: Arc::clone(&payload) };
+                    SentMessage { sequence, ordinal: order, kind, payload: Arc::clone(&payload) };
                 self.replay_budget.keep(buffer, message);
             }
             for group in subscribers.groups.iter().filter(|group| group.form.unit == unit) {
-                group.send(self.sequence, &payload, &mut self.wake_list);
+                let (position, message) = ((Some(self.sequence), kind), group.wrap(&payload));
+                for (_, sink) in &group.members {
+                    sink.push(position, &group.form.name, &message, &mut self.wake_list);
+                }
             }
         }
     }

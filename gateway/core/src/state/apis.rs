@@ -52,8 +52,16 @@ pub trait ClientApi<S = Views>: Send {
     /// result. It may be called again for the same command.
     fn ended(&mut self, _state: &S) {}
 
-    /// Called when a source of a feed has changed or is removed.
-    fn source_changed(&mut self, _source: &FeedSource) {}
+    /// Called before the new records of a feed are applied.
+    fn feeds_began(&mut self, _state: &S) {}
+
+    /// Called when a source of a feed has changed or is removed. `is_live`: a process writes the feed.
+    fn source_changed(&mut self, _source: &FeedSource, _is_live: bool) {}
+
+    /// Whether a client wants each update of a feed as soon as possible.
+    fn wants_each_update(&self) -> bool {
+        false
+    }
 
     /// Called when everything that a feed has published up to `now` is in the views.
     fn feeds_settled(&mut self, _now: Stamp, _state: &S) {}

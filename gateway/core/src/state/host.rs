@@ -158,6 +158,12 @@ pub trait Cluster: Send + Sync {
     /// The newest version of the rules that every member implements.
     fn common_rules(&self) -> u32;
 
+    /// Sets a text that the gateways of the other nodes get at once, and then several times a second.
+    fn announce(&self, text: String);
+
+    /// Takes the texts that other gateways have sent since the last call.
+    fn take_announcements(&self) -> Vec<String>;
+
     /// Starts a read index request, which covers everything that any node has responded to so far. Returns
     /// its id.
     fn request_read_index(&self) -> u64;

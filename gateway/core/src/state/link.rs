@@ -99,6 +99,8 @@ pub struct FeedPollResult {
     pub is_live: bool,
     /// More records are ready to be read.
     pub has_more: bool,
+    /// The time up to which a recording has been played into it; `None` for a live feed.
+    pub recorded_time: Option<Stamp>,
 }
 
 /// Access to the history that the views no longer keep.

@@ -3,11 +3,9 @@
 //!
 //! [`FeedLink`]: super::link::FeedLink
 
-use marketdata::{FeedSource, Feeds, Instrument, Market};
-use protocol::FeedState;
-
-/// The reason for a source that is down because the log has no writer.
-const NO_WRITER: &str = "nobody keeps the feed";
+use marketdata::{FeedSource, FeedUpdate, Feeds, Instrument, Market, NO_FEED_WRITER};
+use protocol::feed::{FeedChannelChanged, FeedReason};
+use protocol::{FeedState, Stamp};
 
 /// The state of the feed log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -37,27 +35,27 @@ pub struct Venues {
     pub log: LogState,
     /// The error, if the log exists but cannot be read.
     pub problem: Option<String>,
+    /// The time of the feed, if it is that of a recording.
+    pub recorded_time: Option<Stamp>,
 }
 
 impl Venues {
+    pub fn is_live(&self) -> bool {
+        self.log == LogState::Live
+    }
+
     /// Returns a source's effective state. No source is synced while the log has no writer.
-    pub fn state(&self, source: &FeedSource) -> FeedState {
-        match self.log {
-            LogState::Live => source.state(),
-            LogState::Absent | LogState::Silent => FeedState::Down,
-        }
+    pub fn current<'a>(&self, source: &'a FeedSource) -> FeedUpdate<'a> {
+        FeedUpdate::current(source, self.is_live())
     }
 
-    /// Returns the reason for that state; may be empty.
-    pub fn reason<'a>(&self, source: &'a FeedSource) -> &'a str {
-        match self.log {
-            LogState::Live => source.status().map_or("", |status| status.reason.as_str()),
-            LogState::Absent | LogState::Silent => NO_WRITER,
-        }
-    }
-
-    pub fn is_synced(&self, source: &FeedSource) -> bool {
-        self.state(source) == FeedState::Synced && source.book().is_some()
+    /// The same for its book, its trades and its mark price.
+    pub fn channels(&self, source: &FeedSource) -> impl Iterator<Item = FeedChannelChanged> {
+        let (state, reason) =
+            (FeedState::Down, FeedReason::new(NO_FEED_WRITER).unwrap_or_default());
+        source.channels().map(move |it| {
+            if self.is_live() { it } else { FeedChannelChanged { state, reason, ..it } }
+        })
     }
 
     /// Returns the sources of a symbol, ignoring case.

@@ -168,9 +168,15 @@ impl ViewCore {
         let now = self.shared.system_time();
         let ViewCore { feed_link: Some(link), views, apis, .. } = self else { return false };
         let mut apis = apis.lock();
+        apis.each().for_each(|api| api.feeds_began(views));
         let polled = link.poll(now, RECORDS_PER_POLL, &mut |event: &FeedEvent, stamp| {
+            // The timers of a recording must not depend on when its log is read.
+            if views.venues.recorded_time.is_some_and(|it| it != stamp) {
+                views.venues.recorded_time = Some(stamp);
+                apis.each().for_each(|api| api.feeds_settled(stamp, views));
+            }
             views.venues.feeds.apply(event, stamp, |source| {
-                apis.each().for_each(|api| api.source_changed(source))
+                apis.each().for_each(|api| api.source_changed(source, true))
             });
         });
         let log = match polled {
@@ -182,16 +188,18 @@ impl ViewCore {
         if views.venues.problem.as_deref() != problem {
             views.venues.problem = problem.map(str::to_owned);
         }
-        if log != views.venues.log {
+        if log != views.venues.log && !polled.has_more {
             views.venues.log = log;
             // The state of every source depends on the state of the log.
-            views
-                .venues
-                .feeds
-                .sources()
-                .for_each(|source| apis.each().for_each(|api| api.source_changed(source)));
+            views.venues.feeds.sources().for_each(|source| {
+                apis.each().for_each(|api| api.source_changed(source, polled.is_live))
+            });
         }
-        apis.each().for_each(|api| api.feeds_settled(now, views));
+        if !polled.has_more || polled.recorded_time.is_none() {
+            views.venues.recorded_time = polled.recorded_time;
+            let now = polled.recorded_time.unwrap_or(now);
+            apis.each().for_each(|api| api.feeds_settled(now, views));
+        }
         polled.has_more
     }
 

@@ -119,7 +119,7 @@ fn fits_spot_stream(pattern: &str, symbols: &[&String]) -> bool {
     let mut endings = endings(SYMBOL_STREAMS, &["", "@100ms", "@1000ms"]);
     endings.extend(Interval::ALL.map(|interval| format!("@kline_{interval}@+08:00")));
     fits_stream(pattern, symbols, &endings, MARKET_STREAMS)
-        || VENUE_STREAMS.iter().any(|it| pattern.ends_with(&format!("@{it}")))
+        || VENUE_STREAMS.iter().any(|it| pattern.contains(&format!("@{it}")))
 }
 
 fn fits_futures_stream(pattern: &str, symbols: &[&String]) -> bool {

@@ -2,7 +2,9 @@
 
 use axum::http::Uri;
 use gateway_binance::routes::{query_value, stream_names_of};
-use gateway_binance::streams::name::{Levels, MarketTopic, Speed, TickerKind, Topic, Zone};
+use gateway_binance::streams::name::{
+    Levels, MarketTopic, Speed, TickerKind, Topic, VenueTopic, Zone,
+};
 use gateway_binance::streams::{Name, Stream};
 use marketdata::Interval;
 
@@ -67,7 +69,19 @@ impl Category {
     }
 }
 
+/// Over HTTP, one subscription can have the streams of both paths.
+pub fn any_stream(name: &Name) -> Option<Stream> {
+    public_stream(name).or_else(|| market_stream(name))
+}
+
 fn public_stream(name: &Name) -> Option<Stream> {
+    if let Some(Stream::Venues {
+        topic: VenueTopic::Imbalance(..) | VenueTopic::Consolidated,
+        ..
+    }) = name.stream
+    {
+        return name.stream.clone();
+    }
     if &*name.text == "!bookTicker" {
         return Some(Stream::Market(MarketTopic::BookTickers));
     }

@@ -5,7 +5,7 @@ use gateway_binance::streams::{Elapsed, Streams};
 use gateway_core::Options;
 use gateway_core::json::Json;
 use gateway_core::state::{ClientApi, Views};
-use marketdata::Market;
+use marketdata::{FeedSource, Market};
 use protocol::event::{CommandBegan, OrderFilled};
 use protocol::{Event, InstrumentId, OrderStatus, Price, Stamp};
 
@@ -79,7 +79,7 @@ impl ClientApi for FuturesStreams {
     }
 
     fn began(&mut self, command: &CommandBegan, views: &Views) {
-        self.streams.advance(command.stamp, command.sequence, &views.market, &views.venues);
+        self.streams.advance(command.stamp, command.sequence, &views.market, views);
         if !self.streams.is_idle() {
             let elapsed = Elapsed { before: views.stamp, now: command.stamp };
             self.send_mark_prices(elapsed, &views.market);
@@ -104,6 +104,22 @@ impl ClientApi for FuturesStreams {
 
     fn settle(&mut self, views: &Views) {
         self.streams.settle(views.stamp, views.sequence, &views.market);
+    }
+
+    fn feeds_began(&mut self, views: &Views) {
+        self.streams.feeds_began(&views.market, &views.venues);
+    }
+
+    fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
+        self.streams.source_changed(source, is_live);
+    }
+
+    fn feeds_settled(&mut self, now: Stamp, views: &Views) {
+        self.streams.advance_feeds(now, &views.market, views);
+    }
+
+    fn wants_each_update(&self) -> bool {
+        self.streams.wants_each_update()
     }
 
     fn wake_subscribers(&mut self) {

@@ -11,8 +11,15 @@ use protocol::{Side, Stamp, UpdateId};
 use crate::fields::Fields;
 use crate::names;
 
-pub(super) static DIALECT: Dialect =
-    Dialect { is_futures: true, trade, aggregate_trade, book_ticker, depth, partial_depth };
+pub(super) static DIALECT: Dialect = Dialect {
+    is_futures: true,
+    stream_of: super::address::any_stream,
+    trade,
+    aggregate_trade,
+    book_ticker,
+    depth,
+    partial_depth,
+};
 
 fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
     head(json, "trade", stamp, symbol);

@@ -13,6 +13,7 @@ mod routes;
 mod user_data;
 mod user_payload;
 
+pub use address::any_stream;
 pub use address::{Address, Category};
 pub use api::FuturesStreams;
 pub use key_requests::is_like_listen_key;

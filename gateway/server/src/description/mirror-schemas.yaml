@@ -39,3 +39,4 @@
         played: { type: integer }
         round: { type: integer }
         end: { type: [string, "null"], description: Why the recording ended }
+        books: { type: array, items: { type: object, properties: { name: { type: string }, sequence: { type: integer } } } }

@@ -5,9 +5,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use gateway_core::testing::FakeLink;
-use gateway_core::testing::gateway;
 use gateway_core::testing::wire::fairness;
+use gateway_core::testing::{FakeLink, gateway};
 use gateway_core::wire::socket::{ReadProgress, run_connection};
 use gateway_core::wire::websocket::Socket;
 use gateway_core::wire::websocket::codec::Codec;
@@ -72,7 +71,7 @@ fn spawn_subscriber(api: &Api, number: usize, writes: UnboundedSender<usize>) {
         let (_, start) =
             streams.listen(names, unit, None, Arc::clone(&queue), &views.market).unwrap();
         tokio::spawn(async move {
-            let mut reader = Reader::new(queue, start, None);
+            let mut reader = Reader::new(queue, start, Default::default(), None);
             while reader.next().await.is_some() {
                 writes.send(number).unwrap();
             }

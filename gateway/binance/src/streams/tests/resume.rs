@@ -27,7 +27,7 @@ impl Listener {
         limits: OutboxLimits,
     ) -> Listener {
         let streams: Vec<String> = streams.iter().map(|it| (*it).to_owned()).collect();
-        let names = parse_names(&streams, 1_024).unwrap();
+        let names = parse_names(&streams, 1_024, |it| it.stream.clone()).unwrap();
         let queue = Arc::new(EventQueue::new(limits));
         let resume = last.map(|text| text.parse().ok());
         let (unit, market) = (TimeUnit::Millisecond, &venue.market);
@@ -35,7 +35,7 @@ impl Listener {
             venue.streams.listen(&names, unit, resume, Arc::clone(&queue), market).unwrap();
         // One time slice per message.
         while !venue.streams.gather(id, &mut listening, Duration::ZERO) {}
-        Listener { id, reader: Reader::new(queue, listening, None) }
+        Listener { id, reader: Reader::new(queue, listening, Default::default(), None) }
     }
 
     /// What can be read without waiting: id, event and data of each block.
@@ -195,7 +195,7 @@ async fn the_end_comes_last() {
     assert_eq!(events, ["", "", "serverShutdown"]);
     assert!(read[2].2.starts_with("{\"stream\":\"!serverShutdown\""));
     assert!(listener.reader.next().await.is_none());
-    let names = parse_names(&["btcusdt@trade".to_owned()], 9).unwrap();
+    let names = parse_names(&["btcusdt@trade".to_owned()], 9, |it| it.stream.clone()).unwrap();
     let queue = Arc::new(EventQueue::new(Options::default().outbox));
     let unit = TimeUnit::Millisecond;
     let rejected = venue.streams.listen(&names, unit, None, queue, &venue.market).unwrap_err();
@@ -206,7 +206,9 @@ async fn the_end_comes_last() {
 fn only_streams_that_exist_can_be_requested() {
     let code = |streams: &[&str], max: usize| {
         let streams: Vec<String> = streams.iter().map(|it| (*it).to_owned()).collect();
-        parse_names(&streams, max).map(|names| names.len()).map_err(|error| error.code)
+        parse_names(&streams, max, |it| it.stream.clone())
+            .map(|names| names.len())
+            .map_err(|error| error.code)
     };
     assert_eq!(code(&["btcusdt@trade", "btcusdt@trade", "!bookTicker"], 3), Ok(2));
     assert_eq!(code(&["btcusdt@trade", "ethusdt@trade"], 1), Err(-1101));

@@ -34,7 +34,7 @@ impl VenueWithFeed {
     fn feed(&mut self, events: impl IntoIterator<Item = protocol::FeedEvent>) {
         for event in events {
             let streams = &mut self.venue.streams;
-            self.view.feeds.apply(&event, Stamp(0), |source| streams.source_changed(source));
+            self.view.feeds.apply(&event, Stamp(0), |source| streams.source_changed(source, true));
         }
     }
 
@@ -89,7 +89,8 @@ fn an_imbalance_is_sent_when_a_book_changed_once_in_a_hundred_milliseconds() {
         *binance,
         json!({
             "e": "obi", "E": (BEGIN + 100 * MS) / MS, "s": "BTCUSDT", "v": "binance", "m": "spot",
-            "st": "synced", "u": 6, "T": binance["T"],
+            "st": "synced", "u": 6, "T": binance["T"], "R": binance["R"], "F": "0", "q": 3,
+            "b": ["10.00000000", "3.00000000"], "a": ["11.00000000", "1.00000000"], "p": "10.750000000000", "f": null,
             "i": [
                 {"n": 5, "B": "4.00000000", "A": "1.00000000", "r": "0.600000000000"},
                 {"n": 10, "B": "4.00000000", "A": "1.00000000", "r": "0.600000000000"},
@@ -162,7 +163,7 @@ fn the_consolidated_book_is_sent_once_a_boundary_whoever_changed() {
     // When a feed goes silent, its sources no longer count as synced.
     fed.view.log = LogState::Silent;
     for source in fed.view.feeds.sources() {
-        fed.venue.streams.source_changed(source);
+        fed.venue.streams.source_changed(source, true);
     }
     fed.fed_at(300);
     let messages = client.messages();

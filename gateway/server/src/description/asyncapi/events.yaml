@@ -275,7 +275,7 @@ components:
         q: { $ref: "#/components/schemas/Decimal" }
         t: { type: integer }
     ImbalanceEvent:
-      description: One message for each venue `v` and market `m`; `st` is the state of its feed, `rs` why it is not synced
+      description: One message for each venue `v` and market `m`; `st` is the state of its feed, `rs` why it is not synced, `p` the microprice, `f` the order flow imbalance
       type: object
       required: [e, E, s, v, m, st, i]
       properties:
@@ -289,11 +289,19 @@ components:
         u: { type: integer }
         T: { $ref: "#/components/schemas/Time" }
         i: { type: array, items: { $ref: "#/components/schemas/Imbalance" } }
+        R: { $ref: "#/components/schemas/Time" }
+        b: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
+        a: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
+        p: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        f: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        F: { type: string, description: Changes when the feed restarts }
+        q: { type: integer, description: Counts the updates and changes of state }
     Imbalance:
-      description: "Of the best `n` levels: quantity of bids `B` and asks `A`, ratio `r`"
+      description: "Of the best `n` levels or the band `w`: quantity of bids `B` and asks `A`, ratio `r`"
       type: object
-      required: ["n", B, A, r]
+      required: [B, A, r]
       properties:
+        w: { type: string }
         "n": { type: integer }
         B: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
         A: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }

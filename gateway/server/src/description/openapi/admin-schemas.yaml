@@ -582,4 +582,4 @@
         action: { enum: [pause, step, run, jump] }
         speed: { type: [string, number], description: "0.001 to 1000000, or max" }
         for: { type: integer, minimum: 0, description: Milliseconds }
-        until: { type: integer, minimum: 0, description: Milliseconds since 1970 }
+        until: { oneOf: [{ type: integer, minimum: 0, description: Milliseconds since 1970 }, { enum: [end, book] }] }

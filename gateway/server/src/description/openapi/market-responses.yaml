@@ -251,11 +251,28 @@
         lastUpdateId: { type: [integer, "null"] }
         eventTime: { oneOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }] }
         receiveTime: { oneOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }] }
-    Imbalance:
-      description: Quantity of the best levels, and (bids - asks) / (bids + asks).
+        name: { type: string, description: "As in `binance-usdm:BTCUSDT`" }
+        channels:
+          type: object
+          properties:
+            book: { $ref: "#/components/schemas/FeedChannel" }
+            trades: { $ref: "#/components/schemas/FeedChannel" }
+            mark: { $ref: "#/components/schemas/FeedChannel" }
+    FeedChannel:
       type: object
-      required: [levels, bids, asks, obi]
+      required: [state, reason, lagMs, delayMs, receiveTime]
       properties:
+        state: { type: string }
+        reason: { type: string }
+        lagMs: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        delayMs: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        receiveTime: { oneOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }] }
+    Imbalance:
+      description: Quantity of the best levels or of a band, and (bids - asks) / (bids + asks).
+      type: object
+      required: [bids, asks, obi]
+      properties:
+        band: { type: string }
         levels: { type: integer }
         bids: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
         asks: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
@@ -273,6 +290,10 @@
         lastUpdateId: { type: [integer, "null"] }
         eventTime: { oneOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }] }
         receiveTime: { oneOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }] }
+        bid: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
+        ask: { oneOf: [{ $ref: "#/components/schemas/Level" }, { type: "null" }] }
+        microprice: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
+        ofiTotal: { oneOf: [{ $ref: "#/components/schemas/Decimal" }, { type: "null" }] }
     VenueBook:
       type: object
       required: [venue, market, symbol, state, reason, lastUpdateId, eventTime, receiveTime, bids, asks]

@@ -394,6 +394,7 @@
         - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/FeedSymbol" } }
         - { name: venue, in: query, schema: { $ref: "#/components/schemas/Text" } }
         - { name: market, in: query, schema: { $ref: "#/components/schemas/Text" } }
+        - { name: depth, in: query, description: "Up to 8 numbers of levels or bands, as in `1,50,2.5bps`", schema: { $ref: "#/components/schemas/Text" } }
       responses:
         "200":
           description: Success

@@ -248,6 +248,36 @@
         "400": { $ref: "#/components/responses/Refused" }
         "429": { $ref: "#/components/responses/TooMany" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /public/stream/sse:
+    get:
+      operationId: publicEvents
+      tags: [Market data]
+      summary: The futures streams of `/public` as Server-Sent Events
+      description: The header `Last-Event-ID` resumes like `lastEventId`. asyncapi.yaml describes the messages.
+      parameters:
+        - { name: streams, in: query, required: true, schema: { $ref: "#/components/schemas/Streams" } }
+        - { name: timeUnit, in: query, schema: { $ref: "#/components/schemas/TimeUnit" } }
+        - { name: lastEventId, in: query, schema: { $ref: "#/components/schemas/Text" } }
+      responses:
+        "200": { description: "Events until the client disconnects", content: { text/event-stream: {} } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /market/stream/sse:
+    get:
+      operationId: marketEvents
+      tags: [Market data]
+      summary: The futures streams of `/market` as Server-Sent Events
+      description: The header `Last-Event-ID` resumes like `lastEventId`. asyncapi.yaml describes the messages.
+      parameters:
+        - { name: streams, in: query, required: true, schema: { $ref: "#/components/schemas/Streams" } }
+        - { name: timeUnit, in: query, schema: { $ref: "#/components/schemas/TimeUnit" } }
+        - { name: lastEventId, in: query, schema: { $ref: "#/components/schemas/Text" } }
+      responses:
+        "200": { description: "Events until the client disconnects", content: { text/event-stream: {} } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /healthz:
     get:
       operationId: healthz
