@@ -6,12 +6,15 @@
 //! docs/reference/colo.md is the manual.
 
 mod admit;
+mod feed;
 mod refusal;
 mod session;
 mod views;
 
 pub use accounts::{Account, Balance, Order};
 pub use bus::{EXIT_MEMORY_LOST, is_of_shared_file};
+pub use feed::Feed;
+pub use marketdata::{FeedUpdate, ObiDepth, ObiDepths, Signals};
 pub use marketdata::{Instrument, Market};
 pub use protocol;
 pub use refusal::NotSent;

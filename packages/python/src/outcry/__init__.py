@@ -1,4 +1,4 @@
-"""Entry point of the package. `binary()` locates the `outcry` program; `outcry.testing` runs it for tests."""
+"""`binary()` locates the `outcry` program, `outcry.testing` runs it for tests, and `outcry.feed` reads its feed."""
 
 from __future__ import annotations
 
