@@ -383,6 +383,8 @@ pub struct Cluster {
     /// Random seed of the demo's bots and past candles
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
+    #[command(flatten)]
+    pub mirrors: drill::MirrorFlags,
     #[command(subcommand)]
     pub command: Option<ClusterCommand>,
 }

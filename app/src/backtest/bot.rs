@@ -93,6 +93,7 @@ fn environment(exchange: &Handles, folder: &Path) -> Result<Environment> {
     let price =
         listing.filter(|_| contract.is_some()).map_or(first.reference_price, |it| it.1.price);
     environment.set("REF_PRICE", &exact(Amount(price.0.into())).replace(',', ""));
+    environment.set("BACKTEST_DATA", &exchange.data.to_string_lossy());
     let own_folder = folder.join("bot");
     std::fs::create_dir(&own_folder)?;
     environment.set("BOT_DIR", &own_folder.to_string_lossy());

@@ -19,6 +19,7 @@ use toml::Table;
 
 use super::feed_ports::FeedPorts;
 use super::fix_ports::FixPorts;
+use super::mirrors;
 use super::node::Node;
 use super::nodes::Nodes;
 use super::venue::Venue;
@@ -30,6 +31,7 @@ struct LocalSite {
     nodes: Nodes,
     links: Links,
     contacts: ClusterClient,
+    mirrored: Vec<(String, String)>,
     shared: PathBuf,
 }
 
@@ -38,8 +40,11 @@ pub fn start_drill_site(
     layout: Layout<'_>,
     may_wait: InterruptCheck<'_>,
 ) -> Result<Box<dyn ManagedCluster>> {
-    let Layout { folder, shared, count, faketime, encryption, has_feed, has_fix } = layout;
+    let Layout { folder, shared, count, faketime, encryption, has_feed, has_fix, mirrors: flags } =
+        layout;
     let mut venue = Venue::demo()?;
+    let mirrored = flags.map(mirrors::instruments).transpose()?.unwrap_or_default();
+    venue.make_room_for(&mirrored);
     // The checks of the feed and of FIX each have an account of their own.
     for trader in 0..traders_on(count) + usize::from(has_feed) + usize::from(has_fix) {
         venue.add_account(&account(trader), &["BTC", "USDT"])?;
@@ -59,9 +64,24 @@ pub fn start_drill_site(
         let file = node.config.with_extension("time");
         node.clock = faketime.map(|library| FakeClock::new(library, &file)).transpose()?;
     }
+    flags.iter().for_each(|it| mirrors::pass_on(it, &mut nodes));
     nodes.start(may_wait)?;
+    let names = |it: &config::Instrument| {
+        (
+            it.contract.map_or(it.definition.symbol, |terms| terms.name).to_string(),
+            it.definition.base.to_string(),
+        )
+    };
+    let mirrored = mirrored.iter().map(names).collect();
     let contacts = nodes.contacts();
-    Ok(Box::new(LocalSite { bots: None, nodes, links, contacts, shared: shared.to_owned() }))
+    Ok(Box::new(LocalSite {
+        bots: None,
+        nodes,
+        links,
+        contacts,
+        mirrored,
+        shared: shared.to_owned(),
+    }))
 }
 
 fn account(trader: usize) -> String {
@@ -187,6 +207,10 @@ impl ManagedCluster for LocalSite {
 
     fn key_of(&self, account: &str) -> Result<Credentials> {
         self.nodes.venue.credentials(account)
+    }
+
+    fn mirrored(&self) -> &[(String, String)] {
+        &self.mirrored
     }
 
     fn start_bots(&mut self, seed: u64) -> Result<()> {

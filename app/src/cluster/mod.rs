@@ -5,6 +5,7 @@ mod certificates;
 mod drill_site;
 mod feed_ports;
 mod fix_ports;
+mod mirrors;
 pub(crate) mod node;
 pub(crate) mod nodes;
 pub(crate) mod venue;
@@ -50,16 +51,20 @@ pub fn demo(args: &cli::Cluster, signals: &Signals) -> Result<()> {
         Ok(())
     };
     let has_tls = certificates::is_wanted()?;
-    let (mut nodes, page_token) = prepare(&args.data, client_ports(args)?, args.seed, has_tls)?;
+    let mirrored = mirrors::instruments(&args.mirrors)?;
+    let (mut nodes, page_token) =
+        prepare(&args.data, client_ports(args)?, (args.seed, &mirrored), has_tls)?;
+    mirrors::pass_on(&args.mirrors, &mut nodes);
     let contacts = nodes.contacts();
     let started = nodes.start(running).and_then(|()| contacts.wait_for_all(running));
     let leader = match started {
         Err(_) if signals.stop.load(Ordering::Acquire) => return nodes.stop(),
         started => started?,
     };
-    let (config, keys) = (nodes.venue.config()?, nodes.venue.keys()?);
+    let (mut config, keys) = (nodes.venue.config()?, nodes.venue.keys()?);
     let mut bots = Bots::start(&config, contacts.ws(), &keys, args.seed)?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
+    config.venue.instruments.splice(0..0, mirrored);
     let (price, token) = (demo::reference_price(&config), nodes.venue.admin_token());
     let contracts = addresses.get(leader - 1).map(|it| listed_contracts(it)).unwrap_or_default();
     let mut more = Vec::from_iter(demo::futures_variable(contracts.iter().map(String::as_str)));
@@ -128,7 +133,7 @@ fn ports_from(text: &str, nodes: u8) -> Result<Vec<ReservedPort>> {
 fn prepare(
     folder: &Path,
     ports: Vec<ReservedPort>,
-    seed: u64,
+    (seed, mirrored): (u64, &[config::Instrument]),
     has_tls: bool,
 ) -> Result<(Nodes, String)> {
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
@@ -139,6 +144,7 @@ fn prepare(
     } else {
         Venue::demo()?.with_history(seed)
     };
+    venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;
     let config =
         crate::commands::load(&cli::Settings { config: None, data: None, set: Vec::new() }, None)?;

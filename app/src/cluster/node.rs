@@ -34,6 +34,8 @@ pub(crate) struct Node {
     pub(crate) clock: Option<FakeClock>,
     /// Overrides `cluster.encryption` of its file, from the next start on.
     pub(crate) encryption: Option<Encryption>,
+    /// Further arguments of `serve`.
+    pub(crate) arguments: Vec<String>,
     process: Option<Process>,
 }
 
@@ -60,7 +62,17 @@ impl Node {
         data_section.extend(section("directory", text(&data)));
         venue.write(&config, settings)?;
         let log = path(".log");
-        Ok(Node { number, data, config, log, port, clock: None, encryption: None, process: None })
+        Ok(Node {
+            number,
+            data,
+            config,
+            log,
+            port,
+            clock: None,
+            encryption: None,
+            arguments: Vec::new(),
+            process: None,
+        })
     }
 
     pub(crate) fn http(&self) -> String {
@@ -74,7 +86,7 @@ impl Node {
     /// Starts the process and does not wait until it serves.
     pub(crate) fn start(&mut self) -> Result<()> {
         let mut command = Command::new(this_program());
-        command.arg("serve").arg("--config").arg(&self.config);
+        command.arg("serve").arg("--config").arg(&self.config).args(&self.arguments);
         if let Some(encryption) = self.encryption {
             command.args(["--set", &format!("cluster.encryption={}", encryption.as_str())]);
         }

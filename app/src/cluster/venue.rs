@@ -7,9 +7,10 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use clients::Credentials;
 use config::contract::DEMO_WALLET;
-use config::{Config, history};
+use config::{Config, Instrument, history};
 use toml::{Table, Value};
 
+use crate::markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS};
 use crate::serve::demo;
 use crate::serve::demo_tls::{self, Ed25519Key};
 
@@ -62,6 +63,31 @@ impl Venue {
             }
         }
         Ok(self)
+    }
+
+    /// Removes the symbols that mirrors replace, and gives the accounts the mirrored assets that they lack.
+    pub(crate) fn make_room_for(&mut self, mirrored: &[Instrument]) {
+        for Instrument { definition, contract, .. } in mirrored {
+            // This table allows balances in assets that only a mirror defines.
+            self.0.entry("mirror").or_insert_with(|| vec![Table::new()].into());
+            let funds = if contract.is_some() {
+                self.0.remove("contract");
+                vec![(definition.quote, DEMO_WALLET_FUNDS)]
+            } else {
+                let symbol = Value::from(definition.symbol.as_str());
+                let tables = self.0.get_mut("instrument").and_then(Value::as_array_mut);
+                tables
+                    .into_iter()
+                    .for_each(|all| all.retain(|it| it.get("symbol") != Some(&symbol)));
+                vec![(definition.base, DEMO_FUNDS), (definition.quote, DEMO_FUNDS)]
+            };
+            for balances in self.accounts().filter_map(|it| it.get_mut("balances")?.as_table_mut())
+            {
+                for (asset, amount) in &funds {
+                    balances.entry(asset.as_str()).or_insert_with(|| amount.to_string().into());
+                }
+            }
+        }
     }
 
     /// Adds an account with large balances of some assets, and a key that is exempt from rate limits.

@@ -116,6 +116,6 @@ impl Downloads {
 
     fn is_following(&self, index: usize) -> bool {
         let mirrors = self.status.fidelity();
-        mirrors.get(index).is_some_and(|it| it.updates > 0 && it.withdrawn.is_none())
+        mirrors.get(index).is_some_and(|it| it.withdrawn.is_none())
     }
 }

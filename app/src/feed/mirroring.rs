@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow, ensure};
 use config::local::FeedSettings;
 use feed::adapter::{Mark, Trade};
+use feed::description::Description;
 use feed::normalizer::Normalizer;
 use feed::shell::FeedOptions;
 use feed::shell::clock::now_ns;
@@ -37,7 +38,10 @@ pub(crate) fn add_sources(sources: &[String], settings: &mut FeedSettings) -> Re
 }
 
 /// Fetches the listings of the sources from their venues.
-pub(crate) fn listings(sources: &[String], options: &FeedOptions) -> Result<Vec<Listing>> {
+pub(crate) fn listings(
+    sources: &[String],
+    options: &FeedOptions,
+) -> Result<Vec<(Listing, Description)>> {
     info!("asking for the filters of {}", sources.join(", "));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(feed::shell::listings(options)).map_err(|cause| {
@@ -55,6 +59,11 @@ pub(crate) struct MirrorFeed {
 impl MirrorFeed {
     pub(crate) fn new(listings: Vec<Listing>, live: LiveMirrors) -> MirrorFeed {
         MirrorFeed { stepper: Normalizer::new(listings), updates: Vec::new(), live }
+    }
+
+    /// Sets the time after which the middle of the book replaces a mark price that has had no successor.
+    pub(super) fn set_mark_timeout(&mut self, timeout_ns: u64) {
+        self.stepper.mark_valid_ns = timeout_ns;
     }
 
     pub(super) fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<()> {

@@ -2,7 +2,10 @@
 
 pub(crate) mod history;
 pub(crate) mod mirroring;
+mod read;
 mod record;
+mod replay;
+pub(crate) mod rules;
 pub(crate) mod serving;
 mod table;
 mod venues;
@@ -10,8 +13,9 @@ mod watch;
 
 use clap::Subcommand;
 
+pub use read::{Read, read};
 pub use record::{Record, record};
-pub use recordings::captures::feeds::{Replay, replay};
+pub use replay::{Replay, replay};
 pub use venues::Venues;
 pub use watch::{Watch, watch};
 
@@ -21,6 +25,8 @@ pub enum Feed {
     Watch(Watch),
     /// Record the raw messages of live venues, with their receive times
     Record(Record),
-    /// Replay recordings, and optionally compare the books with expected results
+    /// Print each update of a running feed with its signals, from shared memory
+    Read(Read),
+    /// Replay recordings; write the signals of each update, or compare the books with expected results
     Replay(Replay),
 }

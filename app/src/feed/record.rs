@@ -125,10 +125,6 @@ impl Listener for RecordingListener {
         true
     }
 
-    fn wants_trades(&self) -> bool {
-        true
-    }
-
     fn line(&mut self, receive_ns: u64, line: &RecordingLine<'_>) -> Result<(), Failure> {
         let counts = &mut self.counts;
         match *line {

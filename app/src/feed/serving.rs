@@ -38,26 +38,14 @@ impl PreparedFeed {
         let venues = Venues::configured(settings);
         // Validate the options before a log is created.
         venues.options().context("[feed]")?;
-        let options = FeedLogOptions {
-            segment_bytes: settings.log_segment_bytes,
-            log_bytes: settings.log_bytes_max,
-        };
-        let log = FeedLog::open(data, &options, now_ns()).with_context(|| {
-            format!(
-                "cannot write the feed's log in {}: end the process that writes it, or leave \
-                 feed.sources empty to serve what it writes",
-                data.display()
-            )
-        })?;
-        if let Some(why) = log.discarded() {
-            warn!("the feed's log was damaged and is begun anew: {why}");
-        }
+        let log = open_log(data, settings)?;
         Ok(Some(PreparedFeed { venues, log }))
     }
 
-    pub(crate) fn start(self, mirrors: Option<MirrorFeed>) -> Result<RunningFeed> {
+    pub(crate) fn start(self, mut mirrors: Option<MirrorFeed>) -> Result<RunningFeed> {
         let PreparedFeed { mut venues, log } = self;
         venues.is_traded = mirrors.is_some();
+        mirrors.iter_mut().for_each(|it| it.set_mark_timeout(venues.session().mark_timeout_ns()));
         let signals = Signals::default();
         let ours = Signals { stop: signals.stop.clone(), snapshot: signals.snapshot.clone() };
         let listener =
@@ -72,6 +60,24 @@ impl PreparedFeed {
         let thread = std::thread::Builder::new().name("feed".to_owned()).spawn(run);
         Ok(RunningFeed { thread: thread.context("cannot start a thread")?, signals })
     }
+}
+
+pub(crate) fn open_log(data: &Path, settings: &FeedSettings) -> Result<FeedLog> {
+    let options = FeedLogOptions {
+        segment_bytes: settings.log_segment_bytes,
+        log_bytes: settings.log_bytes_max,
+    };
+    let log = FeedLog::open(data, &options, now_ns()).with_context(|| {
+        format!(
+            "cannot write the feed's log in {}: end the process that writes it, or leave \
+                 feed.sources empty to serve what it writes",
+            data.display()
+        )
+    })?;
+    if let Some(why) = log.discarded() {
+        warn!("the feed's log was damaged and is begun anew: {why}");
+    }
+    Ok(log)
 }
 
 /// A running feed.

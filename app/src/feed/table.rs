@@ -5,17 +5,19 @@ use std::fmt::Write;
 
 use feed::decimal::write_count;
 use feed::escaped::Escaped;
-use marketdata::{FeedBook, FeedSource, Feeds, OBI_LEVELS};
-use protocol::feed::FeedStatusChanged;
+use gateway_binance::feeds::write_channels;
+use gateway_core::json::{Json, TimeUnit};
+use marketdata::{FeedBook, FeedSource, Feeds, LevelBook, OBI_LEVELS, ObiDepth};
+use protocol::feed::{FeedChannel, FeedStatusChanged};
 use protocol::{FeedState, MILLISECOND_NS, SECOND_NS, Side};
 use serde_json::{Value, json};
 
 /// The decimal places of a millisecond value with nanosecond resolution.
 const NANOSECOND_PLACES: u8 = 6;
 
-const HEADINGS: [&str; 15] = [
+const HEADINGS: [&str; 17] = [
     "venue", "market", "symbol", "state", "bid", "ask", "spread", "OBI 5", "OBI 10", "OBI 20",
-    "lag ms", "msg/s", "gaps", "resyncs", "dropped",
+    "lag ms", "msg/s", "gaps", "resyncs", "dropped", "trades", "mark",
 ];
 /// The number of left-aligned text columns. All others are numbers.
 const TEXT_COLUMNS: usize = 4;
@@ -65,13 +67,18 @@ fn row(source: &FeedSource) -> [String; HEADINGS.len()] {
     let price = |price: Option<u64>| price.map_or_else(dash, |it| shown(it.into(), price_scale));
     let spread = bid.zip(ask).map_or_else(dash, |(bid, ask)| spread(bid, ask, price_scale, shown));
     let obi = OBI_LEVELS.map(|levels| {
-        let ratio = synced(source).and_then(|book| book.imbalance(levels)?.ratio());
+        let ratio = synced(source)
+            .and_then(|book| book.imbalance(ObiDepth::Levels(levels as u32))?.ratio());
         // Truncated, not rounded. The JSON output has more digits.
         ratio
             .map_or_else(dash, |it| it.to_string().chars().take(it.to_string().len() - 6).collect())
     });
     let status = source.status();
     let count = |of: fn(&FeedStatusChanged) -> u64| status.map_or(0, of).to_string();
+    let channel = |wanted| match source.channels().find(|it| it.channel == wanted) {
+        Some(it) if it.receive_ns > 0 => format!("{} {} ms", it.state, lag_ms(it.lag_ns, 1)),
+        other => other.map_or_else(dash, |it| it.state.to_string()),
+    };
     let [obi_5, obi_10, obi_20] = obi;
     [
         definition.venue.as_str().to_owned(),
@@ -89,6 +96,8 @@ fn row(source: &FeedSource) -> [String; HEADINGS.len()] {
         count(|it| it.gaps),
         count(|it| it.resyncs),
         count(|it| it.dropped),
+        channel(FeedChannel::Trades),
+        channel(FeedChannel::Mark),
     ]
 }
 
@@ -110,6 +119,7 @@ pub(super) fn status(source: &FeedSource, now_ns: u64) -> Value {
     let spread = bid.zip(ask).map(|(bid, ask)| spread(bid.0, ask.0, price_scale, text));
     let status = source.status();
     let count = |of: fn(&FeedStatusChanged) -> u64| status.map_or(0, of);
+    let channels = Json::of(TimeUnit::Millisecond, |json| write_channels(json, source.channels()));
     json!({
         "type": "status",
         "time": now_ns / MILLISECOND_NS,
@@ -133,11 +143,12 @@ pub(super) fn status(source: &FeedSource, now_ns: u64) -> Value {
         "lastUpdateId": book.map(|it| it.update),
         "eventTime": book.map(|it| it.event_ns / MILLISECOND_NS),
         "receiveTime": book.map(|it| it.receive_ns / MILLISECOND_NS),
+        "channels": channels.parse::<Value>().ok(),
     })
 }
 
 fn imbalance(book: &FeedBook, levels: usize, scale: u8) -> Value {
-    let imbalance = book.imbalance(levels);
+    let imbalance = book.imbalance(ObiDepth::Levels(levels as u32));
     json!({
         "levels": levels,
         "bids": imbalance.map(|it| text(it.bids, scale)),
@@ -277,8 +288,8 @@ mod tests {
         let notes = VecDeque::from(["00:00:01 a note".to_owned()]);
         let text = table(&feeds, &notes, 3_723 * SECOND_NS);
         let expected = "01:02:03 UTC\n\
-            venue    market  symbol   state            bid        ask  spread  OBI 5  OBI 10  OBI 20   lag ms  msg/s  gaps  resyncs  dropped\n\
-            binance  spot    BTCUSDT  resyncing  60000.100  60000.125   0.025      -       -       -  -1274.9    0.0     1        0        2\n\
+            venue    market  symbol   state            bid        ask  spread  OBI 5  OBI 10  OBI 20   lag ms  msg/s  gaps  resyncs  dropped  trades  mark\n\
+            binance  spot    BTCUSDT  resyncing  60000.100  60000.125   0.025      -       -       -  -1274.9    0.0     1        0        2       -     -\n\
             binance spot BTCUSDT resyncing: gap: expected 5, found 7\n\
             00:00:01 a note\n";
         assert_eq!(text, expected);

@@ -54,6 +54,10 @@ pub struct Venues {
     /// Price levels to keep per side; 0 keeps all that the venue sends
     #[arg(long, value_name = "LEVELS")]
     pub(super) levels_max: Option<usize>,
+    /// Data that is delayed by more than this many milliseconds is stale
+    #[arg(long, value_name = "MS", default_value_t = 2_000)]
+    #[arg(value_parser = clap::value_parser!(u64).range(500..=3_600_000))]
+    pub(super) delay_max_ms: u64,
     /// Bitget: API version, v2 or v3
     #[arg(long, value_name = "VERSION")]
     pub(super) bitget_version: Option<String>,
@@ -80,11 +84,16 @@ impl Venues {
                 venues.push(venue.to_owned());
             }
         }
+        // A configuration may have the addresses of venues that this run does not use.
+        let is_used = |url: &&String| venues.iter().any(|it| url.starts_with(&format!("{it}=")));
+        let [ws_url, rest_url] = [&settings.ws_urls, &settings.rest_urls]
+            .map(|urls| urls.iter().filter(is_used).cloned().collect());
         Venues {
             venues,
             symbols: settings.sources.clone(),
-            ws_url: settings.ws_urls.clone(),
-            rest_url: settings.rest_urls.clone(),
+            ws_url,
+            rest_url,
+            delay_max_ms: settings.delay_max_ms,
             proxy: settings.proxy.clone(),
             certificates: settings.certificates.clone(),
             snapshot_levels: None,
@@ -108,14 +117,18 @@ impl Venues {
         let mut markets = Vec::new();
         for (at, name) in self.venues.iter().enumerate() {
             ensure!(!self.venues[..at].contains(name), "--venue {name} is given twice");
+            let symbols = self.symbols_of(name);
             let settings = VenueSettings {
+                // A recording keeps all levels of its snapshots.
+                levels_kept: if self.refresh_ns > 0 { 0 } else { self.session().depth_max },
+                books: symbols.len(),
                 ws_url: ws_urls.get(name.as_str()).cloned(),
                 rest_url: rest_urls.get(name.as_str()).cloned(),
                 snapshot_levels: self.snapshot_levels,
                 version: self.bitget_version.clone(),
                 channel: self.bitget_channel.clone(),
             };
-            let symbols = self.symbols_of(name);
+
             ensure!(!symbols.is_empty(), "--venue {name} has no --symbol");
             markets.push(Market { venue: venue(name, &settings)?, symbols });
         }
@@ -134,8 +147,8 @@ impl Venues {
         })
     }
 
-    fn session(&self) -> SessionOptions {
-        let default = SessionOptions::default();
+    pub(super) fn session(&self) -> SessionOptions {
+        let default = SessionOptions::live(self.delay_max_ms * protocol::MILLISECOND_NS);
         SessionOptions {
             depth_max: self.levels_max.unwrap_or(default.depth_max),
             refresh_ns: self.refresh_ns,
@@ -184,7 +197,7 @@ impl Venues {
                 known.with_context(|| format!("--{option} {text}: there is no --venue {name}"))?;
             ensure!(url.contains("://"), "--{option} {text} is no URL");
             if urls.insert(known.as_str(), url.to_owned()).is_some() {
-                bail!("--{option} is given twice for {name}");
+                bail!("{name} has two addresses of one kind: leave {text} out");
             }
         }
         Ok(urls)

@@ -21,9 +21,9 @@ use super::contracts;
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
 /// What the demo's accounts get of an asset that the demo does not have.
-const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
+pub(crate) const DEMO_FUNDS: Amount = Amount(1_000_000_000 * SCALE as i128);
 /// The same of a futures wallet. With more, no position would ever have a liquidation price.
-const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
+pub(crate) const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
 /// The maximum price and quantity if the venue gives none. Clients would treat 0 as a real limit.
 const FILTER_MAX: u64 = 90_000_000_000 * SCALE;
 
@@ -51,11 +51,7 @@ pub(crate) fn define(
             ("binance", other) | (other, "spot") => format!("_{other}"),
             _ => format!("_{venue}_{market}"),
         };
-        let defined = definition(listing, &suffix.to_uppercase().replace('-', "_"))
-            .and_then(|it| match is_contract {
-                true => contracts::define(listing, it),
-                false => Ok(Instrument::new(it, Source::Default)),
-            })
+        let defined = define_one(listing, &suffix.to_uppercase().replace('-', "_"), is_contract)
             .with_context(|| format!("{symbol} of {venue} cannot be an instrument here"))?;
         ensure!(
             symbols.insert(defined.definition.symbol),
@@ -65,6 +61,15 @@ pub(crate) fn define(
         all.push(Instrument { source: Source::Flag("mirror".to_owned()), ..defined });
     }
     Ok(all)
+}
+
+pub(crate) fn define_one(listing: &Listing, suffix: &str, is_contract: bool) -> Result<Instrument> {
+    let shown = definition(listing, suffix)?;
+    if is_contract {
+        contracts::define(listing, shown)
+    } else {
+        Ok(Instrument::new(shown, Source::Default))
+    }
 }
 
 fn definition(listing: &Listing, suffix: &str) -> Result<InstrumentDefinition> {

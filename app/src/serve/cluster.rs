@@ -12,6 +12,7 @@ use config::{Material, plan};
 use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{ClusterView, Links, NodeFile, NodeHandle, NodeOptions, venue};
+use protocol::instrument::InstrumentDefinition;
 use protocol::{Bytes, Command, KeyKind, RollingHash};
 use tracing::{info, warn};
 
@@ -163,8 +164,20 @@ fn secrets_hash(start: &Startup<'_>, sealer: &Sealer) -> Result<u64> {
 /// different bytes each time.
 fn venue_hash(start: &Startup<'_>, sealer: &Sealer) -> Result<u64> {
     let mut hash = RollingHash::default();
+    let mirrored = start.sources.as_ref().map_or(&[][..], |it| &it.instruments);
     for command in plan(&start.config, &VenueState::default(), sealer)?.commands() {
         let mut command = command.clone();
+        // Each node has asked the venue at another time.
+        let defined = match &mut command {
+            Command::DefineInstrument(it) => Some(&mut it.definition),
+            Command::DefineContract(it) => Some(&mut it.definition),
+            _ => None,
+        };
+        if let Some(it) =
+            defined.filter(|it| mirrored.iter().any(|mirror| mirror.symbol == it.symbol))
+        {
+            *it = InstrumentDefinition::open(it.symbol, it.base, it.quote);
+        }
         if let Command::AddKey(add) = &mut command
             && add.kind == KeyKind::Hmac
         {

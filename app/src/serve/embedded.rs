@@ -28,6 +28,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub(crate) struct Handles {
     pub(crate) gateway: Arc<Gateway>,
     pub(crate) address: SocketAddr,
+    pub(crate) data: std::path::PathBuf,
     /// The keys of the demo's accounts A and B.
     pub(crate) keys: [Credentials; 2],
     pub(crate) readers: Readers,

@@ -7,10 +7,9 @@ use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow, ensure};
-use bus::{EventReader, Readers, Slot};
+use bus::{EventReader, FeedReader, Readers, Slot};
 use clients::Credentials;
 use config::Durability;
-use feed::log::FeedReader;
 use gateway::Apis;
 use gateway_core::options::Time;
 use gateway_core::state::link::OrderBookSource;

@@ -323,6 +323,14 @@ impl Cluster for Member {
         self.node.recover_at(NodeId(node));
     }
 
+    fn announce(&self, text: String) {
+        self.node.announce(text);
+    }
+
+    fn take_announcements(&self) -> Vec<String> {
+        self.node.take_announcements()
+    }
+
     fn common_rules(&self) -> u32 {
         self.node.common_rules()
     }

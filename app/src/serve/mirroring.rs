@@ -7,16 +7,21 @@ use anyhow::{Result, ensure};
 use bus::{EXTERNAL_SLOTS, EventReader, Slot, Waker};
 use engine::Engine;
 use marketdata::mirror::Speed;
-use mirror::{LiveMirrors, MirrorStatus, Mirrors, Player};
-use node::{Node, RunningNode};
+use mirror::{LiveMirrors, MirrorStatus, Mirrors, Player, RecordedFeed, has_recorded_book};
+use node::{Node, NodeHandle, RunningNode};
 use protocol::event::BookChanged;
+use protocol::rules::LEADER_SLOT;
 use protocol::{Event, LevelQuantity, Side};
+use tracing::warn;
 
 use super::sources::Sources;
+use super::start::Startup;
 use super::threads::{joined, spawn};
 use crate::feed::mirroring::MirrorFeed;
+use crate::feed::serving::open_log;
 
 const SLOT: u8 = *EXTERNAL_SLOTS.end() + 1;
+const _: () = assert!(SLOT < LEADER_SLOT);
 
 /// The mirrors' slot, attached to a node that does not run yet.
 pub(super) struct MirrorSlot {
@@ -24,11 +29,12 @@ pub(super) struct MirrorSlot {
     /// Continues after the events in `before`.
     reader: EventReader,
     before: Vec<Event>,
+    feed: Option<RecordedFeed>,
 }
 
 /// Mirrors that have joined.
 pub(super) enum JoinedMirrors {
-    Live(LiveMirrors),
+    Live(LiveMirrors, NodeHandle),
     Recorded(Box<Player>),
 }
 
@@ -38,13 +44,24 @@ pub(super) struct MirrorRunner {
 }
 
 impl MirrorSlot {
-    pub(super) fn to(node: &mut Node, sources: &Sources, ring_bytes: usize) -> Result<MirrorSlot> {
+    pub(super) fn to(
+        node: &mut Node,
+        start: &Startup<'_>,
+        sources: &Sources,
+        ring_bytes: usize,
+    ) -> Result<MirrorSlot> {
         let readers = node.readers().named("mirror");
-        let (mut slot, consumer) = Slot::new(SLOT, ring_bytes, &readers, Waker::default())?;
+        let number = if start.is_single_node() { SLOT } else { LEADER_SLOT };
+        let (mut slot, consumer) = Slot::new(number, ring_bytes, &readers, Waker::default())?;
         slot.join_once();
         node.ingest.attach(consumer);
         let before = current_state(node.apply.engine(), sources);
-        Ok(MirrorSlot { slot, reader: EventReader::from_now(&readers)?, before })
+        Ok(MirrorSlot {
+            slot,
+            reader: EventReader::from_now(&readers)?,
+            before,
+            feed: recorded_feed(start, sources)?,
+        })
     }
 
     /// Joins the node. Call it once the venue is set up.
@@ -54,10 +71,12 @@ impl MirrorSlot {
         running: &RunningNode,
         poll_node: impl FnMut() -> Result<()>,
     ) -> Result<JoinedMirrors> {
-        let MirrorSlot { mut slot, reader, before } = self;
+        let MirrorSlot { mut slot, reader, before, feed } = self;
         slot.set_waker(running.waker());
-        // No other producer uses this slot, so any nonce identifies the response.
-        slot.join(1, poll_node)?;
+        // No other producer uses this slot, so any nonce identifies the response. A leader joins when it is elected.
+        if slot.origin().slot == SLOT {
+            slot.join(1, poll_node)?;
+        }
         slot.read_with(reader);
         let node = running.handle();
         let may_wait = Box::new(move || {
@@ -72,10 +91,26 @@ impl MirrorSlot {
         }
         let speed = sources.requested.speed.unwrap_or(Speed::REAL);
         Ok(match sources.rounds.take() {
-            Some(rounds) => JoinedMirrors::Recorded(Box::new(Player::new(mirrors, rounds, speed)?)),
-            None => JoinedMirrors::Live(LiveMirrors::new(mirrors)),
+            Some(rounds) => {
+                JoinedMirrors::Recorded(Box::new(Player::new(mirrors, rounds, feed, speed)?))
+            }
+            None => JoinedMirrors::Live(LiveMirrors::new(mirrors), running.handle()),
         })
     }
+}
+
+/// The feed of a recording that has order books.
+fn recorded_feed(start: &Startup<'_>, sources: &Sources) -> Result<Option<RecordedFeed>> {
+    let has_books = sources.listings.iter().any(has_recorded_book);
+    let Some(from) = sources.recorded_from.filter(|_| has_books) else { return Ok(None) };
+    let settings = &start.config.local.feed;
+    if !settings.sources.is_empty() {
+        warn!(
+            "the feed shows the live books of feed.sources: leave that empty to read the recorded ones"
+        );
+        return Ok(None);
+    }
+    Ok(Some(RecordedFeed::new(open_log(start.data(), settings)?, &sources.listings, from)))
 }
 
 /// The current venue, and the books that are to be mirrors, as events.
@@ -100,7 +135,7 @@ impl JoinedMirrors {
     /// The receiver for a live feed's events. `None` for a recorded market.
     pub(super) fn mirror_feed(&self, sources: &Sources) -> Option<MirrorFeed> {
         match self {
-            JoinedMirrors::Live(live) => {
+            JoinedMirrors::Live(live, _) => {
                 Some(MirrorFeed::new(sources.listings.clone(), live.clone()))
             }
             JoinedMirrors::Recorded(_) => None,
@@ -111,7 +146,9 @@ impl JoinedMirrors {
         let (status, is_held) = (Arc::clone(&sources.mirror_status), sources.requested.lockstep);
         let thread = spawn("mirror", move || {
             let outcome = match self {
-                JoinedMirrors::Live(live) => live.run(),
+                JoinedMirrors::Live(live, node) => {
+                    live.run(|| node.cluster_view().map(|it| it.status.is_leader))
+                }
                 JoinedMirrors::Recorded(player) => player.run(is_held),
             };
             outcome.or_else(|error| if status.is_stopped() { Ok(()) } else { Err(error) })

@@ -12,6 +12,7 @@ use tracing::info;
 
 use super::demo;
 use super::demo_tls::Ed25519Key;
+use super::sources::is_mirrored;
 use super::start::Startup;
 use crate::markets::instruments;
 
@@ -77,6 +78,9 @@ impl Startup<'_> {
         let mirrored = self.sources.as_ref().map_or(&[][..], |sources| &sources.instruments);
         let venues = (&self.config.venue, self.demo.as_ref().map(|demo| &demo.venue));
         commands.extend(instruments::plan(mirrored, venues, state, &mut changes)?);
+        if !self.is_single_node() {
+            commands.retain(|it| !self.is_left_to_leader(it, state));
+        }
         if let kept @ 1.. = changes.kept() {
             info!(
                 "changes made through the admin API stay in force ({kept}): `outcry config plan` \
@@ -85,6 +89,21 @@ impl Startup<'_> {
         }
         commands.extend(changes.into_records());
         Ok(commands)
+    }
+
+    /// Whether a command would disturb a mirror that the leader of the cluster keeps up to date.
+    fn is_left_to_leader(&self, command: &Command, state: &VenueState) -> bool {
+        let symbol = match command {
+            Command::WithdrawMirror(_) => return true,
+            Command::DefineInstrument(it) => it.definition.symbol,
+            Command::DefineContract(it) => it.definition.symbol,
+            Command::SetInstrumentStatus(it) => it.symbol,
+            _ => return false,
+        };
+        let is_from_venue =
+            |it: &config::Instrument| it.definition.symbol == symbol && is_mirrored(it);
+        state.mirrors.contains_key(&symbol)
+            && self.config.venue.instruments.iter().any(is_from_venue)
     }
 
     fn missing_keys(&self, state: &VenueState, sealer: &Sealer) -> Result<Vec<Command>> {

@@ -68,7 +68,7 @@ impl Producers {
         let set_up = attach(START_SLOT)?;
         let gateway = start.has_gateway.then(|| attach(GATEWAY_SLOT)).transpose()?;
         let gateway = gateway.map(|slot| GatewaySlot { slot, early_views });
-        let mirrors = start.sources.as_ref().map(|it| MirrorSlot::to(node, it, ring_bytes));
+        let mirrors = start.sources.as_ref().map(|it| MirrorSlot::to(node, start, it, ring_bytes));
         Ok(Producers { set_up, set_up_commands, gateway, mirrors: mirrors.transpose()? })
     }
 

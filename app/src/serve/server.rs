@@ -137,6 +137,7 @@ impl Server {
         Ok(Handles {
             gateway: gateway_thread.gateway.upgrade().context("the gateway failed")?,
             address: gateway_thread.address,
+            data: std::path::absolute(start.data())?,
             keys: gateway_thread.user_keys().context("the demo has no keys")?,
             readers: self.view_snapshots.readers.named("backtest"),
             player: Arc::clone(&sources.mirror_status),

@@ -20,6 +20,7 @@ use recordings::Recording;
 use tracing::{info, warn};
 
 use crate::cli;
+use crate::feed::rules::{self, WatchedSymbol};
 use crate::feed::{history, mirroring};
 use crate::logging::banner;
 use crate::markets::contracts::{self, MirroredContract};
@@ -72,8 +73,8 @@ impl Sources {
         }
         let is_single_node = config.local.cluster.node == 0;
         ensure!(
-            is_single_node,
-            "--mirror and --market run on one node alone: leave cluster.node out"
+            is_single_node || markets.market.is_empty(),
+            "--market runs on one node alone: leave cluster.node out"
         );
         let (is_live, shape) =
             (markets.market.is_empty(), markets.shape.over(config.local.book_shape));
@@ -82,7 +83,8 @@ impl Sources {
         let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
         let listings = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
-            mirroring::listings(&markets.mirror, venues.insert(options))?
+            let described = mirroring::listings(&markets.mirror, &options)?;
+            venues.insert((options, described)).1.iter().map(|it| it.0.clone()).collect()
         } else {
             prepare_recorded(args, markets, config)?;
             let options = recordings::Options {
@@ -121,7 +123,16 @@ impl Sources {
             }
         }
         let mirror_status = Arc::new(MirrorStatus::new(&listed, is_live)?);
-        if let Some(venues) = venues {
+        if let Some((venues, described)) = venues {
+            let watched = described.into_iter().zip(&defined).map(|(described, it)| {
+                WatchedSymbol::new(described, it.contract.is_some(), !is_mirrored(it))
+            });
+            rules::watch(
+                venues.clone(),
+                watched.collect::<Result<_>>()?,
+                Arc::clone(&mirror_status),
+                is_single_node,
+            )?;
             let outputs = (Arc::clone(&mirror_status), sender);
             history::download(venues, listings.clone(), outputs, signals)?;
         }
@@ -206,6 +217,7 @@ fn add_instruments(
         }
         configured.history_seed = None;
         (wanted.definition, wanted.contract) = (configured.definition, configured.contract);
+        wanted.source = configured.source.clone();
     }
     let instruments = &mut demo.unwrap_or(config).venue.instruments;
     instruments.retain(|old| new.iter().all(|it| it.definition.symbol != old.definition.symbol));

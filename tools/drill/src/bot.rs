@@ -14,7 +14,7 @@ use cli_support::Signals;
 use crate::audit::read_orders;
 use crate::bot_verdict::{History, Outage};
 use crate::clock::FakeClock;
-use crate::cluster::{ManagedCluster, StartNodes};
+use crate::cluster::{Layout, ManagedCluster, StartNodes};
 use crate::fault::{Fault, FaultPlan, choose};
 use crate::injector::{FaultInjector, interrupt_check};
 use crate::load_balancer::LoadBalancer;
@@ -79,7 +79,8 @@ fn run(
 ) -> Result<History> {
     let (scratch, bot_folder) = (Scratch::new()?, tempfile::tempdir()?);
     eprintln!("drill: {NODES} nodes start");
-    let mut own = start_nodes(scratch.layout(NODES, faketime), &mut interrupt_check(signals))?;
+    let layout = Layout { mirrors: Some(&args.mirrors), ..scratch.layout(NODES, faketime) };
+    let mut own = start_nodes(layout, &mut interrupt_check(signals))?;
     let contacts = own.client().clone();
     contacts.wait_for_all(interrupt_check(signals))?;
     let watch = RolePoller::start(&contacts, Instant::now());
@@ -91,6 +92,7 @@ fn run(
     let mut run = Run { process, recorder, signals, history: History::default() };
     run.history.patience = args.patience * 1_000;
     run.history.facts.assets.insert(SYMBOL.to_owned(), BASE_ASSET.to_owned());
+    run.history.facts.assets.extend(own.mirrored().iter().cloned());
     let (every, patience) = (Duration::from_secs(args.every), Duration::from_secs(args.patience));
     eprintln!("drill: waiting for the bot's first request");
     run.wait_for_first_request(patience)?;
@@ -137,7 +139,8 @@ fn open_proxies(
         Connect::All => own.addresses().into_iter().map(direct).collect::<Result<_>>()?,
     };
     let http = |proxy: &LoadBalancer| format!("http://{}", proxy.address);
-    let mut environment = Environment::new(&http(proxies.first().context("no nodes")?), SYMBOL);
+    let symbol = own.mirrored().first().map_or(SYMBOL, |it| &it.0);
+    let mut environment = Environment::new(&http(proxies.first().context("no nodes")?), symbol);
     for (proxy, number) in proxies.iter().zip(1..).filter(|_| connect == Connect::All) {
         environment.address(&format!("_{number}"), &http(proxy));
     }

@@ -12,6 +12,7 @@ use replication::Encryption;
 
 use crate::cluster_client::ClusterClient;
 use crate::links::{Links, Rule};
+use crate::options::MirrorFlags;
 
 /// An action on one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,6 +95,9 @@ pub trait ManagedCluster: DrillCluster {
     /// The key of an account.
     fn key_of(&self, account: &str) -> Result<Credentials>;
 
+    /// The name and the base asset of each mirrored symbol.
+    fn mirrored(&self) -> &[(String, String)];
+
     /// Starts bots that trade until the nodes stop.
     fn start_bots(&mut self, seed: u64) -> Result<()>;
 }
@@ -113,6 +117,7 @@ pub struct Layout<'a> {
     pub has_feed: bool,
     /// Whether they have FIX ports for order entry.
     pub has_fix: bool,
+    pub mirrors: Option<&'a MirrorFlags>,
 }
 
 /// Starts nodes for a drill.

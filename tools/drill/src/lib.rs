@@ -53,7 +53,7 @@ pub use cluster::{
 pub use cluster_client::{ClusterClient, NodeStatus};
 pub use fault::{Fault, Faults};
 pub use links::{Links, Rule};
-pub use options::{Connect, DrillBot, Failover};
+pub use options::{Connect, DrillBot, Failover, MirrorFlags};
 pub use setup::Venue;
 pub use traders::count as traders_on;
 

@@ -31,9 +31,25 @@ pub struct DrillBot {
     /// Exit with status 1 also if a check is unclear
     #[arg(long)]
     pub strict: bool,
+    #[command(flatten)]
+    pub mirrors: MirrorFlags,
     /// Command that starts the bot; it gets addresses and API keys as environment variables
     #[arg(last = true, required = true, value_name = "COMMAND")]
     pub command: Vec<OsString>,
+}
+
+/// The live markets that local nodes mirror.
+#[derive(Debug, Clone, Default, Args)]
+pub struct MirrorFlags {
+    /// Paper trade against a live order book, as in binance:BTCUSDT; may be repeated
+    #[arg(long, value_name = "VENUE:SYMBOL")]
+    pub mirror: Vec<String>,
+    /// Trade the binance-usdm mirrors as USD-M perpetual futures, on /fapi
+    #[arg(long, requires = "mirror")]
+    pub futures: bool,
+    /// Override a setting of every node, as in `--set feed.levels_max=100`; may be repeated
+    #[arg(long, value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
 }
 
 #[derive(Debug, Args)]

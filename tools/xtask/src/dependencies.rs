@@ -35,7 +35,7 @@ const ROWS: &[Row] = &[
         "protocol cli-support store bus story engine sequencer replication",
     ),
     row("marketdata/views", "marketdata", "protocol"),
-    row("marketdata/feed", "feed", "protocol store marketdata"),
+    row("marketdata/feed", "feed", "protocol store bus marketdata"),
     row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
     row("marketdata/itch", "itch", "protocol cli-support tls store bus marketdata"),
     row("marketdata/recordings", "recordings", "protocol cli-support engine marketdata feed"),

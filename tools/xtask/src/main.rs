@@ -135,7 +135,12 @@ fn build_release(root: &Path) -> Result<PathBuf> {
 /// features, and most crates would be compiled twice.
 fn run_bench(root: &Path, arguments: &[&str]) -> Result<()> {
     call(cargo(root).args(["build", "--release", "-p", "outcry", "-p", "bench"]))?;
-    call(Command::new(target_folder(root).join("release/bench")).args(arguments))
+    let built = target_folder(root).join("release");
+    call(Command::new(built.join("bench")).args(arguments))?;
+    if arguments == ["feed"] {
+        call(Command::new(root.join("tests/bench/feed/run.py")).arg(built.join("outcry")))?;
+    }
+    Ok(())
 }
 
 /// Runs the engine benchmark, which is a separate workspace. It uses this workspace's profiles (a manifest is

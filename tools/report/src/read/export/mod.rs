@@ -6,6 +6,7 @@ mod csv_file;
 mod parquet_file;
 mod sink;
 
+use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,8 +15,9 @@ use super::error::Error;
 use crate::database::Database;
 use crate::tables::{Kind, Table};
 use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
+pub use csv_file::escape_formula;
 use protocol::date::day_text;
-use sink::Sink;
+pub use sink::{Schema, Sink};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
@@ -28,6 +30,16 @@ pub enum Format {
 }
 
 impl Format {
+    /// Begins a file of this format.
+    pub fn begin(self, schema: &Schema<'_>, file: File) -> Result<Box<dyn Sink>, Error> {
+        let out = BufWriter::with_capacity(BUFFER_BYTES, file);
+        Ok(match self {
+            Format::Csv => Box::new(csv_file::CsvSink::begin(schema, false, out)?),
+            Format::SpreadsheetCsv => Box::new(csv_file::CsvSink::begin(schema, true, out)?),
+            Format::Parquet => Box::new(parquet_file::ParquetSink::begin(schema, out)?),
+        })
+    }
+
     /// The file extension.
     pub const fn extension(self) -> &'static str {
         match self {
@@ -67,12 +79,10 @@ pub(crate) fn export(
     on_progress: &mut dyn FnMut(u64),
 ) -> Result<u64, Error> {
     let written = write_atomically(path, DEFAULT_MODE, |file| {
-        let out = BufWriter::with_capacity(BUFFER_BYTES, file.try_clone()?);
-        let mut sink: Box<dyn Sink> = match format {
-            Format::Csv => Box::new(csv_file::CsvSink::begin(table, false, out)?),
-            Format::SpreadsheetCsv => Box::new(csv_file::CsvSink::begin(table, true, out)?),
-            Format::Parquet => Box::new(parquet_file::ParquetSink::begin(table, out)?),
-        };
+        let columns = table.columns.iter().map(|it| (it.name, it.kind, it.is_optional)).collect();
+        let schema =
+            Schema { name: table.name, columns, decimals: protocol::number::DECIMALS as u32 };
+        let mut sink = format.begin(&schema, file.try_clone()?)?;
         let (mut count, mut failed) = (0, None);
         let read = database.read(table, only, &mut |row| {
             count += 1;

@@ -11,16 +11,15 @@ use parquet::file::properties::WriterProperties;
 use parquet::file::writer::{SerializedColumnWriter, SerializedFileWriter};
 use parquet::schema::types::Type;
 
-use super::sink::{Out, Sink};
+use super::sink::{Out, Schema, Sink};
 use crate::read::error::Error;
-use crate::tables::{Column, Kind, Table};
+use crate::tables::Kind;
 use crate::value::Value;
 
 /// Rows that are kept in memory until they are written together.
 const ROWS_PER_GROUP: usize = 65_536;
-/// Digits that 16 bytes always hold, and how many of them are decimals.
+/// Digits that 16 bytes always hold.
 const DIGITS: i32 = 38;
-const DECIMALS: i32 = 8;
 
 pub(super) struct ParquetSink {
     writer: SerializedFileWriter<Out>,
@@ -43,8 +42,11 @@ enum Data {
 }
 
 impl ParquetSink {
-    pub(super) fn begin(table: &Table, out: Out) -> Result<ParquetSink, Error> {
-        let fields = table.columns.iter().map(|column| Ok(Arc::new(field(column)?)));
+    pub(super) fn begin(table: &Schema<'_>, out: Out) -> Result<ParquetSink, Error> {
+        let fields = table
+            .columns
+            .iter()
+            .map(|column| Ok(Arc::new(field(column, table.decimals.cast_signed())?)));
         let fields = fields.collect::<Result<_, _>>().map_err(broken)?;
         let schema = Type::group_type_builder(table.name).with_fields(fields).build();
         let properties = WriterProperties::builder().set_compression(Compression::SNAPPY).build();
@@ -77,37 +79,40 @@ fn broken(error: ParquetError) -> Error {
     }
 }
 
-fn field(column: &Column) -> Result<Type, ParquetError> {
-    let (physical, logical) = match column.kind {
+fn field(
+    &(name, kind, is_optional): &(&str, Kind, bool),
+    decimals: i32,
+) -> Result<Type, ParquetError> {
+    let (physical, logical) = match kind {
         Kind::Text => (Physical::BYTE_ARRAY, Some(LogicalType::String)),
         Kind::Integer => (Physical::INT64, None),
         Kind::Flag => (Physical::BOOLEAN, None),
         Kind::Number | Kind::Amount => {
-            (Physical::FIXED_LEN_BYTE_ARRAY, Some(LogicalType::decimal(DECIMALS, DIGITS)))
+            (Physical::FIXED_LEN_BYTE_ARRAY, Some(LogicalType::decimal(decimals, DIGITS)))
         }
         Kind::Time => (Physical::INT64, Some(LogicalType::timestamp(true, TimeUnit::NANOS))),
     };
-    let presence = if column.is_optional { Repetition::OPTIONAL } else { Repetition::REQUIRED };
-    let field = Type::primitive_type_builder(column.name, physical);
+    let presence = if is_optional { Repetition::OPTIONAL } else { Repetition::REQUIRED };
+    let field = Type::primitive_type_builder(name, physical);
     let field = field.with_repetition(presence).with_logical_type(logical);
-    match column.kind {
+    match kind {
         Kind::Number | Kind::Amount => {
             let field = field.with_length(size_of::<i128>() as i32);
-            field.with_precision(DIGITS).with_scale(DECIMALS).build()
+            field.with_precision(DIGITS).with_scale(decimals).build()
         }
         _ => field.build(),
     }
 }
 
 impl Values {
-    fn of(column: &Column) -> Values {
-        let data = match column.kind {
+    fn of(&(_, kind, is_optional): &(&str, Kind, bool)) -> Values {
+        let data = match kind {
             Kind::Text => Data::Texts(Vec::new()),
             Kind::Integer | Kind::Time => Data::Integers(Vec::new()),
             Kind::Flag => Data::Flags(Vec::new()),
             Kind::Number | Kind::Amount => Data::Decimals(Vec::new()),
         };
-        Values { data, levels: Vec::new(), is_optional: column.is_optional }
+        Values { data, levels: Vec::new(), is_optional }
     }
 
     fn push(&mut self, value: &Value<'_>) {

@@ -1,0 +1,54 @@
+//! `outcry feed read`: each update of a data folder's feed as a line of JSON.
+
+use std::io::{Write, stdout};
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+
+use anyhow::{Result, anyhow};
+use clap::Args;
+use cli_support::Signals;
+use gateway_binance::feeds::write_update;
+use gateway_core::json::{Json, TimeUnit};
+use marketdata::ObiDepths;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+
+#[derive(Debug, Args)]
+pub struct Read {
+    /// Books to read, as in binance:BTCUSDT; default: all
+    #[arg(value_name = "VENUE:SYMBOL")]
+    sources: Vec<String>,
+    /// Data folder of the exchange, or of `feed watch --data`
+    #[arg(long, value_name = "DIR", default_value = "./outcry-data")]
+    data: PathBuf,
+    /// Depths of the imbalances: numbers of levels, or bands as in 10bps; default: 5,10,20
+    #[arg(long, value_name = "DEPTH,…")]
+    depth: Option<ObiDepths>,
+}
+
+/// Prints until a stop signal, or until the output is closed.
+pub fn read(args: &Read, signals: &Signals) -> Result<()> {
+    let mut feed = colo::Feed::open(&args.data, &args.sources)?;
+    if let Some(depths) = &args.depth {
+        feed.sources().try_for_each(|it| it.check_depths(depths)).map_err(|why| anyhow!(why))?;
+    }
+    let depths = args.depth.unwrap_or_default();
+    while !signals.stop.load(Ordering::Acquire) && is_output_open() {
+        let (mut lines, now) = (String::new(), feed.time());
+        let has_more = feed.poll(|update| {
+            lines +=
+                &Json::of(TimeUnit::Microsecond, |json| write_update(json, &update, &depths, now));
+            lines.push('\n');
+        })?;
+        stdout().write_all(lines.as_bytes())?;
+        if !has_more {
+            feed.wait();
+        }
+    }
+    Ok(())
+}
+
+/// A write would show a closed pipe too, but a feed that has stopped causes none.
+fn is_output_open() -> bool {
+    let out = stdout();
+    poll(&mut [PollFd::new(&out, PollFlags::empty())], Some(&Timespec::default())) != Ok(1)
+}
