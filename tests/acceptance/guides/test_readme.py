@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from mock_bitget import mock_bitget
 from support.exchange import demo
 from support.manual import assert_printed, block, blocks
+from support.mock_venue import mock_venue
 from support.wait import until
 
 PAGE = "README.md"
@@ -41,8 +41,8 @@ def test_the_imbalance_of_both_venues_is_served(binary, terminal, tmp_path):
 
     with (
         demo(binary, tmp_path / "source") as source,
-        mock_bitget() as bitget,
-        terminal.serve(SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget),
+        mock_venue() as bitget,
+        terminal.serve(SERVE_FEEDS, binance=(source.env["BASE_WS"], source.env["BASE_HTTP"]), bitget=bitget.urls),
     ):
         printed = until(synced_response, "the books of both venues")
     assert_printed("".join(block(PAGE, "json").split()), printed)

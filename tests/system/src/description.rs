@@ -72,8 +72,13 @@ fn every_route_is_described_and_no_other() {
         there.insert(format!("GET /{path}"));
     }
     // The routes of the web UI and of WebSockets are not described. All others are in the tables above.
-    let routers =
-        ["gateway/server/src/server.rs", "gateway/binance/src/routes.rs"].map(read).concat();
+    let routers = [
+        "gateway/server/src/server.rs",
+        "gateway/server/src/sse.rs",
+        "gateway/binance/src/routes.rs",
+    ]
+    .map(read)
+    .concat();
     for path in texts(&routers, ".route(\"") {
         let is_socket = path == "/stream" || path.starts_with("/ws") || path.starts_with("/sbe/");
         if !is_socket && path != "/" && !path.contains('{') {

@@ -108,7 +108,7 @@ fn every_row_and_final_book_of_recorded_feeds_is_as_expected() {
         let (Some(files), Some(expect)) = (files(capture), prefix(capture)) else { continue };
         let args = Replay { files, speed: "max".into(), market: None, expect: Some(expect) };
         let mut report = Vec::new();
-        let passed = replay(&args, &Signals::default(), &mut report).unwrap();
+        let passed = replay(&args, &mut |_, _| Ok(()), &Signals::default(), &mut report).unwrap();
         check_verdict(capture, passed, &report);
     }
 }
@@ -139,7 +139,9 @@ fn a_recording_says_the_same_in_pieces_of_any_length() {
             let (pace, judge) = (Pace::new("max").unwrap(), Expectations::open(&expect).unwrap());
             let mut report = Vec::new();
             let signals = Signals::default();
-            let passed = play(recordings, pace, Some(judge), &signals, &mut report).unwrap();
+            let passed =
+                play(recordings, pace, (Some(judge), &mut |_, _| Ok(())), &signals, &mut report)
+                    .unwrap();
             check_verdict(capture, passed, &report);
         }
     }
@@ -161,7 +163,7 @@ fn a_changed_digit_is_found_by_row_and_by_final_book() {
     }
     let args = Replay { files: paths, speed: "max".into(), market: None, expect: Some(expect) };
     let mut report = Vec::new();
-    assert!(!replay(&args, &Signals::default(), &mut report).unwrap());
+    assert!(!replay(&args, &mut |_, _| Ok(()), &Signals::default(), &mut report).unwrap());
     let report = String::from_utf8_lossy(&report);
     assert!(report.contains("BUSDTRY final_book_sha256: expected"), "{report}");
 }

@@ -68,7 +68,7 @@ fn a_mirror_is_withdrawn_while_the_disk_is_full_and_comes_back_with_what_it_miss
     );
     let watching = thread::spawn({
         let live = live.clone();
-        move || live.run()
+        move || live.run(|| None)
     });
     let follow = |update, changes| {
         let step = MarketUpdate { update_id: update, changes, ..MarketUpdate::default() };

@@ -336,7 +336,9 @@ impl Fixture {
                 reference.read_up_to(at, update, &mut self.truth);
             }
         }
-        for (path, snapshot) in self.proxy.snapshots() {
+        for (path, snapshot) in
+            self.proxy.snapshots().into_iter().filter(|it| !it.0.ends_with("/time"))
+        {
             let at = SYMBOLS.iter().position(|it| path.contains(*it)).unwrap();
             let levels = Sides::of_snapshot(&snapshot).levels();
             let update = number(&snapshot, "lastUpdateId");

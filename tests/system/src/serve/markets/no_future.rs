@@ -17,8 +17,16 @@ const STREAMS: &str = "@trade @aggTrade @bookTicker @depth @depth20@100ms @kline
     @kline_1d@+08:00 @miniTicker @ticker @ticker_1h @avgPrice @referencePrice @auction @mirror @obi \
     @orders @consolidated !miniTicker@arr !ticker@arr !ticker_1d@arr !bookTicker !state";
 /// Routes that describe the process, not the market.
-const OPERATIONAL: [&str; 6] =
-    ["/stream/sse", "/healthz", "/readyz", "/metrics", "/openapi.yaml", "/asyncapi.yaml"];
+const OPERATIONAL: [&str; 8] = [
+    "/stream/sse",
+    "/public/stream/sse",
+    "/market/stream/sse",
+    "/healthz",
+    "/readyz",
+    "/metrics",
+    "/openapi.yaml",
+    "/asyncapi.yaml",
+];
 const WEB_UI_ROUTES: [&str; 5] =
     ["clock", "instruments", "accounts", "accounts/demo-a", "accounts/demo-a/performance"];
 /// Fields that may be later than the clock: the end of a period, and the clock's own `to` and `next`.

@@ -1,0 +1,39 @@
+"""Runs the commands of the guide on order book imbalance. A mock takes the place of Binance."""
+
+import csv
+import shlex
+import signal
+
+from support.commands import background, run
+from support.manual import block, blocks
+from support.mock_venue import mock_venue
+from support.rest import Rest
+from support.wait import until
+
+PAGE = "docs/guides/order-book-imbalance.md"
+SERVE, START_BOT, RECORD, BACKTEST, STUDY = (text for _, text in blocks(PAGE, "sh"))
+
+
+def test_one_strategy_trades_live_and_in_a_backtest(terminal):
+    (terminal.folder / "obi_bot.py").write_text(block(PAGE, "python", "obi_bot.py"))
+    where = {"cwd": terminal.folder, "env": terminal.env}
+    with mock_venue() as venue:
+        record = [*shlex.split(RECORD), f"--ws-url={venue.urls[0]}", f"--rest-url={venue.urls[1]}"]
+        with background(record, **where) as recorder, venue.trading():
+            until(lambda: venue.weight > 250, "the recorder's snapshot")
+            with terminal.serve(SERVE, binance=venue.urls) as exchange, background(["sh", "-ec", START_BOT], **where):
+                account = Rest.of_demo(exchange.env, "A")
+                venue.update({"99.99": "1000"})
+                until(lambda: len(account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT")) == 1, "the purchase")
+                last = venue.update({"99.99": "10"}, {"100.02": "1000"})
+                until(lambda: len(account.call("GET", "/api/v3/myTrades", symbol="BTCUSDT")) == 2, "the sale")
+            until(lambda: venue.update_id > last + 10, "time for the order's latency")
+            recorder.send_signal(signal.SIGINT)
+            assert recorder.wait() == 0
+
+    printed = terminal.run(BACKTEST)
+    assert [it.split()[0] for it in printed.splitlines() if "FILLED at" in it] == ["BUY", "SELL"]
+    assert "Mode: lockstep" in printed
+    run(*shlex.split(STUDY), **where)
+    ratios = [float(it["obi_5"] or 0) for it in csv.DictReader((terminal.folder / "obi.csv").read_text().splitlines())]
+    assert min(ratios) < -0.8 < 0.8 < max(ratios)
