@@ -20,7 +20,7 @@ use tokio_tungstenite::tungstenite::Message;
 use super::http::HttpOptions;
 use super::net::NetOptions;
 use super::record::RecordingLine;
-use super::{Failure, FeedOptions, Listener, Market, connections};
+use super::{Failure, FeedOptions, Listener, Market};
 use crate::adapter::{Trade, Venue};
 use crate::binance::Binance;
 use crate::session::SessionOptions;
