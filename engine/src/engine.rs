@@ -4,34 +4,32 @@
 use crate::fix_connections::{FixConnections, is_logon};
 use crate::futures::state::Futures;
 use crate::gateways::{GatewaySlot, Gateways};
-use crate::matching::book::Level;
-use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::closed_client_ids::{ClientIdKey, ClosedClientIds};
 use crate::order_manager::ledger::{Balance, Ledger};
 use crate::order_manager::lists::{OrderList, OrderLists};
-use crate::order_manager::orders::{Extra, Orders, Owner};
+use crate::order_manager::orders::{Orders, Owner};
 use crate::order_manager::risk::{DAY_NS, day_of};
+use crate::queries::{OpenOrder, OrderBook};
 use crate::sink::EventSink;
 use crate::venue::reference_data::Venue;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::hint::cold_path;
 use protocol::command::{
-    AccountName, CancelOrder, ClientOrderId, Genesis, NewOrder, OrderRequest, OrderTerms,
-    ReplaceOrder, Tick,
+    AccountName, CancelOrder, ClientOrderId, Genesis, NewOrder, ReplaceOrder, Tick,
 };
 use protocol::event::*;
 use protocol::fix_session::is_fix_connection;
 use protocol::futures::{
-    ContractTerms, NewContractOrder, SetContractPrices, SettleFunding, WorkingType,
+    ContractOptions, NewContractOrder, SetContractPrices, SettleFunding, WorkingType,
 };
 use protocol::instrument::{AssetName, Symbol};
 use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 10;
+pub const RULES_VERSION: u32 = 11;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -255,7 +253,7 @@ impl Engine {
             header,
             out,
             #[inline(always)]
-            |engine, out| engine.new_contract_order(new, out),
+            |engine, out| engine.new_contract_order(new, ContractOptions::NONE, false, out),
         );
     }
 
@@ -442,12 +440,34 @@ impl Engine {
             Command::SetPositionMode(set) => self.set_position_mode(set, out),
             Command::MoveMargin(moved) => self.move_margin(moved, out),
             Command::MoveFunds(moved) => self.move_funds(moved, out),
-            Command::ModifyContractOrder(modify) => self.modify_contract_order(modify, out),
-            Command::NewAlgoOrder(new) => self.new_algo_order(new, out),
+            Command::ModifyContractOrder(modify) => {
+                self.modify_contract_order(&(*modify).into(), out)
+            }
+            Command::NewAlgoOrder(new) => self.new_algo_order(&(*new).into(), out),
             Command::CancelAlgoOrder(cancel) => self.cancel_algo_order(cancel, out),
             Command::CancelAllAlgoOrders(cancel) => self.cancel_all_algo_orders(cancel, out),
             Command::SetCountdown(set) => self.set_countdown(set, out),
             Command::SetPosition(set) => self.set_position(set, out),
+            Command::ContractOrderWithOptions(_)
+            | Command::AlgoOrderWithOptions(_)
+            | Command::ModificationWithOptions(_)
+            | Command::RestoreOrder(_)
+            | Command::DeleveragePosition(_)
+            | Command::RestorePosition(_)
+            | Command::SkipOrderIds(_)
+                if !self.is_strict() =>
+            {
+                Err(RejectReason::UnknownRules)
+            }
+            Command::ContractOrderWithOptions(new) => {
+                self.new_contract_order(&new.plain, new.options, new.is_restored, out)
+            }
+            Command::AlgoOrderWithOptions(new) => self.new_algo_order(new, out),
+            Command::ModificationWithOptions(modify) => self.modify_contract_order(modify, out),
+            Command::RestoreOrder(restore) => self.restore_order(&restore.plain, out),
+            Command::DeleveragePosition(command) => self.deleverage_position(command, out),
+            Command::RestorePosition(restore) => self.restore_position(restore, out),
+            Command::SkipOrderIds(skip) => self.skip_order_ids(skip.next, out),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::MoveClock(moved) => {
@@ -455,6 +475,19 @@ impl Engine {
                 Ok(())
             }
         }
+    }
+
+    /// Whether the rules of docs/internals/rules-futures.md §31 apply.
+    pub(crate) fn is_strict(&self) -> bool {
+        self.rules >= rules::RULES_STRICT_FUTURES
+    }
+
+    fn skip_order_ids(&mut self, next: OrderId, out: &mut impl EventSink) -> CheckResult {
+        require(next.0 <= rules::SKIPPED_ORDER_ID_MAX, RejectReason::InvalidDefinition)?;
+        require(next > self.last_order.next(), RejectReason::NoChange)?;
+        self.last_order = OrderId(next.0 - 1);
+        out.emit(event::OrderIdsSkipped { next });
+        Ok(())
     }
 
     fn admit_gateway(
@@ -531,7 +564,7 @@ impl Engine {
     fn collect_due_by(&mut self, instrument: InstrumentId, price: Price, out: &mut impl EventSink) {
         let market = self.venue.market_mut(instrument);
         if market.contract.is_some() {
-            return self.collect_due_algos(instrument, WorkingType::LastPrice, price);
+            return self.collect_due_algos(instrument, WorkingType::LastPrice, price, out);
         }
         let mut due = Vec::new();
         market.trailing.follow(price, &mut due);
@@ -655,119 +688,5 @@ impl Engine {
 
     pub fn order_book(&self, instrument: InstrumentId) -> Option<OrderBook<'_>> {
         self.venue.market(instrument).map(|market| OrderBook { market, orders: &self.orders })
-    }
-}
-
-/// An open order as tools and tests see it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OpenOrder {
-    pub order: OrderId,
-    pub request: OrderRequest,
-    pub executed: Quantity,
-    pub executed_quote: Amount,
-    pub prevented: Quantity,
-    pub remaining: Quantity,
-    pub placed: Stamp,
-    pub updated: Stamp,
-    /// The time at which it became active. Meaningless while it waits.
-    pub working: Stamp,
-    /// The time at which it started trailing; 0 if it has not, or if an older build did not store it.
-    pub trailing: Stamp,
-    /// It waits for its trigger or its list, so it is neither in the book nor in an auction.
-    pub is_waiting: bool,
-    /// Trails the price, or waits for the first trade to do so.
-    pub is_trailing: bool,
-    pub terms: OrderTerms,
-    /// Its list, if that is open; `NONE` otherwise.
-    pub list: OrderListId,
-    /// Waits for the working order of its list.
-    pub is_pending: bool,
-    /// The price determined by its peg; 0 if it is not pegged or has no price yet.
-    pub pegged_price: Price,
-    /// Set for an order on a contract.
-    pub contract: Option<ContractTerms>,
-}
-
-impl OpenOrder {
-    fn of(orders: &Orders, index: OrderIndex) -> OpenOrder {
-        let (order, cold) = (orders.get(index), orders.cold(index));
-        let extra = orders.extra(index);
-        let is_pegged = extra.is_some_and(Extra::is_pegged)
-            && !matches!(
-                order.phase,
-                Phase::Pending | Phase::Waiting | Phase::Trailing | Phase::Due
-            );
-        OpenOrder {
-            order: order.id,
-            request: orders.request(index),
-            executed: cold.executed,
-            executed_quote: cold.executed_quote,
-            prevented: cold.prevented,
-            remaining: order.remaining,
-            placed: cold.placed,
-            updated: cold.updated,
-            working: cold.working,
-            trailing: extra.map_or(Stamp(0), |extra| extra.trailing),
-            is_waiting: !matches!(order.phase, Phase::Resting | Phase::Collected),
-            is_trailing: order.phase == Phase::Trailing,
-            terms: extra.map_or(OrderTerms::NONE, |extra| extra.terms),
-            list: extra.map_or(OrderListId::NONE, |extra| extra.list),
-            is_pending: order.phase == Phase::Pending,
-            pegged_price: if is_pegged { order.price } else { Price::ZERO },
-            contract: extra.and_then(|extra| extra.contract),
-        }
-    }
-}
-
-/// A read-only view of one instrument's book.
-#[derive(Debug, Clone, Copy)]
-pub struct OrderBook<'a> {
-    market: &'a crate::matching::market::Market,
-    orders: &'a Orders,
-}
-
-impl<'a> OrderBook<'a> {
-    /// The levels of real orders from best to worst, as published in market data.
-    pub fn levels(&self, side: Side) -> impl Iterator<Item = Level> + 'a + use<'a> {
-        let published = self.market.published_levels(side);
-        let current = published.is_none().then(|| self.market.book.levels(side));
-        published.into_iter().flatten().chain(current.into_iter().flatten())
-    }
-
-    /// The levels of real orders and of a synthetic book together, as clients see them.
-    pub fn public_levels(&self, side: Side) -> impl Iterator<Item = Level> + 'a + use<'a> {
-        let real = self.levels(side).map(|it| (it.price, it.quantity, it.orders));
-        let all = self.market.synthetic_book().merged(side, real);
-        all.map(|(price, quantity, orders)| Level { price, quantity, orders })
-    }
-
-    /// The id of the latest change.
-    pub fn last_update(&self) -> UpdateId {
-        self.market.counters.update
-    }
-
-    /// Whether an auction collects orders.
-    pub fn is_collecting(&self) -> bool {
-        self.market.is_collecting()
-    }
-
-    /// The resting orders of one side with their displayed quantities, in priority order.
-    pub fn resting(&self, side: Side) -> impl Iterator<Item = (OrderId, Quantity)> + 'a + use<'a> {
-        let orders = self.orders;
-        let indexes = self.market.book.orders(&orders.slab, side);
-        indexes.map(|index| (orders.get(index).id, orders.shown(index)))
-    }
-
-    /// The orders of one level with their remaining quantities, oldest first.
-    pub fn queue(
-        &self,
-        side: Side,
-        price: Price,
-    ) -> impl Iterator<Item = (OrderId, Quantity)> + 'a {
-        let orders = self.orders;
-        self.market.book.queue(&orders.slab, side, price).map(|index| {
-            let order = orders.get(index);
-            (order.id, order.remaining)
-        })
     }
 }

@@ -558,6 +558,21 @@ record! { 0x0142, length 103,
     }
 }
 
+record! { 0x012c, length 131,
+    /// A revert places a spot order again, so its notional and its distance from the average price are not checked.
+    pub struct RestoreOrder {
+        pub plain: NewOrderWithTerms,
+    }
+}
+
+record! { 0x012d, length 38,
+    /// Makes order ids continue at a higher one.
+    pub struct SkipOrderIds {
+        pub envelope: Envelope,
+        pub next: OrderId,
+    }
+}
+
 record_sum! {
     /// One command. Rare, large kinds are boxed so that the common ones stay small to move.
     pub enum Command: CommandRecord, schemas COMMAND_SCHEMA {
@@ -620,19 +635,40 @@ record_sum! {
         CancelAllAlgoOrders,
         SetCountdown,
         SetPosition,
+        ContractOrderWithOptions,
+        AlgoOrderWithOptions,
+        ModificationWithOptions,
+        RestoreOrder,
+        DeleveragePosition,
+        RestorePosition,
+        SkipOrderIds,
     }
 }
 
-/// Implements the accessors of the envelope, which every command has.
+/// Implements the accessors of the envelope, which every command has. Those after `;` extend a plain command.
 macro_rules! envelope_accessors {
-    ($($kind:ident)*) => {
+    ($($kind:ident)*; $($extended:ident)*) => {
         impl Command {
             pub fn envelope(&self) -> &Envelope {
-                match self { $(Command::$kind(command) => &command.envelope,)* }
+                match self {
+                    $(Command::$kind(command) => &command.envelope,)*
+                    $(Command::$extended(command) => &command.plain.envelope,)*
+                }
             }
 
             pub fn envelope_mut(&mut self) -> &mut Envelope {
-                match self { $(Command::$kind(command) => &mut command.envelope,)* }
+                match self {
+                    $(Command::$kind(command) => &mut command.envelope,)*
+                    $(Command::$extended(command) => &mut command.plain.envelope,)*
+                }
+            }
+
+            /// The plain command that this one extends, if it extends one.
+            pub fn plain(&self) -> Option<Command> {
+                match self {
+                    $(Command::$extended(command) => Some(command.plain.into()),)*
+                    _ => None,
+                }
             }
         }
     };
@@ -648,6 +684,8 @@ envelope_accessors! {
     PlayTrades SkipTradeIds ModifyOrder UpdateFixSession DefineContract SetContractPrices
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
+    DeleveragePosition RestorePosition SkipOrderIds;
+    ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
 }
 
 impl Command {

@@ -35,7 +35,11 @@ impl Command {
             | Command::ModifyOrder(_)
             | Command::NewContractOrder(_)
             | Command::ModifyContractOrder(_)
-            | Command::NewAlgoOrder(_) => Class::Place,
+            | Command::NewAlgoOrder(_)
+            | Command::ContractOrderWithOptions(_)
+            | Command::AlgoOrderWithOptions(_)
+            | Command::ModificationWithOptions(_)
+            | Command::RestoreOrder(_) => Class::Place,
             Command::CancelOrder(_)
             | Command::CancelNamedOrder(_)
             | Command::CancelAllOrders(_)
@@ -85,7 +89,10 @@ impl Command {
             | Command::SetContractPrices(_)
             | Command::SettleFunding(_)
             | Command::SetCountdown(_)
-            | Command::SetPosition(_) => Class::Control,
+            | Command::SetPosition(_)
+            | Command::DeleveragePosition(_)
+            | Command::RestorePosition(_)
+            | Command::SkipOrderIds(_) => Class::Control,
         }
     }
 
@@ -105,6 +112,9 @@ impl Command {
             Command::NewContractOrder(command) => command.request.account,
             Command::NewAlgoOrder(command) => command.request.account,
             Command::ModifyContractOrder(command) => command.account,
+            Command::ContractOrderWithOptions(command) => command.plain.request.account,
+            Command::AlgoOrderWithOptions(command) => command.plain.request.account,
+            Command::ModificationWithOptions(command) => command.plain.account,
             Command::CancelAlgoOrder(command) => command.account,
             Command::CancelAllAlgoOrders(command) => command.account,
             Command::SetCountdown(command) => command.account,
@@ -153,7 +163,11 @@ impl Command {
             | Command::DefineContract(_)
             | Command::SetContractPrices(_)
             | Command::SettleFunding(_)
-            | Command::SetPosition(_) => AccountId::NONE,
+            | Command::SetPosition(_)
+            | Command::DeleveragePosition(_)
+            | Command::RestorePosition(_)
+            | Command::SkipOrderIds(_)
+            | Command::RestoreOrder(_) => AccountId::NONE,
         }
     }
 }

@@ -558,6 +558,12 @@ record! { 0x0244, length 90,
     }
 }
 
+record! { 0x0292, length 8,
+    pub struct OrderIdsSkipped {
+        pub next: OrderId,
+    }
+}
+
 record_sum! {
     /// One event. Rare, large kinds are boxed.
     pub enum Event: EventRecord, schemas EVENT_SCHEMA {
@@ -635,6 +641,10 @@ record_sum! {
         CountdownSet,
         LiquidationBegan,
         PositionTakenOver,
+        ContractOptionsSet,
+        AlgoActivated,
+        ModifyIdSet,
+        OrderIdsSkipped,
     }
 }
 

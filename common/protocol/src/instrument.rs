@@ -211,6 +211,7 @@ part! {
         pub status: InstrumentStatus,
         /// Decimal places shown to clients. The engine always uses units of 10^-8.
         pub base_precision: u8,
+        /// For a contract, a value below 8 is its `pricePrecision`.
         pub quote_precision: u8,
         pub base_commission_precision: u8,
         pub quote_commission_precision: u8,

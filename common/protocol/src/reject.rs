@@ -124,5 +124,10 @@ words! {
         + NotIsolated = "the position is not isolated",
         + HouseAccount = "not allowed for an insurance account or a mirror's account",
         + InvalidCallbackRate = "the callback rate is out of range",
+        // Version 11 (docs/internals/rules-futures.md §31).
+        + DuplicateClosingOrder = "an open algo order of this type already closes the position",
+        + BestPriceBeyondMarkLimit = "the best opposite price is too far from the mark price",
+        + NoMatchingLevel = "the book has no level to take the price from",
+        + NotReduceOnly = "the order is not reduce-only",
     }
 }

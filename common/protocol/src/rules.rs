@@ -30,6 +30,13 @@ pub const RULES_LEADER_SLOT: u32 = 10;
 /// each join suspends all mirrors.
 pub const LEADER_SLOT: u8 = 27;
 
+/// From this version on, futures have order options and more checks, a revert is exact, and order ids can be skipped
+/// (docs/internals/rules-futures.md §31).
+pub const RULES_STRICT_FUTURES: u32 = 11;
+
+/// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
+pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
+
 /// The asset in which commission can be paid at a discount.
 pub const DISCOUNT_ASSET: &str = "BNB";
 

@@ -197,6 +197,8 @@ words! {
         ReduceOnly = "no position is left to reduce",
         + Liquidation = "its account is liquidated",
         + Countdown = "its countdown ended",
+        + GoodTillDate = "its time in force ended",
+        + Deleveraging = "its position is auto-deleveraged",
     }
 }
 

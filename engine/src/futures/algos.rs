@@ -37,6 +37,20 @@ impl Market {
         let last = self.last_trade.filter(|_| price == WorkingType::LastPrice);
         last.unwrap_or(self.contract().prices.mark)
     }
+
+    /// Whether a triggered algo order may place its order despite its price protection.
+    fn passes_price_protection(&self, algo: &AlgoRequest) -> bool {
+        let mark = self.contract().prices.mark;
+        let last =
+            self.synthetic().map_or(self.watched_price(WorkingType::LastPrice), |it| it.price);
+        let watched = if algo.working_type == WorkingType::MarkPrice { mark } else { last };
+        let is_reached = algo.kind == AlgoKind::TrailingStopMarket
+            || watched == algo.trigger_price
+            || is_past_trigger(algo, watched);
+        is_reached
+            && Amount(last.0.abs_diff(mark.0).into())
+                <= scaled(Amount(mark.0.into()), TRIGGER_PROTECT)
+    }
 }
 
 /// The order that an algo order places, with this quantity.
@@ -58,58 +72,87 @@ fn order_of(algo: &AlgoRequest, quantity: Quantity) -> OrderRequest {
 impl Engine {
     pub(crate) fn new_algo_order(
         &mut self,
-        new: &NewAlgoOrder,
+        new: &AlgoOrderWithOptions,
         out: &mut impl EventSink,
     ) -> CheckResult {
-        let request = new.request;
-        let current = self.check_algo(&request)?;
+        let request @ AlgoRequest { account, trigger_price, .. } = new.plain.request;
+        let current = self.check_algo(new)?;
         self.futures.algos_accepted += 1;
         let algo = AlgoId(ALGO_ID_BASE.0 + self.futures.algos_accepted);
-        let trails = request.trigger_price.is_zero() || request.trigger_price == current;
-        let phase = if trails { AlgoPhase::Trailing } else { AlgoPhase::Waiting };
-        self.add_algo(AlgoAccepted { algo, request }, phase, current);
+        let extreme = match new.is_restored {
+            _ if request.kind != AlgoKind::TrailingStopMarket => None,
+            true if !new.extreme.is_zero() => Some(new.extreme),
+            _ => (trigger_price.is_zero() || trigger_price == current).then_some(current),
+        };
+        let phase = if extreme.is_some() { AlgoPhase::Trailing } else { AlgoPhase::Waiting };
+        self.add_algo(AlgoAccepted { algo, request }, phase, extreme.unwrap_or_default());
+        self.set_options(
+            ContractOptionsSet { account, order: OrderId::NONE, algo, options: new.options },
+            out,
+        );
         out.emit(AlgoAccepted { algo, request });
+        if extreme.is_some() && self.is_strict() {
+            out.emit(AlgoActivated { account, algo });
+        }
         Ok(())
     }
 
     /// Returns the current value of the price that it watches.
-    fn check_algo(&self, new: &AlgoRequest) -> Result<Price, RejectReason> {
-        let market = self.check_contract_identity(new.account, new.instrument)?;
+    fn check_algo(&self, command: &AlgoOrderWithOptions) -> Result<Price, RejectReason> {
+        let (new, options, is_new) =
+            (&command.plain.request, command.options, !command.is_restored);
+        let market = self.check_sender(new.account, new.instrument, command.is_restored)?;
         let (trails, trigger) = (new.kind == AlgoKind::TrailingStopMarket, new.trigger_price);
         let may_close = matches!(new.kind, AlgoKind::StopMarket | AlgoKind::TakeProfitMarket);
         let combines = (!new.closes_position || (may_close && new.quantity.is_zero()))
             && (new.kind.is_limit() || !new.is_post_only)
             && (trails || new.callback_rate == 0);
         require(combines, RejectReason::UnsupportedCombination)?;
-        let order = order_of(new, if new.closes_position { Quantity(1) } else { new.quantity });
+        let mut order = order_of(new, if new.closes_position { Quantity(1) } else { new.quantity });
+        if options.price_match != PriceMatch::None && new.kind.is_limit() && new.price.is_zero() {
+            order.price = trigger;
+        }
         check_fields(&order, market)?;
         require(
-            trigger <= CONTRACT_PRICE_MAX && (trails || !trigger.is_zero()),
+            trigger.max(command.extreme) <= CONTRACT_PRICE_MAX && (trails || !trigger.is_zero()),
             RejectReason::InvalidStopPrice,
         )?;
         require(
             !trails || CALLBACK_RATES.contains(&new.callback_rate),
             RejectReason::InvalidCallbackRate,
         )?;
-        if !trigger.is_zero() {
-            check_price_grid(market, trigger)?;
+        if is_new {
+            if !trigger.is_zero() {
+                check_price_grid(market, trigger)?;
+            }
+            check_numbers(&order, new.closes_position, market)?;
         }
-        check_numbers(&order, new.closes_position, market)?;
         let open = self.futures.account(new.account).algo_orders;
         require(open < ALGO_ORDERS_MAX, RejectReason::MaxNumAlgoOrders)?;
         self.check_position_side(new.account, new.position_side)?;
         let namesake = self.find_algo_named(new.account, &new.client_algo_id);
         require(namesake.is_none(), RejectReason::DuplicateClientOrderId)?;
         let current = market.watched_price(new.working_type);
-        if new.closes_position {
-            let holding = self.find_holding(new.account, new.instrument);
+        let holding = self.find_holding(new.account, new.instrument);
+        if new.closes_position || options.ends_with_position {
             require(holding.is_some_and(|it| has_position_for(it, new)), RejectReason::NoPosition)?;
+        }
+        if command.is_restored {
+            return Ok(current);
+        }
+        if new.closes_position && self.is_strict() {
+            let mut others = holding
+                .into_iter()
+                .flat_map(|it| &it.algos)
+                .map(|it| &self.futures.algos[it].request);
+            let is_same =
+                |it: &AlgoRequest| it.closes_position && (it.kind, it.side) == (new.kind, new.side);
+            require(!others.any(is_same), RejectReason::DuplicateClosingOrder)?;
         } else if !new.only_reduces() {
             let price = [new.price, trigger].into_iter().find(|it| !it.is_zero());
             check_minimum_notional(price.unwrap_or(current), new.quantity, market)?;
         }
-        let is_past =
-            if new.kind.waits_for_rise(new.side) { current > trigger } else { current < trigger };
+        let is_past = is_past_trigger(new, current);
         let is_due = !trigger.is_zero() && (is_past || (current == trigger && !trails));
         require(!is_due, RejectReason::WouldTriggerImmediately).map(|()| current)
     }
@@ -138,6 +181,7 @@ impl Engine {
         let removed = self.futures.algos.remove(&algo).expect("the algo order is open");
         let AlgoRequest { account, instrument, side, kind, .. } = removed.request;
         self.futures.account_mut(account).algo_orders -= 1;
+        self.futures.remove_options(OrderId::NONE, algo);
         self.futures.holding_mut(removed.holding).algos.retain(|other| *other != algo);
         let (stops, trailing) =
             self.venue.market_mut(instrument).watchers(removed.request.working_type);
@@ -237,7 +281,9 @@ impl Engine {
         let holding = self.futures.holding(holding);
         let is_over = |algo: &AlgoId| {
             let request = &self.futures.algos[algo].request;
-            request.closes_position && !has_position_for(holding, request)
+            let needs_position = request.closes_position
+                || self.futures.options_of(OrderId::NONE, *algo).ends_with_position;
+            needs_position && !has_position_for(holding, request)
         };
         self.close_algos(
             holding.algos.iter().copied().filter(is_over).collect(),
@@ -252,19 +298,24 @@ impl Engine {
         instrument: InstrumentId,
         watched: WorkingType,
         price: Price,
+        out: &mut impl EventSink,
     ) {
         let (stops, trailing) = self.venue.market_mut(instrument).watchers(watched);
-        let mut due = Vec::new();
+        let (mut due, mut activated) = (Vec::new(), Vec::new());
         trailing.follow(price, &mut due);
         stops.take_due(price, |key, index| {
             let algo = self.futures.algos.get_mut(&AlgoId(key.0)).expect("the algo order is open");
             if algo.request.kind == AlgoKind::TrailingStopMarket {
                 algo.phase = AlgoPhase::Trailing;
+                activated
+                    .push(AlgoActivated { account: algo.request.account, algo: AlgoId(key.0) });
                 trailing.start(algo.request.side, price, algo.request.callback_rate, key, index);
             } else {
                 due.push((key, index));
             }
         });
+        activated.sort_unstable_by_key(|it| it.algo);
+        activated.into_iter().filter(|_| self.is_strict()).for_each(|it| out.emit(it));
         due.sort_unstable();
         for algo in due.into_iter().map(|(key, _)| AlgoId(key.0)) {
             self.futures.algos.get_mut(&algo).expect("the algo order is open").phase =
@@ -273,13 +324,20 @@ impl Engine {
         }
     }
 
-    /// Runs the first queued algo order whose contract is trading. Returns false if there is none.
+    /// Runs the first queued algo order that need not wait. Returns false if there is none.
     pub(crate) fn run_next_algo(&mut self, out: &mut impl EventSink) -> bool {
-        let is_trading = |algo: &&AlgoId| {
-            self.market(self.futures.algos[*algo].request.instrument).rules.status
-                == InstrumentStatus::Trading
+        let may_run = |algo: &&AlgoId| {
+            let request = &self.futures.algos[*algo].request;
+            let (market, is_protected) =
+                (self.market(request.instrument), request.protects_price && self.is_strict());
+            market.rules.status == InstrumentStatus::Trading
+                && (!is_protected || market.passes_price_protection(request))
         };
-        let Some(&algo) = self.futures.due.iter().find(is_trading) else { return false };
+        let Some(&algo) = self.futures.due.iter().find(may_run) else { return false };
+        let options = ContractOptions {
+            ends_with_position: false,
+            ..self.futures.options_of(OrderId::NONE, algo)
+        };
         let Algo { request: fired, holding, .. } = self.remove_algo(algo);
         let AlgoRequest { account, instrument, position_side, closes_position, .. } = fired;
         let holding = self.futures.holding(holding);
@@ -295,8 +353,11 @@ impl Engine {
         let is_reduce_only = fired.only_reduces();
         let terms =
             ContractTerms { position_side, is_reduce_only, source: OrderSource::Algo, algo };
-        let draft = ContractDraft { request: &request, terms, replaces: None, closes_position };
-        match self.check_new_contract_order(&draft) {
+        let matched = self.with_matched_price(&request, options.price_match);
+        let request = matched.unwrap_or(request);
+        let draft =
+            ContractDraft { closes_position, options, ..ContractDraft::new(&request, terms) };
+        match matched.map_err(Into::into).and_then(|_| self.check_new_contract_order(&draft)) {
             Ok(checked) => {
                 let (status, order) = (AlgoStatus::Triggered, self.last_order.next());
                 out.emit(AlgoChanged {
@@ -327,4 +388,12 @@ impl Engine {
 
 fn has_position_for(holding: &Holding, algo: &AlgoRequest) -> bool {
     !reducible(holding, algo.position_side, algo.side).is_zero()
+}
+
+fn is_past_trigger(algo: &AlgoRequest, price: Price) -> bool {
+    if algo.kind.waits_for_rise(algo.side) {
+        price > algo.trigger_price
+    } else {
+        price < algo.trigger_price
+    }
 }

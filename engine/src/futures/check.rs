@@ -27,6 +27,24 @@ pub(super) struct ContractDraft<'a> {
     pub(super) replaces: Option<OrderIndex>,
     /// Its quantity is the size of the position, which the lot filters do not limit.
     pub(super) closes_position: bool,
+    pub(super) options: ContractOptions,
+    /// A revert places it again.
+    pub(super) is_restored: bool,
+}
+
+impl<'a> ContractDraft<'a> {
+    #[inline]
+    pub(super) fn new(request: &'a OrderRequest, terms: ContractTerms) -> ContractDraft<'a> {
+        let options = ContractOptions::NONE;
+        ContractDraft {
+            request,
+            terms,
+            replaces: None,
+            closes_position: false,
+            options,
+            is_restored: false,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -66,23 +84,18 @@ impl Engine {
         draft: &ContractDraft<'_>,
     ) -> Result<CheckedContractOrder, Rejection> {
         let new = draft.request;
-        let market = self.check_contract_identity(new.account, new.instrument)?;
+        let market = self.check_sender(new.account, new.instrument, draft.is_restored)?;
         check_fields(new, market)?;
-        check_numbers(new, draft.closes_position, market)?;
         let owner = self.orders.find_owner(Owner::of(new));
-        let spot = Draft::new(new, OrderTerms::NONE);
-        let added = u32::from(draft.replaces.is_none());
-        if added > 0 {
-            self.check_counts(new.account, owner, spot.counts(), market)?;
-        }
-        match draft.replaces {
-            None => self.check_risk(&spot, added, owner, market)?,
-            Some(index) => self.check_risk_in_place_of(index, &spot, market)?,
+        if !draft.is_restored {
+            self.check_filters_and_limits(draft, owner, market)?;
         }
         self.check_position_side(new.account, draft.terms.position_side)?;
-        check_mark_limits(new, market)?;
+        if !draft.is_restored && (new.kind.is_limit() || self.is_strict()) {
+            check_mark_limits(new, market)?;
+        }
         let client_id_hash = self.orders.client_id_hash(Owner::of(new), &new.client_order_id);
-        if added > 0 {
+        if draft.replaces.is_none() {
             let named =
                 |owner| self.orders.find_hashed(owner, client_id_hash, &new.client_order_id);
             require(owner.and_then(named).is_none(), RejectReason::DuplicateClientOrderId)?;
@@ -97,7 +110,9 @@ impl Engine {
             let holding = holding.ok_or(RejectReason::NothingToReduce)?;
             quantity = quantity.min(self.check_room(holding, new, draft.terms, draft.replaces)?);
         } else {
-            check_minimum_notional(value_price(new, market), new.quantity, market)?;
+            if !draft.is_restored {
+                check_minimum_notional(value_price(new, market), new.quantity, market)?;
+            }
             self.check_margin(draft, quantity, holding, market)?;
         }
         if new.time_in_force == TimeInForce::Fok {
@@ -105,6 +120,36 @@ impl Engine {
             require(plan.sells == quantity.into(), RejectReason::WouldNotFill)?;
         }
         Ok(CheckedContractOrder { owner, client_id_hash, quantity })
+    }
+
+    #[inline]
+    fn check_filters_and_limits(
+        &self,
+        draft: &ContractDraft<'_>,
+        owner: Option<u32>,
+        market: &Market,
+    ) -> CheckResult {
+        check_numbers(draft.request, draft.closes_position, market)?;
+        let spot = Draft::new(draft.request, OrderTerms::NONE);
+        if let Some(index) = draft.replaces {
+            return self.check_risk_in_place_of(index, &spot, market);
+        }
+        self.check_counts(draft.request.account, owner, spot.counts(), market)?;
+        self.check_risk(&spot, 1, owner, market)
+    }
+
+    /// The account of a restored order need not be allowed to trade.
+    #[inline]
+    pub(super) fn check_sender(
+        &self,
+        account: AccountId,
+        instrument: InstrumentId,
+        is_restored: bool,
+    ) -> Result<&Market, RejectReason> {
+        match is_restored {
+            true => self.check_holder(account, instrument).map(|_| self.market(instrument)),
+            false => self.check_contract_identity(account, instrument),
+        }
     }
 
     /// Checks the risk limits for a modified order. The day's quantity already includes its old total.
@@ -193,9 +238,17 @@ impl Engine {
             without = exposure(held, open);
         }
         require(size <= Amount::from(Quantity::MAX), RejectReason::PositionTooLarge)?;
+        if draft.is_restored {
+            return Ok(());
+        }
         let price = margin_price(new, market);
         open[side as usize] += notional(price, quantity);
         let after = exposure(held, open);
+        if let Some(holding) =
+            holding.filter(|_| signed(side, held) < Amount::ZERO && self.is_strict())
+        {
+            self.check_reversal(draft, (price, quantity), holding, open[side as usize])?;
+        }
         if after <= without {
             return Ok(());
         }
@@ -211,6 +264,47 @@ impl Engine {
             wallet.map_or(Amount::ZERO, |it| self.wallet_margin(it).available_for(margin_type));
         let needed = margin + open_loss;
         if available >= needed || (after <= before && needed <= Amount::ZERO) {
+            return Ok(());
+        }
+        let lacked = Some(MarginLacked { account, instrument, available, margin, open_loss });
+        Err(Rejection { reason: RejectReason::InsufficientMargin, lacked })
+    }
+
+    /// An order that may reverse its position must afford the new one with what closing the old one leaves. `open` is
+    /// the notional of the orders of its side, with this one.
+    fn check_reversal(
+        &self,
+        draft: &ContractDraft<'_>,
+        (price, quantity): (Price, Quantity),
+        holding: &Holding,
+        open: Amount,
+    ) -> Result<(), Rejection> {
+        let OrderRequest { account, instrument, side, .. } = *draft.request;
+        assert!(
+            draft.terms.position_side == PositionSide::Both,
+            "a hedged position of {account} would reverse"
+        );
+        let (position, contract) =
+            (&holding.positions[PositionSide::Both as usize], self.contract(instrument));
+        let replaced = draft.replaces.map_or(Quantity::ZERO, |it| self.orders.get(it).remaining);
+        let others = self.orders.owned(holding.owner).open[side as usize] - replaced.into();
+        if others + quantity.into() <= position.quantity.abs() {
+            return Ok(());
+        }
+        let (mark, leverage) = (contract.prices.mark, contract.leverage(Some(holding)));
+        let (held, margin_of) = (position.notional(mark).abs(), |it: Amount| {
+            initial_margin(it.max(Amount::ZERO), leverage)
+        });
+        let resting = holding.open[PositionSide::Both as usize][side as usize];
+        let reserved = margin_of(held.max(resting - held)) - margin_of(held);
+        let freed = match holding.margin_type {
+            MarginType::Cross => margin_of(held),
+            MarginType::Isolated => (position.wallet + position.unrealised(mark)).max(Amount::ZERO),
+        };
+        let available = self.wallet_margin(holding.wallet).available_for(holding.margin_type);
+        let margin = margin_of(open - held) - reserved - freed;
+        let open_loss = open_loss(side, price, quantity, mark);
+        if available >= margin + open_loss {
             return Ok(());
         }
         let lacked = Some(MarginLacked { account, instrument, available, margin, open_loss });
@@ -270,20 +364,22 @@ pub(super) fn check_minimum_notional(
 /// PERCENT_PRICE limits only the direction in which an order would lose at the mark.
 #[inline(always)]
 fn check_mark_limits(new: &OrderRequest, market: &Market) -> CheckResult {
-    if !market.rules.has(filter::PERCENT_PRICE) || !new.kind.is_limit() {
+    let price =
+        if new.kind.is_limit() { Some(new.price) } else { market.best_price(new.side.opposite()) };
+    let Some(price) = price.filter(|_| market.rules.has(filter::PERCENT_PRICE)) else {
         return Ok(());
-    }
+    };
     let (band, mark) = (&market.definition().filters.percent_price, market.contract().prices.mark);
-    match new.side {
-        Side::Buy => require(
-            !is_above(new.price, mark, band.multiplier_up),
-            RejectReason::PriceAboveMarkLimit,
-        ),
-        Side::Sell => require(
-            !is_below(new.price, mark, band.multiplier_down),
-            RejectReason::PriceBelowMarkLimit,
-        ),
-    }
+    let (is_beyond, reason) = match new.side {
+        Side::Buy => (is_above(price, mark, band.multiplier_up), RejectReason::PriceAboveMarkLimit),
+        Side::Sell => {
+            (is_below(price, mark, band.multiplier_down), RejectReason::PriceBelowMarkLimit)
+        }
+    };
+    require(
+        !is_beyond,
+        if new.kind.is_limit() { reason } else { RejectReason::BestPriceBeyondMarkLimit },
+    )
 }
 
 /// The price at which the filters value an order.

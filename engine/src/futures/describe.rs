@@ -1,5 +1,6 @@
 //! The state of futures as tools and read models see it.
 
+use super::state::AlgoPhase;
 use crate::engine::Engine;
 use crate::futures::state::Holding;
 use crate::matching::slab::Order;
@@ -92,6 +93,11 @@ impl Engine {
             }
         }
         out.extend(self.open_algo_orders().into_iter().map(Event::from));
+        out.extend(self.futures.options.values().map(|it| Event::from(*it)));
+        let trailing = self.futures.algos.iter().filter(|it| it.1.phase == AlgoPhase::Trailing);
+        out.extend(
+            trailing.map(|(&algo, it)| AlgoActivated { account: it.request.account, algo }.into()),
+        );
     }
 
     fn all_holdings(&self) -> impl Iterator<Item = &Holding> {

@@ -33,6 +33,18 @@ impl Engine {
             let are_houses = houses.all(|account| self.futures.account(account).is_house);
             ensure(are_houses, || format!("contract {instrument} lacks a house account"))?;
         }
+        for &(order, algo) in self.futures.options.keys() {
+            let is_open = match self.orders.find(order) {
+                Some(index) => {
+                    algo == AlgoId::NONE
+                        && self.orders.extra(index).is_some_and(|it| it.contract.is_some())
+                }
+                None => order == OrderId::NONE && self.futures.algos.contains_key(&algo),
+            };
+            ensure(is_open, || {
+                format!("order {order} or algo order {algo} has options, and is not open")
+            })?;
+        }
         self.futures.holdings.iter().try_for_each(|holding| self.check_holding(holding))?;
         let is_user_wallet =
             |it: &Entry| it.account != AccountId::VENUE && self.futures.is_wallet(it.asset);

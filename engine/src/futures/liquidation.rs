@@ -1,7 +1,7 @@
-//! Liquidation: closing positions in the book, and handing the rest to insurance
-//! (docs/internals/rules-futures.md §26).
+//! Forced closes. A liquidation trades in the book and hands the rest to insurance, which takes all of a delisted or
+//! auto-deleveraged position (docs/internals/rules-futures.md §26 and 31).
 
-use crate::engine::{EVENTS_PER_COMMAND_MAX, Engine};
+use crate::engine::{CheckResult, EVENTS_PER_COMMAND_MAX, Engine, require};
 use crate::futures::risk::MarginGroup;
 use crate::futures::settle::{Execution, PositionKey};
 use crate::futures::state::Holding;
@@ -96,50 +96,95 @@ impl Engine {
     ) -> Amount {
         let position = |engine: &Engine| engine.futures.holding(key.0).positions[key.1 as usize];
         let before = position(self);
-        let index = self.accept_liquidation_order(key, price, out);
+        let index = self.accept_forced_order(key, OrderSource::Liquidation, (price, None), out);
         if self.match_contract_order(Taker::of(&self.orders, index), out) {
             self.take_over(index, out);
         } else if !position(self).is_flat() {
             // Matching has expired the order, because its next trade would have had no value.
-            let index = self.accept_liquidation_order(key, price, out);
+            let index = self.accept_forced_order(key, OrderSource::Liquidation, (price, None), out);
             self.take_over(index, out);
         }
         (before.cost + position(self).realised_total - before.realised_total).abs()
     }
 
-    fn accept_liquidation_order(
+    pub(crate) fn deleverage_position(
+        &mut self,
+        command: &DeleveragePosition,
+        out: &mut impl EventSink,
+    ) -> CheckResult {
+        let DeleveragePosition { account, instrument, position_side, quantity, price, .. } =
+            *command;
+        let mark = self.check_holder(account, instrument)?.prices.mark;
+        require(!self.futures.account(account).is_house, RejectReason::HouseAccount)?;
+        let holding = self.find_holding(account, instrument);
+        let size =
+            holding.map_or(Amount::ZERO, |it| it.positions[position_side as usize].quantity.abs());
+        require(!size.is_zero(), RejectReason::NoPosition)?;
+        require(Amount::from(quantity) <= size, RejectReason::InvalidQuantity)?;
+        require(price <= CONTRACT_PRICE_MAX, RejectReason::InvalidPrice)?;
+        let key = (self.ensure_holding(account, instrument), position_side);
+        self.close_orders_of(key.0, (OrderStatus::Expired, CloseReason::Deleveraging), out);
+        let terms =
+            (if price.is_zero() { mark } else { price }, Some(quantity).filter(|it| !it.is_zero()));
+        self.close_against_insurance(key, OrderSource::Deleveraging, terms, out);
+        Ok(())
+    }
+
+    /// Without a quantity it closes the whole position.
+    pub(super) fn close_against_insurance(
         &mut self,
         key: PositionKey,
-        price: Price,
+        source: OrderSource,
+        (price, quantity): (Price, Option<Quantity>),
+        out: &mut impl EventSink,
+    ) {
+        let size = |engine: &Engine| {
+            engine.futures.holding(key.0).positions[key.1 as usize].quantity.abs()
+        };
+        let left = quantity.map_or(Amount::ZERO, |it| size(self) - it.into());
+        let index = self.accept_forced_order(key, source, (price, quantity), out);
+        self.take_over(index, out);
+        assert!(size(self) == left, "a close by {source} leaves {}, not {left}", size(self));
+    }
+
+    fn accept_forced_order(
+        &mut self,
+        key: PositionKey,
+        source: OrderSource,
+        (price, quantity): (Price, Option<Quantity>),
         out: &mut impl EventSink,
     ) -> OrderIndex {
         let holding = self.futures.holding(key.0);
         let Holding { account, instrument, owner, .. } = *holding;
         let position = &holding.positions[key.1 as usize];
-        let name = format!("autoclose-{}", self.last_order.next());
+        let id = self.last_order.next().0;
+        let name = match source {
+            OrderSource::Deleveraging => "adl_autoclose".into(),
+            OrderSource::Delisting => format!("settlement_autoclose-{}", id % 10_u64.pow(15)),
+            _ => format!("autoclose-{id}"),
+        };
+        let size = u64::try_from(position.quantity.0.abs()).expect("orders limit its size");
         let request = OrderRequest {
             account,
             instrument,
             side: position.closing_side().expect("the position is open"),
             time_in_force: TimeInForce::Ioc,
             price,
-            quantity: Quantity(
-                u64::try_from(position.quantity.0.abs()).expect("orders limit its size"),
-            ),
-            client_order_id: ClientOrderId::new(&name).expect("20 digits fit"),
+            quantity: quantity.unwrap_or(Quantity(size)),
+            client_order_id: ClientOrderId::new(&name).expect("it has at most 36 characters"),
             ..OrderRequest::EMPTY
         };
         let terms = ContractTerms {
             position_side: key.1,
             is_reduce_only: true,
-            source: OrderSource::Liquidation,
+            source,
             algo: AlgoId::NONE,
         };
         let hash = self.orders.client_id_hash(Owner::of(&request), &request.client_order_id);
         self.accept_contract_order(&request, terms, (owner, hash), out)
     }
 
-    /// Fills the rest of a liquidation order at its limit, against the insurance account.
+    /// Fills the rest of a forced order at its limit, against the insurance account.
     fn take_over(&mut self, index: OrderIndex, out: &mut impl EventSink) {
         let Order { id: order, account, instrument, side, price, remaining: quantity, .. } =
             *self.orders.get(index);

@@ -18,6 +18,7 @@ mod funds;
 mod invariants;
 mod liquidation;
 pub(crate) mod mark_path;
+mod options;
 mod orders;
 mod prices;
 pub(crate) mod records;

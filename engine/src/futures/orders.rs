@@ -1,5 +1,6 @@
 //! The lifecycle of orders on contracts: placing, modifying and closing them (docs/internals/rules-futures.md §23).
 
+use super::check::check_minimum_notional;
 use crate::engine::{CheckResult, Engine, require};
 use crate::futures::check::{CheckedContractOrder, ContractDraft};
 use crate::matching::order_index::OrderIndex;
@@ -19,12 +20,19 @@ impl Engine {
     pub(crate) fn new_contract_order(
         &mut self,
         new: &NewContractOrder,
+        options: ContractOptions,
+        is_restored: bool,
         out: &mut impl EventSink,
     ) -> CheckResult {
-        let (request, position_side) = (&new.request, new.position_side);
+        let (mut request, position_side) = (&new.request, new.position_side);
+        let matched;
+        if options.price_match != PriceMatch::None {
+            matched = self.with_matched_price(request, options.price_match)?;
+            request = &matched;
+        }
         let is_reduce_only = new.is_reduce_only || position_side.is_closed_by(request.side);
         let terms = ContractTerms { position_side, is_reduce_only, ..ContractTerms::PLAIN };
-        let draft = ContractDraft { request, terms, replaces: None, closes_position: false };
+        let draft = ContractDraft { options, is_restored, ..ContractDraft::new(request, terms) };
         let checked = self.check_new_contract_order(&draft).map_err(|it| it.explain(out))?;
         match new.dry_run {
             true => out.emit(OrderTested { instrument: request.instrument }),
@@ -43,6 +51,13 @@ impl Engine {
     ) {
         let CheckedContractOrder { owner, client_id_hash, quantity } = checked;
         let owner = owner.unwrap_or_else(|| self.add_contract_owner(Owner::of(draft.request)));
+        if draft.options != ContractOptions::NONE {
+            let (account, order) = (draft.request.account, self.last_order.next());
+            self.set_options(
+                ContractOptionsSet { account, order, algo: AlgoId::NONE, options: draft.options },
+                out,
+            );
+        }
         let cut;
         let mut request = draft.request;
         if quantity != request.quantity {
@@ -165,6 +180,9 @@ impl Engine {
         self.count_open(index, Quantity::ZERO);
         let ContractTerms { is_reduce_only, algo, .. } = self.contract_terms(index);
         let Order { id: order, account, instrument, owner, .. } = *self.orders.get(index);
+        if !self.futures.options.is_empty() {
+            self.futures.remove_options(order, AlgoId::NONE);
+        }
         if is_reduce_only {
             self.futures.holding_mut(self.orders.owned(owner).holding).reduce_only_orders -= 1;
         }
@@ -176,9 +194,10 @@ impl Engine {
 
     pub(crate) fn modify_contract_order(
         &mut self,
-        modify: &ModifyContractOrder,
+        command: &ModificationWithOptions,
         out: &mut impl EventSink,
     ) -> CheckResult {
+        let ModificationWithOptions { plain: ref modify, price_match, modify_id, .. } = *command;
         let ModifyContractOrder { account, instrument, order, side, price, quantity, .. } = *modify;
         self.check_contract_identity(account, instrument)?;
         let client_order_id = &modify.client_order_id;
@@ -189,20 +208,32 @@ impl Engine {
             RejectReason::UnsupportedCombination,
         )?;
         require(!quantity.is_zero(), RejectReason::InvalidQuantity)?;
+        let terms = self.contract_terms(index);
+        require(terms.is_reduce_only || !command.is_reduce_only, RejectReason::NotReduceOnly)?;
+        let requested = OrderRequest { price, quantity, ..self.orders.request(index) };
+        let request @ OrderRequest { price, .. } =
+            self.with_matched_price(&requested, price_match)?;
         let is_same = price == before.price && quantity.0 == before.remaining.0 + consumed.0;
         require(!is_same, RejectReason::NoChange)?;
         if quantity <= consumed {
             return self.cancel(index, CancelRestrictions::None, ClientOrderId::EMPTY, out);
         }
-        let request = &OrderRequest { price, quantity, ..self.orders.request(index) };
-        let terms = self.contract_terms(index);
-        let draft = ContractDraft { request, terms, replaces: Some(index), closes_position: false };
+        let draft = ContractDraft { replaces: Some(index), ..ContractDraft::new(&request, terms) };
         let open = self.check_contract_order(&draft).map_err(|it| it.explain(out))?.quantity;
+        if self.is_strict() && !command.is_reduce_only {
+            check_minimum_notional(price, quantity, self.market(instrument))?;
+        }
         let takes = self.market(instrument).is_reached_in_place_of(&before, price);
         if takes && before.kind == OrderKind::LimitMaker {
             return self.cancel(index, CancelRestrictions::None, ClientOrderId::EMPTY, out);
         }
         let (order, wanted) = (before.id, Quantity(quantity.0 - consumed.0));
+        let options =
+            ContractOptions { price_match, ..self.futures.options_of(order, AlgoId::NONE) };
+        self.set_options(ContractOptionsSet { account, order, algo: AlgoId::NONE, options }, out);
+        if command.has_modify_id {
+            out.emit(ModifyIdSet { order, modify_id });
+        }
         if open != wanted {
             out.emit(self.cut_of(before.owner, order, &draft, [wanted, open]));
         }

@@ -68,7 +68,7 @@ impl Engine {
         out.emit(contract.prices);
         if prices.mark != before.mark {
             self.note_mark_change(prices.instrument);
-            self.collect_due_algos(prices.instrument, WorkingType::MarkPrice, prices.mark);
+            self.collect_due_algos(prices.instrument, WorkingType::MarkPrice, prices.mark, out);
         }
     }
 
@@ -121,6 +121,7 @@ impl Engine {
     /// `before` is the time of the previous tick.
     pub(crate) fn pass_futures_time(&mut self, before: Stamp, out: &mut impl EventSink) {
         self.end_countdowns(out);
+        self.expire_dated_orders(out);
         let is_new_second = before.0 / SECOND_NS != self.now.0 / SECOND_NS;
         for at in 0..self.futures.contracts.len() {
             let market = self.market(self.futures.contracts[at]);

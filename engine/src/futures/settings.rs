@@ -108,15 +108,69 @@ impl Engine {
             self.apply_settings(settings, out);
         }
         let key = (self.ensure_holding(account, instrument), side);
-        let position = &mut self.futures.holding_mut(key.0).positions[side as usize];
-        let before = *position;
-        *position = Position { quantity, cost, wallet, expenses: Amount::ZERO, ..before };
-        let amounts = [Amount::ZERO, Amount::ZERO, wallet - before.wallet];
+        let before = self.futures.holding(key.0).positions[side as usize];
+        self.replace_position(
+            key,
+            Position { quantity, cost, wallet, expenses: Amount::ZERO, ..before },
+            Amount::ZERO,
+            out,
+        );
+        Ok(())
+    }
+
+    pub(crate) fn restore_position(
+        &mut self,
+        restore: &RestorePosition,
+        out: &mut impl EventSink,
+    ) -> CheckResult {
+        let RestorePosition { account, instrument, position_side: side, position, debt, .. } =
+            *restore;
+        let Position { quantity, cost, wallet, expenses, realised_total } = position;
+        self.check_holder(account, instrument)?;
+        require(!self.futures.account(account).is_house, RejectReason::HouseAccount)?;
+        if !position.is_flat() {
+            self.check_position_size((account, instrument, side), quantity)?;
+        }
+        check_cost(quantity, cost)?;
+        let is_small = |it: &Amount| (-BRACKET_CAP_MAX..=BRACKET_CAP_MAX).contains(it);
+        require(
+            [wallet, expenses, realised_total, debt].iter().all(is_small) && debt >= Amount::ZERO,
+            RejectReason::InvalidAmount,
+        )?;
+        let is_isolated = self.find_holding(account, instrument).is_some_and(Holding::is_isolated);
+        require(wallet.is_zero() || is_isolated && !position.is_flat(), RejectReason::NotIsolated)?;
+        let key = (self.ensure_holding(account, instrument), side);
+        self.replace_position(key, position, -debt, out);
+        Ok(())
+    }
+
+    fn replace_position(
+        &mut self,
+        key: PositionKey,
+        position: Position,
+        payment: Amount,
+        out: &mut impl EventSink,
+    ) {
+        let holding = self.futures.holding_mut(key.0);
+        let Holding { account, instrument, wallet, .. } = *holding;
+        assert!(
+            position.wallet.is_zero() || holding.is_isolated(),
+            "a cross position of {account} has a wallet"
+        );
+        let before = core::mem::replace(&mut holding.positions[key.1 as usize], position);
+        let amounts = [Amount::ZERO, payment, position.wallet - before.wallet];
         self.book_position_change(key, PositionCause::Operator, amounts, out);
-        self.shift_insurance(instrument, before.quantity - quantity, before.cost - cost, out);
+        self.shift_insurance(
+            instrument,
+            before.quantity - position.quantity,
+            before.cost - position.cost,
+            out,
+        );
         self.after_position_change(key, Amount::ZERO, out);
         self.cut_reduce_only_orders(key.0, out);
-        Ok(())
+        let is_covered =
+            self.ledger.entry(wallet).balance.free >= Amount::ZERO || self.may_owe(account, wallet);
+        assert!(is_covered, "no position carries the debt of account {account}");
     }
 
     /// Returns the settings and the isolated wallet that the position gets.
@@ -131,28 +185,11 @@ impl Engine {
         let is_allowed = account != contract.defined.insurance && !(is_house && sets_settings);
         require(is_allowed, RejectReason::HouseAccount)?;
         let (market, holding) = (self.market(instrument), self.find_holding(account, instrument));
-        require(
-            !contract.prices.mark.is_zero() && !market.is_delisted,
-            RejectReason::MarketClosed,
-        )?;
-        self.check_position_side(account, side)?;
-        let opening = if quantity.0 < 0 { Side::Sell } else { Side::Buy };
-        require(
-            quantity.is_zero() || !side.is_closed_by(opening),
-            RejectReason::PositionSideMismatch,
-        )?;
-        let open = holding.map_or(0, |it| self.orders.owned(it.owner).open[opening as usize].0);
-        let most = i128::from(Quantity::MAX.0) - if is_house { 0 } else { open };
-        require(
-            quantity.is_zero() || (-most..=most).contains(&quantity.0),
-            RejectReason::InvalidQuantity,
-        )?;
+        self.check_position_size((account, instrument, side), quantity)?;
         let is_on_step =
             (quantity.0.unsigned_abs() as u64).is_multiple_of(market.rules.lots.unit());
         require(is_house || is_on_step, RejectReason::LotSize)?;
-        let dearest = scaled(quantity, CONTRACT_PRICE_MAX.0);
-        let costs = dearest.min(Amount::ZERO)..=dearest.max(Amount::ZERO);
-        require(costs.contains(&cost), RejectReason::InvalidPrice)?;
+        check_cost(quantity, cost)?;
         require(
             set.leverage <= contract.definition().leverage_max(),
             RejectReason::InvalidLeverage,
@@ -181,6 +218,31 @@ impl Engine {
             RejectReason::InsufficientBalance,
         )?;
         Ok((PositionSettingsSet { account, instrument, leverage, margin_type }, wallet))
+    }
+
+    fn check_position_size(
+        &self,
+        (account, instrument, side): (AccountId, InstrumentId, PositionSide),
+        quantity: Amount,
+    ) -> CheckResult {
+        let (market, holding) = (self.market(instrument), self.find_holding(account, instrument));
+        let (contract, is_house) = (market.contract(), self.futures.account(account).is_house);
+        require(
+            !contract.prices.mark.is_zero() && !market.is_delisted,
+            RejectReason::MarketClosed,
+        )?;
+        self.check_position_side(account, side)?;
+        let opening = if quantity.0 < 0 { Side::Sell } else { Side::Buy };
+        require(
+            quantity.is_zero() || !side.is_closed_by(opening),
+            RejectReason::PositionSideMismatch,
+        )?;
+        let open = holding.map_or(0, |it| self.orders.owned(it.owner).open[opening as usize].0);
+        let most = i128::from(Quantity::MAX.0) - if is_house { 0 } else { open };
+        require(
+            quantity.is_zero() || (-most..=most).contains(&quantity.0),
+            RejectReason::InvalidQuantity,
+        )
     }
 
     /// Adds to the position of the insurance account. If that leaves it flat, it realises what remains of the cost.
@@ -239,6 +301,13 @@ impl Engine {
     ) {
         let price = self.contract(instrument).prices.mark;
         for key in self.positions_on(instrument) {
+            if self.is_strict()
+                && !self.futures.account(self.futures.holding(key.0).account).is_house
+            {
+                self.close_against_insurance(key, OrderSource::Delisting, (price, None), out);
+            }
+        }
+        for key in self.positions_on(instrument) {
             let position = self.futures.holding(key.0).positions[key.1 as usize];
             let side = position.closing_side().expect("it is open");
             let (quantity, quote) = (position.quantity.abs(), position.notional(price).abs());
@@ -249,4 +318,10 @@ impl Engine {
         // Each notional was cut on its own, and the venue has taken the difference.
         self.venue.market_mut(instrument).contract_mut().realised = Amount::ZERO;
     }
+}
+
+fn check_cost(quantity: Amount, cost: Amount) -> CheckResult {
+    let dearest = scaled(quantity, CONTRACT_PRICE_MAX.0);
+    let costs = dearest.min(Amount::ZERO)..=dearest.max(Amount::ZERO);
+    require(costs.contains(&cost), RejectReason::InvalidPrice)
 }

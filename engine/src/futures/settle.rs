@@ -79,8 +79,7 @@ impl Engine {
             *self.orders.get(index);
         let terms = self.contract_terms(index);
         let key = (self.orders.owned(owner).holding, terms.position_side);
-        let is_free =
-            self.futures.account(account).is_house || terms.source == OrderSource::Liquidation;
+        let is_free = self.futures.account(account).is_house || terms.source.is_forced();
         let rates = self.venue.rates_of(account, self.market(instrument));
         let rate = if is_maker { rates.maker } else { rates.taker };
         let commission = if is_free { Amount::ZERO } else { scaled(quote, rate.into()) };

@@ -54,6 +54,7 @@ impl Engine {
         }
         let waiting = futures.algos.iter().filter(|(_, algo)| algo.phase != AlgoPhase::Due);
         waiting.map(|(id, _)| id).chain(&futures.due).for_each(|algo| self.save_algo(*algo, out));
+        futures.options.values().for_each(|set| encode(set, out));
     }
 
     #[inline]
@@ -89,6 +90,7 @@ impl Engine {
 
     pub(crate) fn is_futures_record(view: &RecordView<'_>) -> bool {
         (ContractState::KIND..=AlgoState::KIND).contains(&view.kind)
+            || view.is::<ContractOptionsSet>()
     }
 
     /// Returns `Ok(None)` if the record contradicts earlier ones.
@@ -100,6 +102,10 @@ impl Engine {
             ContractState::KIND => self.load_contract(&view.decode()?),
             PositionsState::KIND => self.load_positions(&view.decode()?),
             AlgoState::KIND => self.load_algo(&view.decode()?),
+            ContractOptionsSet::KIND => {
+                self.futures.store_options(view.decode()?);
+                Some(())
+            }
             AlgoCountState::KIND => {
                 self.futures.algos_accepted = view.decode::<AlgoCountState>()?.accepted;
                 (self.futures.algos_accepted < u64::MAX / 2).then_some(())

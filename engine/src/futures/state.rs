@@ -166,6 +166,10 @@ pub(crate) struct Futures {
     /// The algo orders that are triggered and have not run yet.
     pub(crate) due: VecDeque<AlgoId>,
     pub(crate) countdowns: BTreeSet<(Stamp, AccountId, InstrumentId)>,
+    /// The options of the open orders and algo orders that have any. One id of each key is `NONE`.
+    pub(crate) options: BTreeMap<(OrderId, AlgoId), ContractOptionsSet>,
+    /// Those with GTD, by their time in seconds.
+    pub(crate) expiries: BTreeSet<(u64, OrderId, AlgoId)>,
     /// The accounts that must be checked for liquidation. Like `Contract::checks`, this only saves work: no event
     /// depends on it, and it is not saved.
     pub(crate) changed: BTreeSet<AccountId>,
@@ -221,6 +225,27 @@ impl Futures {
         if !of.is_changed && !of.is_house {
             of.is_changed = true;
             self.changed.insert(account);
+        }
+    }
+
+    pub(crate) fn options_of(&self, order: OrderId, algo: AlgoId) -> ContractOptions {
+        self.options.get(&(order, algo)).map_or(ContractOptions::NONE, |it| it.options)
+    }
+
+    pub(crate) fn store_options(&mut self, set: ContractOptionsSet) {
+        let ContractOptionsSet { order, algo, options, .. } = set;
+        self.remove_options(order, algo);
+        if options != ContractOptions::NONE {
+            self.options.insert((order, algo), set);
+        }
+        if options.good_till_s != 0 {
+            self.expiries.insert((options.good_till_s, order, algo));
+        }
+    }
+
+    pub(crate) fn remove_options(&mut self, order: OrderId, algo: AlgoId) {
+        if let Some(set) = self.options.remove(&(order, algo)) {
+            self.expiries.remove(&(set.options.good_till_s, order, algo));
         }
     }
 }

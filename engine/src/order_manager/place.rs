@@ -1,6 +1,6 @@
 //! Placement of orders: acceptance, matching, resting and triggering (docs/internals/rules.md §4 and 8).
 
-use crate::engine::{CheckResult, Engine, RULES_VALUE};
+use crate::engine::{CheckResult, Engine, RULES_VALUE, require};
 use crate::matching::book::Level;
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
@@ -45,6 +45,32 @@ impl Engine {
         out: &mut impl EventSink,
     ) -> CheckResult {
         self.any_order(&new.request, &new.terms, new.dry_run, out)
+    }
+
+    #[cold]
+    pub(crate) fn restore_order(
+        &mut self,
+        new: &NewOrderWithTerms,
+        out: &mut impl EventSink,
+    ) -> CheckResult {
+        use protocol::instrument::filter::{
+            MIN_NOTIONAL, NOTIONAL, PERCENT_PRICE, PERCENT_PRICE_BY_SIDE,
+        };
+        let instrument = new.request.instrument;
+        let definition =
+            *self.venue.market(instrument).ok_or(RejectReason::UnknownInstrument)?.definition();
+        require(!new.dry_run, RejectReason::UnsupportedCombination)?;
+        let (mut relaxed, mut draft) = (definition, Draft::new(&new.request, new.terms));
+        relaxed.filters.present &= !(MIN_NOTIONAL | NOTIONAL);
+        // In an auction, the other two limit what a market order may pay.
+        if new.request.kind.is_limit() {
+            relaxed.filters.present &= !(PERCENT_PRICE | PERCENT_PRICE_BY_SIDE);
+        }
+        self.venue.market_mut(instrument).define(&relaxed);
+        let checked = self.check(&mut draft);
+        self.venue.market_mut(instrument).define(&definition);
+        self.place(&draft, checked?, out);
+        Ok(())
     }
 
     #[inline(never)]

@@ -353,6 +353,7 @@ impl Engine {
         RecordLayout::of::<AlgoState>(),
         RecordLayout::of::<futures::ContractTermsSet>(),
         RecordLayout::of::<FillableVolumeState>(),
+        RecordLayout::of::<futures::ContractOptionsSet>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -365,6 +366,7 @@ impl Engine {
         const RULES_6_KINDS: usize = 35;
         const RULES_7_KINDS: usize = 36;
         const RULES_8_KINDS: usize = 42;
+        const RULES_9_KINDS: usize = 43;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -372,6 +374,7 @@ impl Engine {
             rules::RULES_SYNTHETIC_BOOK => schemas()[RULES_6_KINDS - 1],
             rules::RULES_FIX => schemas()[RULES_7_KINDS - 1],
             rules::RULES_FUTURES => schemas()[RULES_8_KINDS - 1],
+            rules::RULES_RECORDED_VOLUME | rules::RULES_LEADER_SLOT => schemas()[RULES_9_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use engine::Engine;
+use protocol::futures::OrderSource;
 use protocol::futures::*;
 use protocol::*;
 use random_market::{RandomLog, Shape, slots};
@@ -27,11 +28,16 @@ fn random_log(seed: u64) -> RandomLog {
 
 /// Runs a random log through engine and model, and passes the events of each command to `on_events`. The model
 /// checks the sums of the rules after every command, and the engine its invariants.
-fn compare(seed: u64, commands: u64, mut on_events: impl FnMut(&[Event])) -> Result<(), String> {
+fn compare(seed: u64, rules: u32, mut on_events: impl FnMut(&[Event])) -> Result<(), String> {
     let (mut log, mut pair, mut slots, mut story) =
         (random_log(seed), Pair::new(), slots(), Story::new());
-    for sequence in 1..=commands {
-        let (stamp, command) = slots.resolve(&log.next());
+    for sequence in 1..=COMMANDS {
+        let (stamp, mut command) = slots.resolve(&log.next());
+        match &mut command {
+            Command::Genesis(it) if it.rules == engine::RULES_VERSION => it.rules = rules,
+            Command::SetRules(it) if it.rules == engine::RULES_VERSION => it.rules = rules,
+            _ => {}
+        }
         let applied = catch_unwind(AssertUnwindSafe(|| {
             let events = pair.apply(stamp, &command).map_err(|differ| differ.to_string())?;
             pair.engine.check_invariants();
@@ -80,6 +86,9 @@ impl Coverage {
                 PositionCause::Fill => format!("fill {}", it.position_side),
                 cause => cause.to_string(),
             },
+            Event::ContractTermsSet(it) if it.terms.source == OrderSource::Delisting => {
+                "delisting".into()
+            }
             Event::ReduceOnlyCut(it) if it.quantity.is_zero() => "cut to 0".into(),
             Event::ReduceOnlyCut(_) => "cut".into(),
             Event::AlgoChanged(it) => format!("algo {}", it.status),
@@ -97,7 +106,8 @@ impl Coverage {
             fill BOTH, fill LONG, fill SHORT, cut, cut to 0, algo TRIGGERED, algo FINISHED, algo REJECTED, \
             algo EXPIRED, algo CANCELED, closed ReduceOnly, closed Liquidation, closed Countdown, \
             ContractDefined, ContractPricesSet, FundingSettled, PositionSettingsSet, PositionModeSet, \
-            FundsMoved, ContractTermsSet, MarginLacked, AlgoAccepted, CountdownSet, PositionTakenOver";
+            FundsMoved, ContractTermsSet, MarginLacked, AlgoAccepted, CountdownSet, PositionTakenOver, \
+            ContractOptionsSet, AlgoActivated, ModifyIdSet, OrderIdsSkipped, closed GoodTillDate, closed Deleveraging";
         let is_rare = |case: &&str| self.counts.get(*case).is_none_or(|count| *count < 10);
         let rare: Vec<_> = CASES.split(", ").filter(is_rare).collect();
         assert!(rare.is_empty(), "fewer than 10 of {rare:?} in {:?}", self.counts);
@@ -109,7 +119,7 @@ impl Coverage {
 
 /// Whether only commands of futures are rejected for this reason.
 pub(crate) fn is_of_futures(reason: RejectReason) -> bool {
-    (RejectReason::PositionSideMismatch..=RejectReason::InvalidCallbackRate).contains(&reason)
+    (RejectReason::PositionSideMismatch..=RejectReason::NotReduceOnly).contains(&reason)
 }
 
 #[test]
@@ -117,10 +127,21 @@ fn random_commands_give_equal_events_and_reach_every_case() {
     let (mut coverage, mut failures) = (Coverage::default(), Vec::new());
     for seed in 0..20 {
         let observe = |events: &[Event]| events.iter().for_each(|event| coverage.observe(event));
-        failures.extend(compare(seed, COMMANDS, observe).err());
+        failures.extend(compare(seed, engine::RULES_VERSION, observe).err());
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
     coverage.check();
+}
+
+#[test]
+fn random_commands_give_equal_events_under_the_released_rules() {
+    let mut coverage = Coverage::default();
+    for seed in 0..6 {
+        compare(seed, 8, |events| events.iter().for_each(|event| coverage.observe(event))).unwrap();
+    }
+    assert!(
+        coverage.counts.contains_key("delisting") && !coverage.counts.contains_key("AlgoActivated")
+    );
 }
 
 /// Futures get a tenth of `OUTCRY_SOAK_COMMANDS`. `OUTCRY_SEED=N` begins with another seed.
@@ -129,7 +150,7 @@ fn soak_of_random_commands_gives_equal_events() {
     let commands = std::env::var("OUTCRY_SOAK_COMMANDS").map_or(0, |text| text.parse().unwrap());
     for run in 0..=commands / 10 / COMMANDS {
         let seed = test_support::seed().wrapping_add(999 + run);
-        compare(seed, COMMANDS, |_| {}).unwrap_or_else(|wrong| panic!("{wrong}"));
+        compare(seed, engine::RULES_VERSION, |_| {}).unwrap_or_else(|wrong| panic!("{wrong}"));
     }
 }
 

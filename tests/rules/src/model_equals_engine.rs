@@ -185,8 +185,13 @@ mod random_markets {
             assert!(reasons.iter().any(|(found, _)| *found == part), "{part} never refused");
         }
         // The tests of futures reach these.
-        let of_futures =
-            [CloseReason::ReduceOnly, CloseReason::Liquidation, CloseReason::Countdown];
+        let of_futures = [
+            CloseReason::ReduceOnly,
+            CloseReason::Liquidation,
+            CloseReason::Countdown,
+            CloseReason::GoodTillDate,
+            CloseReason::Deleveraging,
+        ];
         let closed = CloseReason::ALL
             .iter()
             .filter(|it| !of_futures.contains(it))

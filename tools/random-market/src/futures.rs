@@ -144,11 +144,66 @@ impl FuturesMarket {
             92..96 => self.funds(account, contract),
             _ => self.operator_command(account, contract),
         };
+        let line = if self.random.one_in(5) { self.with_options(line, contract) } else { line };
         let mut command = self.parse(&line);
         if self.random.chance(self.shape.bad_per_mille.into(), 1_000) {
             spoil(&mut self.random, &mut command);
         }
         command
+    }
+
+    /// Adds options to the line of an order, an algo order or a modification.
+    fn with_options(&mut self, line: String, contract: usize) -> String {
+        let mut words = Vec::from_iter(line.split_whitespace());
+        let option = match (words.get(1).copied(), self.random.below(6)) {
+            (Some("futures" | "algo" | "reprice"), 0 | 1)
+                if let Some(at) = words.iter().position(|it| *it == "@") =>
+            {
+                words[at + 1] = "0";
+                format!(
+                    "match={}",
+                    self.random.pick(&["queue", "queue", "opponent", "queue_5", "opponent_5"])
+                )
+            }
+            (Some("reprice"), number) => {
+                format!("modify_id={number} {}", self.random.pick(&["", "only_if_reducing"]))
+            }
+            (Some("futures" | "algo"), 2) => {
+                format!("restored extreme={}", self.price(contract, -5..5))
+            }
+            (Some("algo"), 0..5) => "with_position".to_owned(),
+            (Some("futures" | "algo"), _) => {
+                format!("good_till={}", self.now.0 / SECOND_NS + self.random.below(20))
+            }
+            _ => return line,
+        };
+        format!("extended {} {option}", words.join(" "))
+    }
+
+    /// Auto-deleverages or restores one of the open positions.
+    fn force_position(&mut self) -> String {
+        let at = self.random.place(self.positions.len().max(1));
+        let Some((&(account, contract, side), &quantity)) = self.positions.iter().nth(at) else {
+            return "tick".into();
+        };
+        let (position, price) = (
+            format!("account:{account} {}", CONTRACTS[contract].symbol),
+            self.price(contract, -20..20),
+        );
+        let part = Amount(self.random.pick(&[0, quantity / 2, quantity, 2 * quantity]));
+        let words = match self.random.pick(&[
+            "",
+            "",
+            "",
+            "wallet=-1",
+            "wallet=30",
+            "expenses=2 realised=-3",
+            "debt=5",
+        ]) {
+            "" => format!("deleverage {position} {} price={price}", part.abs()),
+            values => format!("restore {position} {part} cost {} {values}", scaled(part, price.0)),
+        };
+        format!("futures {words} position={side}")
     }
 
     pub(crate) fn observe(&mut self, event: &Event) {
@@ -297,7 +352,7 @@ impl FuturesMarket {
                 (quantity, position) = (Quantity::ZERO, position.trim_start_matches("reduce_only"));
                 format!("trigger={trigger} close_position")
             }
-            _ => format!("trigger={trigger}"),
+            _ => format!("trigger={trigger} {}", self.random.pick(&["", "protect_price"])),
         };
         let (symbol, watched) = (CONTRACTS[contract].symbol, self.random.pick(&["", "on_mark"]));
         let options = self.options();
@@ -413,7 +468,12 @@ impl FuturesMarket {
     fn operator_command(&mut self, account: AccountId, contract: usize) -> String {
         let template = &CONTRACTS[contract];
         let symbol = template.symbol;
-        match self.random.below(32) {
+        match self.random.below(39) {
+            32..37 => self.force_position(),
+            37 => format!("order_ids {}", 1_u64 << self.random.pick(&[3, 31, 32, 53, 62, 63])),
+            38 => format!(
+                "extended account:{account} buy BTCUSDT 0.0001 @ 1000 id=rest without_terms restored"
+            ),
             0..10 => self.set_position(account, contract),
             10..18 => {
                 let time =

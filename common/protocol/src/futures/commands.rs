@@ -1,5 +1,8 @@
 //! The commands of futures. Orders on contracts are canceled with the same commands as spot orders.
 
+use super::enums::PriceMatch;
+use super::orders::ContractOptions;
+use super::position::Position;
 use crate::envelope::Envelope;
 use crate::futures::contract::ContractDefinition;
 use crate::futures::enums::{MarginType, PositionSide, PriceMode};
@@ -184,5 +187,87 @@ record! { 0x016e, length 92,
         /// Without it, an isolated position gets the initial margin of its cost.
         pub has_wallet: bool,
         pub wallet: Amount,
+    }
+}
+
+record! { 0x016f, length 130,
+    pub struct ContractOrderWithOptions {
+        pub plain: NewContractOrder,
+        pub options: ContractOptions,
+        /// A revert places it again, so filters, limits and margin are not checked.
+        pub is_restored: bool,
+    }
+}
+
+record! { 0x0170, length 132,
+    pub struct AlgoOrderWithOptions {
+        pub plain: NewAlgoOrder,
+        pub options: ContractOptions,
+        /// A revert places it again, so filters and the current price are not checked.
+        pub is_restored: bool,
+        /// The price from which a restored trailing stop trails; 0 if it was not activated.
+        pub extreme: Price,
+    }
+}
+
+record! { 0x0171, length 111,
+    pub struct ModificationWithOptions {
+        pub plain: ModifyContractOrder,
+        pub price_match: PriceMatch,
+        /// The order must be reduce-only, and may then be below the minimum notional.
+        pub is_reduce_only: bool,
+        pub has_modify_id: bool,
+        pub modify_id: u64,
+    }
+}
+
+record! { 0x0172, length 55,
+    /// An operator auto-deleverages a position: the insurance account takes it, without the book.
+    pub struct DeleveragePosition {
+        pub envelope: Envelope,
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub position_side: PositionSide,
+        /// 0: all of it.
+        pub quantity: Quantity,
+        /// 0: the mark.
+        pub price: Price,
+    }
+}
+
+record! { 0x0173, length 135,
+    /// A revert gives a position all its earlier values. The insurance account takes the opposite change.
+    pub struct RestorePosition {
+        pub envelope: Envelope,
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub position_side: PositionSide,
+        pub position: Position,
+        /// Taken from the cross wallet, to restore a balance below 0.
+        pub debt: Amount,
+    }
+}
+
+impl From<NewContractOrder> for ContractOrderWithOptions {
+    fn from(plain: NewContractOrder) -> Self {
+        Self { plain, options: ContractOptions::NONE, is_restored: false }
+    }
+}
+
+impl From<NewAlgoOrder> for AlgoOrderWithOptions {
+    fn from(plain: NewAlgoOrder) -> Self {
+        Self { plain, options: ContractOptions::NONE, is_restored: false, extreme: Price::ZERO }
+    }
+}
+
+impl From<ModifyContractOrder> for ModificationWithOptions {
+    fn from(plain: ModifyContractOrder) -> Self {
+        Self {
+            plain,
+            price_match: PriceMatch::None,
+            is_reduce_only: false,
+            has_modify_id: false,
+            modify_id: 0,
+        }
     }
 }

@@ -76,6 +76,50 @@ words! {
         Liquidation = "liquidation",
         /// Occurs only in snapshots, because mirrored orders have no `ContractTermsSet`.
         Mirror = "mirror",
+        + Delisting = "delisting",
+        + Deleveraging = "deleveraging",
+    }
+}
+
+impl OrderSource {
+    /// Whether the exchange has placed the order to close a position.
+    pub const fn is_forced(self) -> bool {
+        matches!(
+            self,
+            OrderSource::Liquidation | OrderSource::Delisting | OrderSource::Deleveraging
+        )
+    }
+}
+
+words! {
+    /// The level of the book that gives an order its price: of the opposite side, or of its own.
+    pub enum PriceMatch {
+        None = "NONE",
+        Opponent = "OPPONENT",
+        Opponent5 = "OPPONENT_5",
+        Opponent10 = "OPPONENT_10",
+        Opponent20 = "OPPONENT_20",
+        Queue = "QUEUE",
+        Queue5 = "QUEUE_5",
+        Queue10 = "QUEUE_10",
+        Queue20 = "QUEUE_20",
+    }
+}
+
+impl PriceMatch {
+    /// The side of the book and the number of better levels, for an order of this side.
+    pub const fn level(self, side: Side) -> Option<(Side, usize)> {
+        Some(match self {
+            PriceMatch::None => return None,
+            PriceMatch::Opponent => (side.opposite(), 0),
+            PriceMatch::Opponent5 => (side.opposite(), 4),
+            PriceMatch::Opponent10 => (side.opposite(), 9),
+            PriceMatch::Opponent20 => (side.opposite(), 19),
+            PriceMatch::Queue => (side, 0),
+            PriceMatch::Queue5 => (side, 4),
+            PriceMatch::Queue10 => (side, 9),
+            PriceMatch::Queue20 => (side, 19),
+        })
     }
 }
 

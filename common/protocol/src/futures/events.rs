@@ -1,5 +1,6 @@
 //! The events of futures. Orders on contracts also have the order events of spot.
 
+use super::orders::ContractOptions;
 use crate::futures::contract::ContractDefinition;
 use crate::futures::enums::{AlgoStatus, MarginType, PositionCause, PositionSide};
 use crate::futures::orders::{AlgoRequest, ContractTerms};
@@ -176,7 +177,7 @@ record! { 0x028d, length 74,
 }
 
 record! { 0x028e, length 45,
-    /// The insurance account takes what a liquidation order could not fill. The order's fill follows. It has no
+    /// The insurance account takes what a forced order has not filled. The order's fill follows. It has no
     /// `Trade`, so a `TradeIdsSkipped` precedes this.
     pub struct PositionTakenOver {
         pub order: OrderId,
@@ -188,5 +189,32 @@ record! { 0x028e, length 45,
         pub side: Side,
         pub price: Price,
         pub quantity: Quantity,
+    }
+}
+
+record! { 0x028f, length 30,
+    /// The options of an order or of an algo order; the other id is `NONE`. It precedes the events of its acceptance or
+    /// its modification.
+    pub struct ContractOptionsSet {
+        pub account: AccountId,
+        pub order: OrderId,
+        pub algo: AlgoId,
+        pub options: ContractOptions,
+    }
+}
+
+record! { 0x0290, length 12,
+    /// A trailing stop has begun to trail.
+    pub struct AlgoActivated {
+        pub account: AccountId,
+        pub algo: AlgoId,
+    }
+}
+
+record! { 0x0291, length 16,
+    /// The client's id for the `OrderReplaced` that follows.
+    pub struct ModifyIdSet {
+        pub order: OrderId,
+        pub modify_id: u64,
     }
 }

@@ -1,5 +1,6 @@
 //! The parts of orders and algo orders on contracts.
 
+use super::enums::PriceMatch;
 use crate::futures::enums::{AlgoKind, OrderSource, PositionSide, WorkingType};
 use crate::ids::{AccountId, AlgoId, InstrumentId};
 use crate::number::{Price, Quantity};
@@ -13,6 +14,8 @@ pub const ALGO_ORDERS_MAX: u32 = 200;
 pub const ALGO_ID_BASE: AlgoId = AlgoId(1_000_000_000_000);
 /// The callback rates of a trailing stop, in basis points.
 pub const CALLBACK_RATES: RangeInclusive<u32> = 10..=2_000;
+/// With price protection, an algo order waits while the last price is further from the mark than this fraction of it.
+pub const TRIGGER_PROTECT: u64 = crate::SCALE / 20;
 
 part! {
     /// What an order on a contract has in addition to its `OrderRequest`.
@@ -33,6 +36,26 @@ impl ContractTerms {
         is_reduce_only: false,
         source: OrderSource::Client,
         algo: AlgoId::NONE,
+    };
+}
+
+part! {
+    /// The rarely used parameters of an order or an algo order.
+    pub struct ContractOptions {
+        /// Binance's GTD, in seconds since 1970; otherwise 0.
+        pub good_till_s: u64,
+        /// It applies to a limit order whose price is 0.
+        pub price_match: PriceMatch,
+        /// Binance's GTE_GTC: an algo order needs a position, and expires with it.
+        pub ends_with_position: bool,
+    }
+}
+
+impl ContractOptions {
+    pub const NONE: ContractOptions = ContractOptions {
+        good_till_s: 0,
+        price_match: PriceMatch::None,
+        ends_with_position: false,
     };
 }
 
@@ -61,7 +84,7 @@ part! {
         pub is_reduce_only: bool,
         /// It closes the whole position, and expires with it.
         pub closes_position: bool,
-        /// Stored and shown; it has no effect.
+        /// See [`TRIGGER_PROTECT`].
         pub protects_price: bool,
         pub client_algo_id: ClientOrderId,
     }

@@ -15,6 +15,10 @@
 //! alice algo stop sell 1 @ 94 trigger=95 [callback=100] [on_mark] [ioc] [post_only] [stp=expire_maker]
 //!     [position=long] [reduce_only] [close_position] [protect_price] [id=abc]
 //! alice cancel_algo 1000000000001 | id=abc         alice cancel_algos
+//! futures deleverage alice 2 [price=100] [position=long]               order_ids 9007199254740993
+//! futures restore alice -2 cost -200 [position=short] [wallet=-1] [expenses=1] [realised=5] [debt=3]
+//! extended LINE [good_till=SECONDS] [match=queue_5] [with_position] [restored] [extreme=100]
+//!     [only_if_reducing] [modify_id=7]
 //! ```
 //! `asset:2` can replace the name of an asset. The symbol precedes the first number or order id, and the mode
 //! of `prices`.
@@ -79,14 +83,14 @@ impl StoryParser {
     }
 
     /// Parses the words after `futures position`.
-    pub(super) fn parse_position(&self, words: &mut Words<'_>) -> ParseResult<Command> {
+    pub(super) fn parse_position(&self, words: &mut Words<'_>) -> ParseResult<SetPosition> {
         let account = self.account(words.next("an account")?)?;
         let instrument = self.next_instrument(words, FIRST)?;
         let quantity = next_amount(words)?;
         let cost = if words.take("cost") { next_amount(words)? } else { Amount::ZERO };
         let margin_type = words.option("margin").map(parse_word).transpose()?;
         let wallet = decimal(words, "wallet")?;
-        let command = SetPosition {
+        Ok(SetPosition {
             envelope: ENVELOPE,
             account,
             instrument,
@@ -98,8 +102,82 @@ impl StoryParser {
             margin_type: margin_type.unwrap_or(MarginType::Cross),
             has_wallet: wallet.is_some(),
             wallet: Amount(wallet.unwrap_or(0)),
+        })
+    }
+
+    /// Parses the words after `futures deleverage`.
+    pub(super) fn parse_deleverage(&self, words: &mut Words<'_>) -> ParseResult<Command> {
+        Ok(Command::from(DeleveragePosition {
+            envelope: ENVELOPE,
+            account: self.account(words.next("an account")?)?,
+            instrument: self.next_instrument(words, FIRST)?,
+            quantity: Quantity(parse_units(words.next("a quantity")?)?),
+            position_side: position_side(words)?,
+            price: price(words, "price")?,
+        }))
+    }
+
+    /// Parses the words after `futures restore`.
+    pub(super) fn parse_restore(&self, words: &mut Words<'_>) -> ParseResult<Command> {
+        let SetPosition {
+            envelope,
+            account,
+            instrument,
+            position_side,
+            quantity,
+            cost,
+            wallet,
+            ..
+        } = self.parse_position(words)?;
+        let mut amount = |key| decimal(words, key).map(|it| Amount(it.unwrap_or(0)));
+        let position = Position {
+            quantity,
+            cost,
+            wallet,
+            expenses: amount("expenses")?,
+            realised_total: amount("realised")?,
         };
-        Ok(command.into())
+        Ok(RestorePosition {
+            envelope,
+            account,
+            instrument,
+            position_side,
+            position,
+            debt: amount("debt")?,
+        }
+        .into())
+    }
+
+    /// Parses the words after `extended`.
+    pub(super) fn parse_extended(&mut self, words: &mut Words<'_>) -> ParseResult<Command> {
+        let price_match = words.option("match").map_or(Ok(PriceMatch::None), parse_word)?;
+        let (good_till_s, ends_with_position) =
+            (number(words, "good_till", 0)?, words.flag("with_position"));
+        let options = ContractOptions { good_till_s, price_match, ends_with_position };
+        let (is_restored, extreme) = (words.flag("restored"), price(words, "extreme")?);
+        let (is_reduce_only, has_modify_id) =
+            (words.flag("only_if_reducing"), words.has_option("modify_id"));
+        let modify_id = number(words, "modify_id", 0)?;
+        Ok(match self.parse_command(words)? {
+            Command::NewContractOrder(plain) => {
+                ContractOrderWithOptions { plain, options, is_restored }.into()
+            }
+            Command::NewAlgoOrder(plain) => {
+                AlgoOrderWithOptions { plain, options, is_restored, extreme }.into()
+            }
+            Command::ModifyContractOrder(plain) => ModificationWithOptions {
+                plain,
+                price_match,
+                is_reduce_only,
+                has_modify_id,
+                modify_id,
+            }
+            .into(),
+            Command::NewOrderWithTerms(plain) if is_restored => {
+                command::RestoreOrder { plain }.into()
+            }
+            _ => return Err("this command has no such options".into()),
+        })
     }
 
     /// Parses the words after an account. Returns `None` if they are not about futures.

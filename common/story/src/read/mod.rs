@@ -214,7 +214,14 @@ impl StoryParser {
             "contract" if words.has_option("insurance") => Self::parse_contract(words)?,
             "futures" if words.take("prices") => self.parse_prices(words)?,
             "futures" if words.take("funding") => self.parse_funding(words)?,
-            "futures" if words.take("position") => self.parse_position(words)?,
+            "futures" if words.take("position") => self.parse_position(words)?.into(),
+            "futures" if words.take("deleverage") => self.parse_deleverage(words)?,
+            "futures" if words.take("restore") => self.parse_restore(words)?,
+            "extended" if self.account(words.peek()).is_ok() => self.parse_extended(words)?,
+            "order_ids" if let Ok(next) = words.peek().parse() => {
+                words.next("an id")?;
+                SkipOrderIds { envelope: Envelope::INTERNAL, next: OrderId(next) }.into()
+            }
             "mass" => self.parse_mass_cancel(words)?,
             "configuration" if words.take("item") => {
                 let (item, mut fields) = (next_number(words)?, [0; CONFIGURED_FIELDS_MAX]);

@@ -1,6 +1,6 @@
 //! Splits a line into words and parses values from them.
 
-use protocol::futures::{AlgoKind, MarginType, PositionSide};
+use protocol::futures::{AlgoKind, MarginType, PositionSide, PriceMatch};
 use protocol::*;
 use std::collections::VecDeque;
 
@@ -109,7 +109,7 @@ macro_rules! word {
     })* };
 }
 word!(OrderListKind Side OrderKind TimeInForce StpMode InstrumentStatus KeyKind FeeScope RateLimitKind RateLimitInterval);
-word!(AlgoKind MarginType PositionSide);
+word!(AlgoKind MarginType PositionSide PriceMatch);
 
 pub(super) fn parse_word<W: Word>(text: &str) -> ParseResult<W> {
     W::parse_text(&text.to_ascii_uppercase())

@@ -102,7 +102,55 @@ impl CommandFormatter<'_> {
                     it.duration_ms
                 )
             }
-            _ => Ok(()),
+            Command::DeleveragePosition(it) => {
+                write!(
+                    out,
+                    "futures deleverage {} {}",
+                    self.holder(it.account, it.instrument),
+                    short(it.quantity)
+                )?;
+                write_price("price", it.price, out)?;
+                write_position_side(it.position_side, out)
+            }
+            Command::RestorePosition(it) => self.write_restore(it, out),
+            Command::SkipOrderIds(it) => write!(out, "order_ids {}", it.next),
+            _ => self.write_extended(command, out),
+        }
+    }
+
+    fn write_restore(&self, it: &RestorePosition, out: &mut impl Write) -> fmt::Result {
+        let Position { quantity, cost, wallet, expenses, realised_total } = it.position;
+        write!(out, "futures restore {}", self.holder(it.account, it.instrument))?;
+        write!(out, " {} cost {} wallet={}", short(quantity), short(cost), short(wallet))?;
+        write!(
+            out,
+            " expenses={} realised={} debt={}",
+            short(expenses),
+            short(realised_total),
+            short(it.debt)
+        )?;
+        write_position_side(it.position_side, out)
+    }
+
+    fn write_extended(&self, command: &Command, out: &mut impl Write) -> fmt::Result {
+        let Some(plain) = command.plain() else { return Ok(()) };
+        write!(out, "extended {}", self.command_line(&plain))?;
+        match command {
+            Command::ContractOrderWithOptions(it) => write_options(it.options, it.is_restored, out),
+            Command::AlgoOrderWithOptions(it) => {
+                write_price("extreme", it.extreme, out)?;
+                write_options(it.options, it.is_restored, out)
+            }
+            &Command::ModificationWithOptions(it @ ModificationWithOptions { price_match, .. }) => {
+                write_options(
+                    ContractOptions { price_match, ..ContractOptions::NONE },
+                    false,
+                    out,
+                )?;
+                write_flags(&[(it.is_reduce_only, "only_if_reducing")], out)?;
+                if it.has_modify_id { write!(out, " modify_id={}", it.modify_id) } else { Ok(()) }
+            }
+            _ => out.write_str(" restored"),
         }
     }
 
@@ -224,6 +272,16 @@ impl CommandFormatter<'_> {
                     source => write!(out, " by {source}"),
                 }
             }
+            Event::ContractOptionsSet(it) => {
+                match it.order {
+                    OrderId::NONE => write!(out, "options of algo {}", it.algo)?,
+                    order => write!(out, "options #{order}")?,
+                }
+                write_options(it.options, false, out)
+            }
+            Event::AlgoActivated(it) => write!(out, "algo {} trails", it.algo),
+            Event::ModifyIdSet(it) => write!(out, "modification {} of #{}", it.modify_id, it.order),
+            Event::OrderIdsSkipped(it) => write!(out, "order ids continue at {}", it.next),
             Event::ReduceOnlyCut(it) => {
                 write!(out, "cut #{} from {}", it.order, short(it.quantity_before))?;
                 write!(out, " to {}: position {}", short(it.quantity), short(it.position))?;
@@ -317,4 +375,12 @@ fn write_price(key: &str, price: Price, out: &mut impl Write) -> fmt::Result {
 /// Writes nothing for 0.
 fn write_number(key: &str, number: u64, out: &mut impl Write) -> fmt::Result {
     if number == 0 { Ok(()) } else { write!(out, " {key}={number}") }
+}
+
+fn write_options(options: ContractOptions, is_restored: bool, out: &mut impl Write) -> fmt::Result {
+    write_number("good_till", options.good_till_s, out)?;
+    if options.price_match != PriceMatch::None {
+        write!(out, " match={}", lower(options.price_match.as_str()))?;
+    }
+    write_flags(&[(options.ends_with_position, "with_position"), (is_restored, "restored")], out)
 }

@@ -261,6 +261,7 @@ impl Exchange {
                         (slot.incarnation, slot.number) = (admitted.incarnation, 0);
                     }
                 }
+                Event::OrderIdsSkipped(skipped) => self.last_order = OrderId(skipped.next.0 - 1),
                 Event::OrderAccepted(accepted) => self.accept(accepted.order),
                 Event::OrderAcceptedWithTerms(accepted) => self.accept(accepted.order),
                 Event::OrderListAccepted(accepted) => {

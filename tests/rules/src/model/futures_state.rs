@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::futures::*;
-use protocol::{AccountId, AlgoId, InstrumentId, Price, Stamp};
+use protocol::{AccountId, AlgoId, InstrumentId, OrderId, Price, Stamp};
 
 /// Identifies a position.
 pub(super) type Key = (AccountId, InstrumentId, PositionSide);
@@ -21,6 +21,10 @@ pub(super) struct Futures {
     /// Algo orders that are triggered and have not placed their order yet.
     pub(super) triggered: Vec<AlgoId>,
     pub(super) countdowns: BTreeMap<(AccountId, InstrumentId), Stamp>,
+    /// Those of closed orders and algo orders stay.
+    pub(super) options: BTreeMap<(OrderId, AlgoId), ContractOptions>,
+    /// The current command restores an order.
+    pub(super) is_restoring: bool,
 }
 
 #[derive(Clone, Copy)]

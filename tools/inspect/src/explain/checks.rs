@@ -57,6 +57,8 @@ impl RequestedOrder {
 
 /// The orders that a command requests. Empty if it places none.
 pub(super) fn requested_orders(command: &Command) -> Vec<RequestedOrder> {
+    let plain = command.plain();
+    let command = plain.as_ref().unwrap_or(command);
     match command {
         Command::NewOrder(it) => vec![RequestedOrder::new(&it.request, &OrderTerms::NONE)],
         Command::NewOrderWithTerms(it) => vec![RequestedOrder::new(&it.request, &it.terms)],
@@ -319,6 +321,9 @@ const STATE: &[Check] = &[
 ];
 
 const CONTRACT_REQUEST: &[Check] = &[
+    only("price from the book", &[NoMatchingLevel], |it| {
+        it.any(|it| it.request.kind.is_limit() && it.request.price.is_zero())
+    }),
     always("price", &[InvalidPrice]),
     always("quantity", &[InvalidQuantity]),
     always("client order id", &[InvalidClientOrderId]),
@@ -340,9 +345,11 @@ const CONTRACT_FILTERS: &[Check] = &[
 
 const CONTRACT_STATE: &[Check] = &[
     always("position side", &[PositionSideMismatch]),
-    only("PERCENT_PRICE", &[PriceAboveMarkLimit, PriceBelowMarkLimit], |it| {
-        it.has(filter::PERCENT_PRICE) && it.has_limit()
-    }),
+    only(
+        "PERCENT_PRICE",
+        &[PriceAboveMarkLimit, PriceBelowMarkLimit, BestPriceBeyondMarkLimit],
+        |it| it.has(filter::PERCENT_PRICE),
+    ),
     always("duplicate client order id", &[DuplicateClientOrderId]),
     only("MIN_NOTIONAL", &[MinNotional], |it| it.has(filter::MIN_NOTIONAL) && !it.reduces()),
     only("reduce-only", &[NothingToReduce, PositionCovered], |it| it.reduces()),
@@ -364,6 +371,7 @@ const ALGO_STATE: &[Check] = &[
     always("position side", &[PositionSideMismatch]),
     always("duplicate client algo id", &[DuplicateClientOrderId]),
     only("position to close", &[NoPosition], |it| !it.has_quantity()),
+    only("other order that closes it", &[DuplicateClosingOrder], |it| !it.has_quantity()),
     only("MIN_NOTIONAL", &[MinNotional], |it| it.has(filter::MIN_NOTIONAL) && !it.reduces()),
     always("would trigger immediately", &[WouldTriggerImmediately]),
 ];
@@ -372,6 +380,8 @@ const ALGO_STATE: &[Check] = &[
 const RULES_OF_TESTS: u32 = 3;
 
 fn checks_of(command: &Command, rules: u32) -> &'static [&'static [Check]] {
+    let plain = command.plain();
+    let command = plain.as_ref().unwrap_or(command);
     match command {
         Command::CancelReplace(_) => {
             &[ENVELOPE, IDENTITY, CANCEL_REPLACE, REQUEST, COUNTS, RISK, CANCEL, STATE]

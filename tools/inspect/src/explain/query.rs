@@ -30,7 +30,7 @@ impl OrderQuery {
         if is_number {
             let id = text.parse().ok().filter(|id| *id > 0);
             let Some(id) = id else { bail!("{text} is no order id: they count from 1") };
-            return Ok(match AlgoId(id) > ALGO_ID_BASE {
+            return Ok(match (ALGO_ID_BASE.0 + 1..2 * ALGO_ID_BASE.0).contains(&id) {
                 true => OrderQuery::Algo(AlgoId(id)),
                 false => OrderQuery::Order(OrderId(id)),
             });

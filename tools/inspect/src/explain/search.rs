@@ -8,7 +8,10 @@ use engine::Engine;
 use node::offline::{Commands, Folder, ReplayStart};
 use protocol::command::{NewOrder, NewOrderWithTerms, OrderRequest, OrderTerms};
 use protocol::event::{CommandRefused, OrderListAccepted};
-use protocol::futures::{AlgoAccepted, AlgoStatus, ContractTerms, NewContractOrder, OrderSource};
+use protocol::futures::{
+    AlgoAccepted, AlgoStatus, ContractOrderWithOptions, ContractTerms, NewContractOrder,
+    OrderSource,
+};
 use protocol::*;
 
 use super::checks::{RequestedOrder, checks, requested_orders};
@@ -269,7 +272,14 @@ impl Search {
                 let requested = RequestedOrder { request: *request, terms: *terms, contract };
                 let mut trail = self.trail(order, at, command, &requested);
                 // The checks of the command are not those of the orders that it triggers.
-                let is_requested = matches!(command, Command::NewContractOrder(_));
+                let is_requested = matches!(
+                    command,
+                    Command::NewContractOrder(_)
+                        | Command::ContractOrderWithOptions(ContractOrderWithOptions {
+                            is_restored: false,
+                            ..
+                        })
+                );
                 if contract.is_none_or(|it| is_requested && it.source == OrderSource::Client) {
                     trail.checks = checks(command, None, &self.facts);
                 }
@@ -339,7 +349,7 @@ impl Search {
         let requested =
             orders.iter().find(|requested| requested.request.client_order_id == name)?;
         let mut trail = self.trail(OrderId::NONE, at, command, requested);
-        if let Command::NewAlgoOrder(_) = command {
+        if let Command::NewAlgoOrder(_) | Command::AlgoOrderWithOptions(_) = command {
             trail.headline = trail.entry.words.clone();
         }
         trail.phase = if tests { OrderPhase::Tested } else { OrderPhase::Rejected };

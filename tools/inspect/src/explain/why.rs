@@ -119,6 +119,8 @@ fn closed(trail: &AuditTrail, reason: CloseReason, facts: &VenueFacts) -> String
             "it may only reduce the position, and no part of that was left for it".to_owned()
         }
         CloseReason::Liquidation => "a position of its account was liquidated".to_owned(),
+        CloseReason::GoodTillDate => "its goodTillDate had come".to_owned(),
+        CloseReason::Deleveraging => "its account was auto-deleveraged".to_owned(),
         CloseReason::Countdown => "its owner did not renew the countdown in time".to_owned(),
         CloseReason::PriceRange => {
             format!("the next price is outside of the price range: {}", against_limit(trail))

@@ -49,7 +49,7 @@ pub(super) fn command(
         request.stp_mode = StpMode::ExpireMaker;
     }
     let is_reduce_only = choices.byte() >= 208;
-    match choices.byte() {
+    let plain = match choices.byte() {
         0..104 => {
             NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run: false }
                 .into()
@@ -118,6 +118,54 @@ pub(super) fn command(
             SetCountdown { envelope, account, instrument, duration_ms: choices.extreme() }.into()
         }
         _ => redefined_contract(choices).into(),
+    };
+    if choices.byte() < 192 { plain } else { of_version_11(choices, plain) }
+}
+
+/// Returns the command with options, or a related command of rules version 11.
+fn of_version_11(choices: &mut Choices<'_>, plain: Command) -> Command {
+    let price_match =
+        if choices.byte() < 160 { PriceMatch::None } else { choices.pick(PriceMatch::ALL) };
+    let good_till_s = if choices.byte() < 160 { 0 } else { choices.extreme() };
+    let options =
+        ContractOptions { good_till_s, price_match, ends_with_position: choices.byte() >= 224 };
+    let (is_restored, price) = (choices.byte() < 128, Price(price(choices)));
+    match plain {
+        Command::NewContractOrder(plain) => {
+            ContractOrderWithOptions { plain, options, is_restored }.into()
+        }
+        Command::NewAlgoOrder(plain) => {
+            AlgoOrderWithOptions { plain, options, is_restored, extreme: price }.into()
+        }
+        Command::ModifyContractOrder(plain) => {
+            ModificationWithOptions { price_match, ..plain.into() }.into()
+        }
+        Command::SetPosition(SetPosition {
+            envelope,
+            account,
+            instrument,
+            position_side,
+            quantity,
+            cost,
+            ..
+        }) => {
+            let [wallet, expenses, realised_total, debt] =
+                [(); 4].map(|()| if choices.byte() < 192 { Amount::ZERO } else { amount(choices) });
+            let position = Position { quantity, cost, wallet, expenses, realised_total };
+            RestorePosition { envelope, account, instrument, position_side, position, debt }.into()
+        }
+        Command::MoveMargin(MoveMargin {
+            envelope, account, instrument, position_side, ..
+        }) => {
+            let quantity = Quantity(quantity(choices));
+            DeleveragePosition { envelope, account, instrument, position_side, quantity, price }
+                .into()
+        }
+        Command::SetCountdown(it) => {
+            protocol::command::SkipOrderIds { envelope: it.envelope, next: OrderId(it.duration_ms) }
+                .into()
+        }
+        other => other,
     }
 }
 

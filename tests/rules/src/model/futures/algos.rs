@@ -51,10 +51,21 @@ fn order_of(algo: AlgoId, it: &AlgoRequest) -> Order {
 }
 
 impl Model {
-    pub(super) fn new_algo_order(&mut self, request: AlgoRequest) -> CheckResult {
+    pub(super) fn new_algo_order(&mut self, command: &AlgoOrderWithOptions) -> CheckResult {
+        let (request, AlgoOrderWithOptions { options, is_restored, .. }) =
+            (command.plain.request, *command);
         let AlgoRequest { account, instrument, trigger_price, closes_position, .. } = request;
         let algo = AlgoId(1_000_000_000_001 + self.futures.algos_accepted);
-        let order = order_of(algo, &request);
+        let is_matched = options.price_match != PriceMatch::None
+            && is_limit(&request)
+            && request.price.is_zero();
+        let order = order_of(
+            algo,
+            &AlgoRequest {
+                price: if is_matched { trigger_price } else { request.price },
+                ..request
+            },
+        );
         self.check_algo_fields(&request, &order)?;
         let own = || self.futures.algos.values().filter(|it| it.request.account == account);
         require(own().count() < 200, MaxNumAlgoOrders)?;
@@ -63,7 +74,13 @@ impl Model {
             own().all(|it| it.request.client_algo_id != request.client_algo_id),
             DuplicateClientOrderId,
         )?;
-        require(!closes_position || self.reducible(order.key(), request.side) > 0, NoPosition)?;
+        let needs_position = closes_position || options.ends_with_position;
+        require(!needs_position || self.reducible(order.key(), request.side) > 0, NoPosition)?;
+        let purpose =
+            |it: &AlgoRequest| (it.instrument, it.position_side, it.kind, it.closes_position);
+        let is_second =
+            closes_position && own().any(|it| purpose(&it.request) == purpose(&request));
+        require(!is_second || is_restored || self.rules < 11, DuplicateClosingOrder)?;
         let last = self
             .instrument(instrument)
             .last_trade
@@ -74,10 +91,20 @@ impl Model {
             self.check_min_notional(&order, price.unwrap_or(watched))?;
         }
         let is_active = trails(&request) && [Price::ZERO, watched].contains(&trigger_price);
-        require(is_active || !is_reached(&request, watched), WouldTriggerImmediately)?;
+        require(
+            is_restored || is_active || !is_reached(&request, watched),
+            WouldTriggerImmediately,
+        )?;
         self.futures.algos_accepted += 1;
-        self.futures.algos.insert(algo, Algo { request, extreme: is_active.then_some(watched) });
+        let restored =
+            Some(command.extreme).filter(|it| is_restored && trails(&request) && !it.is_zero());
+        let extreme = restored.or(is_active.then_some(watched));
+        self.futures.algos.insert(algo, Algo { request, extreme });
+        self.set_options(account, (OrderId::NONE, algo), options);
         self.emit(AlgoAccepted { algo, request });
+        if extreme.is_some() && self.rules >= 11 {
+            self.emit(AlgoActivated { account, algo });
+        }
         Ok(())
     }
 
@@ -95,6 +122,9 @@ impl Model {
         let is_missing = trigger_price.is_zero() && !trails(request);
         require(!is_missing && trigger_price.0 <= 1_000_000_000 * SCALE, InvalidStopPrice)?;
         require(!trails(request) || (10..=2_000).contains(&callback_rate), InvalidCallbackRate)?;
+        if self.futures.is_restoring {
+            return Ok(());
+        }
         if !trigger_price.is_zero() {
             self.check_price_grid(instrument, trigger_price)?;
         }
@@ -120,6 +150,13 @@ impl Model {
                 (Some(top), Side::Sell) => now <= i128::from(top.0) * (10_000 - callback),
                 (Some(bottom), Side::Buy) => now >= i128::from(bottom.0) * (10_000 + callback),
             };
+            if self.rules >= 11
+                && extreme.is_none()
+                && trails(request)
+                && is_reached(request, price)
+            {
+                self.events.push(AlgoActivated { account: request.account, algo: *id }.into());
+            }
             *extreme = match (*extreme, request.side) {
                 (None, _) => (trails(request) && is_reached(request, price)).then_some(price),
                 (Some(top), Side::Sell) => Some(top.max(price)),
@@ -133,11 +170,23 @@ impl Model {
 
     /// Runs the first triggered algo order whose contract is trading. Returns whether there was one.
     pub(in crate::model) fn run_next_algo(&mut self) -> bool {
-        let can_run = |id: &&AlgoId| self.is_trading(self.futures.algos[*id].request.instrument);
+        let can_run = |id: &&AlgoId| {
+            let it = &self.futures.algos[*id].request;
+            let mark = self.mark(it.instrument);
+            let last = self.instrument(it.instrument).last_trade.unwrap_or(mark);
+            let watched = if it.working_type == WorkingType::MarkPrice { mark } else { last };
+            let is_safe =
+                last.0.abs_diff(mark.0) <= mark.0 / 20 && (trails(it) || is_reached(it, watched));
+            self.is_trading(it.instrument) && (is_safe || !it.protects_price || self.rules < 11)
+        };
         let Some(&algo) = self.futures.triggered.iter().find(can_run) else { return false };
         let request = self.remove_algo(algo);
         let AlgoRequest { account, instrument, client_algo_id, closes_position, .. } = request;
-        let mut order = order_of(algo, &request);
+        let options =
+            ContractOptions { ends_with_position: false, ..self.options(OrderId::NONE, algo) };
+        let price = self.matched_price(&order_of(algo, &request).request, options.price_match);
+        let mut order =
+            order_of(algo, &AlgoRequest { price: price.unwrap_or_default(), ..request });
         if closes_position {
             order.request.quantity = Quantity(self.reducible(order.key(), request.side) as u64);
         }
@@ -152,10 +201,10 @@ impl Model {
             order,
             reason,
         };
-        match self.check_new(&mut order, !closes_position) {
+        match price.and_then(|_| self.check_new(&mut order, !closes_position)) {
             Ok(cut) => {
                 self.emit(changed(AlgoStatus::Triggered, OrderId(self.last_order + 1), NoChange));
-                self.place(order, cut);
+                self.place(order, cut, options);
             }
             Err(reason) => self.emit(changed(AlgoStatus::Rejected, OrderId::NONE, reason)),
         }
@@ -205,8 +254,14 @@ impl Model {
     /// Step 4 of §21.
     pub(super) fn expire_closing_algos(&mut self, key: Key) {
         let closing_side = Side::ALL.iter().copied().find(|side| self.reducible(key, *side) > 0);
+        let tied = self
+            .futures
+            .algos
+            .iter()
+            .filter(|it| self.options(OrderId::NONE, *it.0).ends_with_position);
+        let tied: Vec<AlgoRequest> = tied.map(|it| it.1.request).collect();
         self.end_algos(AlgoStatus::Expired, |it| {
-            it.closes_position
+            (it.closes_position || tied.contains(it))
                 && (it.account, it.instrument, it.position_side) == key
                 && Some(it.side) != closing_side
         });

@@ -207,6 +207,7 @@ impl Model {
     /// What a tick does after the effects of §11.
     pub(in crate::model) fn tick_futures(&mut self, last_tick: Option<u64>) {
         self.end_countdowns();
+        self.expire_dated();
         let is_new_second = last_tick.is_none_or(|last| last / SECOND_NS != self.now / SECOND_NS);
         for (instrument, contract) in self.futures.contracts.clone() {
             if self.instrument(instrument).is_delisted {

@@ -96,9 +96,9 @@ impl Model {
     ) {
         let order = self.order(id).clone();
         let OrderRequest { account, instrument, side, .. } = order.request;
-        let is_liquidation = order.contract.is_some_and(|it| it.source == OrderSource::Liquidation);
+        let is_forced = order.contract.is_some_and(|it| it.source.is_forced());
         let rate = match self.rates(instrument, account) {
-            _ if is_liquidation || self.is_house(account) => 0,
+            _ if is_forced || self.is_house(account) => 0,
             rates if is_maker => rates.maker,
             rates => rates.taker,
         };
@@ -169,6 +169,17 @@ impl Model {
 
     /// Closes the positions of a delisted contract at the mark. (§20)
     pub(in crate::model) fn close_positions(&mut self, instrument: InstrumentId) {
+        for key in self
+            .open_positions(|key| key.1 == instrument && self.rules >= 11 && !self.is_house(key.0))
+        {
+            let order = self.accept_forced_order(
+                key,
+                OrderSource::Delisting,
+                self.mark(instrument),
+                Quantity::ZERO,
+            );
+            self.take_over(order);
+        }
         for key in self.open_positions(|key| key.1 == instrument) {
             let quantity = self.position(key).quantity.0;
             let side = if quantity > 0 { Side::Sell } else { Side::Buy };

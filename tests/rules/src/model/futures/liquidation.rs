@@ -88,12 +88,16 @@ impl Model {
 
     /// Step 3. Returns the closed notional.
     fn close_out(&mut self, key: Key, price: Price) -> i128 {
-        let (first_event, id) = (self.events.len(), self.accept_liquidation_order(key, price));
+        let (first_event, id) = (
+            self.events.len(),
+            self.accept_forced_order(key, OrderSource::Liquidation, price, Quantity::ZERO),
+        );
         match self.match_on_contract(id) {
             MatchOutcome::Filled => {}
             MatchOutcome::Continue => self.take_over(id),
             MatchOutcome::Stopped => {
-                let second = self.accept_liquidation_order(key, price);
+                let second =
+                    self.accept_forced_order(key, OrderSource::Liquidation, price, Quantity::ZERO);
                 self.take_over(second);
             }
         }
@@ -104,7 +108,21 @@ impl Model {
         self.events[first_event..].iter().map(notional_of).sum()
     }
 
-    fn accept_liquidation_order(&mut self, key: Key, price: Price) -> OrderId {
+    /// A `part` of 0 is the whole position.
+    pub(super) fn accept_forced_order(
+        &mut self,
+        key: Key,
+        source: OrderSource,
+        price: Price,
+        part: Quantity,
+    ) -> OrderId {
+        let name = match source {
+            OrderSource::Liquidation => format!("autoclose-{}", self.last_order + 1),
+            OrderSource::Delisting => {
+                format!("settlement_autoclose-{}", (self.last_order + 1) % 10u64.pow(15))
+            }
+            _ => "adl_autoclose".into(),
+        };
         let ((account, instrument, position_side), quantity) = (key, self.position(key).quantity.0);
         let request = OrderRequest {
             account,
@@ -112,20 +130,16 @@ impl Model {
             side: if quantity > 0 { Side::Sell } else { Side::Buy },
             time_in_force: TimeInForce::Ioc,
             price,
-            quantity: Quantity(quantity.unsigned_abs() as u64),
-            client_order_id: Text::new(&format!("autoclose-{}", self.last_order + 1)).unwrap(),
+            quantity: if part.is_zero() { Quantity(quantity.unsigned_abs() as u64) } else { part },
+            client_order_id: Text::new(&name).unwrap(),
             ..OrderRequest::EMPTY
         };
-        let terms = ContractTerms {
-            position_side,
-            is_reduce_only: true,
-            source: OrderSource::Liquidation,
-            algo: AlgoId::NONE,
-        };
+        let terms =
+            ContractTerms { position_side, is_reduce_only: true, source, algo: AlgoId::NONE };
         self.accept_on_contract(contract_order(request, terms))
     }
 
-    fn take_over(&mut self, order: OrderId) {
+    pub(super) fn take_over(&mut self, order: OrderId) {
         let OrderRequest { account, instrument, side, price, .. } = self.order(order).request;
         let (quantity, insurance) =
             (Quantity(self.order(order).remaining()), self.contract(instrument).insurance);

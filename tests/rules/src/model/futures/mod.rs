@@ -8,6 +8,7 @@ mod liquidation;
 mod margin;
 mod orders;
 mod settings;
+mod version_11;
 
 use protocol::futures::*;
 
@@ -45,14 +46,16 @@ impl Model {
             Command::SetPositionMode(command) => self.set_position_mode(command),
             Command::MoveMargin(command) => self.move_margin(command),
             Command::MoveFunds(command) => self.move_funds(command),
-            Command::NewContractOrder(command) => self.new_contract_order(command),
-            Command::ModifyContractOrder(command) => self.modify_contract_order(command),
-            Command::NewAlgoOrder(command) => self.new_algo_order(command.request),
+            Command::NewContractOrder(command) => {
+                self.new_contract_order(command, ContractOptions::NONE)
+            }
+            Command::ModifyContractOrder(command) => self.modify_contract_order(&(*command).into()),
+            Command::NewAlgoOrder(command) => self.new_algo_order(&(*command).into()),
             Command::CancelAlgoOrder(command) => self.cancel_algo_order(command),
             Command::CancelAllAlgoOrders(command) => self.cancel_all_algo_orders(command),
             Command::SetCountdown(command) => self.set_countdown(command),
             Command::SetPosition(command) => self.set_position(command),
-            other => unreachable!("{other:?} is no command of futures"),
+            other => self.execute_version_11(other),
         }
     }
 

@@ -17,8 +17,14 @@ pub(super) fn contract_order(request: OrderRequest, mut terms: ContractTerms) ->
 }
 
 impl Model {
-    pub(super) fn new_contract_order(&mut self, command: &NewContractOrder) -> CheckResult {
+    pub(super) fn new_contract_order(
+        &mut self,
+        command: &NewContractOrder,
+        options: ContractOptions,
+    ) -> CheckResult {
         let NewContractOrder { request, position_side, is_reduce_only, dry_run, .. } = *command;
+        let request =
+            OrderRequest { price: self.matched_price(&request, options.price_match)?, ..request };
         let mut order = contract_order(
             request,
             ContractTerms { position_side, is_reduce_only, ..ContractTerms::PLAIN },
@@ -26,7 +32,7 @@ impl Model {
         let cut = self.check_new(&mut order, true)?;
         match dry_run {
             true => self.emit(OrderTested { instrument: request.instrument }),
-            false => self.place(order, cut),
+            false => self.place(order, cut, options),
         }
         Ok(())
     }
@@ -41,9 +47,13 @@ impl Model {
             order.request;
         self.check_trader(instrument, account)?;
         self.check_fields(&order.request)?;
-        self.check_grids(order, has_lots)?;
-        self.check_counts(std::slice::from_ref(order))?;
-        self.check_limits_and_mark(order)?;
+        if self.futures.is_restoring {
+            self.check_position_side(order.key())?;
+        } else {
+            self.check_grids(order, has_lots)?;
+            self.check_counts(std::slice::from_ref(order))?;
+            self.check_limits_and_mark(order)?;
+        }
         match order.contract.is_some_and(|it| it.source == OrderSource::Client) {
             true => self.check_client_order_id(&order.request)?,
             false => require(
@@ -64,7 +74,7 @@ impl Model {
     /// Check 1.
     pub(super) fn check_trader(&self, instrument: InstrumentId, account: AccountId) -> CheckResult {
         self.check_contract(instrument, account)?;
-        self.check_owner(instrument, account)
+        if self.futures.is_restoring { Ok(()) } else { self.check_owner(instrument, account) }
     }
 
     /// Checks 2 and 3.
@@ -116,7 +126,19 @@ impl Model {
             (&self.instrument(instrument).definition.filters, self.mark(instrument));
         let band = filters.percent_price;
         match side {
-            _ if !filters.has(filter::PERCENT_PRICE) || !kind.is_limit() => Ok(()),
+            _ if !filters.has(filter::PERCENT_PRICE) => Ok(()),
+            _ if !kind.is_limit() => {
+                let (up, down) = if side == Side::Buy {
+                    (band.multiplier_up, 0)
+                } else {
+                    (0, band.multiplier_down)
+                };
+                let best = self.book(instrument, side.opposite()).first().map(|it| it.price());
+                require(
+                    self.rules < 11 || !best.is_some_and(|it| is_outside(it, mark, up, down)),
+                    BestPriceBeyondMarkLimit,
+                )
+            }
             Side::Buy => {
                 require(!is_outside(price, mark, band.multiplier_up, 0), PriceAboveMarkLimit)
             }
@@ -129,7 +151,10 @@ impl Model {
     pub(super) fn check_min_notional(&self, order: &Order, price: Price) -> CheckResult {
         let filters = &self.instrument(order.request.instrument).definition.filters;
         let is_below = times(order.request.quantity.0.into(), price.0) < filters.min_notional.min.0;
-        require(!filters.has(filter::MIN_NOTIONAL) || !is_below, MinNotional)
+        require(
+            !filters.has(filter::MIN_NOTIONAL) || !is_below || self.futures.is_restoring,
+            MinNotional,
+        )
     }
 
     /// Checks 8 to 10. If the order is in the book, this one takes its place.
@@ -142,7 +167,9 @@ impl Model {
             self.check_min_notional(order, self.valued_at(order))?;
             if !self.is_house(key.0) {
                 self.check_size(key, side, order.remaining().into(), order.id)?;
-                self.check_margin(order)?;
+                if !self.futures.is_restoring {
+                    self.check_margin(order)?;
+                }
             }
             return Ok(None);
         }
@@ -191,6 +218,7 @@ impl Model {
         };
         let replaced =
             self.orders.get(&order.id).map_or(0, |it| times(it.remaining().into(), it.price().0));
+        self.check_reversal(order, price, times(quantity, price.0) - replaced)?;
         let before = self.exposure(order.key(), None);
         let after = self.exposure(order.key(), Some((side, times(quantity, price.0) - replaced)));
         if after <= self.exposure(order.key(), Some((side, -replaced))) {
@@ -210,7 +238,17 @@ impl Model {
     }
 
     /// Accepts an order that has passed its checks, and runs it.
-    pub(super) fn place(&mut self, order: Order, cut: Option<ReduceOnlyCut>) {
+    pub(super) fn place(
+        &mut self,
+        order: Order,
+        cut: Option<ReduceOnlyCut>,
+        options: ContractOptions,
+    ) {
+        self.set_options(
+            order.request.account,
+            (OrderId(self.last_order + 1), AlgoId::NONE),
+            options,
+        );
         if let Some(cut) = cut {
             self.emit(ReduceOnlyCut { order: OrderId(self.last_order + 1), ..cut });
         }
@@ -339,7 +377,11 @@ impl Model {
         }
     }
 
-    pub(super) fn modify_contract_order(&mut self, command: &ModifyContractOrder) -> CheckResult {
+    pub(super) fn modify_contract_order(
+        &mut self,
+        extended: &ModificationWithOptions,
+    ) -> CheckResult {
+        let ModificationWithOptions { plain: ref command, price_match, modify_id, .. } = *extended;
         let ModifyContractOrder {
             account,
             instrument,
@@ -354,6 +396,8 @@ impl Model {
         let before = self.order(id).clone();
         require(command.side == before.request.side, UnsupportedCombination)?;
         require(!quantity.is_zero(), InvalidQuantity)?;
+        require(before.is_reduce_only() || !extended.is_reduce_only, NotReduceOnly)?;
+        let price = self.matched_price(&OrderRequest { price, ..before.request }, price_match)?;
         require((price, quantity) != (before.request.price, before.request.quantity), NoChange)?;
         let mut after =
             Order { request: OrderRequest { price, quantity, ..before.request }, ..before };
@@ -367,10 +411,21 @@ impl Model {
             without.risk_limits.values_mut().for_each(|limits| limits.open_orders_max = 0);
             without.check_limits_and_mark(&after)?;
             cut = self.check_room_and_margin(&mut after)?;
+            if self.rules >= 11 && !extended.is_reduce_only {
+                self.check_min_notional(&whole, price)?;
+            }
         }
         if after.remaining() == 0 || self.check_would_match(&after).is_err() {
             self.expire(id, OrderStatus::Canceled, CloseReason::Requested);
             return Ok(());
+        }
+        self.set_options(
+            account,
+            (id, AlgoId::NONE),
+            ContractOptions { price_match, ..self.options(id, AlgoId::NONE) },
+        );
+        if extended.has_modify_id {
+            self.emit(ModifyIdSet { order: id, modify_id });
         }
         cut.into_iter().for_each(|cut| self.emit(cut));
         self.replace(id, price, Quantity(after.remaining()));

@@ -2,6 +2,7 @@
 
 use super::margin::{margin_of, times};
 use super::*;
+use crate::model::futures_state::Key;
 use RejectReason::*;
 use protocol::instrument::filter;
 
@@ -165,14 +166,20 @@ impl Model {
             self.store_settings(account, instrument, leverage, margin_type);
         }
         let position = Position { quantity, cost, wallet, expenses: Amount::ZERO, ..before };
-        self.change_position(key, position, PositionCause::Operator, 0, 0);
+        self.replace_position(key, position, 0);
+        Ok(())
+    }
+
+    pub(super) fn replace_position(&mut self, key: Key, position: Position, payment: i128) {
+        let ((account, instrument, _), before, Position { quantity, cost, .. }) =
+            (key, self.position(key), position);
+        self.change_position(key, position, PositionCause::Operator, 0, payment);
         if (quantity, cost) != (before.quantity, before.cost) {
             self.give_to_insurance(instrument, before.quantity - quantity, before.cost - cost);
         }
         self.cover(key, 0);
         self.expire_closing_algos(key);
         self.cut_reduce_only(account, instrument);
-        Ok(())
     }
 
     /// Checks 1 to 3.
@@ -186,6 +193,17 @@ impl Model {
             account != self.contract(instrument).insurance && !(is_house && has_settings),
             HouseAccount,
         )?;
+        self.check_position_size(key, quantity)?;
+        let filters = &self.instrument(instrument).definition.filters;
+        let step = if filters.has(filter::LOT_SIZE) { filters.lot_size.step.0.max(1) } else { 1 };
+        require(is_house || quantity % i128::from(step) == 0, LotSize)?;
+        let most = times(quantity, 1_000_000_000 * SCALE);
+        require((most.min(0)..=most.max(0)).contains(&command.cost.0), InvalidPrice)?;
+        if leverage == 0 { Ok(()) } else { self.check_leverage(instrument, leverage) }
+    }
+
+    pub(super) fn check_position_size(&self, key: Key, quantity: i128) -> CheckResult {
+        let (_, instrument, position_side) = key;
         require(
             !self.mark(instrument).is_zero() && !self.instrument(instrument).is_delisted,
             MarketClosed,
@@ -204,13 +222,7 @@ impl Model {
         require(
             quantity.unsigned_abs() + open.unsigned_abs() <= Quantity::MAX.0.into(),
             InvalidQuantity,
-        )?;
-        let filters = &self.instrument(instrument).definition.filters;
-        let step = if filters.has(filter::LOT_SIZE) { filters.lot_size.step.0.max(1) } else { 1 };
-        require(is_house || quantity % i128::from(step) == 0, LotSize)?;
-        let most = times(quantity, 1_000_000_000 * SCALE);
-        require((most.min(0)..=most.max(0)).contains(&command.cost.0), InvalidPrice)?;
-        if leverage == 0 { Ok(()) } else { self.check_leverage(instrument, leverage) }
+        )
     }
 
     fn give_to_insurance(&mut self, instrument: InstrumentId, quantity: Amount, cost: Amount) {
