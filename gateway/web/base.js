@@ -290,3 +290,9 @@ export async function copy(button, text) {
   set(button, label);
   setTimeout(() => set(button, before), 1200);
 }
+
+/** Parses JSON. An integer that a number would round, such as a large order id, becomes text. @param {string} text */
+export function parseJson(text) {
+  const keep = (/** @type {string} */ it) => (/^\d+$/.test(it) && !Number.isSafeInteger(Number(it)) ? `"${it}"` : it);
+  return JSON.parse(/\d{16}/.test(text) ? text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, keep) : text);
+}

@@ -56,12 +56,12 @@ export async function loadCandles() {
   if (!rows || symbol !== S.symbol || interval !== S.interval) return;
   const isAutomatic = interval === '1m' && !sessionStorage.getItem('interval') && !recordedInterval();
   if (isAutomatic && rows.length < MINUTES_MIN) return setCandleInterval('1s');
-  candles = rows.map((/** @type {any[]} */ [t, o, h, l, c]) => candleOf({ t, o, h, l, c }));
+  candles = rows.map((/** @type {any[]} */ [t, o, h, l, c, v]) => candleOf({ t, o, h, l, c, v }));
   emit('chart', null);
 }
 
-/** @param {{ t: number, o: string, h: string, l: string, c: string }} kline @returns {Candle} */
-const candleOf = ({ t, o, h, l, c }) => ({ time: t, open: +o, high: +h, low: +l, close: +c });
+/** @param {{ t: number, o: string, h: string, l: string, c: string, v: string }} kline @returns {Candle} */
+const candleOf = ({ t, o, h, l, c, v }) => ({ time: t, open: +o, high: +h, low: +l, close: +c, volume: +v });
 
 /** Inserts or replaces a candle. @param {Candle} candle */
 function store(candle) {
@@ -79,8 +79,8 @@ on('candle', ({ k }) => k.i === S.interval && store(candleOf(k)));
 on('trade', ({ T, p }) => {
   const [time, price, last] = [T - (T % intervalMs()), Number(p), candles?.at(-1)];
   if (last && last.time > time) return;
-  const { open, high, low } = last?.time === time ? last : { open: price, high: price, low: price };
-  store({ time, open, high: Math.max(high, price), low: Math.min(low, price), close: price });
+  const { open, high, low, volume } = last?.time === time ? last : { open: price, high: price, low: price, volume: 0 };
+  store({ time, open, high: Math.max(high, price), low: Math.min(low, price), close: price, volume });
 });
 
 // ---- Fills

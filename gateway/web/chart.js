@@ -72,9 +72,11 @@ function drawChart() {
   }
   const plot = plotOf(context, candles, width - AXIS.right, height - AXIS.bottom);
   const markers = markersOf(plot.shown);
+  drawVolumes(plot);
   drawPrices(plot, candles.at(-1)?.close ?? 0);
   drawTimes(plot);
   drawCandles(plot);
+  drawLevels(plot);
   drawMarkers(plot, markers);
   drawLegend(markers);
   drawPointer(plot, markers);
@@ -221,6 +223,33 @@ function drawCandles({ context, shown, x, y }) {
   });
 }
 
+/** Draws bars in the lowest sixth, behind everything else. @param {Plot} plot */
+function drawVolumes({ context, shown, x, bottom }) {
+  const [most, wide] = [Math.max(...shown.map((it) => it.volume)), Math.max(1, Math.round(step * 0.6)) | 1];
+  context.fillStyle = color('line');
+  shown.forEach((it, index) => context.fillRect(x(index) - (wide >> 1), bottom, wide, (-it.volume / most) * (bottom / 6)));
+}
+
+/** Draws the prices of a position. One that is out of range is named at that edge. @param {Plot} plot */
+function drawLevels(plot) {
+  const { context, bottom, low, high, y } = plot;
+  /** @type {number[]} */
+  const taken = [];
+  for (const { price, name, colour } of (S.futures?.levels() ?? []).slice(0, LINES)) {
+    const edge = price > high ? 'above' : price < low ? 'below' : '';
+    if (!edge) line(plot, y(price), colour, name === 'entry' ? [] : [8, 4]);
+    let at = Math.min(bottom - 10, Math.max(10, y(price) - 9));
+    const away = at < bottom / 2 ? 1 : -1;
+    while (taken.some((it) => Math.abs(it - at) < 16)) at += away;
+    taken.push(at);
+    const text = `${name} ${priceText(price)}${edge && ` (${edge})`}`;
+    context.fillStyle = color('bg');
+    context.fillRect(12, at - 8, context.measureText(text).width + 8, 15);
+    context.fillStyle = color(colour);
+    context.fillText(text, 16, at);
+  }
+}
+
 // ---- The account's fills
 
 /** @param {Candle[]} shown */
@@ -290,6 +319,7 @@ function drawPointer(plot, markers) {
     dateTime(it.time),
     `open ${priceText(it.open)}   close ${priceText(it.close)}`,
     `high ${priceText(it.high)}   low ${priceText(it.low)}`,
+    `volume ${exact(it.volume.toFixed(8))}`,
     ...markers.filter((marker) => marker.index === index).map(describe),
   ];
   const width = Math.max(...lines.map((text) => context.measureText(text).width)) + 16;
@@ -345,4 +375,5 @@ export function openChart() {
 const soon = throttle(drawChart, 100);
 on('chart', soon);
 on('orders', soon);
+on('margin', soon);
 on('size', () => draw(drawChart));

@@ -1,6 +1,6 @@
 // The connection to the futures API. The other panels use spot's requests and events with a contract's stored
 // symbol, and this module translates them.
-import { emit, on } from './base.js';
+import { emit, on, parseJson } from './base.js';
 import { ApiError, S, call, get, now, socket } from './net.js';
 
 /** A listen key lives for an hour. */
@@ -58,7 +58,7 @@ export function follow() {
   }
   for (const path of paths.filter((it) => !feeds.has(it))) {
     const feed = socket(path);
-    feed.onmessage = (message) => handleStream(JSON.parse(message.data).data);
+    feed.onmessage = (message) => handleStream(parseJson(message.data).data);
     feeds.set(path, feed);
   }
 }
@@ -125,7 +125,7 @@ function openSession(owner) {
       };
     });
   api.onmessage = (message) => {
-    const response = JSON.parse(message.data);
+    const response = parseJson(message.data);
     waiting.get(response.id)?.(response);
     waiting.delete(response.id);
   };
@@ -137,7 +137,7 @@ function openSession(owner) {
     const user = socket('/private/ws?listenKey=' + result.listenKey);
     sockets.push(user);
     user.onmessage = (message) => {
-      const event = JSON.parse(message.data);
+      const event = parseJson(message.data);
       if (event.e === 'listenKeyExpired') lose();
       else handleUser(event);
     };
@@ -169,6 +169,8 @@ function typeOf({ type, timeInForce, reduceOnly, clientOrderId }) {
   if (type === 'LIQUIDATION' || (reduceOnly && /^autoclose-/.test(clientOrderId))) {
     return { type: 'Liquidation', timeInForce: '' };
   }
+  if (reduceOnly && clientOrderId === 'adl_autoclose') return { type: 'Auto-deleveraging', timeInForce: '' };
+  if (reduceOnly && clientOrderId.startsWith('settlement_autoclose-')) return { type: 'Delisting', timeInForce: '' };
   if (timeInForce === 'GTX') return { type: 'LIMIT_MAKER', timeInForce: '' };
   return { type: type === 'LIMIT' && reduceOnly ? 'Reduce-only limit' : type, timeInForce };
 }

@@ -4,7 +4,7 @@ import { $, emit, fill, grouped, h, on, set, setAttr } from './base.js';
 import { callContract, contractOf, follow, futuresCall, getContract, stored, symbols } from './futures-net.js';
 import { filtersOf, instrument, polledSymbols } from './market.js';
 import { S, get, now } from './net.js';
-import { loadPositions, settingsOf } from './positions.js';
+import { levels, loadPositions, settingsOf, summary } from './positions.js';
 import { showError, showMessage } from './ticket.js';
 
 const LEVERAGES = [1, 2, 3, 5, 10, 20, 25, 50, 75, 100, 125];
@@ -20,7 +20,7 @@ export async function openFutures(contracts) {
     symbols.set(name, symbol);
     S.instruments.set(symbol, { symbol, base, quote, ...filtersOf(it.filters), status, contract });
   }
-  S.futures = { get: getContract, call: send, request };
+  S.futures = { get: getContract, call: send, request, levels };
 }
 
 document.head.append(h('link', { rel: 'stylesheet', href: '/page/futures.css' }));
@@ -30,7 +30,7 @@ document.head.append(h('link', { rel: 'stylesheet', href: '/page/futures.css' })
 const values = ['Mark', 'Index', 'Funding rate', 'Next funding'].map((term) => ({ term, value: h('dd') }));
 const items = values.map(({ term, value }) => h('div', {}, h('dt', {}, term), value));
 const facts = h('dl', { class: 'num', id: 'funding', hidden: true }, items);
-document.querySelector('.market > header')?.after(facts);
+document.querySelector('.market > header')?.after(facts, summary);
 
 /** @type {Mark | null} */
 let prices = null;
@@ -85,7 +85,13 @@ const terms = h(
   h('label', {}, 'Leverage', leverage),
   h('label', {}, reduceOnly, 'Reduce-only'),
 );
-$('go').before(terms);
+/** @param {string} id @param {Record<string, string>} labels by value */
+const select = (id, labels) =>
+  h('select', { id }, ...Object.entries(labels).map(([value, label]) => h('option', { value }, label)));
+const algoType = select('algo-type', { STOP_MARKET: 'Stop', TAKE_PROFIT_MARKET: 'Take-profit' });
+const workingType = select('working-type', { CONTRACT_PRICE: 'last price', MARK_PRICE: 'mark' });
+const triggerFields = [h('label', {}, 'Type', algoType), h('label', {}, 'On', workingType)];
+$('go').before(h('div', { class: 'terms trigger' }, triggerFields), terms);
 
 function drawLeverage() {
   const contract = contractOf();
@@ -124,7 +130,8 @@ function convert({ type, stopPrice, newOrderRespType: _, ...order }) {
   const position = isHedged ? { positionSide } : reduceOnly.checked && { reduceOnly: true };
   const params = { ...order, symbol: name, ...position };
   if (type === 'STOP_LOSS') {
-    return ['algoOrder', { ...params, algoType: 'CONDITIONAL', type: 'STOP_MARKET', triggerPrice: stopPrice }];
+    const trigger = { type: algoType.value, triggerPrice: stopPrice, workingType: workingType.value };
+    return ['algoOrder', { ...params, algoType: 'CONDITIONAL', ...trigger }];
   }
   const kind = type === 'LIMIT_MAKER' ? { type: 'LIMIT', timeInForce: 'GTX' } : { type };
   return ['order', { ...params, ...kind, newOrderRespType: 'RESULT' }];

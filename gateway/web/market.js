@@ -330,3 +330,8 @@ setInterval(() => {
   while ((times[0] ?? Infinity) < performance.now() - 10_000) times.shift();
   set($('rate'), times.length && !S.isFrozen ? (times.length / 10).toFixed(1) + ' per second' : '');
 }, 1000);
+
+on('symbol', () => {
+  const { base, quote, contract } = instrument();
+  set($('last-symbol'), `${base} ${contract ? 'Perp' : quote}`);
+});

@@ -22,6 +22,8 @@ interface Contract {
   /** The symbol in the futures API. */
   name: string;
   maxLeverage: number;
+  /** The stored name of its margin asset. */
+  wallet: string;
 }
 
 /** The prices of a contract, its funding rate, and the time of the next funding. */
@@ -38,6 +40,8 @@ interface Futures {
   call(method: string, params: Record<string, any>): Promise<{ result: any; took: number }> | undefined;
   /** The request that a bot would send for this order. */
   request(order: Record<string, any>): string | undefined;
+  /** The entry, liquidation and trigger prices of the selected contract. */
+  levels(): { price: number; name: string; colour: string }[];
 }
 
 interface Ticker {
@@ -78,6 +82,7 @@ interface Candle {
   high: number;
   low: number;
   close: number;
+  volume: number;
 }
 
 /** A row of the orders table: an order or a rejected request. */

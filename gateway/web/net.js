@@ -1,5 +1,5 @@
 // The connection to the exchange: two WebSockets and REST to one node, with failover to the next node.
-import { emit, on } from './base.js';
+import { emit, on, parseJson } from './base.js';
 
 /** After this long without a response, the displayed data counts as stale. */
 const STALE_MS = 3500;
@@ -72,7 +72,7 @@ export class ApiError extends Error {
 async function fetchJson(url, init) {
   // The exchange recognizes the web UI by the Referer, and exempts it from fault rules.
   const response = await fetch(url, { referrerPolicy: 'origin', ...init });
-  const body = await response.json();
+  const body = parseJson(await response.text());
   if (!response.ok) throw new ApiError(body.msg ?? response.statusText, body.code ?? 0, response.status);
   return body;
 }
@@ -148,8 +148,8 @@ export function connect() {
     reconnect();
   };
   for (const each of mine) each.onclose = end;
-  feed.onmessage = (message) => handleStream(JSON.parse(message.data));
-  api.onmessage = (message) => handleApi(JSON.parse(message.data));
+  feed.onmessage = (message) => handleStream(parseJson(message.data));
+  api.onmessage = (message) => handleApi(parseJson(message.data));
   feed.onopen = () => setLive(true);
   api.onopen = () => void logOn();
 }

@@ -29,6 +29,8 @@ const FIGURES = [
   ['realized', 'Realized', gain],
   ['unrealized', 'Unrealized', gain],
   ['fees', 'Fees', cost],
+  ['funding', 'Funding', gain],
+  ['liquidations', 'Liquidations', grouped],
   ['slippage', 'Slippage', cost],
   ['return', 'Return', change],
   ['buyAndHoldReturn', 'Buy and hold', change],
@@ -38,6 +40,9 @@ const FIGURES = [
   ['makerShare', 'Maker share', share],
   ['rejectedOrders', 'Rejected orders', grouped],
 ];
+
+const ONLY_FUTURES = ['funding', 'liquidations'];
+const ONLY_SPOT = ['holdingsProfit', 'profit'];
 
 const values = FIGURES.map(() => h('dd'));
 const note = h('p', { class: 'hint' });
@@ -52,10 +57,14 @@ fill($('performance'), list, note);
 function show(result, error = '') {
   $('profit').hidden = !result;
   $('performance').hidden = !S.isOperator;
-  FIGURES.forEach(([field, , format], index) =>
-    set(values[index], result?.[field] == null ? '\u2013' : format(result[field])),
-  );
-  const meaning = 'Holdings profit is what the balances would have made without any trade.';
+  const [figures, { contract }] = [{ ...result, ...result?.futures }, instrument()];
+  FIGURES.forEach(([field, , format], index) => {
+    set(values[index], figures[field] == null ? '\u2013' : format(figures[field]));
+    list.children[index]?.toggleAttribute('hidden', (contract ? ONLY_SPOT : ONLY_FUTURES).includes(field));
+  });
+  const meaning = contract
+    ? 'They cover all contracts of this futures wallet, at their mark prices.'
+    : 'Holdings profit is what the balances would have made without any trade.';
   set(note, result ? `Amounts are in ${result.quote}. ${meaning}` : error);
   if (!result) return;
   const profit = Number(result.tradingProfit);
@@ -63,8 +72,10 @@ function show(result, error = '') {
   setAttr($('profit'), 'data-side', profit > 0 ? 'buy' : profit < 0 ? 'sell' : '');
 }
 
-const currentPath = () =>
-  `accounts/${encodeURIComponent(S.account)}/performance?quote=${encodeURIComponent(instrument().quote)}`;
+function currentPath() {
+  const { contract, quote } = instrument();
+  return `accounts/${encodeURIComponent(S.account)}/performance?quote=${encodeURIComponent(contract?.wallet ?? quote)}`;
+}
 
 /** The request whose result is shown, and the exchange's sequence number at that time. */
 let shown = { path: '', sequence: 0 };

@@ -51,30 +51,43 @@ function table(name, headings) {
 }
 
 /**
- * Writes the rows of a table. The first cell of each has a button, and the elements stay, so the focus does too.
+ * Writes the rows of a table. A row that can `act` has a button, and the elements stay, so the focus does too.
  * @param {HTMLTableElement} to
  * @param {{ texts: string[], side?: string, act?: (button: HTMLElement) => void }[]} rows
+ * @param {number} [buttonColumn]
  */
-function write(to, rows) {
+function write(to, rows, buttonColumn = 0) {
   const body = /** @type {HTMLTableSectionElement} */ (to.tBodies[0]);
   to.hidden = !rows.length;
   while (body.rows.length > rows.length) body.deleteRow(-1);
   rows.forEach(({ texts, side = '', act }, index) => {
     if (!body.rows[index]) {
-      const cells = texts.slice(1).map(() => h('td'));
-      body.append(h('tr', {}, h('th', { scope: 'row' }, h(act ? 'button' : 'span')), cells));
+      const content = (/** @type {number} */ column) => h(act && column === buttonColumn ? 'button' : 'span');
+      const cells = texts.map((_, at) => (at ? h('td', {}, content(at)) : h('th', { scope: 'row' }, content(at))));
+      body.append(h('tr', {}, cells));
     }
     const row = /** @type {HTMLTableRowElement} */ (body.rows[index]);
-    const first = /** @type {HTMLElement} */ (row.firstChild?.firstChild);
-    first.onclick = () => act?.(first);
+    const button = row.querySelector('button');
+    if (button) button.onclick = () => act?.(button);
     setAttr(row, 'data-side', side);
-    texts.forEach((text, column) => set(column ? row.cells[column] : first, text));
+    texts.forEach((text, column) => set(row.cells[column]?.firstElementChild, text));
   });
 }
 
-const HEADINGS = ['Position', 'Amount', 'Entry', 'Mark', 'Liquidation', 'Unrealized', 'Margin', 'Maintenance', 'Type'];
+const HEADINGS = ['Position', 'Amount', 'Unrealized', 'Entry', 'Liquidation', 'Mark', 'Margin', 'Maintenance', 'Type'];
 const positions = table('positions', HEADINGS);
-const algos = table('algos', ['Conditional order', 'Amount', 'Trigger', 'Type']);
+/** @type {Record<string, string>} */
+const ALGO_NAMES = {
+  STOP: 'Stop limit',
+  STOP_MARKET: 'Stop',
+  TAKE_PROFIT: 'Take-profit limit',
+  TAKE_PROFIT_MARKET: 'Take-profit',
+  TRAILING_STOP_MARKET: 'Trailing stop',
+};
+const ALGO_HEADINGS = ['Conditional order', 'Type', 'Amount', 'Trigger', 'Action'];
+/** One table for the Trade view, and one for the Orders view. */
+const [algos, allAlgos] = [table('algos', ALGO_HEADINGS), table('all-algos', ALGO_HEADINGS)];
+$('all-orders').before(h('div', { id: 'all-algos' }, allAlgos));
 const wallet = table('balances wallet', ['Futures wallet', '']);
 const box = h('div', { id: 'positions', role: 'region', tabindex: 0, 'aria-label': 'Positions' }, positions, algos);
 $('mine').parentElement.prepend(box);
@@ -87,10 +100,10 @@ function positionRow(it) {
   const texts = [
     `${isLong ? 'Long' : 'Short'} ${base}`,
     exact(it.positionAmt.replace('-', ''), quantity),
-    grouped(it.entryPrice, price),
-    grouped(it.markPrice, price),
-    Number(it.liquidationPrice) ? grouped(it.liquidationPrice, price) : 'none',
     signed(Number(it.unRealizedProfit), 2),
+    grouped(it.entryPrice, price),
+    Number(it.liquidationPrice) ? grouped(it.liquidationPrice, price) : 'none',
+    grouped(it.markPrice, price),
     money(settings?.isolated ? it.isolatedMargin : it.positionInitialMargin),
     money(it.maintMargin),
     `${settings?.isolated ? 'Isolated' : 'Cross'} ${settings?.leverage}x`,
@@ -104,19 +117,46 @@ function algoRow(it) {
   const limit = Number(it.price) ? ` at ${exact(it.price, price)}` : '';
   const by = it.workingType === 'MARK_PRICE' ? 'mark' : 'last';
   const texts = [
-    `Cancel ${it.side.toLowerCase()} ${base}`,
+    `${it.side === 'BUY' ? 'Buy' : 'Sell'} ${base} Perp`,
+    ALGO_NAMES[it.orderType] + limit,
     it.closePosition ? 'the position' : exact(it.quantity, quantity),
     `${by} ${Number(it.callbackRate) ? `${it.callbackRate} % back` : exact(it.triggerPrice, price)}`,
-    it.orderType.toLowerCase().replaceAll('_', ' ') + limit,
+    'Cancel',
   ];
   const act = (/** @type {HTMLElement} */ button) =>
     void futuresCall('algoOrder.cancel', { algoId: it.algoId }).catch((error) => set(button, error.message));
   return { texts, side: it.side.toLowerCase(), act };
 }
 
+/** @param {any} it */
+const isSelected = (it) => it.symbol === contractOf()?.name;
+
+/** @type {Futures['levels']} */
+export function levels() {
+  const ofPositions = F.positions.filter(isSelected).flatMap((it) => [
+    { price: Number(it.entryPrice), name: 'entry', colour: 'ink2' },
+    { price: Number(it.liquidationPrice), name: 'liquidation', colour: 'sell' },
+  ]);
+  const triggers = F.algos.filter(isSelected).map(({ triggerPrice, orderType, side }) => {
+    return { price: Number(triggerPrice), name: `${ALGO_NAMES[orderType]}`.toLowerCase(), colour: side.toLowerCase() };
+  });
+  return [...ofPositions, ...triggers].filter((it) => it.price > 0);
+}
+
+/** On a phone, the table of positions is far below the price. */
+export const summary = h('p', { class: 'num', id: 'position-summary' });
+
+function drawSummary() {
+  const own = F.positions.filter((it) => isSelected(it) && Number(it.positionAmt)).map(positionRow);
+  const line = (/** @type {string[]} */ [name, amount, profit]) =>
+    h('span', {}, `${name} ${amount}, unrealized `, h('b', {}, `${profit} ${instrument().quote}`));
+  fill(summary, ...own.map((it) => line(it.texts)));
+}
+
 function drawAll() {
   write(positions, F.positions.filter((it) => Number(it.positionAmt)).map(positionRow));
-  write(algos, F.algos.map(algoRow));
+  for (const it of [algos, allAlgos]) write(it, F.algos.map(algoRow), ALGO_HEADINGS.length - 1);
+  drawSummary();
   box.hidden = Boolean(positions.hidden && algos.hidden);
   const asset = contractOf() && F.account?.assets.find((/** @type {any} */ it) => it.asset === instrument().quote);
   const rows = asset && [

@@ -8,6 +8,7 @@ export async function checkFutures(exchange) {
   const setMark = (mark) => exchange.admin('PUT', `instruments/${CONTRACT}/prices`, { mark, fundingRate: '0.0001' });
   await exchange.admin('POST', 'accounts', { name: 'futures' });
   await exchange.admin('POST', 'deposits', { account: 'futures', asset: 'USDT.F', amount: '1000' });
+  await exchange.admin('PUT', 'order-ids', { next: '8389765519000000001' });
   const page = await browse('desktop', 'dark');
   await page.goto(exchange.link);
   await page.selectOption('#account select', 'futures');
@@ -27,6 +28,12 @@ export async function checkFutures(exchange) {
   await page.uncheck('#reduce-only');
   await page.click('#go');
   await hasRow(page, '#mine', /Buy LTC Perp \| Limit \| 50\.000 \| 100\.00 .* Open/);
+  await has(page, '#result', /order 8389765519\d{9},/);
+  await page.click('#mine .name');
+  await page.getByRole('button', { name: 'Cancel the order' }).click();
+  await hasRow(page, '#mine', /Buy LTC Perp .* Canceled/);
+  await page.keyboard.press('Escape');
+  await page.click('#go');
   await has(page, '.middle + .bid', /100\.0050\.000/);
 
   // With a commission of 1, the liquidation price is (5,000 - 999) / (50 * 0.995).
@@ -36,14 +43,19 @@ export async function checkFutures(exchange) {
   await has(page, '#trades', /100\.0050\.000/);
   await setMark('102');
   const position =
-    /^Long LTC \| 50\.000 \| 100\.00 \| 102\.00 \| 80\.42 \| \+100\.00 \| 510\.00 \| 25\.50 \| Cross 10x$/;
+    /^Long LTC \| 50\.000 \| \+100\.00 \| 100\.00 \| 80\.42 \| 102\.00 \| 510\.00 \| 25\.50 \| Cross 10x$/;
   await hasRow(page, '.positions', position);
 
   await page.check('[value=SELL]');
   await page.check('[value=STOP_LOSS]');
   await page.fill('[name=price]', '90');
   await page.click('#go');
-  await hasRow(page, '.algos', /^Cancel sell LTC \| 50\.000 \| last 90\.00 \| stop market$/);
+  await hasRow(page, '.algos', /^Sell LTC Perp \| Stop \| 50\.000 \| last 90\.00 \| Cancel$/);
+  await page.getByRole('link', { name: 'Orders' }).click();
+  await has(page, '#performance', /Trading profit\+99\.00.*Fees1\.00Funding0\.00/);
+  await hasRow(page, '.all-algos', /^Sell LTC Perp \| Stop/);
+  await picture(page, 'futures-orders-dark');
+  await page.getByRole('link', { name: 'Trade', exact: true }).click();
   for (const it of ['#go', '#result', '.positions button', '#mine .name']) await isInView(page, it);
   await picture(page, 'futures-dark');
   await isAccessible(page, 'a contract');
@@ -54,6 +66,8 @@ export async function checkFutures(exchange) {
   await page.reload();
   await has(page, '#funding', /Mark102\.00/);
   await hasRow(page, '.positions', position);
+  await has(page, '#position-summary', /^Long LTC 50\.000, unrealized \+100\.00 USDT$/);
+  for (const it of ['#position-summary', '#last-symbol']) await isInView(page, it);
   await picture(page, 'futures-phone-dark');
   await setMark('80');
   await hasRow(page, '#mine', /Sell LTC Perp \| Liquidation/);
