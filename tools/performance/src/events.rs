@@ -161,7 +161,9 @@ impl EventTracker {
             Event::ContractTermsSet(it) if is_own(it.account) => {
                 self.triggered = match it.terms.source {
                     // A takeover at the bankruptcy price after a gap would count as a gain.
-                    OrderSource::Liquidation => Some((it.order, None)),
+                    OrderSource::Liquidation
+                    | OrderSource::Delisting
+                    | OrderSource::Deleveraging => Some((it.order, None)),
                     _ => self.triggers.remove(&it.terms.algo).map(|price| (it.order, Some(price))),
                 };
             }

@@ -4,7 +4,7 @@ use protocol::futures::*;
 use protocol::instrument::Symbol;
 use protocol::{
     AccountId, AlgoId, Amount, AssetId, Event, InstrumentId, MINUTE_NS, OrderId, Price, Quantity,
-    RejectReason, Side, Stamp, StpMode, TimeInForce, TradeId,
+    RejectReason, Sequence, Side, Stamp, StpMode, TimeInForce, TradeId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -58,6 +58,8 @@ pub(crate) struct FuturesRows {
     marks: RowCache<(InstrumentId, Stamp), ContractPricesSet>,
     algos: RowCache<AlgoId, AlgoOrder>,
     changes: Vec<Change>,
+    /// Each with its command, and its number within that.
+    mark_changes: Vec<(ContractPricesSet, Sequence, u32)>,
     liquidations: Vec<Liquidation>,
     /// The terms of the next order, unless they are plain.
     terms: Option<ContractTerms>,
@@ -74,6 +76,7 @@ impl FuturesRows {
             + self.marks.changed_len()
             + self.algos.changed_len()
             + self.changes.len()
+            + self.mark_changes.len()
             + self.liquidations.len()
     }
 
@@ -103,8 +106,19 @@ impl FuturesRows {
                 self.wallets.insert(it.wallet);
             }
             Event::ContractPricesSet(it) if !it.mark.is_zero() => {
-                self.current_marks.insert(it.instrument, it.mark);
                 let time = it.time.max(stamp);
+                if self.current_marks.insert(it.instrument, it.mark) != Some(it.mark) {
+                    let before = self
+                        .mark_changes
+                        .last()
+                        .filter(|it| it.1 == at.sequence)
+                        .map_or(0, |it| it.2);
+                    self.mark_changes.push((
+                        ContractPricesSet { time, ..*it },
+                        at.sequence,
+                        before + 1,
+                    ));
+                }
                 let minute = Stamp(time.0 - time.0 % MINUTE_NS);
                 self.marks.put((it.instrument, minute), ContractPricesSet { time, ..*it });
             }
@@ -203,7 +217,16 @@ impl FuturesRows {
         names: &Names,
         database: &mut dyn Database,
     ) -> Result<(), Error> {
-        let FuturesRows { contracts, positions, marks, algos, changes, liquidations, .. } = self;
+        let FuturesRows {
+            contracts,
+            positions,
+            marks,
+            algos,
+            changes,
+            liquidations,
+            mark_changes,
+            ..
+        } = self;
         database.write(&CONTRACTS, &mut |put| {
             contracts.changed().try_for_each(|(id, (name, wallet))| {
                 put(&[names.symbol(id).into(), name.into(), names.asset(*wallet).into()])
@@ -231,6 +254,17 @@ impl FuturesRows {
                 put(&[symbol, opened.into(), it.mark.into(), it.index.into(), rate, it.time.into()])
             })
         })?;
+        database.write(&MARK_CHANGES, &mut |put| {
+            mark_changes.iter().try_for_each(|&(it, sequence, number)| {
+                put(&[
+                    names.symbol(it.instrument).into(),
+                    sequence.0.into(),
+                    number.into(),
+                    it.mark.into(),
+                    it.time.into(),
+                ])
+            })
+        })?;
         database.write(&ALGO_ORDERS, &mut |put| {
             algos.changed().try_for_each(|(id, algo)| {
                 put(&algo.row(id, names, algo.rejection.map(reason_text).as_deref()))
@@ -254,6 +288,7 @@ impl FuturesRows {
         self.algos
             .mark_written(|_, it| matches!(it.status, AlgoStatus::New | AlgoStatus::Triggered));
         self.changes.clear();
+        self.mark_changes.clear();
         self.liquidations.clear();
     }
 

@@ -115,6 +115,8 @@ fn details(command: &Command, part: CommandPart, names: &Names) -> CommandDetail
 }
 
 fn subject(command: &Command, part: CommandPart, names: &Names) -> Subject {
+    let plain = command.plain();
+    let command = plain.as_ref().unwrap_or(command);
     let of = |account: AccountId, instrument: InstrumentId, order, client_order_id| Subject {
         account: Some(names.account(account).to_owned()),
         symbol: Some(names.symbol(instrument).to_owned()),
@@ -185,6 +187,8 @@ fn futures_subject(command: &Command) -> Option<(AccountId, InstrumentId)> {
         Command::CancelAllAlgoOrders(it) => (it.account, it.instrument),
         Command::SetCountdown(it) => (it.account, it.instrument),
         Command::SetPosition(it) => (it.account, it.instrument),
+        Command::DeleveragePosition(it) => (it.account, it.instrument),
+        Command::RestorePosition(it) => (it.account, it.instrument),
         _ => return None,
     })
 }

@@ -324,6 +324,7 @@ pub(crate) fn order(row: &[Value<'_>], ids: &Ids) -> Option<Order> {
     let peg = fields.maybe_text()?.map_or(Some(PegPrice::None), PegPrice::parse)?;
     let peg_level = u8::try_from(fields.maybe_integer()?.unwrap_or(0)).ok()?;
     Some(Order {
+        options: None,
         id,
         account,
         instrument,

@@ -13,7 +13,7 @@ pub use futures::*;
 
 /// The version of these definitions. A new version may add tables, and nullable columns at the end of
 /// a table; `crate::migrate` derives the migration from their field `since`.
-pub const SCHEMA_VERSION: u32 = 2;
+pub const SCHEMA_VERSION: u32 = 3;
 
 /// The name under which the tables know the exchange's own account: it collects commissions, is the other
 /// side of deposits and withdrawals, and so makes every asset's changes sum to zero.
@@ -44,6 +44,7 @@ pub const TABLES: &[&Table] = &[
     &LIQUIDATIONS,
     &ALGO_ORDERS,
     &MARK_PRICES,
+    &MARK_CHANGES,
     &CONTRACTS,
     &INSTRUMENTS,
     &ASSETS,

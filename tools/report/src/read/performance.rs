@@ -1,6 +1,6 @@
 //! An account's profit and loss on one day. It replays the day's trades, fills and transfers through a
 //! [`Tracker`], from the balances and prices at midnight. For a futures wallet it replays the changes of the
-//! positions, and the last mark price of each minute.
+//! positions, and the mark prices.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -200,7 +200,17 @@ impl Day<'_> {
         let (id, symbol, start) = (contract.id, quoted(&contract.name), self.start);
         let end = start + DAY_NS;
         let only = format!("symbol = {symbol} AND opened_ns >= {start} AND opened_ns < {end}");
-        let marks = self.rows(&MARK_PRICES, &only, mark_price)?;
+        let mut marks = self.rows(&MARK_PRICES, &only, mark_price)?;
+        let changes = self.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |it| {
+            it.skip(1);
+            let sequence = it.integer()?;
+            it.skip(1);
+            let mark = WalletStep::Mark(id, Price(it.integer()?));
+            Some((Stamp(it.integer()?), sequence, mark))
+        })?;
+        // Before schema version 3, only the last mark of each minute was kept.
+        marks.retain(|it| changes.first().is_none_or(|first| it.0 < first.0));
+        steps.extend(changes);
         steps.extend(marks.into_iter().map(|(time, mark)| (time, 0, WalletStep::Mark(id, mark))));
         let only = format!("{} AND symbol = {symbol}", self.of_day);
         let liquidations = self.rows(&LIQUIDATIONS, &only, |it| {
@@ -227,10 +237,10 @@ impl Day<'_> {
         let step = |it: Transfer| (it.time, it.sequence, WalletStep::Transfer(it.asset, it.amount));
         steps.extend(transfers.into_iter().map(step));
         steps.sort_by_key(|(time, sequence, _)| (*time, *sequence));
-        let (tracker, mut before, mut marks) = (&mut self.tracker, Stamp(0), BTreeMap::new());
+        let (tracker, mut before, mut marks) = (&mut self.tracker, (Stamp(0), 0), BTreeMap::new());
         let mut liquidation_orders = BTreeSet::new();
-        for (time, _, step) in steps {
-            if std::mem::replace(&mut before, time) != time {
+        for (time, sequence, step) in steps {
+            if std::mem::replace(&mut before, (time, sequence)) != (time, sequence) {
                 tracker.revalue();
             }
             tracker.advance(time);
@@ -454,7 +464,9 @@ impl Day<'_> {
     /// The orders that the engine has rejected. Those that a gateway rejects never reach the database.
     fn rejections(&mut self, is_wallet: bool) -> Result<Vec<RejectedOrders>, Error> {
         let commands = match is_wallet {
-            true => "command IN ('NewContractOrder', 'NewAlgoOrder')",
+            true => {
+                "command IN ('NewContractOrder', 'NewAlgoOrder', 'ContractOrderWithOptions', 'AlgoOrderWithOptions')"
+            }
             false => {
                 "command IN ('NewOrder', 'NewOrderWithTerms', 'NewOrderList', 'CancelReplace')"
             }

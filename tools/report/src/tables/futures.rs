@@ -158,6 +158,22 @@ pub const MARK_PRICES: Table = Table {
     indexes: &[],
 };
 
+pub const MARK_CHANGES: Table = Table {
+    name: "mark_changes",
+    since: 3,
+    about: "Each new mark price of a contract.",
+    columns: &[
+        SYMBOL,
+        SEQUENCE,
+        integer("number", "counts the new marks of the command, from 1"),
+        number("mark_price", "at which positions are valued"),
+        time("time", "when it was set"),
+    ],
+    key: &["symbol", "time", "sequence", "number"],
+    is_append_only: true,
+    indexes: &[],
+};
+
 pub const CONTRACTS: Table = Table {
     name: "contracts",
     since: 2,
