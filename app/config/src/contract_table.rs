@@ -12,6 +12,7 @@ use protocol::{Amount, InstrumentDefinition, Price, SCALE, Text};
 use super::filters::filters;
 use super::reader::{Item, Result, Section};
 use super::rules;
+use crate::history;
 
 /// The suffixes of the default names of a contract and of its wallet.
 pub(super) const SYMBOL_SUFFIX: &str = ".P";
@@ -75,6 +76,7 @@ pub(super) struct ContractTable {
     pub(super) definition: InstrumentDefinition,
     pub(super) terms: ContractDefinition,
     pub(super) status_given: bool,
+    pub(super) history_seed: Option<u32>,
 }
 
 pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
@@ -100,8 +102,12 @@ pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
         }
     }
     read_filters(&mut section, &mut definition)?;
+    if let Some(item) = section.take("price_precision") {
+        definition.quote_precision = item.noted(|it| it.integer(0, 7))? as u8;
+    }
+    let history_seed = history::seed(&mut section, &definition)?;
     section.finish()?;
-    Ok(ContractTable { definition, terms, status_given: status.is_some() })
+    Ok(ContractTable { definition, terms, status_given: status.is_some(), history_seed })
 }
 
 fn name<const N: usize>(

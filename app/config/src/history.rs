@@ -29,7 +29,7 @@ pub fn seed_of_flag(seed: u64) -> u32 {
     (seed ^ (seed >> 32)) as u32
 }
 
-/// Instruments with the same seed get different histories.
+/// Instruments with the same seed get different histories, but a contract gets that of its spot symbol.
 pub(super) fn of(definition: &InstrumentDefinition, seed: u32) -> SyntheticHistory {
     let (filters, price) = (&definition.filters, definition.reference_price);
     let step = filters.lot_size.step.0.max(1);
@@ -39,7 +39,7 @@ pub(super) fn of(definition: &InstrumentDefinition, seed: u32) -> SyntheticHisto
     let volume = u64::try_from(volume).unwrap_or(u64::MAX);
     let volume = volume.max(step.saturating_mul(STEPS_PER_SECOND_MIN));
     SyntheticHistory {
-        seed: hash_bytes(definition.symbol.as_bytes(), seed.into()),
+        seed: hash_bytes(definition.symbol.as_str().trim_end_matches(".P").as_bytes(), seed.into()),
         price,
         tick: filters.price.tick.max(Price(1)),
         step: Quantity(step),

@@ -248,6 +248,7 @@ impl<'p> Planner<'p> {
         }
         for contract in venue.contracts() {
             self.at(&contract.source).instrument(contract);
+            contract.history_seed.iter().for_each(|seed| self.history(contract, *seed));
             let (scope, name) = (FeeScope::Instrument, contract.definition.symbol);
             let is_given = venue.fees.iter().any(|it| (it.scope, it.name) == (scope, name));
             if !is_given && !self.state.instrument_fees.contains_key(&name) {

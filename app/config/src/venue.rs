@@ -423,6 +423,7 @@ impl VenueReader<'_> {
         self.put(Instrument {
             contract,
             status_given,
+            history_seed: table.history_seed,
             ..Instrument::new(table.definition, source)
         });
         Ok(())

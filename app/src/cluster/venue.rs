@@ -35,8 +35,11 @@ impl Venue {
 
     /// Gives every symbol a synthetic history from this seed.
     pub(crate) fn with_history(mut self, seed: u64) -> Venue {
-        let instruments = self.0.get_mut("instrument").and_then(Value::as_array_mut);
-        for instrument in instruments.into_iter().flatten().filter_map(Value::as_table_mut) {
+        let lists =
+            self.0.iter_mut().filter(|it| ["instrument", "contract"].contains(&it.0.as_str()));
+        for instrument in
+            lists.filter_map(|it| it.1.as_array_mut()).flatten().filter_map(Value::as_table_mut)
+        {
             instrument.insert(history::SEED_KEY.to_owned(), history::seed_of_flag(seed).into());
         }
         self

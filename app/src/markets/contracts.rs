@@ -69,6 +69,11 @@ pub(super) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<I
         let rate = |field| number(entry, field).and_then(|it| u32::try_from(it).ok());
         terms.liquidation_fee = rate("liquidationFee").unwrap_or(terms.liquidation_fee);
         terms.take_bound = rate("marketTakeBound").unwrap_or(terms.take_bound);
+        if let Some(places @ 0..8) =
+            entry["pricePrecision"].as_u64().filter(|_| listing.multiplier == 1)
+        {
+            defined.definition.quote_precision = places as u8;
+        }
         for it in entry["filters"].as_array().into_iter().flatten() {
             set_filter(&mut defined.definition.filters, it);
         }

@@ -10,7 +10,7 @@ use feed::shell::clock::now_ns;
 use feed::update::{Change, Listing, MarketUpdate};
 use inspect::point_in_time::utc;
 use marketdata::mirror::Speed;
-use marketdata::{Past, PastLimits};
+use marketdata::{ContractPast, Past, PastLimits};
 use mirror::{RecordedPast, Rounds, Schedule, UpdateStream};
 use protocol::date::second_text;
 use protocol::{MINUTE_NS, Price, SECOND_NS, Side, Stamp};
@@ -32,6 +32,7 @@ pub(crate) struct Replay {
     pub(crate) first_marks: Vec<Price>,
     pub(crate) recording: Arc<Recording>,
     pub(crate) pasts: Vec<Past>,
+    pub(crate) contract_pasts: Vec<ContractPast>,
     pub(crate) rounds: Rounds,
     /// The first and the last recorded time that is played.
     pub(crate) span: (Stamp, Stamp),
@@ -48,7 +49,7 @@ impl Replay {
         let candles_ns = listings.iter().map(|it| it.candle_ns).collect();
         let extent = Extent { start: recording.start(), end: recording.end(), candles_ns };
         let schedule = schedule(markets, &extent, Stamp(now_ns()))?;
-        let (pasts, updates) = read_past(&recording, &schedule, limits, signals)?;
+        let (pasts, contract_pasts, updates) = read_past(&recording, &schedule, limits, signals)?;
         let (head, rest) = split_head(&recording, updates, schedule.from).with_context(|| {
             format!("cannot play from {}; `outcry market info` shows the span", utc(schedule.from))
         })?;
@@ -75,6 +76,7 @@ impl Replay {
             first_marks,
             recording,
             pasts,
+            contract_pasts,
             rounds,
             span: (first, schedule.last.unwrap_or(first)),
         })
@@ -114,7 +116,7 @@ fn read_past(
     schedule: &Schedule,
     limits: PastLimits,
     signals: &Signals,
-) -> Result<(Vec<Past>, MergedUpdates)> {
+) -> Result<(Vec<Past>, Vec<ContractPast>, MergedUpdates)> {
     let (start, from) = (recording.start(), schedule.from);
     let mut past = RecordedPast::new(recording.listings().len(), limits, schedule.shift_ns);
     let (mut progress, mut count) = (ProgressLine::new(LOG_INTERVAL), 0_usize);
@@ -131,7 +133,8 @@ fn read_past(
     });
     let updates =
         updates.with_context(|| format!("cannot read the recording up to {}", utc(from)))?;
-    Ok((past.finish(from), updates))
+    let (pasts, of_contracts) = past.finish(from);
+    Ok((pasts, of_contracts, updates))
 }
 
 /// A listing's price is that of its last trade before `from`, or else its best bid at that time.

@@ -48,8 +48,7 @@ pub(crate) struct Keys {
 pub(crate) fn configuration(seed: u64) -> Result<Config> {
     let mut demo = config::parse(VENUE, "the demo's venue")?;
     let history_seed = Some(config::history::seed_of_flag(seed));
-    let spot = demo.venue.instruments.iter_mut().filter(|it| it.contract.is_none());
-    spot.for_each(|it| it.history_seed = history_seed);
+    demo.venue.instruments.iter_mut().for_each(|it| it.history_seed = history_seed);
     Ok(demo)
 }
 

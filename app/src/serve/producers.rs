@@ -155,6 +155,11 @@ impl GatewaySlot {
         for (symbol, past) in start.sources.iter().flat_map(Sources::new_pasts) {
             models.views.market.set_past(symbol, past);
         }
+        for (instrument, past) in
+            start.sources.iter().flat_map(|it| it.instruments.iter().zip(&it.contract_pasts))
+        {
+            models.views.market.set_contract_past(instrument.symbol.as_str(), past.clone());
+        }
         host.served(models.views.sequence);
         let joined = JoinedGateway {
             slot: slot.without_reader(),

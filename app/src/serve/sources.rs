@@ -12,7 +12,7 @@ use feed::escaped::Escaped;
 use feed::update::{Detail, Listing};
 use gateway_core::options::Time;
 use inspect::point_in_time::utc;
-use marketdata::{Past, PastLimits};
+use marketdata::{ContractPast, Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
 use protocol::{InstrumentDefinition, Stamp};
@@ -49,6 +49,8 @@ pub(super) struct Sources {
     pub(super) past_trades: Vec<u64>,
     /// The histories that the views do not have yet, with the index of their listing: at most two for each.
     pasts: Receiver<(usize, Past)>,
+    /// For each listing of a recording.
+    pub(super) contract_pasts: Vec<ContractPast>,
 }
 
 impl Sources {
@@ -79,6 +81,7 @@ impl Sources {
         let (is_live, shape) =
             (markets.market.is_empty(), markets.shape.over(config.local.book_shape));
         let (sender, pasts) = mpsc::channel();
+        let mut contract_pasts = Vec::new();
         let (mut venues, mut rounds, mut past_trades) = (None, None, Vec::new());
         let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
         let listings = if is_live {
@@ -94,6 +97,7 @@ impl Sources {
                 ..markets.read.to_options()
             };
             let replay = open_recording(markets, &options, config, signals)?;
+            contract_pasts = replay.contract_pasts;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
             replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
             (rounds, span) = (Some(replay.rounds), Some(replay.span));
@@ -148,6 +152,7 @@ impl Sources {
             rounds: Cell::new(rounds),
             past_trades,
             pasts,
+            contract_pasts,
         }))
     }
 

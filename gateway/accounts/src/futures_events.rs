@@ -2,9 +2,9 @@
 
 use protocol::event::{OrderFilled, TransferExecuted};
 use protocol::futures::{
-    ContractDefined, FundsMoved, PositionCause, PositionSettingsSet, PositionSide,
+    ContractDefined, ContractOptions, FundsMoved, PositionCause, PositionSettingsSet, PositionSide,
 };
-use protocol::{TransferDirection, notional};
+use protocol::{OrderId, TransferDirection, notional};
 
 use super::*;
 use crate::futures::margin::settings;
@@ -119,6 +119,19 @@ impl Accounts {
                 Some(order) => *order.contract.as_mut()? = it.terms,
                 None => self.next_terms = Some(*it),
             },
+            Event::ContractOptionsSet(it) if it.order == OrderId::NONE => {
+                self.futures_mut(it.account)?.algos.options.insert(it.algo, it.options);
+            }
+            Event::ContractOptionsSet(it) => match self.orders.get_mut(it.order) {
+                Some(order) => {
+                    order.options =
+                        (it.options != ContractOptions::NONE).then(|| Box::new(it.options))
+                }
+                None => self.next_options = Some(*it),
+            },
+            Event::AlgoActivated(it) => {
+                _ = self.futures_mut(it.account)?.algos.activated.insert(it.algo)
+            }
             Event::PositionChanged(it) => {
                 let ContractDefined { wallet, insurance, .. } =
                     self.contracts.get(it.instrument)?.defined;
@@ -188,9 +201,14 @@ impl Accounts {
         Some(())
     }
 
-    /// Returns the terms of a new order; `None` if it is a spot order.
-    pub(crate) fn take_terms(&mut self, order: &Order) -> Option<ContractTerms> {
+    /// Gives a new order its options, and returns its terms; `None` if it is a spot order.
+    pub(crate) fn take_terms(&mut self, order: &mut Order) -> Option<ContractTerms> {
         self.contracts.get(order.instrument)?;
+        order.options = self
+            .next_options
+            .take()
+            .filter(|it| it.order == order.id)
+            .map(|it| Box::new(it.options));
         let set = self.next_terms.take().filter(|it| it.order == order.id);
         Some(set.map(|it| it.terms).or(order.contract).unwrap_or(ContractTerms::PLAIN))
     }

@@ -45,7 +45,7 @@ use protocol::event::{
     BalanceChanged, FeesSet, KeyAdded, MatchPrevented, OrderAmended, OrderClosed, OrderFilled,
     OrderListDone,
 };
-use protocol::futures::{ContractTerms, ContractTermsSet};
+use protocol::futures::{ContractOptionsSet, ContractTerms, ContractTermsSet};
 use protocol::{
     AccountId, Amount, ApiKey, AssetId, Bytes, Event, FeeScope, InstrumentId, KeyKind, OrderId,
     OrderListId, Price, Quantity, Sequence, Side, Stamp,
@@ -210,6 +210,7 @@ pub struct Accounts {
     contracts: Contracts,
     /// The terms of the order whose `OrderAccepted` comes next.
     next_terms: Option<ContractTermsSet>,
+    next_options: Option<ContractOptionsSet>,
     /// The current command.
     sequence: Sequence,
 }
@@ -232,6 +233,7 @@ impl Accounts {
             overfull_lists: Vec::new(),
             contracts: Contracts::default(),
             next_terms: None,
+            next_options: None,
             sequence: Sequence(0),
         }
     }
@@ -468,7 +470,7 @@ impl Accounts {
 
     /// Restores an open order that was accepted before the oldest event that the log still has.
     pub fn restore(&mut self, mut order: Order) {
-        order.contract = self.take_terms(&order);
+        order.contract = self.take_terms(&mut order);
         let (id, name) = (order.id, order.client_order_id);
         let Some(account) = self.accounts.get_mut(&order.account) else { return };
         if order.is_of_list() {
@@ -603,7 +605,7 @@ impl Accounts {
         let Some(of) = self.accounts.get_mut(&account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
         let Some(closed) = self.orders.get(order) else { return };
-        if closed.is_liquidation() {
+        if closed.is_liquidation() || closed.is_deleveraging() {
             let kept = self.retention.closed_orders_max;
             push_bounded(&mut of.futures.liquidations, closed.clone(), kept);
         }

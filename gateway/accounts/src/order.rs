@@ -5,7 +5,7 @@ use protocol::event::{
     MatchPrevented, OrderAcceptedWithTerms, OrderActivated, OrderAmended, OrderClosed, OrderFilled,
     OrderReplaced,
 };
-use protocol::futures::{ContractTerms, OrderSource};
+use protocol::futures::{ContractOptions, ContractTerms, OrderSource};
 use protocol::{
     AccountId, Amount, CloseReason, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus,
     PegPrice, Price, Quantity, QuantityUnit, RejectReason, Side, Stamp, StpMode, TimeInForce,
@@ -52,6 +52,8 @@ pub struct Order {
     pub refusal: Option<RejectReason>,
     /// `None` for a spot order.
     pub contract: Option<ContractTerms>,
+    /// Set if an order on a contract has any.
+    pub options: Option<Box<ContractOptions>>,
 }
 
 impl Order {
@@ -91,6 +93,7 @@ impl Order {
             list: OrderListId::NONE,
             refusal: None,
             contract: None,
+            options: None,
         }
     }
 
@@ -174,6 +177,9 @@ impl Order {
     pub fn replace(&mut self, event: &OrderReplaced, stamp: Stamp) {
         self.price = event.price;
         self.quantity = event.quantity;
+        if self.contract.is_some() {
+            self.working = Some(stamp);
+        }
         self.updated = stamp;
     }
 
@@ -201,6 +207,14 @@ impl Order {
 
     pub fn is_liquidation(&self) -> bool {
         self.contract.is_some_and(|terms| terms.source == OrderSource::Liquidation)
+    }
+
+    pub fn is_deleveraging(&self) -> bool {
+        self.contract.is_some_and(|terms| terms.source == OrderSource::Deleveraging)
+    }
+
+    pub fn contract_options(&self) -> ContractOptions {
+        self.options.as_deref().copied().unwrap_or(ContractOptions::NONE)
     }
 
     pub const fn is_trailing(&self) -> bool {

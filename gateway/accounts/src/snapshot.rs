@@ -8,14 +8,18 @@ use protocol::event::{
     AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
     VenueLimitsSet,
 };
-use protocol::futures::{ContractDefined, ContractPricesSet, PositionModeSet, PositionSettingsSet};
+use protocol::futures::{
+    AlgoActivated, ContractDefined, ContractOptionsSet, ContractPricesSet, PositionModeSet,
+    PositionSettingsSet,
+};
 use protocol::saved::{LoadError, Writer, load};
 use protocol::{
-    CloseReason, OrderKind, OrderListKind, OrderStatus, Record, RecordError, RecordView,
+    AlgoId, CloseReason, OrderKind, OrderListKind, OrderStatus, Record, RecordError, RecordView,
     RejectReason, StpMode, TimeInForce,
 };
 
 use super::*;
+use crate::futures::account::MarginChange;
 use crate::futures::saved::*;
 use crate::lists::OrderList;
 
@@ -209,6 +213,14 @@ impl Accounts {
                 if let Some(terms) = order.contract.filter(|it| *it != ContractTerms::PLAIN) {
                     writer.write(&ContractTermsSet { order: order.id, account, instrument, terms });
                 }
+                if let Some(&options) = order.options.as_deref() {
+                    writer.write(&ContractOptionsSet {
+                        account,
+                        order: order.id,
+                        algo: AlgoId::NONE,
+                        options,
+                    });
+                }
                 if let Some(event) = &order.prevention {
                     writer.write(&PreventionState { order: order.id, event: **event });
                 }
@@ -312,9 +324,17 @@ impl Accounts {
             ContractDefined::KIND
             | ContractPricesSet::KIND
             | ContractTermsSet::KIND
+            | ContractOptionsSet::KIND
+            | AlgoActivated::KIND
             | PositionModeSet::KIND
             | PositionSettingsSet::KIND => {
                 self.apply_futures(&Event::decode(view)?, Stamp(0)).is_some()
+            }
+            MarginChange::KIND => {
+                let change: MarginChange = view.decode()?;
+                self.futures_mut(change.account)
+                    .map(|it| it.margin_changes.push_back(change))
+                    .is_some()
             }
             WalletState::KIND => {
                 let WalletState { account, asset, cross, isolated, updated } = view.decode()?;
@@ -389,7 +409,7 @@ impl Accounts {
         // The order before this one is complete, and can be packed.
         self.settle();
         let (mut order, id) = (order_of(state), state.order);
-        order.contract = self.take_terms(&order);
+        order.contract = self.take_terms(&mut order);
         let (word, bit) = (loaded.entry(id.0 / 64).or_default(), 1 << (id.0 % 64));
         if *word & bit != 0 {
             return false;
@@ -520,5 +540,6 @@ fn order_of(state: &OrderState) -> Order {
         list: state.list,
         refusal: state.has_refusal.then_some(state.refusal),
         contract: None,
+        options: None,
     }
 }

@@ -53,7 +53,11 @@ pub const fn expiry_reason(order: &Order) -> Option<&'static str> {
         CloseReason::Amended => Some("EXHAUSTED"),
         CloseReason::Requested | CloseReason::SelfTrade | CloseReason::Disconnected => None,
         // Only orders on contracts close for these reasons.
-        CloseReason::ReduceOnly | CloseReason::Liquidation | CloseReason::Countdown => None,
+        CloseReason::ReduceOnly
+        | CloseReason::Liquidation
+        | CloseReason::Countdown
+        | CloseReason::GoodTillDate
+        | CloseReason::Deleveraging => None,
     }
 }
 

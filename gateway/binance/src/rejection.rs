@@ -192,7 +192,11 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
         | R::NoPosition
         | R::NotIsolated
         | R::HouseAccount
-        | R::InvalidCallbackRate => ApiError::plain(reason),
+        | R::InvalidCallbackRate
+        | R::DuplicateClosingOrder
+        | R::BestPriceBeyondMarkLimit
+        | R::NoMatchingLevel
+        | R::NotReduceOnly => ApiError::plain(reason),
     }
 }
 

@@ -272,7 +272,14 @@ impl RestRequest<'_> {
             let stub = other_apis::stub_response(self.method, self.path, now);
             let stub = stub.ok_or_else(|| {
                 let path: String = self.path.chars().take(PATH_SHOWN_MAX).collect();
-                ApiError::new(-1000, format!("Path {path} does not exist.")).with_status(404)
+                let error = match path.starts_with("/fapi/") || path.starts_with("/futures/") {
+                    true => ApiError::new(
+                        -5000,
+                        format!("Path {path}, Method {} is invalid", self.method),
+                    ),
+                    false => ApiError::new(-1000, format!("Path {path} does not exist.")),
+                };
+                error.with_status(404)
             })?;
             format.map(|_| stub)
         })

@@ -106,6 +106,8 @@ pub struct Options {
     pub fills_max: usize,
     /// `userDataStream` with listen keys, retired by Binance on 2026-02-20.
     pub listen_keys: bool,
+    /// Responses keep the fields that Binance has removed.
+    pub removed_fields: bool,
     /// The token of the admin API; `None` disables the API.
     pub admin_token: Option<String>,
     /// The token of the web UI, which grants less access.
@@ -172,6 +174,7 @@ impl Default for Options {
             closed_orders_max: 4_000,
             fills_max: 4_000,
             listen_keys: false,
+            removed_fields: true,
             admin_token: None,
             web_ui_token: None,
             addresses: Vec::new(),

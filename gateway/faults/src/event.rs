@@ -88,7 +88,8 @@ impl<'a> Event<'a> {
             _ => {}
         }
         if FUTURES_EVENTS.contains(&kind) {
-            return Event::of_futures_account(payload, kind, fields.nested());
+            let of_order = if kind == "TRADE_LITE" { fields } else { fields.nested() };
+            return Event::of_futures_account(payload, kind, of_order);
         }
         if !USER_EVENTS.contains(&kind) && subscription.is_none() {
             let stream = named.unwrap_or_else(|| stream_of(payload, &fields, subscribed));

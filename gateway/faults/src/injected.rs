@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::rule::types::{Api, Failure, NamedError};
 
 /// Errors that only futures have, with their texts.
-const FUTURES_ERRORS: [(i32, &str); 11] = [
+const FUTURES_ERRORS: [(i32, &str); 12] = [
     (-1125, "This listenKey does not exist."),
     (-2018, "Balance is insufficient."),
     (-2019, "Margin is insufficient."),
@@ -23,6 +23,10 @@ const FUTURES_ERRORS: [(i32, &str); 11] = [
     (-4088, "User can not place order currently."),
     (-4118, "ReduceOnly Order Failed. Please check your existing position and open orders."),
     (-4164, "Order's notional must be no smaller than 5 (unless you choose reduce only)."),
+    (
+        -4400,
+        "Futures Trading Quantitative Rules violated, only reduceOnly order is allowed, please try again later.",
+    ),
     (
         -5021,
         "Due to the order could not be filled immediately, the FOK order has been rejected. \

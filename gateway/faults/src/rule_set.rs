@@ -5,12 +5,13 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use gateway_binance::params::Params;
+use gateway_core::state::limits::LimitScope;
 use tokio::time::Instant;
 
 use crate::draw::Draws;
 use crate::rule::Rule;
 use crate::rule::describe::{clock, time};
-use crate::rule::target::{Target, fits};
+use crate::rule::target::{Target, fits, opens_position};
 use crate::rule::types::{Action, Api, Executed, Failure, NamedError, Selection, Via};
 
 pub(crate) const RULES_MAX: usize = 64;
@@ -240,7 +241,7 @@ impl Entry {
             && self.rule.params.iter().all(has_param)
             && (subject.allows)(&self.rule.action)
             && symbol.is_none_or(|it| subject.symbols.contains(it))
-            && self.rule.on.iter().any(|target| self.covers(target, subject.kind))
+            && self.rule.on.iter().any(|target| self.covers(target, subject))
     }
 
     /// Checks the conditions on the client.
@@ -254,7 +255,8 @@ impl Entry {
             && (was_open || !matches!(action, Action::Silence { .. }))
     }
 
-    fn covers(&self, target: &Target, kind: Kind<'_>) -> bool {
+    fn covers(&self, target: &Target, subject: &Subject<'_>) -> bool {
+        let kind = subject.kind;
         match (target, kind) {
             (Target::Connect, _) => match self.rule.action {
                 Action::Cut { .. } | Action::Expire => kind == Kind::OpenSocket,
@@ -271,6 +273,10 @@ impl Entry {
             (Target::Method(name), Kind::Request { method, .. }) => name == method,
             (Target::Path(name), Kind::Request { path, .. }) => Some(name.as_str()) == path,
             (Target::Trade, Kind::Request { changes_orders, .. }) => changes_orders,
+            (Target::Opening, Kind::Request { method, .. }) => {
+                subject.api == LimitScope::Futures
+                    && subject.params.is_some_and(|it| opens_position(method, it))
+            }
             (Target::Query, Kind::Request { changes_orders, .. }) => !changes_orders,
             (Target::AnyRequest, Kind::Request { .. }) => true,
             (Target::User(name), Kind::User { event, execution }) => {

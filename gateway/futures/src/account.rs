@@ -9,14 +9,14 @@ use gateway_core::json::Json;
 use gateway_core::state::Views;
 use gateway_core::state::limits::LimitScope;
 use marketdata::Contract;
-use protocol::RateLimitKind;
 use protocol::command::account_permission;
 use protocol::futures::{MarginType, PositionSide};
+use protocol::{Amount, RateLimitKind};
 
 use crate::fields::{Fields, list};
-use crate::names;
 use crate::order_json::symbol;
 use crate::read::{self, LIMIT_MAX};
+use crate::{names, statistics};
 
 type QueryResult = Result<String, ApiError>;
 type PositionRow<'a> = (&'a Contract, PositionFigures);
@@ -212,7 +212,10 @@ fn position_risk(views: &Views, call: &Call<'_>, version: Version) -> QueryResul
             Version::V3 => {
                 json.word("marginAsset", contract.margin_asset());
                 margin_fields(json, figures, true);
-                json.count("adl", 0);
+                json.count(
+                    "adl",
+                    statistics::adl_quantile(views, contract, account.id, figures.side),
+                );
             }
         }
     }))
@@ -280,9 +283,18 @@ const fn income_type(kind: IncomeKind) -> &'static str {
     }
 }
 
-/// Binance has more income types than exist here, so an unknown one selects nothing.
+/// The income types that Binance has beside ours. They select nothing.
+const OTHER_INCOME_TYPES: &str = "WELCOME_BONUS REFERRAL_KICKBACK COMMISSION_REBATE API_REBATE CONTEST_REWARD \
+    CROSS_COLLATERAL_TRANSFER OPTIONS_PREMIUM_FEE OPTIONS_SETTLE_PROFIT INTERNAL_TRANSFER AUTO_EXCHANGE \
+    DELIVERED_SETTELMENT COIN_SWAP_DEPOSIT COIN_SWAP_WITHDRAW POSITION_LIMIT_INCREASE_FEE \
+    STRATEGY_UMFUTURES_TRANSFER FEE_RETURN BFUSD_REWARD SPECIAL_FUNDING_FEE";
+
 pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
-    let (params, views) = (call.params, views);
+    let (params, mut types) =
+        (call.params, OTHER_INCOME_TYPES.split(' ').chain(IncomeKind::ALL.map(income_type)));
+    if params.get("incomeType").is_some_and(|sent| types.all(|it| it != sent)) {
+        return Err(ApiError::invalid("incomeType"));
+    }
     let named = params.has("symbol").then(|| read::contract(&views.market, params)).transpose()?;
     let page = read::recent_page(call, None, read::limit(params, 100, LIMIT_MAX)?)?;
     let rows = read::account(views, call)?.futures.income.iter().filter(|row| {
@@ -308,5 +320,30 @@ pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
         json.stamp("time", row.stamp);
         json.count("tranId", row.id);
         json.word("tradeId", &trade);
+    }))
+}
+
+pub(crate) fn margin_changes(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (params, (instrument, contract)) =
+        (call.params, read::contract(&views.market, call.params)?);
+    let (page, wanted) =
+        (read::page(params, None, read::limit(params, 500, LIMIT_MAX)?)?, params.integer("type")?);
+    if wanted.is_some_and(|it| !(1..=2).contains(&it)) {
+        return Err(ApiError::invalid("type"));
+    }
+    let type_of = |amount: Amount| if amount > Amount::ZERO { 1 } else { 2 };
+    let rows = read::account(views, call)?.futures.margin_changes.iter().filter(|row| {
+        row.instrument == instrument.id
+            && page.holds(0, row.stamp)
+            && wanted.is_none_or(|it| it == type_of(row.amount))
+    });
+    Ok(list(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
+        json.word("symbol", contract.symbol());
+        json.count("type", type_of(row.amount));
+        json.word("deltaType", "USER_ADJUST");
+        json.amount("amount", row.amount.abs());
+        json.word("asset", contract.margin_asset());
+        json.stamp("time", row.stamp);
+        json.word("positionSide", row.position_side.as_str());
     }))
 }

@@ -8,6 +8,7 @@ use gateway_core::state::OrderState;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
 use protocol::command::{CancelAllOrders, CancelNamedOrder, ClientOrderId};
 use protocol::futures::*;
+use protocol::rules::RULES_STRICT_FUTURES;
 use protocol::{AlgoId, Amount, CancelRestrictions, Command, OrderId};
 use serde_json::value::RawValue;
 
@@ -24,7 +25,7 @@ const BATCH_CANCELS_MAX: usize = 10;
 
 /// `is_ack`: the response shows a new order as it was accepted.
 fn action(command: Command, is_ack: bool) -> Action {
-    let counts_as_order = match &command {
+    let counts_as_order = match command.plain().as_ref().unwrap_or(&command) {
         Command::NewContractOrder(it) => !it.dry_run,
         Command::ModifyContractOrder(_) | Command::NewAlgoOrder(_) => true,
         _ => false,
@@ -36,6 +37,21 @@ fn action(command: Command, is_ack: bool) -> Action {
         build_result: Box::new(move |executed, state, unit| {
             results::build(&sent, is_ack, executed, state, unit)
         }),
+    }
+}
+
+/// Returns the plain command if the extended one adds nothing to it.
+fn shortest<P, E>(state: &OrderState, plain: P, extended: E) -> Result<Command, ApiError>
+where
+    P: Copy + Into<Command>,
+    E: From<P> + PartialEq + Into<Command>,
+{
+    if extended == E::from(plain) {
+        Ok(plain.into())
+    } else if state.rules_version < RULES_STRICT_FUTURES {
+        Err(ApiError::new(-1020, "This option works once all nodes of the cluster are upgraded."))
+    } else {
+        Ok(extended.into())
     }
 }
 
@@ -56,8 +72,9 @@ fn new_order(
     let order = OrderParams::new(state, params, call.account()?)?;
     let (request, (position_side, is_reduce_only)) = (order.order()?, order.position()?);
     let envelope = envelope(call);
-    let command = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
-    Ok(action(command.into(), order.wants_ack()?))
+    let plain = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
+    let extended = ContractOrderWithOptions { options: order.options(call.now)?, ..plain.into() };
+    Ok(action(shortest(state, plain, extended)?, order.wants_ack()?))
 }
 
 fn modification(
@@ -68,17 +85,25 @@ fn modification(
     let account = call.account()?;
     let changes = OrderParams::new(state, params, account)?;
     let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
-    let command = ModifyContractOrder {
+    let plain = ModifyContractOrder {
         envelope: envelope(call),
         account,
         instrument: changes.instrument.id,
         order: OrderId(order),
-        client_order_id,
+        client_order_id: if order == 0 { client_order_id } else { ClientOrderId::EMPTY },
         side: changes.side()?,
-        price: changes.price("price")?,
+        price: changes.limit_price()?,
         quantity: changes.quantity()?,
     };
-    Ok(action(command.into(), false))
+    let modify_id = params.integer("modifyId")?;
+    let extended = ModificationWithOptions {
+        plain,
+        price_match: changes.price_match()?,
+        is_reduce_only: changes.flag("reduceOnly")?,
+        has_modify_id: modify_id.is_some(),
+        modify_id: modify_id.unwrap_or(0),
+    };
+    Ok(action(shortest(state, plain, extended)?, false))
 }
 
 fn cancellation(
@@ -180,8 +205,13 @@ pub(crate) fn set_countdown(state: &OrderState, call: &Call<'_>) -> ActionsResul
 }
 
 pub(crate) fn place_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
-    let request = OrderParams::new(state, call.params, call.account()?)?.algo_order()?;
-    one(NewAlgoOrder { envelope: envelope(call), request })
+    let order = OrderParams::new(state, call.params, call.account()?)?;
+    let plain = NewAlgoOrder { envelope: envelope(call), request: order.algo_order()? };
+    one(shortest(
+        state,
+        plain,
+        AlgoOrderWithOptions { options: order.options(call.now)?, ..plain.into() },
+    )?)
 }
 
 pub(crate) fn cancel_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {

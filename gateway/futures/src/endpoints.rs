@@ -6,7 +6,7 @@ use gateway_binance::params::Params;
 use gateway_binance::table::EndpointTable;
 use gateway_core::state::limits::LimitScope;
 
-use crate::{account, commands, exchange_info, market, orders};
+use crate::{account, commands, exchange_info, market, orders, statistics};
 use Handler::{Actions, History, Query};
 
 pub(crate) const TRANSFER_PATH: &str = "/sapi/v1/asset/transfer";
@@ -54,7 +54,13 @@ const NEW_ORDER: (Names, Names) = (
         "newClientOrderId",
         "selfTradePreventionMode",
         "newOrderRespType",
+        "priceMatch",
+        "goodTillDate",
     ],
+);
+const MODIFICATION: (Names, Names) = (
+    &["symbol", "side", "quantity"],
+    &["orderId", "origClientOrderId", "price", "priceMatch", "reduceOnly", "modifyId"],
 );
 const NEW_ALGO_ORDER: (Names, Names) = (
     &["algoType", "symbol", "side", "type"],
@@ -72,6 +78,9 @@ const NEW_ALGO_ORDER: (Names, Names) = (
         "callbackRate",
         "clientAlgoId",
         "selfTradePreventionMode",
+        "newOrderRespType",
+        "priceMatch",
+        "goodTillDate",
     ],
 );
 
@@ -137,13 +146,23 @@ const MARKET: &[Endpoint] = &[
     public("ticker.price", "/fapi/v2/ticker/price", (NONE, SYMBOL), one_or_all::<1, 2>, Query(market::price_ticker)),
     public("ticker.book", "/fapi/v1/ticker/bookTicker", (NONE, SYMBOL), one_or_all::<2, 5>, Query(market::book_ticker)),
     public("", "/fapi/v1/openInterest", (SYMBOL, NONE), weight::<1>, Query(market::open_interest)),
+    public("", "/fapi/v1/indexPriceKlines",
+        (&["pair", "interval"], SPAN), market::candles_weight, Query(market::index_candles)),
+    public("", "/fapi/v1/premiumIndexKlines",
+        (&["symbol", "interval"], SPAN), market::candles_weight, Query(market::premium_candles)),
+    public("", "/fapi/v1/rpiDepth", (SYMBOL, &["limit"]), weight::<20>, Query(market::depth)),
+    public("", "/fapi/v1/symbolAdlRisk", (NONE, SYMBOL), weight::<1>, Query(statistics::adl_risk)),
+    public("", "/futures/data/openInterestHist",
+        (&["symbol", "period"], SPAN), weight::<1>, Query(statistics::open_interest)),
+    public("", "/futures/data/globalLongShortAccountRatio",
+        (&["symbol", "period"], SPAN), weight::<1>, Query(statistics::long_short_ratio)),
 ];
 
 #[rustfmt::skip]
 const ORDERS: &[Endpoint] = &[
     signed("order.place", Method::POST, "/fapi/v1/order", NEW_ORDER, weight::<0>, Actions(commands::place)),
     signed("order.test", Method::POST, "/fapi/v1/order/test", NEW_ORDER, weight::<0>, Actions(commands::test)),
-    signed("order.modify", Method::PUT, "/fapi/v1/order", (&["symbol", "side", "quantity", "price"], ORDER_IDS),
+    signed("order.modify", Method::PUT, "/fapi/v1/order", MODIFICATION,
         weight::<0>, Actions(commands::modify)),
     signed("order.cancel", Method::DELETE, "/fapi/v1/order", (SYMBOL, ORDER_IDS), weight::<1>,
         Actions(commands::cancel)),
@@ -152,7 +171,7 @@ const ORDERS: &[Endpoint] = &[
         Query(orders::open_order)),
     signed("openOrders.status", Method::GET, "/fapi/v1/openOrders", (NONE, SYMBOL), one_or_all::<1, 40>,
         Query(orders::open_orders)),
-    signed("allOrders", Method::GET, "/fapi/v1/allOrders", (SYMBOL, &["orderId", "startTime", "endTime", "limit"]),
+    signed("allOrders", Method::GET, "/fapi/v1/allOrders", (NONE, &["symbol", "orderId", "startTime", "endTime", "limit"]),
         weight::<5>, Query(orders::all_orders)),
     signed("", Method::GET, "/fapi/v1/forceOrders",
         (NONE, &["symbol", "autoCloseType", "startTime", "endTime", "limit"]), one_or_all::<20, 50>,
@@ -173,7 +192,7 @@ const ORDERS: &[Endpoint] = &[
         Actions(commands::cancel_algo)),
     signed("algoOrder.status", Method::GET, "/fapi/v1/algoOrder", (NONE, ALGO_IDS), weight::<1>,
         Query(orders::algo_order)),
-    signed("openAlgoOrders.status", Method::GET, "/fapi/v1/openAlgoOrders", (NONE, &["symbol", "algoId"]),
+    signed("openAlgoOrders.status", Method::GET, "/fapi/v1/openAlgoOrders", (NONE, &["symbol", "algoId", "algoType"]),
         one_or_all::<1, 40>, Query(orders::open_algo_orders)),
     signed("", Method::GET, "/fapi/v1/allAlgoOrders", (SYMBOL, &["algoId", "startTime", "endTime", "limit"]),
         weight::<5>, Query(orders::all_algo_orders)),
@@ -211,6 +230,9 @@ const ACCOUNT: &[Endpoint] = &[
         Actions(commands::set_margin_type)),
     signed("", Method::POST, "/fapi/v1/positionMargin", (&["symbol", "amount", "type"], &["positionSide"]),
         weight::<1>, Actions(commands::move_margin)),
+    signed("", Method::GET, "/fapi/v1/positionMargin/history",
+        (SYMBOL, &["type", "startTime", "endTime", "limit"]), weight::<1>, Query(account::margin_changes)),
+    signed("", Method::GET, "/fapi/v1/adlQuantile", (NONE, SYMBOL), weight::<5>, Query(statistics::adl_quantiles)),
     signed("", Method::GET, "/fapi/v1/leverageBracket", (NONE, SYMBOL), weight::<1>,
         Query(exchange_info::leverage_brackets)),
     signed("", Method::GET, "/fapi/v1/commissionRate", (SYMBOL, NONE), weight::<20>, Query(account::commission_rates)),

@@ -9,9 +9,9 @@ use gateway_core::json::Json;
 use gateway_core::state::Views;
 use gateway_core::state::limits::LimitScope;
 use marketdata::Instrument;
-use protocol::futures::{AlgoKind, FUNDING_RATE_MAX};
+use protocol::futures::{AlgoKind, FUNDING_RATE_MAX, TRIGGER_PROTECT};
 use protocol::instrument::{Filters, LotSize};
-use protocol::{InstrumentStatus, MILLISECOND_NS, SCALE, Stamp};
+use protocol::{InstrumentStatus, MILLISECOND_NS, MINUTE_NS, SCALE, Stamp};
 
 use crate::fields::{Fields, list};
 use crate::read::{self, Listed, places};
@@ -57,7 +57,7 @@ fn symbol(json: &mut Json, (instrument, contract): Listed<'_>) {
     json.word("symbol", contract.symbol());
     json.word("pair", contract.symbol());
     json.word("contractType", "PERPETUAL");
-    json.stamp("deliveryDate", NO_DELIVERY);
+    json.stamp("deliveryDate", delivery_date(instrument));
     json.stamp("onboardDate", contract.listed);
     json.word("status", status(instrument));
     json.trimmed("maintMarginPercent", u64::from(first_rate) * 100);
@@ -65,13 +65,14 @@ fn symbol(json: &mut Json, (instrument, contract): Listed<'_>) {
     json.word("baseAsset", definition.base.as_str());
     json.word("quoteAsset", terms.margin_asset.as_str());
     json.word("marginAsset", terms.margin_asset.as_str());
-    json.count("pricePrecision", places(definition.filters.price.tick.0));
+    json.count("pricePrecision", read::price_places(instrument));
     json.count("quantityPrecision", places(definition.filters.lot_size.step.0));
     json.count("baseAssetPrecision", 8);
     json.count("quotePrecision", 8);
     json.word("underlyingType", "COIN");
     words(json, "underlyingSubType", &[]);
-    json.word("triggerProtect", "0.05");
+    json.count("settlePlan", 0);
+    json.trimmed("triggerProtect", TRIGGER_PROTECT);
     json.trimmed("liquidationFee", terms.liquidation_fee);
     json.trimmed("marketTakeBound", terms.take_bound);
     json.array_field("filters", |json| filters(json, &definition.filters));
@@ -79,14 +80,35 @@ fn symbol(json: &mut Json, (instrument, contract): Listed<'_>) {
         let conditional = AlgoKind::ALL.iter().map(|kind| kind.as_str());
         ["LIMIT", "MARKET"].into_iter().chain(conditional).for_each(|kind| json.text(kind));
     });
-    words(json, "timeInForce", &["GTC", "IOC", "FOK", "GTX"]);
+    words(json, "timeInForce", &["GTC", "IOC", "FOK", "GTX", "GTD"]);
 }
 
 fn words(json: &mut Json, name: &str, words: &[&str]) {
     json.array_field(name, |json| words.iter().for_each(|word| json.text(word)));
 }
 
-fn status(instrument: &Instrument) -> &'static str {
+pub(crate) fn delivery_date(instrument: &Instrument) -> Stamp {
+    instrument.delists_at.or(instrument.delisted_since()).unwrap_or(NO_DELIVERY)
+}
+
+/// A mirrored contract pays when its source does, so the time since its last payment tells the interval.
+fn funding_hours(views: &Views, (instrument, contract): Listed<'_>) -> u64 {
+    const HOUR_NS: u64 = 60 * MINUTE_NS;
+    let (defined, next) = (
+        u64::from(contract.definition.funding_interval_s.div_ceil(3_600)),
+        contract.next_funding.0,
+    );
+    if !views.controls.mirrors.contains_key(&instrument.id) {
+        return defined;
+    }
+    let mut passed = contract.fundings.iter().rev().filter_map(|it| next.checked_sub(it.time.0));
+    let measured = passed.find(|it| *it > 0 && it.is_multiple_of(HOUR_NS)).map(|it| it / HOUR_NS);
+    // Before the first payment, it is the longest usual interval that has the next one.
+    let usual = || [defined, 4, 2, 1].into_iter().find(|it| next.is_multiple_of(it * HOUR_NS));
+    measured.filter(|it| *it <= defined.max(8)).or_else(usual).unwrap_or(defined)
+}
+
+pub(crate) fn status(instrument: &Instrument) -> &'static str {
     match instrument.definition.status {
         _ if instrument.is_delisted => "SETTLING",
         InstrumentStatus::Trading => "TRADING",
@@ -129,11 +151,11 @@ fn filters(json: &mut Json, filters: &Filters) {
 }
 
 pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
-    Ok(list(call.unit, views.market.contracts(), |json, (_, contract)| {
+    Ok(list(call.unit, views.market.contracts(), |json, listed @ (_, contract)| {
         json.word("symbol", contract.symbol());
         json.rate("adjustedFundingRateCap", FUNDING_RATE_MAX);
         json.rate("adjustedFundingRateFloor", -FUNDING_RATE_MAX);
-        json.count("fundingIntervalHours", contract.definition.funding_interval_s.div_ceil(3_600));
+        json.count("fundingIntervalHours", funding_hours(views, listed));
         json.flag("disclaimer", false);
     }))
 }

@@ -18,6 +18,7 @@ mod read;
 mod rejection;
 mod results;
 mod routes;
+mod statistics;
 pub mod streams;
 
 pub use endpoints::FUTURES;

@@ -8,8 +8,8 @@ use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;
 use gateway_core::state::limits::DAY_NS;
-use marketdata::{Instrument, Interval, Ticker};
-use protocol::{Price, Side, Stamp};
+use marketdata::{Instrument, Interval, PriceSeries, Ticker};
+use protocol::{Amount, Price, SCALE, Side, Stamp};
 
 use crate::fields::{Fields, list};
 use crate::read::{self, LIMIT_MAX, Listed};
@@ -111,17 +111,32 @@ pub(crate) fn continuous_candles(views: &Views, call: &Call<'_>) -> HistoryResul
     if call.params.required("contractType")? != "PERPETUAL" {
         return Err(ApiError::new(-4104, "Invalid contract type"));
     }
+    candles_of(views, call, pair(views, call)?)
+}
+
+fn pair<'a>(views: &'a Views, call: &Call<'_>) -> Result<&'a Instrument, ApiError> {
     let listed = read::named_contract(&views.market, call.params.required("pair")?);
-    candles_of(views, call, listed.map_err(|_| ApiError::new(-4144, "Invalid pair"))?.0)
+    Ok(listed.map_err(|_| ApiError::new(-4144, "Invalid pair"))?.0)
+}
+
+fn price_candles(call: &Call<'_>, instrument: &Instrument, series: PriceSeries) -> QueryResult {
+    let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
+    let candles = instrument.price_candles(series, interval, (start, end), limit, call.now);
+    // The premium is the ratio less 1.
+    let offset = if series == PriceSeries::Ratio { SCALE.into() } else { 0 };
+    Ok(spot::candle_rows(call.unit, &candles, Amount(offset)))
 }
 
 pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> QueryResult {
-    let (instrument, _) = read::contract(&views.market, call.params)?;
-    let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
-    Ok(spot::candle_rows(
-        call.unit,
-        &instrument.mark_candles(interval, (start, end), limit, call.now),
-    ))
+    price_candles(call, read::contract(&views.market, call.params)?.0, PriceSeries::Mark)
+}
+
+pub(crate) fn index_candles(views: &Views, call: &Call<'_>) -> QueryResult {
+    price_candles(call, pair(views, call)?, PriceSeries::Index)
+}
+
+pub(crate) fn premium_candles(views: &Views, call: &Call<'_>) -> QueryResult {
+    price_candles(call, read::contract(&views.market, call.params)?.0, PriceSeries::Ratio)
 }
 
 /// Responds with an object if the request names a symbol, and otherwise with a list for all contracts.
@@ -168,6 +183,7 @@ pub(crate) fn funding_rates(views: &Views, call: &Call<'_>) -> QueryResult {
         json.rate("fundingRate", funding.rate);
         json.stamp("fundingTime", funding.time);
         json.amount("markPrice", funding.mark);
+        json.word("rateType", "Regular");
     }))
 }
 

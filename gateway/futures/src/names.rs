@@ -1,7 +1,7 @@
 //! Values as the futures API shows them.
 
 use accounts::Order;
-use protocol::futures::{MarginType, mul_div};
+use protocol::futures::{ContractOptions, MarginType, mul_div};
 use protocol::{Amount, OrderKind, SCALE, TimeInForce};
 
 /// A post-only order is a LIMIT order with the time in force GTX.
@@ -12,8 +12,14 @@ pub(crate) const fn order_type(kind: OrderKind) -> &'static str {
     }
 }
 
-pub(crate) fn time_in_force(kind: OrderKind, time_in_force: TimeInForce) -> &'static str {
+pub(crate) fn time_in_force(
+    kind: OrderKind,
+    time_in_force: TimeInForce,
+    options: ContractOptions,
+) -> &'static str {
     match kind {
+        _ if options.good_till_s != 0 => "GTD",
+        _ if options.ends_with_position => "GTE_GTC",
         OrderKind::LimitMaker => "GTX",
         OrderKind::Market => "GTC",
         _ => time_in_force.as_str(),
@@ -34,4 +40,9 @@ pub(crate) const fn margin_type(margin_type: MarginType) -> &'static str {
         MarginType::Cross => "cross",
         MarginType::Isolated => "isolated",
     }
+}
+
+/// `goodTillDate` in milliseconds.
+pub(crate) fn good_till_date(options: ContractOptions) -> i128 {
+    i128::from(options.good_till_s) * 1_000
 }

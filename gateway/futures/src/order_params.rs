@@ -5,9 +5,12 @@ use gateway_core::error::ApiError;
 use gateway_core::state::OrderState;
 use marketdata::Instrument;
 use protocol::command::{ClientOrderId, OrderRequest};
-use protocol::futures::{AlgoKind, AlgoRequest, CALLBACK_RATES, PositionSide, WorkingType};
+use protocol::futures::{
+    AlgoKind, AlgoRequest, CALLBACK_RATES, ContractOptions, PositionSide, PriceMatch, WorkingType,
+};
 use protocol::{
-    AccountId, OrderKind, Price, Quantity, QuantityUnit, SCALE, Side, StpMode, TimeInForce,
+    AccountId, MILLISECOND_NS, OrderKind, Price, Quantity, QuantityUnit, SCALE, Side, Stamp,
+    StpMode, TimeInForce,
 };
 
 use crate::read::{self, word};
@@ -15,6 +18,10 @@ use crate::read::{self, word};
 /// One basis point of `callbackRate`, which is a percentage, in units of 10^-8.
 pub(crate) const BASIS_POINT: u64 = SCALE / 100;
 const INVALID_TYPE: (i32, &str) = (-1116, "Invalid orderType.");
+const INVALID_TIME_IN_FORCE: (i32, &str) = (-1115, "Invalid timeInForce.");
+/// A `goodTillDate` is more than this far ahead, and before the end of the year 9999.
+const GOOD_TILL_AHEAD_MS: u64 = 600_000;
+const GOOD_TILL_END_MS: u64 = 253_402_300_799_000;
 
 /// The parameters of one order.
 pub(crate) struct OrderParams<'a> {
@@ -30,10 +37,6 @@ impl<'a> OrderParams<'a> {
         params: &'a Params<'a>,
         account: AccountId,
     ) -> Result<OrderParams<'a>, ApiError> {
-        // Ignoring it would place the order at another price than the client intends.
-        if params.get("priceMatch").is_some_and(|it| it != "NONE") {
-            return Err(ApiError::new(-5037, "Invalid price match: this exchange has only NONE."));
-        }
         Ok(OrderParams {
             state,
             params,
@@ -57,15 +60,24 @@ impl<'a> OrderParams<'a> {
         if self.flag("closePosition")? {
             return Err(closes_position_with(sent));
         }
-        self.check_absent(&["stopPrice", "activationPrice", "callbackRate"])?;
+        self.check_absent(&[
+            "stopPrice",
+            "triggerPrice",
+            "activationPrice",
+            "activatePrice",
+            "callbackRate",
+        ])?;
+        // Clients send these with every order. They concern only a trigger.
+        self.working_type().and(self.flag("priceProtect"))?;
         let (time_in_force, is_post_only, price) = match is_limit {
             true => {
                 self.params.required("timeInForce")?;
-                let (time_in_force, is_post_only) = self.time_in_force()?;
-                (time_in_force, is_post_only, self.price("price")?)
+                let (time_in_force, is_post_only) =
+                    self.time_in_force(&["GTC", "IOC", "FOK", "GTX", "GTD"])?;
+                (time_in_force, is_post_only, self.limit_price()?)
             }
             false => {
-                self.check_absent(&["timeInForce", "price"])?;
+                self.check_absent(&["timeInForce"]).and(self.check_no_price())?;
                 (TimeInForce::Gtc, false, Price::ZERO)
             }
         };
@@ -106,6 +118,7 @@ impl<'a> OrderParams<'a> {
         };
         let (trigger_price, callback_rate) = match kind {
             AlgoKind::TrailingStopMarket => {
+                self.check_absent(&["triggerPrice"])?;
                 let activation = params.has("activatePrice").then(|| self.price("activatePrice"));
                 (activation.transpose()?.unwrap_or(Price::ZERO), self.callback_rate()?)
             }
@@ -115,23 +128,25 @@ impl<'a> OrderParams<'a> {
             }
         };
         let ((time_in_force, is_post_only), price) = match kind.is_limit() {
-            true => (self.time_in_force()?, self.price("price")?),
+            true => (
+                self.time_in_force(&["GTC", "IOC", "FOK", "GTX", "GTD", "GTE_GTC"])?,
+                self.limit_price()?,
+            ),
             false => {
-                self.check_absent(&["price"])?;
-                // A time in force is allowed here, and has no effect on a market order.
+                // A market order is always immediate-or-cancel.
+                self.check_no_price().and(self.time_in_force(&["GTC", "IOC", "GTD", "GTE_GTC"]))?;
                 ((TimeInForce::Gtc, false), Price::ZERO)
             }
         };
-        let error = (-4031, "Invalid parameter working type");
-        let working_type =
-            word(params, "workingType", (WorkingType::ALL, WorkingType::as_str), error)?;
+        // Both types of response are the same for an order that waits.
+        self.wants_ack()?;
         Ok(AlgoRequest {
             account: self.account,
             instrument: self.instrument.id,
             side,
             position_side,
             kind,
-            working_type: working_type.unwrap_or(WorkingType::LastPrice),
+            working_type: self.working_type()?,
             time_in_force,
             is_post_only,
             stp_mode: self.stp_mode()?,
@@ -167,14 +182,69 @@ impl<'a> OrderParams<'a> {
         side.ok_or_else(|| ApiError::mandatory("side"))
     }
 
-    pub(crate) fn price(&self, name: &str) -> Result<Price, ApiError> {
-        let tick = self.instrument.definition.filters.price.tick;
+    pub(crate) fn options(&self, now: Stamp) -> Result<ContractOptions, ApiError> {
+        let is =
+            |name| self.params.get("timeInForce").is_some_and(|it| it.eq_ignore_ascii_case(name));
+        let allowed = now.0 / MILLISECOND_NS + GOOD_TILL_AHEAD_MS + 1..GOOD_TILL_END_MS;
+        let good_till_s = match (is("GTD"), self.params.integer("goodTillDate")?) {
+            (false, None | Some(0)) => 0,
+            (false, Some(_)) => return Err(ApiError::not_required("goodTillDate")),
+            (true, None) => return Err(ApiError::mandatory("goodTillDate")),
+            (true, Some(ms)) if allowed.contains(&ms) => ms / 1_000,
+            (true, Some(_)) => {
+                let text = "The goodTillDate timestamp must be greater than the current time plus 600 seconds \
+                            and smaller than 253402300799000 (UTC 9999-12-31 23:59:59)";
+                return Err(ApiError::new(-5040, text));
+            }
+        };
+        Ok(ContractOptions {
+            good_till_s,
+            price_match: self.price_match()?,
+            ends_with_position: is("GTE_GTC"),
+        })
+    }
+
+    pub(crate) fn price_match(&self) -> Result<PriceMatch, ApiError> {
+        let sent = word(
+            self.params,
+            "priceMatch",
+            (PriceMatch::ALL, PriceMatch::as_str),
+            (-5037, "Invalid price match"),
+        )?;
+        Ok(sent.unwrap_or(PriceMatch::None))
+    }
+
+    /// Returns 0 if the price comes from the book.
+    pub(crate) fn limit_price(&self) -> Result<Price, ApiError> {
+        match self.price_match()? {
+            PriceMatch::None => self.price("price"),
+            _ => self.check_absent(&["price"]).map(|()| Price::ZERO),
+        }
+    }
+
+    fn check_no_price(&self) -> Result<(), ApiError> {
+        let text = "Price match only supports order type: LIMIT, STOP AND TAKE_PROFIT";
+        match self.price_match()? {
+            PriceMatch::None => self.check_absent(&["price"]),
+            _ => Err(ApiError::new(-5038, text)),
+        }
+    }
+
+    fn working_type(&self) -> Result<WorkingType, ApiError> {
+        let error = (-4031, "Invalid parameter working type");
+        let sent =
+            word(self.params, "workingType", (WorkingType::ALL, WorkingType::as_str), error)?;
+        Ok(sent.unwrap_or(WorkingType::LastPrice))
+    }
+
+    fn price(&self, name: &str) -> Result<Price, ApiError> {
+        let unit = SCALE / 10_u64.pow(read::price_places(self.instrument));
         let error = match name {
             "price" => (-4001, "Price less than 0."),
             "activatePrice" => (-4135, "Invalid activation price"),
             _ => (-4006, "Stop price less than zero."),
         };
-        self.positive(name, tick.0, error).map(Price)
+        self.positive(name, unit, error).map(Price)
     }
 
     pub(crate) fn quantity(&self) -> Result<Quantity, ApiError> {
@@ -195,14 +265,12 @@ impl<'a> OrderParams<'a> {
     }
 
     /// Returns the time in force, by default GTC, and whether it is GTX.
-    fn time_in_force(&self) -> Result<(TimeInForce, bool), ApiError> {
-        match self.params.get("timeInForce").unwrap_or("GTC").to_ascii_uppercase().as_str() {
-            "GTC" => Ok((TimeInForce::Gtc, false)),
-            "IOC" => Ok((TimeInForce::Ioc, false)),
-            "FOK" => Ok((TimeInForce::Fok, false)),
-            "GTX" => Ok((TimeInForce::Gtc, true)),
-            _ => Err(ApiError::new(-1115, "Invalid timeInForce.")),
-        }
+    fn time_in_force(&self, allowed: &[&'static str]) -> Result<(TimeInForce, bool), ApiError> {
+        Ok(match word(self.params, "timeInForce", (allowed, |it| it), INVALID_TIME_IN_FORCE)? {
+            Some("IOC") => (TimeInForce::Ioc, false),
+            Some("FOK") => (TimeInForce::Fok, false),
+            other => (TimeInForce::Gtc, other == Some("GTX")),
+        })
     }
 
     /// NONE selects the contract's default, because no account may trade with itself.
@@ -243,7 +311,7 @@ impl<'a> OrderParams<'a> {
         }
     }
 
-    fn flag(&self, name: &str) -> Result<bool, ApiError> {
+    pub(crate) fn flag(&self, name: &str) -> Result<bool, ApiError> {
         Ok(self.params.boolean(name)?.unwrap_or(false))
     }
 

@@ -12,7 +12,7 @@ use gateway_core::state::Views;
 use protocol::{AlgoId, InstrumentId, OrderId, Side};
 
 use crate::fields::{Fields, list};
-use crate::order_json::{queried_algo_order, queried_order};
+use crate::order_json::{queried_algo_order, queried_order, symbol};
 use crate::read;
 
 type QueryResult = Result<String, ApiError>;
@@ -41,8 +41,13 @@ pub(crate) fn open_order(views: &Views, call: &Call<'_>) -> QueryResult {
     }
 }
 
-fn order_list(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
-    Ok(list(call.unit, orders, |json, order| queried_order(json, views, order)))
+fn order_history(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
+    Ok(list(call.unit, orders, |json, order| {
+        queried_order(json, views, order);
+        json.word("pair", symbol(&views.market, order.instrument));
+        // This field and `baseQty` of a trade are for COIN-M contracts.
+        json.word("cumBase", "0");
+    }))
 }
 
 pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -52,17 +57,19 @@ pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
     }
     ids.sort_unstable();
     let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
-    order_list(views, call, orders.collect())
+    Ok(list(call.unit, orders, |json, order| queried_order(json, views, order)))
 }
 
 pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {
-    let (account, instrument) =
-        (read::account(views, call)?, read::contract(&views.market, call.params)?.0);
+    let (account, contracts) = (read::account(views, call)?, read::contracts(views, call.params)?);
     let page = read::week_page(call, "orderId")?;
-    let ids = account.on(instrument.id).into_iter().flat_map(|activity| activity.orders());
-    let orders = ids.filter_map(|id| views.accounts.any_order(id));
+    let mut ids = Vec::from_iter(
+        contracts.iter().filter_map(|it| account.on(it.0.id)).flat_map(|it| it.orders()),
+    );
+    ids.sort_unstable();
+    let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
     let orders = orders.filter(|order| page.holds(order.id.0, order.created));
-    order_list(views, call, bounded(orders, page.is_from_start, page.limit))
+    order_history(views, call, bounded(orders, page.is_from_start, page.limit))
 }
 
 /// Returns the account, and a test of whether the request selects a contract.
@@ -79,19 +86,22 @@ fn selection<'a>(
     Ok((read::account(views, call)?, move |id| named.is_none_or(|named| named == id)))
 }
 
-/// `forceOrders`. There is no auto-deleveraging, so all are liquidations.
+/// `forceOrders`.
 pub(crate) fn liquidation_orders(views: &Views, call: &Call<'_>) -> QueryResult {
     let (account, is_selected) = selection(views, call)?;
     let page = read::recent_page(call, None, read::limit(call.params, 50, 100)?)?;
     let wants_liquidations = match call.params.get("autoCloseType") {
-        None | Some("LIQUIDATION") => true,
-        Some("ADL") => false,
+        None => None,
+        Some("LIQUIDATION") => Some(true),
+        Some("ADL") => Some(false),
         Some(_) => return Err(ApiError::invalid("autoCloseType")),
     };
     let orders = account.futures.liquidations.iter().filter(|order| {
-        wants_liquidations && is_selected(order.instrument) && page.holds(0, order.created)
+        wants_liquidations.is_none_or(|it| it == order.is_liquidation())
+            && is_selected(order.instrument)
+            && page.holds(0, order.created)
     });
-    order_list(views, call, bounded(orders, page.is_from_start, page.limit))
+    order_history(views, call, bounded(orders, page.is_from_start, page.limit))
 }
 
 pub(crate) fn algo_order(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -104,6 +114,9 @@ pub(crate) fn algo_order(views: &Views, call: &Call<'_>) -> QueryResult {
 }
 
 pub(crate) fn open_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    if call.params.get("algoType").is_some_and(|it| !it.eq_ignore_ascii_case("CONDITIONAL")) {
+        return Err(ApiError::invalid("algoType"));
+    }
     let ((account, is_selected), id) = (selection(views, call)?, call.params.integer("algoId")?);
     let algos = account
         .futures
@@ -145,6 +158,8 @@ pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
         json.amount("realizedPnl", result.realised);
         json.word("marginAsset", asset);
         json.amount("quoteQty", fill.quote);
+        json.word("baseQty", "0");
+        json.word("pair", contract.symbol());
         json.amount("commission", fill.commission);
         json.word("commissionAsset", asset);
         json.stamp("time", fill.stamp);

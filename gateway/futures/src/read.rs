@@ -104,6 +104,12 @@ pub(crate) fn places(step: u64) -> u32 {
     (0..8).find(|places| step > 0 && step.is_multiple_of(SCALE / 10u64.pow(*places))).unwrap_or(8)
 }
 
+/// The decimal places of a price. They may be more than those of the tick.
+pub(crate) fn price_places(instrument: &Instrument) -> u32 {
+    let defined = Some(u32::from(instrument.definition.quote_precision)).filter(|it| *it < 8);
+    places(instrument.definition.filters.price.tick.0).max(defined.unwrap_or(0))
+}
+
 /// Parses a decimal into units of 10^-8. It may have as many places as `step`.
 pub(crate) fn decimal(params: &Params<'_>, name: &str, step: u64) -> Result<Option<u64>, ApiError> {
     let Some(text) = params.get(name) else { return Ok(None) };

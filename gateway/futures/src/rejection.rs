@@ -66,17 +66,13 @@ fn of_command(reason: RejectReason, command: &Command) -> Option<(i32, &'static 
         (C::ModifyContractOrder(_), R::MarketClosed) => {
             (-5024, "Symbol is not in trading status. Order amendment is not permitted.")
         }
-        (C::NewAlgoOrder(_), R::NoPosition | R::NothingToReduce) if closes_position(command) => (
+        (C::NewAlgoOrder(_), R::NoPosition) => (
             -4509,
             "Time in Force (TIF) GTE can only be used with open positions. \
              Please ensure that positions are available.",
         ),
         _ => return None,
     })
-}
-
-fn closes_position(command: &Command) -> bool {
-    matches!(command, Command::NewAlgoOrder(it) if it.request.closes_position)
 }
 
 pub(crate) fn of_any_command(reason: RejectReason) -> Option<(i32, &'static str)> {
@@ -123,6 +119,15 @@ pub(crate) fn of_any_command(reason: RejectReason) -> Option<(i32, &'static str)
             "Due to the order could not be executed as maker, the Post Only order will be \
              rejected. The order will not be recorded in the order history",
         ),
+        R::DuplicateClosingOrder => (
+            -4130,
+            "An open stop or take profit order with GTE and closePosition in the direction is existing.",
+        ),
+        R::BestPriceBeyondMarkLimit => {
+            (-4131, "The counterparty's best price does not meet the PERCENT_PRICE filter limit.")
+        }
+        R::NoMatchingLevel => (-5041, "No depth matches this BBO order"),
+        R::NotReduceOnly => (-5047, "The original order is not a reduce-only order"),
         R::StpModeNotAllowed => (-5039, "Invalid self trade prevention mode"),
         _ => return None,
     })

@@ -26,7 +26,7 @@ pub(crate) fn build(
         _ => None,
     });
     if let Some(reason) = refused.filter(|reason| !is_success(*reason, command)) {
-        return Err(rejection(reason, command, &state.market));
+        return Err(rejection(reason, command.plain().as_ref().unwrap_or(command), &state.market));
     }
     let mut found = None;
     let text = Json::of(unit, |json| found = fields(json, command, is_ack, executed, state));
@@ -52,31 +52,42 @@ fn fields(
     state: &OrderState,
 ) -> Option<()> {
     let (events, accounts) = (executed.events, &state.accounts);
-    match command {
+    let write = |json: &mut Json, order: &Order| {
+        order_json::order(json, &state.market, accounts, order);
+        if state.shared.options.removed_fields || order.id == OrderId::NONE {
+            order_json::fill_totals(json, order);
+        }
+    };
+    match command.plain().as_ref().unwrap_or(command) {
         Command::NewContractOrder(it) if it.dry_run => {
             let mut order = Order::of(OrderId::NONE, &it.request, executed.command.stamp);
             let (position_side, is_reduce_only) = (it.position_side, it.is_reduce_only);
             order.contract =
                 Some(ContractTerms { position_side, is_reduce_only, ..ContractTerms::PLAIN });
-            order_json::order(json, &state.market, &state.accounts, &order);
+            if let Command::ContractOrderWithOptions(it) = command {
+                order.options = Some(Box::new(it.options));
+            }
+            write(json, &order);
         }
         Command::NewContractOrder(it) => {
             let id = events.iter().find_map(|event| accepted_order(event, it.request.account))?;
             let order = accounts.any_order(id)?;
             match is_ack {
-                true => {
-                    order_json::order(json, &state.market, &state.accounts, &as_accepted(order))
-                }
-                false => order_json::order(json, &state.market, &state.accounts, order),
+                true => write(json, &as_accepted(order)),
+                false => write(json, order),
             }
         }
-        Command::ModifyContractOrder(_) | Command::CancelNamedOrder(_) => {
-            order_json::order(
-                json,
-                &state.market,
-                &state.accounts,
-                accounts.any_order(events.iter().find_map(changed_order)?)?,
-            );
+        Command::CancelNamedOrder(_) => {
+            write(json, accounts.any_order(events.iter().find_map(changed_order)?)?)
+        }
+        Command::ModifyContractOrder(it) => {
+            write(json, accounts.any_order(events.iter().find_map(changed_order)?)?);
+            json.word("pair", symbol(&state.market, it.instrument));
+            if let Command::ModificationWithOptions(it) = command
+                && it.has_modify_id
+            {
+                json.count("modifyId", it.modify_id);
+            }
         }
         Command::CancelAllOrders(_) | Command::CancelAllAlgoOrders(_) => status(json, ALL_CANCELED),
         Command::NewAlgoOrder(it) => {
@@ -85,7 +96,7 @@ fn fields(
                 _ => None,
             })?;
             let algo = accounts.account(it.request.account)?.futures.algo(id)?;
-            order_json::algo_order(json, &state.market, algo);
+            order_json::algo_order(json, &state.market, accounts, algo);
         }
         Command::CancelAlgoOrder(it) => {
             let id = events.iter().find_map(|event| match event {

@@ -168,7 +168,14 @@ fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
         .with_state(Arc::clone(&apis.gateway))
         .merge(sse::routes(apis))
         .merge(gateway_futures::routes().with_state(Arc::clone(&apis.futures)))
-        .merge(gateway_binance::routes::routes().with_state(Arc::clone(&apis.spot)));
+        .merge(
+            gateway_binance::routes::routes()
+                .route_layer(from_fn_with_state(
+                    Arc::clone(&apis.futures),
+                    gateway_futures::streams::by_host,
+                ))
+                .with_state(Arc::clone(&apis.spot)),
+        );
     match role {
         Role::All => routes,
         Role::Api | Role::Streams => routes.layer(from_fn_with_state(role, within_role)),

@@ -12,6 +12,7 @@
 #![deny(clippy::float_arithmetic)]
 
 mod contract;
+mod contract_past;
 mod exchange;
 mod gauge;
 mod live;

@@ -3,8 +3,10 @@
 use std::collections::HashMap;
 
 use feed::update::{Change, MarketUpdate};
-use marketdata::{Past, PastBuilder, PastLimits};
+use marketdata::{ContractPast, Past, PastBuilder, PastLimits};
 use protocol::{Price, Quantity, Side, Stamp};
+
+use crate::contract_past::ContractPastBuilder;
 
 /// Collects the history of all listings of a recording.
 pub struct RecordedPast {
@@ -15,13 +17,18 @@ pub struct RecordedPast {
 
 struct ListingPast {
     builder: PastBuilder,
+    contract: ContractPastBuilder,
     /// The open orders of a book by order, whose trades name only the order.
     orders: HashMap<u64, (Side, Price, Quantity)>,
 }
 
 impl RecordedPast {
     pub fn new(listings: usize, limits: PastLimits, shift_ns: i64) -> RecordedPast {
-        let empty = |_| ListingPast { builder: PastBuilder::new(limits), orders: HashMap::new() };
+        let empty = |_| ListingPast {
+            builder: PastBuilder::new(limits),
+            contract: ContractPastBuilder::default(),
+            orders: HashMap::new(),
+        };
         RecordedPast { listings: (0..listings).map(empty).collect(), shift_ns }
     }
 
@@ -29,13 +36,19 @@ impl RecordedPast {
     pub fn follow(&mut self, update: &MarketUpdate) {
         let Some(listing) = self.listings.get_mut(update.listing) else { return };
         let time = Stamp(update.time.0.saturating_add_signed(self.shift_ns));
-        update.changes.iter().for_each(|change| listing.apply(change, time));
+        for change in &update.changes {
+            listing.apply(change, time);
+            listing.contract.apply(change, time, self.shift_ns);
+        }
     }
 
     /// Returns the history of each listing. `end` is the recorded time at which the replay begins.
-    pub fn finish(self, end: Stamp) -> Vec<Past> {
+    pub fn finish(self, end: Stamp) -> (Vec<Past>, Vec<ContractPast>) {
         let end = Stamp(end.0.saturating_add_signed(self.shift_ns));
-        self.listings.into_iter().map(|listing| listing.builder.finish(end)).collect()
+        self.listings
+            .into_iter()
+            .map(|it| (it.builder.finish(end), it.contract.finish(end)))
+            .unzip()
     }
 }
 

@@ -44,7 +44,9 @@ pub use candles::Candles;
 pub use consolidated::{
     CONSOLIDATED_SCALE, Consolidated, ConsolidatedLevel, LADDERS_MAX, Ladder, Levels,
 };
-pub use contract::{Contract, FUNDINGS_MAX, Funding};
+pub use contract::{
+    Contract, ContractPast, FUNDINGS_MAX, Funding, PositionsSample, PriceCandles, PriceSeries,
+};
 pub use depth::{Depth, DepthDiff, Level};
 pub use feed::{FEED_LEVELS_MAX, FEED_SOURCES_MAX, FeedBook, FeedSource, FeedTotals, Feeds};
 pub use feed_updates::{FeedCursor, FeedUpdate, NO_FEED_WRITER};

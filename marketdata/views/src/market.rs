@@ -4,7 +4,7 @@ use crate::History;
 use crate::auction::Auction;
 use crate::bar::Candle;
 use crate::candles::Candles;
-use crate::contract::Contract;
+use crate::contract::{Contract, ContractPast, PriceSeries};
 use crate::depth::Depth;
 use crate::earlier::Earlier;
 use crate::interval::Interval;
@@ -111,6 +111,9 @@ impl Market {
         let has_traded = |id| self.any_instrument(id).is_some_and(|it| it.last_trade().is_some());
         match event {
             Event::BookChanged(_) | Event::SyntheticBookSet(_) => {}
+            Event::ContractPricesSet(set) => {
+                self.contract_mut(set.instrument).into_iter().for_each(|it| it.set_prices(set));
+            }
             Event::Trade(it) if has_traded(it.instrument) => {}
             Event::SourceTraded(it) if has_traded(it.instrument) => {}
             _ => self.apply(event, stamp),
@@ -171,11 +174,12 @@ impl Market {
             Event::SyntheticHistorySet(set) => {
                 if let Some(instrument) = self.instrument_mut(set.instrument) {
                     instrument.candles.earlier = Some(Earlier::Synthetic(SyntheticCandles(*set)));
+                    instrument.set_contract_past(ContractPast { prices: None, fundings: None });
                 }
             }
             Event::MirrorSet(set) if set.account != AccountId::NONE => {
                 if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.candles.earlier.take_if(|earlier| earlier.past().is_none());
+                    instrument.remove_synthetic_history();
                 }
             }
             Event::TradingRulesSet(set) => {
@@ -198,8 +202,9 @@ impl Market {
             Event::ContractDefined(defined) => self.define_contract(defined, stamp),
             Event::ContractPricesSet(set) => {
                 if let Some(contract) = self.contract_mut(set.instrument) {
+                    contract.update_samples(set.time);
                     contract.set_prices(set);
-                    contract.record_mark();
+                    contract.record_prices();
                 }
             }
             Event::FundingSettled(settled) => {
@@ -210,6 +215,7 @@ impl Market {
             Event::PositionChanged(changed) => {
                 if let Some(contract) = self.contract_mut(changed.instrument) {
                     let owner = (changed.account, changed.position_side);
+                    contract.update_samples(stamp);
                     contract.set_position(owner, changed.position.quantity);
                 }
             }
@@ -310,6 +316,14 @@ impl Market {
         instrument.trades.prepend(&past.trades);
         instrument.candles.stops.replace_before(past.candles.end, past.stops);
         instrument.candles.set_past(past.candles);
+    }
+
+    /// Sets the recorded history of a contract's prices, after [`Market::set_past`] and before its first update.
+    pub fn set_contract_past(&mut self, symbol: &str, past: ContractPast) {
+        let id = self.by_symbol.get(symbol).copied();
+        if let Some(instrument) = id.and_then(|id| self.instrument_mut(id)) {
+            instrument.set_contract_past(past);
+        }
     }
 
     /// Restores the inputs of an instrument's reference price, for when the earlier trades are unknown.
@@ -421,6 +435,26 @@ impl Instrument {
         self.definition.symbol.as_str()
     }
 
+    fn set_contract_past(&mut self, past: ContractPast) {
+        if let Some((contract, traded)) = self.contract.as_mut().zip(self.candles.earlier.as_ref())
+        {
+            contract.set_past(past, traded);
+        }
+    }
+
+    fn remove_synthetic_history(&mut self) {
+        let removed = self.candles.earlier.take_if(|earlier| earlier.past().is_none());
+        if let Some((contract, removed)) = self.contract.as_mut().zip(removed) {
+            contract.prices.0.iter_mut().for_each(|it| it.earlier = None);
+            contract.fundings.retain(|it| it.time > removed.ends());
+        }
+    }
+
+    /// When a delisted instrument stopped trading.
+    pub fn delisted_since(&self) -> Option<Stamp> {
+        self.candles.stops.since().filter(|_| self.is_delisted)
+    }
+
     pub fn last_trade(&self) -> Option<&TradeRow> {
         self.trades.last()
     }
@@ -464,9 +498,10 @@ impl Instrument {
         AveragePrice { price: if is_hidden { Price::ZERO } else { average.price }, ..average }
     }
 
-    /// The candles of the mark price, selected as in [`Candles::candles`]. The gaps of a recording have none.
-    pub fn mark_candles(
+    /// The candles of a contract's price, selected as in [`Candles::candles`]. The gaps of a recording have none.
+    pub fn price_candles(
         &self,
+        series: PriceSeries,
         interval: Interval,
         span: (Option<Stamp>, Option<Stamp>),
         limit: usize,
@@ -474,8 +509,13 @@ impl Instrument {
     ) -> Vec<Candle> {
         let Some(contract) = &self.contract else { return Vec::new() };
         let is_recorded = self.candles.past().is_some_and(|it| !it.is_of_venue());
-        let periods_of = if is_recorded { &self.candles } else { &contract.marks };
-        contract.marks.selected(periods_of.select(interval, span, limit, now, 0))
+        let prices = &contract.prices.0[series as usize];
+        let periods_of = if is_recorded { &self.candles } else { prices };
+        let mut candles = prices.selected(periods_of.select(interval, span, limit, now, 0));
+        for it in &mut candles {
+            (it.volume, it.quote, it.taker_buy_volume, it.taker_buy_quote) = Default::default();
+        }
+        candles
     }
 
     /// Whether its recording begins later than the clock. Its reference price is then a future price.

@@ -5,7 +5,7 @@ use crate::History;
 use crate::auction::Auction;
 use crate::bar::Bar;
 use crate::candles::{Candles, EvictedBar};
-use crate::contract::{Contract, Funding};
+use crate::contract::{Contract, Funding, PositionsSample};
 use crate::earlier::Earlier;
 use crate::interval::Interval;
 use crate::market::{Instrument, Market};
@@ -115,7 +115,7 @@ record! { 0x038a, length 20,
 }
 
 record! { 0x038b, length 25,
-    /// A part of the open interest.
+    /// An open position, which may also be short.
     pub struct LongState {
         pub instrument: InstrumentId,
         pub account: AccountId,
@@ -124,11 +124,9 @@ record! { 0x038b, length 25,
     }
 }
 
-/// Added to the number of an interval in the records of mark candles.
-const MARKS: u8 = 64;
-
-/// The interval number of the unfinished second of mark candles.
-const CURRENT_MARK_SECOND: u8 = CURRENT_SECOND - 1;
+/// The intervals of a contract's marks are numbered from this, those of its index from twice this, and those of their
+/// ratio from three times this. Their unfinished seconds count down from `CURRENT_SECOND`.
+const SERIES_STEP: u8 = 64;
 
 impl Market {
     /// All views as bytes; [`Market::load`] reads them.
@@ -198,15 +196,18 @@ fn contract(writer: &mut Writer, it: &Contract) {
         next_funding,
         is_pinned,
     });
-    writer.write(&ContractState { instrument, listed: it.listed, latest: it.marks.latest() });
-    bars(writer, instrument, &it.marks, MARKS);
-    if let Some(bar) = it.marks.current_second() {
-        writer.write(&BarState { instrument, interval: CURRENT_MARK_SECOND, bar });
+    writer.write(&ContractState { instrument, listed: it.listed, latest: it.prices.0[0].latest() });
+    for (number, candles) in (1..).zip(&it.prices.0) {
+        bars(writer, instrument, candles, number * SERIES_STEP);
+        if let Some(bar) = candles.current_second() {
+            writer.write(&BarState { instrument, interval: CURRENT_SECOND - number, bar });
+        }
     }
+    it.samples.iter().for_each(|sample| writer.write(sample));
     for &Funding { time, rate, mark } in &it.fundings {
         writer.write(&FundingSettled { instrument, time, rate, mark });
     }
-    for (&(account, position_side), &quantity) in &it.longs {
+    for (&(account, position_side), &quantity) in &it.positions {
         writer.write(&LongState { instrument, account, position_side, quantity });
     }
 }
@@ -342,8 +343,12 @@ fn restore_contract(market: &mut Market, view: &RecordView<'_>) -> Result<bool, 
             let ContractState { instrument, listed, latest } = view.decode()?;
             let Some(contract) = market.contract_mut(instrument) else { return Ok(false) };
             contract.listed = listed;
-            contract.marks.restore(latest, None);
+            contract.prices.0.iter_mut().for_each(|it| it.restore(latest, None));
             true
+        }
+        PositionsSample::KIND => {
+            let sample: PositionsSample = view.decode()?;
+            market.contract_mut(sample.instrument).map(|it| it.samples.push_back(sample)).is_some()
         }
         LongState::KIND => {
             let LongState { instrument, account, position_side, quantity } = view.decode()?;
@@ -356,10 +361,13 @@ fn restore_contract(market: &mut Market, view: &RecordView<'_>) -> Result<bool, 
 
 /// Returns the candles that a saved interval number belongs to, and the number within them.
 fn candles_of(market: &mut Market, id: InstrumentId, interval: u8) -> Option<(&mut Candles, u8)> {
-    Some(match interval {
-        CURRENT_SECOND | ..MARKS => (&mut market.instrument_mut(id)?.candles, interval),
-        CURRENT_MARK_SECOND => (&mut market.contract_mut(id)?.marks, CURRENT_SECOND),
-        _ => (&mut market.contract_mut(id)?.marks, interval - MARKS),
+    let (series, interval) = match CURRENT_SECOND - interval {
+        series @ 0..=3 => (series, CURRENT_SECOND),
+        _ => (interval / SERIES_STEP, interval % SERIES_STEP),
+    };
+    Some(match usize::from(series) {
+        0 => (&mut market.instrument_mut(id)?.candles, interval),
+        series => (&mut market.contract_mut(id)?.prices.0[series - 1], interval),
     })
 }
 

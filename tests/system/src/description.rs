@@ -176,7 +176,7 @@ fn every_futures_method_and_stream_is_described_and_no_other() {
     let names = names.flatten().filter_map(Value::as_str);
     let described = names.filter(|it| !it.ends_with("ms") && !it.ends_with("@1s"));
     let page = read("docs/reference/futures-streams.md");
-    let rows = page.lines().filter(|row| row.starts_with("| `<s>"));
+    let rows = page.lines().filter(|row| row.starts_with("| `<s>") || row.starts_with("| `!"));
     let cells = rows.filter_map(|row| row.split('|').nth(1));
     let documented = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
     same(described.map(str::to_owned).collect(), documented.map(str::to_owned).collect());

@@ -4,8 +4,12 @@ use std::collections::{BTreeMap, VecDeque};
 
 use protocol::command::ClientOrderId;
 use protocol::event::OrderFilled;
-use protocol::futures::{MarginType, Position, PositionCause, PositionChanged, PositionSide};
-use protocol::{AlgoId, Amount, AssetId, InstrumentId, Sequence, Stamp, TradeId};
+use protocol::futures::{
+    ContractOptions, MarginType, Position, PositionCause, PositionChanged, PositionSide,
+};
+use protocol::{
+    AccountId, AlgoId, Amount, AssetId, InstrumentId, Sequence, Stamp, TradeId, record,
+};
 
 use super::algos::{AlgoOrder, Algos};
 use crate::order::Order;
@@ -21,6 +25,17 @@ pub struct Wallet {
     /// The sum of the isolated positions' wallets.
     pub isolated: Amount,
     pub updated: Stamp,
+}
+
+record! { 0x039f, length 33,
+    /// Margin that was added to an isolated position, or taken from it if the amount is negative.
+    pub struct MarginChange {
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub position_side: PositionSide,
+        pub amount: Amount,
+        pub stamp: Stamp,
+    }
 }
 
 /// An account's choices for one contract.
@@ -100,8 +115,10 @@ pub struct FuturesAccount {
     pub is_hedged: bool,
     /// The newest changes of the wallets, oldest first. Until one is evicted, they add up to the wallets.
     pub income: VecDeque<Income>,
-    /// The newest liquidation orders, oldest first. They outlive the history of other orders.
+    /// The newest orders of liquidations and auto-deleveraging, oldest first. They outlive other orders.
     pub liquidations: VecDeque<Order>,
+    /// The newest ones, oldest first.
+    pub margin_changes: VecDeque<MarginChange>,
     /// Each with the time of its last change. A closed position stays, for its realised profit.
     pub(crate) positions: BTreeMap<(InstrumentId, PositionSide), (Position, Stamp)>,
     pub(crate) settings: BTreeMap<InstrumentId, Settings>,
@@ -124,6 +141,15 @@ impl FuturesAccount {
 
     pub fn algo(&self, id: AlgoId) -> Option<&AlgoOrder> {
         self.algos.by_id.get(&id)
+    }
+
+    pub fn algo_options(&self, id: AlgoId) -> ContractOptions {
+        self.algos.options.get(&id).copied().unwrap_or(ContractOptions::NONE)
+    }
+
+    /// Whether a trailing stop has begun to trail.
+    pub fn is_activated(&self, id: AlgoId) -> bool {
+        self.algos.activated.contains(&id)
     }
 
     /// Returns the latest algo order with this client id.
@@ -152,10 +178,22 @@ impl FuturesAccount {
     /// `row` has the wallet, the time and the first id for the income.
     pub(crate) fn position_changed(&mut self, event: &PositionChanged, row: Income, kept: Kept) {
         let PositionChanged { instrument, position_side, position, realised, payment, .. } = *event;
+        if event.cause == PositionCause::Margin {
+            let amount = position.wallet - self.position(instrument, position_side).wallet;
+            let change = MarginChange {
+                account: event.account,
+                instrument,
+                position_side,
+                amount,
+                stamp: row.stamp,
+            };
+            push_bounded(&mut self.margin_changes, change, kept.income_max());
+        }
         self.positions.insert((instrument, position_side), (position, row.stamp));
         let paid_for = match event.cause {
             PositionCause::Fill => return self.next_realised = realised,
             PositionCause::Funding => IncomeKind::Funding,
+            PositionCause::Operator => IncomeKind::Transfer,
             _ => IncomeKind::Insurance,
         };
         for (kind, amount) in [(IncomeKind::RealisedProfit, realised), (paid_for, payment)] {

@@ -1,8 +1,10 @@
 //! The algo orders of one account.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use protocol::futures::{ALGO_ORDERS_MAX, AlgoAccepted, AlgoChanged, AlgoRequest, AlgoStatus};
+use protocol::futures::{
+    ALGO_ORDERS_MAX, AlgoAccepted, AlgoChanged, AlgoRequest, AlgoStatus, ContractOptions,
+};
 use protocol::{AlgoId, OrderId, RejectReason, Stamp};
 
 part! {
@@ -51,6 +53,9 @@ impl AlgoOrder {
 pub(crate) struct Algos {
     pub(crate) by_id: BTreeMap<AlgoId, AlgoOrder>,
     ended: VecDeque<AlgoId>,
+    pub(crate) options: BTreeMap<AlgoId, ContractOptions>,
+    /// The trailing stops that have begun to trail.
+    pub(crate) activated: BTreeSet<AlgoId>,
 }
 
 impl Algos {
@@ -85,6 +90,8 @@ impl Algos {
             && let Some(oldest) = self.ended.pop_front()
         {
             self.by_id.remove(&oldest);
+            self.options.remove(&oldest);
+            self.activated.remove(&oldest);
         }
     }
 

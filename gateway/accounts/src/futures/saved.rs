@@ -1,8 +1,10 @@
 //! The records in which the futures state of an account is saved. An exchange without contracts has none.
 
-use protocol::futures::{Position, PositionModeSet, PositionSettingsSet, PositionSide};
+use protocol::futures::{
+    AlgoActivated, ContractOptionsSet, Position, PositionModeSet, PositionSettingsSet, PositionSide,
+};
 use protocol::saved::Writer;
-use protocol::{AccountId, Amount, AssetId, InstrumentId, Stamp, TradeId};
+use protocol::{AccountId, Amount, AssetId, InstrumentId, OrderId, Stamp, TradeId};
 
 use super::account::{FuturesAccount, Income, IncomeKind, Settings, Wallet};
 use super::algos::AlgoOrder;
@@ -82,6 +84,11 @@ pub(crate) fn save_futures(writer: &mut Writer, account: AccountId, futures: &Fu
         writer.write(&PositionState { account, instrument, position_side, position, updated });
     }
     futures.algos.in_order().for_each(|&row| writer.write(&AlgoOrderState { row }));
+    for (&algo, &options) in &futures.algos.options {
+        writer.write(&ContractOptionsSet { account, order: OrderId::NONE, algo, options });
+    }
+    futures.algos.activated.iter().for_each(|&algo| writer.write(&AlgoActivated { account, algo }));
+    futures.margin_changes.iter().for_each(|change| writer.write(change));
     for &Income { id, kind, instrument, asset, amount, trade, stamp } in &futures.income {
         let kind = kind as u8;
         writer.write(&IncomeState { account, id, kind, instrument, asset, amount, trade, stamp });

@@ -4,7 +4,7 @@ use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::Views;
 use marketdata::{Candle, Instrument, Interval, Market};
-use protocol::Stamp;
+use protocol::{Amount, Stamp};
 
 use super::read;
 use crate::endpoint::Call;
@@ -33,14 +33,14 @@ pub fn candles_of(
     limit: usize,
 ) -> Result<HistoryResponse, ApiError> {
     if instrument.is_delisted {
-        return Ok(HistoryResponse::Complete(candle_rows(call.unit, &[])));
+        return Ok(HistoryResponse::Complete(candle_rows(call.unit, &[], Amount::ZERO)));
     }
     let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
     let page = || candles.older_page(interval, span, limit, now, offset);
     let Some(page) = page().filter(|_| call.shared.has_history()) else {
         let (start, end) = span;
         let candles = candles.candles(interval, start, end, limit, now, offset);
-        return Ok(HistoryResponse::Complete(candle_rows(unit, &candles)));
+        return Ok(HistoryResponse::Complete(candle_rows(unit, &candles, Amount::ZERO)));
     };
     let symbol = instrument.definition.symbol;
     let moment = point_after(views, Stamp(page.kept_from().0.saturating_sub(1)));
@@ -51,14 +51,15 @@ pub fn candles_of(
             Some(span) => store.bars(symbol, page.source(), span)?,
             None => (None, Vec::new()),
         };
-        Ok(candle_rows(unit, &page.whole(first, close, older)))
+        Ok(candle_rows(unit, &page.whole(first, close, older), Amount::ZERO))
     })))
 }
 
-pub fn candle_rows(unit: TimeUnit, candles: &[Candle]) -> String {
+/// `offset` is subtracted from each price.
+pub fn candle_rows(unit: TimeUnit, candles: &[Candle], offset: Amount) -> String {
     Json::list(unit, |json| {
         for candle in candles {
-            json.array(|json| row(json, candle));
+            json.array(|json| row(json, candle, offset));
         }
     })
 }
@@ -67,12 +68,11 @@ pub fn interval(text: &str) -> Result<Interval, ApiError> {
     Interval::parse(text).ok_or_else(|| ApiError::new(-1120, "Invalid interval."))
 }
 
-fn row(json: &mut Json, candle: &Candle) {
+fn row(json: &mut Json, candle: &Candle, offset: Amount) {
     json.time(candle.open_stamp);
-    json.decimal(candle.open);
-    json.decimal(candle.high);
-    json.decimal(candle.low);
-    json.decimal(candle.close);
+    for price in [candle.open, candle.high, candle.low, candle.close] {
+        json.decimal(Amount(price.0.into()) - offset);
+    }
     json.decimal(candle.volume);
     json.time(candle.close_stamp);
     json.decimal(candle.quote);

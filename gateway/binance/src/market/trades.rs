@@ -112,6 +112,8 @@ fn row(json: &mut Json, trade: &TradeRow, format: Format) {
     json.flag_field("isBuyerMaker", trade.buyer_is_maker);
     if !format.is_contract {
         json.flag_field("isBestMatch", TradeRow::IS_BEST_MATCH);
+    } else {
+        json.flag_field("isRPITrade", false);
     }
 }
 

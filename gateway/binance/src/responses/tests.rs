@@ -399,6 +399,8 @@ fn an_order_reports_why_it_expired() {
         (CloseReason::ReduceOnly, json!(null)),
         (CloseReason::Liquidation, json!(null)),
         (CloseReason::Countdown, json!(null)),
+        (CloseReason::GoodTillDate, json!(null)),
+        (CloseReason::Deleveraging, json!(null)),
     ];
     assert_eq!(reasons.len(), CloseReason::ALL.len());
     for (reason, expected) in reasons {

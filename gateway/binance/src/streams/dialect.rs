@@ -22,6 +22,8 @@ pub struct Dialect {
     pub depth: fn(&mut Json, &str, &DepthDiff, BookHistory, Stamp),
     /// The number is that of the levels of each side.
     pub partial_depth: fn(&mut Json, &str, &Depth, usize, BookHistory, Stamp),
+    /// Adds to the fields of a ticker.
+    pub ticker_tail: fn(&mut Json, &str),
 }
 
 /// What a depth stream remembers between its messages.
@@ -41,6 +43,7 @@ pub(super) static SPOT: Dialect = Dialect {
     book_ticker: |json, symbol, update, top, _| payload::book_ticker(json, symbol, update, top),
     depth: |json, symbol, diff, _, time| payload::depth(json, symbol, diff, time),
     partial_depth: |json, _, depth, count, _, _| payload::partial_depth(json, depth, count),
+    ticker_tail: |_, _| {},
 };
 
 impl Dialect {

@@ -125,6 +125,7 @@ impl MarketStream {
                         let symbol = shown_symbol(instrument);
                         json.object(|json| {
                             payload::ticker(json, symbol, kind, ticker, top, boundary);
+                            (dialect.ticker_tail)(json, symbol);
                         });
                     }
                 });

@@ -308,6 +308,7 @@ pub enum MarketTopic {
     /// The futures API writes the messages of this and the next topic, with `Streams::publish_to_market`.
     MarkPrices(Speed),
     Liquidations,
+    ContractInfo,
 }
 
 impl MarketTopic {
@@ -339,6 +340,7 @@ impl fmt::Display for MarketTopic {
             MarketTopic::MarkPrices(Speed::Slow) => f.write_str("!markPrice@arr@1s"),
             MarketTopic::MarkPrices(_) => f.write_str("!markPrice@arr"),
             MarketTopic::Liquidations => f.write_str("!forceOrder@arr"),
+            MarketTopic::ContractInfo => f.write_str("!contractInfo"),
         }
     }
 }

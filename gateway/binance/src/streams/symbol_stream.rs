@@ -410,9 +410,11 @@ impl SymbolStream {
             if *sent != mark {
                 *sent = mark;
                 let symbol = shown_symbol(instrument);
+                let dialect = publisher.dialect;
                 publisher.publish(&mut self.subscribers, |json| {
                     json.object(|json| {
-                        payload::ticker(json, symbol, kind, &ticker, &top, boundary)
+                        payload::ticker(json, symbol, kind, &ticker, &top, boundary);
+                        (dialect.ticker_tail)(json, symbol);
                     });
                 });
             }

@@ -5,12 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use accounts::{Account, Accounts, Order};
+use marketdata::Instrument;
 use protocol::command::{
     DefineAccount, LISTED_ORDERS_MAX, ListedOrder, NewOrderList, NewOrderWithTerms, OrderRequest,
-    OrderTerms, SetIdempotencyWindow, SetInstrumentStatus, Transfer, TransferId,
+    OrderTerms, RestoreOrder, SetIdempotencyWindow, SetInstrumentStatus, Transfer, TransferId,
     account_permission,
 };
-use protocol::futures::NewContractOrder;
+use protocol::futures::{ContractOrderWithOptions, NewContractOrder};
 use protocol::instrument::Symbol;
 use protocol::{
     AccountId, Amount, AssetId, Command, Envelope, InstrumentStatus, OrderKind, OrderListId,
@@ -29,7 +30,7 @@ pub struct Checkpoint {
     pub stamp: Stamp,
     /// Free plus locked.
     balances: BTreeMap<(AccountId, AssetId), Amount>,
-    /// Commands that place the open orders again, by ascending order id.
+    /// Commands that place the open orders again, in the order of their priority.
     orders: Vec<Command>,
     statuses: Vec<(Symbol, InstrumentStatus)>,
     futures: FuturesCheckpoint,
@@ -67,8 +68,18 @@ impl Checkpoint {
         commands.extend(openings(views));
         commands.extend(self.transfers(views));
         commands.extend(self.futures.restore_settings(views));
-        let FuturesCheckpoint { positions, algo_orders, .. } = &self.futures;
-        commands.extend(positions.iter().chain(&self.orders).chain(algo_orders).cloned());
+        let shared = self
+            .futures
+            .shared_margin()
+            .into_iter()
+            .filter_map(|id| views.market.any_instrument(id));
+        let halted = Vec::from_iter(
+            shared.filter(|it| !is_suspended(views, it)).map(|it| it.definition.symbol),
+        );
+        commands.extend(halted.iter().map(|it| set_status(*it, InstrumentStatus::Halt)));
+        commands.extend(self.futures.restore_positions(views, &self.balances));
+        commands.extend(halted.iter().map(|it| set_status(*it, InstrumentStatus::Trading)));
+        commands.extend(self.orders.iter().chain(&self.futures.algo_orders).cloned());
         commands.extend(self.closings());
         commands.extend(window_s.map(set_window));
         commands
@@ -83,7 +94,7 @@ impl Checkpoint {
             let of = |balances: &BTreeMap<_, Amount>| {
                 balances.get(&place).copied().unwrap_or(Amount::ZERO)
             };
-            let (had, has) = (of(&self.balances), of(&now));
+            let (had, has) = (of(&self.balances).max(Amount::ZERO), of(&now));
             let account = views.accounts.account(place.0);
             let asset = views.market.asset(place.1).copied();
             let Some((account, asset)) = account.zip(asset).filter(|_| had != has) else {
@@ -138,9 +149,16 @@ fn set_status(symbol: Symbol, status: InstrumentStatus) -> Command {
     SetInstrumentStatus { envelope: Envelope::INTERNAL, symbol, status }.into()
 }
 
+/// Whether it is a mirror that waits for its source. Any other status is an operator's.
+fn is_suspended(views: &Views, instrument: &Instrument) -> bool {
+    let (mirror, status) =
+        (views.controls.mirrors.get(&instrument.id), instrument.definition.status);
+    status != InstrumentStatus::Trading
+        && mirror.is_some_and(|it| it.policy.withdrawn_status == status)
+}
+
 fn statuses(views: &Views) -> Vec<(Symbol, InstrumentStatus)> {
-    let own =
-        views.market.all_instruments().filter(|it| !views.controls.mirrors.contains_key(&it.id));
+    let own = views.market.all_instruments().filter(|it| !is_suspended(views, it));
     own.map(|it| (it.definition.symbol, it.definition.status)).collect()
 }
 
@@ -159,7 +177,7 @@ fn open(views: &Views) -> Vec<Command> {
     let accounts = &views.accounts;
     let ids = local_accounts(views).flat_map(Account::all_open);
     let mut orders: Vec<&Order> = ids.filter_map(|id| accounts.any_order(id)).collect();
-    orders.sort_unstable_by_key(|order| order.id);
+    orders.sort_unstable_by_key(|order| (order.contract.and(order.working), order.id));
     let mut lists: BTreeMap<OrderListId, Vec<&Order>> = BTreeMap::new();
     for order in orders.iter().filter(|order| order.is_of_list()) {
         lists.entry(order.list).or_default().push(order);
@@ -182,12 +200,14 @@ fn place_single(order: &Order) -> Command {
     let ListedOrder { request, terms } = recreate(order);
     let (envelope, dry_run) = (Envelope::INTERNAL, false);
     let Some(contract) = order.contract else {
-        return NewOrderWithTerms { envelope, request, terms, dry_run }.into();
+        return RestoreOrder { plain: NewOrderWithTerms { envelope, request, terms, dry_run } }
+            .into();
     };
     // In hedge mode the position side says that an order reduces.
     let position_side = contract.position_side;
     let is_reduce_only = contract.is_reduce_only && !position_side.is_closed_by(order.side);
-    NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run }.into()
+    let plain = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
+    ContractOrderWithOptions { plain, options: order.contract_options(), is_restored: true }.into()
 }
 
 fn place_list(accounts: &Accounts, legs: &[&Order]) -> Command {

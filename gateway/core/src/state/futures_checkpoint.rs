@@ -2,12 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use accounts::Account;
-use protocol::futures::{
-    MarginType, NewAlgoOrder, Position, PositionSide, PriceMode, SetContractPrices, SetCountdown,
-    SetLeverage, SetMarginType, SetPosition, SetPositionMode,
-};
-use protocol::{AccountId, Command, Envelope, InstrumentId, Stamp};
+use accounts::{Account, AlgoOrder};
+use protocol::futures::*;
+use protocol::{AccountId, Amount, AssetId, Command, Envelope, InstrumentId, Price, Stamp};
 
 use super::Views;
 
@@ -20,7 +17,8 @@ pub(super) struct FuturesCheckpoint {
     hedged: BTreeSet<AccountId>,
     /// The leverages and margin types that are not the default.
     settings: BTreeMap<(AccountId, InstrumentId), (u16, MarginType)>,
-    pub(super) positions: Vec<Command>,
+    /// A flat position has a total of realised profit.
+    positions: BTreeMap<PositionId, Position>,
     pub(super) algo_orders: Vec<Command>,
 }
 
@@ -28,17 +26,60 @@ impl FuturesCheckpoint {
     pub(super) fn of(views: &Views) -> FuturesCheckpoint {
         let hedged = local_accounts(views).filter(|it| it.futures.is_hedged).map(|it| it.id);
         let changed = all_settings(views).filter(|(_, now, default)| now != default);
-        let algos = local_accounts(views).flat_map(|it| it.futures.open_algos());
-        let mut algos: Vec<_> = algos.map(|it| (it.id, it.request)).collect();
-        algos.sort_unstable_by_key(|(id, _)| *id);
-        let place = |(_, request)| NewAlgoOrder { envelope: ENVELOPE, request }.into();
+        let algos = local_accounts(views).flat_map(|of| {
+            of.futures.open_algos().map(move |it| (it.id, place_algo(views, of, it)))
+        });
         FuturesCheckpoint {
             prices: prices(views).collect(),
             hedged: hedged.collect(),
             settings: changed.map(|(place, now, _)| (place, now)).collect(),
-            positions: open_positions(views).map(|(place, it)| set_position(place, it)).collect(),
-            algo_orders: algos.into_iter().map(place).collect(),
+            positions: all_positions(views).filter(|it| it.1 != Position::default()).collect(),
+            algo_orders: BTreeMap::from_iter(algos).into_values().collect(),
         }
+    }
+
+    /// Returns the commands that restore the positions, and with them the wallets whose `balances` are below 0.
+    pub(super) fn restore_positions(
+        &self,
+        views: &Views,
+        balances: &BTreeMap<(AccountId, AssetId), Amount>,
+    ) -> Vec<Command> {
+        let mut by_wallet = BTreeMap::<_, Vec<RestorePosition>>::new();
+        for (id @ (account, instrument, position_side), now) in all_positions(views) {
+            let position = self.positions.get(&id).copied().unwrap_or_default();
+            if let Some((_, contract)) =
+                views.market.contract(instrument).filter(|_| position != now)
+            {
+                let restore = RestorePosition {
+                    envelope: ENVELOPE,
+                    account,
+                    instrument,
+                    position_side,
+                    position,
+                    debt: Amount::ZERO,
+                };
+                by_wallet.entry((account, contract.wallet)).or_default().push(restore);
+            }
+        }
+        for (wallet, steps) in &mut by_wallet {
+            // In this order, a cross wallet is below 0 only while a cross position carries it.
+            steps.sort_by_key(|it| it.position.wallet);
+            let debt = balances.get(wallet).map_or(Amount::ZERO, |it| (-*it).max(Amount::ZERO));
+            steps.last_mut().into_iter().for_each(|it| it.debt = debt);
+        }
+        by_wallet.into_values().flatten().map(Command::from).collect()
+    }
+
+    /// The contracts on which an account has one of several positions. While only some of those are restored, the
+    /// account could be liquidated.
+    pub(super) fn shared_margin(&self) -> BTreeSet<InstrumentId> {
+        let open =
+            Vec::from_iter(self.positions.iter().filter(|it| !it.1.is_flat()).map(|it| *it.0));
+        open.chunk_by(|one, next| one.0 == next.0)
+            .filter(|it| it.len() > 1)
+            .flatten()
+            .map(|it| it.1)
+            .collect()
     }
 
     /// Returns the commands that stop countdowns and restore modes, settings and prices. There must be no orders and
@@ -79,7 +120,19 @@ impl FuturesCheckpoint {
 
 /// Returns the commands that remove all positions of users.
 pub(super) fn remove_positions(views: &Views) -> Vec<Command> {
-    open_positions(views).map(|(place, _)| set_position(place, Position::default())).collect()
+    let remove = |((account, instrument, position_side), Position { realised_total, .. })| {
+        let position = Position { realised_total, ..Position::default() };
+        RestorePosition {
+            envelope: ENVELOPE,
+            account,
+            instrument,
+            position_side,
+            position,
+            debt: Amount::ZERO,
+        }
+        .into()
+    };
+    all_positions(views).filter(|it| !it.1.is_flat()).map(remove).collect()
 }
 
 /// The accounts that a checkpoint restores: all but those of mirrors and of insurance.
@@ -128,26 +181,33 @@ fn all_settings(
 
 type PositionId = (AccountId, InstrumentId, PositionSide);
 
-fn open_positions(views: &Views) -> impl Iterator<Item = (PositionId, Position)> {
+fn all_positions(views: &Views) -> impl Iterator<Item = (PositionId, Position)> {
     local_accounts(views).flat_map(|account| {
-        let open = account.futures.positions().filter(|(.., it)| !it.is_flat());
-        open.map(|(instrument, side, position)| ((account.id, instrument, side), *position))
+        let places = views
+            .market
+            .contracts()
+            .flat_map(|it| PositionSide::ALL.iter().map(|side| (it.0.id, *side)));
+        places.map(|(instrument, side)| {
+            ((account.id, instrument, side), account.futures.position(instrument, side))
+        })
     })
 }
 
-fn set_position((account, instrument, position_side): PositionId, position: Position) -> Command {
-    let Position { quantity, cost, wallet, .. } = position;
-    Command::from(SetPosition {
-        envelope: ENVELOPE,
-        account,
-        instrument,
-        position_side,
-        quantity,
-        cost,
-        leverage: 0,
-        has_margin_type: false,
-        margin_type: MarginType::Cross,
-        has_wallet: !wallet.is_zero(),
-        wallet,
-    })
+/// A trailing stop that was activated will trail from the current price.
+fn place_algo(
+    views: &Views,
+    account: &Account,
+    &AlgoOrder { id, request, .. }: &AlgoOrder,
+) -> Command {
+    let trailed =
+        views.market.contract(request.instrument).filter(|_| account.futures.is_activated(id));
+    let extreme = trailed.map_or(Price::ZERO, |(instrument, contract)| {
+        instrument
+            .last_price()
+            .filter(|_| request.working_type == WorkingType::LastPrice)
+            .unwrap_or(contract.mark)
+    });
+    let (plain, options) =
+        (NewAlgoOrder { envelope: ENVELOPE, request }, account.futures.algo_options(id));
+    AlgoOrderWithOptions { plain, options, is_restored: true, extreme }.into()
 }

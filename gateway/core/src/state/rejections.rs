@@ -208,6 +208,13 @@ impl RequestSummary {
             Command::NewOrder(it) => new(&it.request, &OrderTerms::NONE),
             Command::NewOrderWithTerms(it) => new(&it.request, &it.terms),
             Command::CancelReplace(it) => new(&it.request, &it.terms),
+            Command::ContractOrderWithOptions(_)
+            | Command::AlgoOrderWithOptions(_)
+            | Command::ModificationWithOptions(_)
+                if let Some(plain) = command.plain() =>
+            {
+                RequestSummary::of(method, &plain)
+            }
             Command::NewContractOrder(it) => new(&it.request, &OrderTerms::NONE),
             Command::NewAlgoOrder(NewAlgoOrder { request: it, .. }) => {
                 let request = OrderRequest {

@@ -4,9 +4,12 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use gateway_binance::endpoint::{Endpoint, Handler, Security};
+use gateway_binance::params::Params;
 use gateway_binance::request::{SPOT, session_methods};
 use gateway_core::state::limits::LimitScope;
+use gateway_core::wire::QUOTE_SUBSTITUTE;
 use gateway_futures::{FUTURES, table_of};
+use serde_json::value::RawValue;
 
 use super::fields::suggestion;
 
@@ -26,8 +29,10 @@ const USER_EVENTS: [&str; 12] = [
     "eventStreamTerminated",
 ];
 /// The execution type and the event types that only futures have.
-pub(crate) const FUTURES_EVENTS: [&str; 6] = [
+pub(crate) const FUTURES_EVENTS: [&str; 8] = [
     "AMENDMENT",
+    "TRADE_LITE",
+    "MARGIN_CALL",
     "ORDER_TRADE_UPDATE",
     "ALGO_UPDATE",
     "ACCOUNT_CONFIG_UPDATE",
@@ -44,6 +49,7 @@ const FUTURES_ORDER_PATHS: [&str; 5] = [
     "/fapi/v1/algoOrder",
     "/fapi/v1/algoOpenOrders",
 ];
+const PLACING_METHODS: [&str; 3] = ["order.place", "algoOrder.place", "batchOrders.place"];
 /// Paths that clients request although they have no endpoint in the table.
 const OTHER_PATHS: [&str; 5] = ["/sapi/", "/fapi/", "/dapi/", "/eapi/", "/api/v3/userDataStream"];
 /// The methods that FIX messages stand for.
@@ -59,6 +65,8 @@ pub(crate) enum Target {
     /// A REST path, with any verb.
     Path(String),
     Trade,
+    /// New futures orders that can open or increase a position.
+    Opening,
     Query,
     AnyRequest,
     Connect,
@@ -91,6 +99,7 @@ impl Target {
             || OTHER_PATHS.iter().any(|it| text.starts_with(it));
         match text {
             "trade" => Ok(Target::Trade),
+            "opening" => Ok(Target::Opening),
             "query" => Ok(Target::Query),
             "*" => Ok(Target::AnyRequest),
             "connect" => Ok(Target::Connect),
@@ -127,6 +136,7 @@ impl Target {
             Target::Method(method) => without_version(it.method) == method,
             Target::Path(path) => it.rest.1 == path,
             Target::Trade => changes_orders(it),
+            Target::Opening => PLACING_METHODS.contains(&it.method),
             Target::Query => !changes_orders(it),
             Target::AnyRequest => true,
             Target::Connect | Target::User(_) | Target::Stream(_) => false,
@@ -142,6 +152,7 @@ impl Target {
                 !is_futures || method.starts_with("session.") || FUTURES.of_method(method).is_some()
             }
             Target::Method(_) => table.endpoints().any(|it| self.covers(it)),
+            Target::Opening => is_futures,
             Target::Path(path) => table_of(path).scope == api,
             Target::User(Some(kind)) => {
                 SHARED_EXECUTIONS.contains(&&**kind)
@@ -178,6 +189,7 @@ impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Target::Method(text) | Target::Path(text) => f.write_str(text),
+            Target::Opening => f.write_str("opening"),
             Target::Trade => f.write_str("trade"),
             Target::Query => f.write_str("query"),
             Target::AnyRequest => f.write_str("*"),
@@ -244,4 +256,20 @@ pub(crate) fn fits(pattern: &str, text: &str) -> bool {
         }
     }
     rest.ends_with(last)
+}
+
+/// Whether a futures request has a new order that is not reduce-only.
+pub(crate) fn opens_position(method: &str, params: &Params<'_>) -> bool {
+    let reduces = |order: &Params<'_>| {
+        let is = |name, value| order.get(name).is_some_and(|it| it.eq_ignore_ascii_case(value));
+        is("reduceOnly", "true")
+            || is("closePosition", "true")
+            || is("positionSide", if is("side", "SELL") { "LONG" } else { "SHORT" })
+    };
+    let Some(batch) = params.get("batchOrders").map(|it| it.replace(QUOTE_SUBSTITUTE, "\"")) else {
+        return PLACING_METHODS.contains(&method) && !reduces(params);
+    };
+    let orders: Vec<&RawValue> = serde_json::from_str(&batch).unwrap_or_default();
+    PLACING_METHODS.contains(&method)
+        && orders.into_iter().flat_map(Params::of_json).any(|it| !reduces(&it))
 }

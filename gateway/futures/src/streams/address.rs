@@ -111,6 +111,9 @@ fn depth_topic(text: &str) -> Option<Topic> {
 }
 
 fn market_stream(name: &Name) -> Option<Stream> {
+    if &*name.text == "!contractInfo" {
+        return Some(Stream::Market(MarketTopic::ContractInfo));
+    }
     let (symbol, topic) = name.text.split_once('@')?;
     if let Some(kind) = symbol.strip_prefix('!') {
         return Some(Stream::Market(match (kind, topic) {

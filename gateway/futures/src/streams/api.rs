@@ -10,6 +10,7 @@ use protocol::event::{CommandBegan, OrderFilled};
 use protocol::{Event, InstrumentId, OrderStatus, Price, Stamp};
 
 use super::listen_keys::ListenKeys;
+use super::margin_calls::MarginCalls;
 use super::market_payload::{self, DIALECT};
 use super::user_data::UserEvents;
 
@@ -17,6 +18,7 @@ pub struct FuturesStreams {
     pub(super) streams: Streams,
     pub(super) keys: ListenKeys,
     user_events: UserEvents,
+    margin_calls: MarginCalls,
 }
 
 impl FuturesStreams {
@@ -25,6 +27,7 @@ impl FuturesStreams {
             streams: Streams::with_dialect(options, &DIALECT),
             keys: ListenKeys::default(),
             user_events: UserEvents::default(),
+            margin_calls: MarginCalls::default(),
         }
     }
 
@@ -62,10 +65,25 @@ impl FuturesStreams {
         let write = |json: &mut Json| {
             json.object(|json| {
                 market_payload::liquidation(json, contract.symbol(), order, fill, time);
+                market_payload::pair_fields(json, contract.symbol());
             });
         };
         self.streams.publish(fill.instrument, Topic::Liquidation, &write);
         self.streams.publish_to_market(MarketTopic::Liquidations, &write);
+    }
+
+    fn send_contract_info(&mut self, event: &Event, time: Stamp, market: &Market) {
+        let (id, has_brackets) = match event {
+            Event::InstrumentDefined(it) => (it.instrument, true),
+            Event::InstrumentStatusSet(it) => (it.instrument, false),
+            Event::DelistingScheduled(it) => (it.instrument, false),
+            Event::InstrumentDelisted(it) => (it.instrument, false),
+            _ => return,
+        };
+        let Some(listed) = market.contract(id) else { return };
+        self.streams.publish_to_market(MarketTopic::ContractInfo, &|json| {
+            json.object(|json| market_payload::contract_info(json, listed, has_brackets, time));
+        });
     }
 }
 
@@ -79,6 +97,7 @@ impl ClientApi for FuturesStreams {
     }
 
     fn began(&mut self, command: &CommandBegan, views: &Views) {
+        self.margin_calls.send_due(views, &self.keys);
         self.streams.advance(command.stamp, command.sequence, &views.market, views);
         if !self.streams.is_idle() {
             let elapsed = Elapsed { before: views.stamp, now: command.stamp };
@@ -97,12 +116,15 @@ impl ClientApi for FuturesStreams {
         {
             self.send_liquidation(fill, command.stamp, views);
         }
+        self.send_contract_info(event, command.stamp, &views.market);
         if !self.keys.is_empty() {
+            self.margin_calls.note(event);
             self.user_events.apply(event, command.stamp, views, &mut self.keys);
         }
     }
 
     fn settle(&mut self, views: &Views) {
+        self.margin_calls.send_due(views, &self.keys);
         self.streams.settle(views.stamp, views.sequence, &views.market);
     }
 

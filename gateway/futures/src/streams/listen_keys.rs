@@ -82,6 +82,14 @@ impl ListenKeys {
         self.accounts.len()
     }
 
+    /// The accounts to which somebody listens.
+    pub(super) fn listened(&self) -> impl Iterator<Item = AccountId> {
+        self.by_account
+            .iter()
+            .filter(|it| it.1.iter().any(|key| !key.listeners.is_empty()))
+            .map(|it| *it.0)
+    }
+
     pub(super) fn get(&self, text: &str) -> Option<&ListenKey> {
         self.by_account.get(self.accounts.get(text)?)?.iter().find(|it| *it.text == *text)
     }
@@ -183,7 +191,9 @@ impl ListenKeys {
             Json::of(TimeUnit::Millisecond, |json| {
                 json.word("e", kind);
                 json.stamp("E", time);
-                json.stamp("T", time);
+                if kind != "MARGIN_CALL" {
+                    json.stamp("T", time);
+                }
                 write(json);
             })
         });

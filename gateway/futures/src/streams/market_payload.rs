@@ -9,7 +9,8 @@ use protocol::event::{OrderFilled, Trade};
 use protocol::{Side, Stamp, UpdateId};
 
 use crate::fields::Fields;
-use crate::names;
+use crate::read::Listed;
+use crate::{exchange_info, names};
 
 pub(super) static DIALECT: Dialect = Dialect {
     is_futures: true,
@@ -19,7 +20,16 @@ pub(super) static DIALECT: Dialect = Dialect {
     book_ticker,
     depth,
     partial_depth,
+    ticker_tail: pair_fields,
 };
+
+/// The value of `st` for USD-M contracts.
+const SYMBOL_TYPE: u8 = 1;
+
+pub(super) fn pair_fields(json: &mut Json, symbol: &str) {
+    json.word("ps", symbol);
+    json.count("st", SYMBOL_TYPE);
+}
 
 fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
     head(json, "trade", stamp, symbol);
@@ -41,6 +51,7 @@ fn aggregate_trade(json: &mut Json, symbol: &str, run: &AggregateTrade) {
     json.count("l", run.last_trade.0);
     json.stamp("T", run.stamp);
     json.flag("m", run.buyer_is_maker);
+    json.count("st", SYMBOL_TYPE);
 }
 
 fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: &Top, time: Stamp) {
@@ -48,6 +59,7 @@ fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: &Top, time:
     json.stamp("T", time);
     json.count("u", update.0);
     top_fields(json, top);
+    pair_fields(json, symbol);
 }
 
 /// `U` is the id of the book to which the changes apply, not that of the first change. Binance's procedure waits
@@ -58,6 +70,7 @@ fn depth_head(json: &mut Json, symbol: &str, last: UpdateId, history: BookHistor
     json.count("U", history.previous.0);
     json.count("u", last.0);
     json.count("pu", history.previous.0);
+    pair_fields(json, symbol);
 }
 
 fn depth(json: &mut Json, symbol: &str, diff: &DepthDiff, history: BookHistory, time: Stamp) {
@@ -90,6 +103,7 @@ pub(super) fn mark_price(json: &mut Json, contract: &Contract, time: Stamp) {
     json.amount("P", contract.index);
     json.rate("r", contract.funding_rate);
     json.stamp("T", contract.next_funding);
+    json.count("st", SYMBOL_TYPE);
 }
 
 /// `fill` is the last fill of the liquidation order.
@@ -114,5 +128,37 @@ pub(super) fn liquidation(
         json.amount("l", fill.quantity);
         json.amount("z", order.executed);
         json.stamp("T", time);
+    });
+}
+
+pub(super) fn contract_info(
+    json: &mut Json,
+    (instrument, contract): Listed<'_>,
+    has_brackets: bool,
+    time: Stamp,
+) {
+    head(json, "contractInfo", time, contract.symbol());
+    json.word("ct", "PERPETUAL");
+    json.stamp("dt", exchange_info::delivery_date(instrument));
+    json.stamp("ot", contract.listed);
+    json.word("cs", exchange_info::status(instrument));
+    json.count("st", SYMBOL_TYPE);
+    if !has_brackets {
+        return;
+    }
+    json.array_field("bks", |json| {
+        for (at, range) in contract.definition.ranges().enumerate() {
+            let (leverage, next) =
+                (range.bracket.leverage, contract.definition.brackets.get(at + 1));
+            json.object(|json| {
+                json.count("bs", at as u64 + 1);
+                json.fraction("bnf", range.floor.0);
+                json.fraction("bnc", range.bracket.cap.0);
+                json.fraction("mmr", range.bracket.rate);
+                json.fraction("cf", range.deduction.0);
+                json.count("mi", next.map_or(1, |it| it.leverage + 1).min(leverage));
+                json.count("ma", leverage);
+            });
+        }
     });
 }

@@ -3,8 +3,11 @@
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{ConnectInfo, State};
+use axum::extract::{ConnectInfo, Request, State};
+use axum::handler::Handler;
+use axum::http::header::HOST;
 use axum::http::{StatusCode, Uri};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use gateway_binance::Api;
@@ -24,6 +27,23 @@ pub fn routes() -> Router<Arc<Api>> {
         }
     }
     router
+}
+
+/// At the host names of futures, `/ws` and `/stream` are those of `/public` and not spot's.
+pub async fn by_host(State(api): State<Arc<Api>>, mut request: Request, next: Next) -> Response {
+    let (uri, host) = (request.uri(), request.headers().get(HOST).and_then(|it| it.to_str().ok()));
+    let is_old_path = matches!(uri.path().split('/').nth(1), Some("ws" | "stream"))
+        && uri.path() != "/stream/sse";
+    let is_of_futures =
+        |host: &str| host.contains("fstream.") || host.contains(".binancefuture.com");
+    if is_old_path
+        && host.is_some_and(is_of_futures)
+        && let Ok(public) = format!("/public{uri}").parse()
+    {
+        *request.uri_mut() = public;
+        return streams_route.call(request, api).await;
+    }
+    next.run(request).await
 }
 
 async fn streams_route(

@@ -4,7 +4,7 @@ use accounts::Key;
 use gateway_core::state::Views;
 use protocol::command::key_permission;
 use protocol::event::OrderFilled;
-use protocol::futures::{PositionCause, PositionChanged};
+use protocol::futures::{AlgoStatus, PositionCause, PositionChanged};
 use protocol::{
     AccountId, AlgoId, Amount, ApiKey, AssetId, Event, OrderId, OrderStatus, Stamp,
     TransferDirection,
@@ -18,8 +18,10 @@ use super::user_payload::{self, AccountUpdate, FUNDING_FEE, OrderUpdate};
 /// What an event says that is reported only with a later event of the same command.
 #[derive(Debug, Default)]
 pub(super) struct UserEvents {
-    /// The profit of the fill that comes next, and whose it is.
-    realised: Option<(AccountId, Amount)>,
+    /// The change of a position by the fill that comes next.
+    filled: Option<PositionChanged>,
+    /// The client's id for the modification that comes next.
+    modify_id: Option<u64>,
     /// A transfer into or out of a wallet, whose new balance comes next.
     transfer: Option<(AccountId, AssetId, Amount)>,
 }
@@ -33,24 +35,36 @@ impl UserEvents {
         views: &Views,
         keys: &mut ListenKeys,
     ) {
-        let out = Output { time, views, keys };
+        let out = Output { time, views, keys, modify_id: None };
         match event {
             Event::OrderAccepted(it) => out.order(it.order, "NEW", None),
             Event::OrderFilled(it) => {
-                let realised = self.realised.take().filter(|of| of.0 == it.account);
-                out.order(it.order, "TRADE", Some((it, realised.map_or(Amount::ZERO, |it| it.1))));
+                let changed = self.filled.take().filter(|of| of.account == it.account);
+                out.trade_lite(it);
+                changed.iter().for_each(|it| out.position(it));
+                out.order(
+                    it.order,
+                    "TRADE",
+                    Some((it, changed.map_or(Amount::ZERO, |it| it.realised))),
+                );
             }
+            Event::ModifyIdSet(it) => self.modify_id = Some(it.modify_id),
             Event::OrderAmended(it) => out.order(it.order, "AMENDMENT", None),
-            Event::OrderReplaced(it) => out.order(it.order, "AMENDMENT", None),
+            Event::OrderReplaced(it) => {
+                Output { modify_id: self.modify_id.take(), ..out }.order(
+                    it.order,
+                    "AMENDMENT",
+                    None,
+                );
+            }
             Event::OrderClosed(it) => match it.status {
                 OrderStatus::Canceled => out.order(it.order, "CANCELED", None),
                 _ => out.order(it.order, "EXPIRED", None),
             },
-            Event::PositionChanged(it) => {
-                self.realised =
-                    (it.cause == PositionCause::Fill).then_some((it.account, it.realised));
-                out.position(it);
+            Event::PositionChanged(it) if it.cause == PositionCause::Fill => {
+                self.filled = Some(*it)
             }
+            Event::PositionChanged(it) => out.position(it),
             Event::TransferExecuted(it) if views.market.is_wallet(it.asset) => {
                 let is_deposit = it.direction == TransferDirection::Deposit;
                 self.expect_transfer(it.account, it.asset, it.amount, is_deposit);
@@ -67,8 +81,14 @@ impl UserEvents {
                     out.account(&AccountUpdate { account, wallet, reason, change, position: None });
                 }
             }
-            Event::AlgoAccepted(it) => out.algo(it.request.account, it.algo),
-            Event::AlgoChanged(it) => out.algo(it.account, it.algo),
+            Event::AlgoAccepted(it) => out.algo(it.request.account, it.algo, false),
+            Event::AlgoActivated(it) => out.algo(it.account, it.algo, false),
+            Event::AlgoChanged(it) => {
+                if it.status == AlgoStatus::Triggered {
+                    out.algo(it.account, it.algo, true);
+                }
+                out.algo(it.account, it.algo, false);
+            }
             Event::PositionSettingsSet(it) => {
                 let Some((_, contract)) = views.market.contract(it.instrument) else { return };
                 out.keys.send(it.account, "ACCOUNT_CONFIG_UPDATE", time, &|json| {
@@ -110,16 +130,28 @@ struct Output<'a> {
     time: Stamp,
     views: &'a Views,
     keys: &'a ListenKeys,
+    modify_id: Option<u64>,
 }
 
 impl Output<'_> {
     /// `fill` is a fill with the profit that it has realised. Spot orders are left out.
     fn order(&self, id: OrderId, execution: &str, fill: Option<(&OrderFilled, Amount)>) {
         let Some(order) = self.views.accounts.any_order(id) else { return };
-        let Some((_, contract)) = self.views.market.contract(order.instrument) else { return };
-        let update = OrderUpdate { order, contract, execution, fill, time: self.time };
+        let Some((instrument, contract)) = self.views.market.contract(order.instrument) else {
+            return;
+        };
+        let (time, modify_id, is_delisted) = (self.time, self.modify_id, instrument.is_delisted);
+        let update = OrderUpdate { order, contract, execution, fill, modify_id, is_delisted, time };
         self.keys.send(order.account, "ORDER_TRADE_UPDATE", self.time, &|json| {
             json.object_field("o", |json| user_payload::order(json, &update, &self.views.accounts));
+        });
+    }
+
+    fn trade_lite(&self, fill: &OrderFilled) {
+        let Some((_, contract)) = self.views.market.contract(fill.instrument) else { return };
+        let Some(order) = self.views.accounts.any_order(fill.order) else { return };
+        self.keys.send(fill.account, "TRADE_LITE", self.time, &|json| {
+            user_payload::trade_lite(json, contract, order, fill)
         });
     }
 
@@ -144,17 +176,19 @@ impl Output<'_> {
         });
     }
 
-    fn algo(&self, account: AccountId, id: AlgoId) {
+    /// `is_triggering`: the status before `TRIGGERED`, in which it has no order yet.
+    fn algo(&self, account: AccountId, id: AlgoId, is_triggering: bool) {
         let accounts = &self.views.accounts;
-        let Some(algo) = accounts.account(account).and_then(|it| it.futures.algo(id)) else {
-            return;
-        };
+        let Some(futures) = accounts.account(account).map(|it| &it.futures) else { return };
+        let Some(algo) = futures.algo(id) else { return };
         let Some((_, contract)) = self.views.market.contract(algo.request.instrument) else {
             return;
         };
         self.keys.send(account, "ALGO_UPDATE", self.time, &|json| {
             let order = accounts.any_order(algo.order);
-            json.object_field("o", |json| user_payload::algo(json, contract, algo, order));
+            json.object_field("o", |json| {
+                user_payload::algo(json, contract, futures, (algo, is_triggering), order)
+            });
         });
     }
 }

@@ -1,6 +1,6 @@
 //! The payloads of user data, field by field. Each function writes the object inside its event.
 
-use accounts::{Accounts, AlgoOrder, Order};
+use accounts::{Accounts, AlgoOrder, FuturesAccount, Order};
 use gateway_core::json::Json;
 use gateway_core::state::Views;
 use marketdata::Contract;
@@ -9,6 +9,7 @@ use protocol::futures::{AlgoStatus, ContractTerms, MarginType, PositionChanged, 
 use protocol::{AccountId, Amount, AssetId, CloseReason, OrderId, OrderStatus, Stamp};
 
 use crate::fields::Fields;
+use crate::order_json::symbol;
 use crate::{names, rejection};
 
 /// A change of an order.
@@ -18,6 +19,8 @@ pub(super) struct OrderUpdate<'a> {
     pub(super) execution: &'a str,
     /// With the profit that it has realised.
     pub(super) fill: Option<(&'a OrderFilled, Amount)>,
+    pub(super) modify_id: Option<u64>,
+    pub(super) is_delisted: bool,
     pub(super) time: Stamp,
 }
 
@@ -32,7 +35,8 @@ pub(super) struct AccountUpdate<'a> {
 }
 
 pub(super) fn order(json: &mut Json, update: &OrderUpdate<'_>, accounts: &Accounts) {
-    let &OrderUpdate { order, contract, execution, fill, time } = update;
+    let &OrderUpdate { order, contract, execution, fill, modify_id, is_delisted, time } = update;
+    let options = order.contract_options();
     let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
     let algo = accounts.algo_of(order).map(|it| &it.request);
     let kind = if order.is_liquidation() { "LIQUIDATION" } else { names::order_type(order.kind) };
@@ -42,7 +46,7 @@ pub(super) fn order(json: &mut Json, update: &OrderUpdate<'_>, accounts: &Accoun
     json.word("c", order.client_order_id.as_str());
     json.word("S", order.side.as_str());
     json.word("o", kind);
-    json.word("f", names::time_in_force(order.kind, order.time_in_force));
+    json.word("f", names::time_in_force(order.kind, order.time_in_force, options));
     json.amount("q", order.quantity);
     json.amount("p", order.price);
     json.amount("ap", names::average_price(order));
@@ -70,9 +74,26 @@ pub(super) fn order(json: &mut Json, update: &OrderUpdate<'_>, accounts: &Accoun
     json.count("si", 0);
     json.count("ss", 0);
     json.word("V", if order.is_liquidation() { "NONE" } else { order.stp_mode.as_str() });
-    json.word("pm", "NONE");
-    json.count("gtd", 0);
-    json.word("er", expiry_reason(order));
+    json.word("pm", options.price_match.as_str());
+    json.count("gtd", names::good_till_date(options));
+    json.word(
+        "er",
+        if is_delisted && order.close_reason.is_some() { "7" } else { expiry_reason(order) },
+    );
+    modify_id.into_iter().for_each(|id| json.word("M", &id.to_string()));
+}
+
+pub(super) fn trade_lite(json: &mut Json, contract: &Contract, order: &Order, fill: &OrderFilled) {
+    json.word("s", contract.symbol());
+    json.amount("q", order.quantity);
+    json.amount("p", order.price);
+    json.flag("m", fill.is_maker);
+    json.word("c", order.client_order_id.as_str());
+    json.word("S", order.side.as_str());
+    json.amount("L", fill.price);
+    json.amount("l", fill.quantity);
+    json.count("t", fill.trade.0);
+    json.count("i", order.id.0);
 }
 
 /// Returns Binance's number for the reason why an order has expired; 0 if it has not.
@@ -93,6 +114,9 @@ pub(super) fn account(json: &mut Json, update: &AccountUpdate<'_>, views: &Views
     let wallet = wallets.and_then(|it| it.get(&update.wallet)).copied().unwrap_or_default();
     let contract = market.contracts().find(|it| it.1.wallet == update.wallet);
     json.word("m", update.reason);
+    if let Some(changed) = update.position.filter(|_| update.reason == FUNDING_FEE) {
+        json.word("S", symbol(market, changed.instrument));
+    }
     json.array_field("B", |json| {
         json.object(|json| {
             json.word("a", contract.map_or("", |it| it.1.margin_asset()));
@@ -134,8 +158,14 @@ fn position(
 }
 
 /// `order` is the order that it has placed.
-pub(super) fn algo(json: &mut Json, contract: &Contract, algo: &AlgoOrder, order: Option<&Order>) {
-    let request = &algo.request;
+pub(super) fn algo(
+    json: &mut Json,
+    contract: &Contract,
+    futures: &FuturesAccount,
+    (algo, is_triggering): (&AlgoOrder, bool),
+    order: Option<&Order>,
+) {
+    let (request, options) = (&algo.request, futures.algo_options(algo.id));
     json.word("caid", request.client_algo_id.as_str());
     json.count("aid", algo.id.0);
     json.word("at", "CONDITIONAL");
@@ -143,13 +173,14 @@ pub(super) fn algo(json: &mut Json, contract: &Contract, algo: &AlgoOrder, order
     json.word("s", contract.symbol());
     json.word("S", request.side.as_str());
     json.word("ps", request.position_side.as_str());
-    json.word("f", names::time_in_force(request.order_kind(), request.time_in_force));
+    json.word("f", names::time_in_force(request.order_kind(), request.time_in_force, options));
     json.amount("q", request.quantity);
-    json.word("X", algo.status.as_str());
-    match algo.order {
-        OrderId::NONE => json.word("ai", ""),
-        id => json.word("ai", &id.0.to_string()),
+    json.word("X", if is_triggering { "TRIGGERING" } else { algo.status.as_str() });
+    match algo.order == OrderId::NONE || is_triggering {
+        true => json.word("ai", ""),
+        false => json.word("ai", &algo.order.0.to_string()),
     }
+    json.flag("ia", futures.is_activated(algo.id));
     if let Some(order) = order {
         json.amount("ap", names::average_price(order));
         json.amount("aq", order.executed);
@@ -159,12 +190,12 @@ pub(super) fn algo(json: &mut Json, contract: &Contract, algo: &AlgoOrder, order
     json.amount("p", request.price);
     json.word("V", request.stp_mode.as_str());
     json.word("wt", request.working_type.as_str());
-    json.word("pm", "NONE");
+    json.word("pm", options.price_match.as_str());
     json.flag("cp", request.closes_position);
     json.flag("pP", request.protects_price);
     json.flag("R", request.only_reduces());
     json.stamp("tt", algo.triggered);
-    json.count("gtd", 0);
+    json.count("gtd", names::good_till_date(options));
     if algo.status == AlgoStatus::Rejected {
         let text = rejection::of_any_command(algo.reason).map(|it| it.1);
         json.word("rm", text.unwrap_or(algo.reason.as_str()));

@@ -6,15 +6,17 @@ use gateway_core::json::Json;
 use gateway_core::state::Views;
 use marketdata::{Contract, Instrument};
 use protocol::futures::{
-    CONTRACT_PRICE_MAX, MarginType, PositionSide, PriceMode, SetContractPrices, SetPosition,
-    SettleFunding, is_funding_rate, scaled,
+    CONTRACT_PRICE_MAX, DeleveragePosition, MarginType, ModifyContractOrder, PositionSide,
+    PriceMode, SetContractPrices, SetPosition, SettleFunding, is_funding_rate, mul_div, scaled,
 };
-use protocol::{Amount, Envelope, Price, Stamp};
+use protocol::{Amount, Envelope, InstrumentId, Price, Quantity, Side, Stamp};
 use serde::Deserialize;
 
 use super::request::{
     Admin, AdminResult, amount, decimal, find, find_instrument, list, object, rejection,
 };
+
+const DEMO_MAKER: &str = "demo-maker";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -43,6 +45,14 @@ struct NewPosition {
     isolated_wallet: Option<String>,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct Deleveraging {
+    quantity: Option<String>,
+    price: Option<String>,
+    position_side: Option<String>,
+}
+
 impl Admin<'_> {
     pub(super) fn prices(&self, symbol: &str) -> AdminResult {
         let core = self.core()?;
@@ -64,6 +74,11 @@ impl Admin<'_> {
         let index = index.map(|it| price("index", &it)).transpose()?.or(mark);
         let funding_rate = funding_rate.map(|it| rate("fundingRate", &it)).transpose()?;
         let instrument = find_contract(&self.core()?.views, symbol)?.0.id;
+        let moves = demo_quotes_moved(&self.core()?.views, instrument, mark);
+        for modification in moves.into_iter().flatten() {
+            // The maker may have canceled the order meanwhile.
+            let _ = self.submit(modification).await;
+        }
         self.ensure(SetContractPrices {
             envelope: Envelope::INTERNAL,
             instrument,
@@ -114,13 +129,81 @@ impl Admin<'_> {
         let requested: NewPosition = self.read()?;
         let command = position_command(&self.core()?.views, name, symbol, &requested)?;
         self.ensure(command).await?;
+        self.position(name, symbol, command.position_side)
+    }
+
+    /// Closes a position or a part of it, as Binance's auto-deleveraging does.
+    pub(super) async fn deleverage(&self, name: &str, symbol: &str) -> AdminResult {
+        let requested: Deleveraging = self.read()?;
+        self.check_upgraded()?;
+        let quantity = requested.quantity.map(|it| decimal("quantity", &it)).transpose()?;
+        let command = {
+            let core = self.core()?;
+            let (account, (instrument, _)) =
+                (find(&core.views, name)?, find_contract(&core.views, symbol)?);
+            let position_side =
+                position_side(account, requested.position_side.as_deref(), Amount::ZERO)?;
+            let size = account.futures.position(instrument.id, position_side).quantity.abs();
+            let step = instrument.definition.filters.lot_size.step.max(Quantity(1));
+            if quantity.is_some_and(|it| it == 0 || i128::from(it) > size.0 || it % step.0 != 0) {
+                return Err(rejection(
+                    400,
+                    format!(
+                        "quantity: send a multiple of {step} up to the position's size, {size}"
+                    ),
+                ));
+            }
+            DeleveragePosition {
+                envelope: Envelope::INTERNAL,
+                account: account.id,
+                instrument: instrument.id,
+                position_side,
+                quantity: Quantity(quantity.unwrap_or(0)),
+                price: requested.price.map_or(Ok(Price::ZERO), |it| price("price", &it))?,
+            }
+        };
+        self.submit(command).await?;
+        self.position(name, symbol, command.position_side)
+    }
+
+    fn position(&self, name: &str, symbol: &str, side: PositionSide) -> AdminResult {
         let core = self.core()?;
         let (account, (instrument, _)) =
             (find(&core.views, name)?, find_contract(&core.views, symbol)?);
-        Ok(object(|json| {
-            write_position(json, &core.views, account, instrument, command.position_side);
-        }))
+        Ok(object(|json| write_position(json, &core.views, account, instrument, side)))
     }
+}
+
+/// Moves the quotes of the demo's maker along with the mark. The maker itself would follow only after
+/// stops had filled at its old prices.
+fn demo_quotes_moved(
+    views: &Views,
+    id: InstrumentId,
+    mark: Option<Price>,
+) -> Option<Vec<ModifyContractOrder>> {
+    let (mark, (instrument, contract)) =
+        (mark?, views.market.contract(id).filter(|it| !it.1.mark.is_zero())?);
+    let side = if mark < contract.mark { Side::Buy } else { Side::Sell };
+    let tick = instrument.definition.filters.price.tick.0.max(1);
+    let open = views
+        .accounts
+        .by_name(DEMO_MAKER)?
+        .on(id)?
+        .open()
+        .filter_map(|it| views.accounts.any_order(it));
+    let moved = open.filter(|it| it.side == side).map(|it| ModifyContractOrder {
+        envelope: Envelope::INTERNAL,
+        account: it.account,
+        instrument: id,
+        order: it.id,
+        client_order_id: it.client_order_id,
+        side,
+        price: Price(
+            mul_div(it.price.0.into(), mark.0.into(), contract.mark.0.into()) as u64 / tick * tick,
+        ),
+        quantity: it.quantity,
+    });
+    Some(moved.collect())
 }
 
 fn position_command(

@@ -208,6 +208,10 @@ impl Admin<'_> {
             ("POST", ["instruments", symbol, "move"]) => self.move_price(symbol).await,
             ("GET", ["accounts", name, "positions"]) => self.positions(name),
             ("PUT", ["accounts", name, "positions", of]) => self.set_position(name, of).await,
+            ("POST", ["accounts", name, "positions", of, "deleverage"]) => {
+                self.deleverage(name, of).await
+            }
+            ("PUT", ["order-ids"]) => self.skip_order_ids().await,
             ("GET", ["clock"]) => self.clock(),
             ("POST", ["clock"]) => self.move_clock().await,
             ("GET", ["risk"]) => self.risk(),

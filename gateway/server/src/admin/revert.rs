@@ -57,6 +57,7 @@ impl Admin<'_> {
 
     async fn run_revert(&self, name: &str) -> AdminResult {
         let checkpoint = self.core()?.checkpoints.get(name).cloned().ok_or_else(no_such)?;
+        self.check_upgraded()?;
         let Outcome { transfers, left, rejected, .. } = self.restore(&checkpoint).await?;
         if let Some(first) = left.first() {
             warn!(
@@ -128,7 +129,7 @@ impl Admin<'_> {
 }
 
 fn describe(command: &Command) -> String {
-    match command {
+    match command.plain().as_ref().unwrap_or(command) {
         Command::MassCancel(_) => "the cancel of all open orders".to_owned(),
         Command::NewOrderWithTerms(it) => format!("order {}", it.request.client_order_id),
         Command::NewOrderList(it) => format!("order list {}", it.list_client_order_id),
@@ -138,7 +139,9 @@ fn describe(command: &Command) -> String {
         Command::SetIdempotencyWindow(_) => "the window of client order ids".to_owned(),
         Command::NewContractOrder(it) => format!("order {}", it.request.client_order_id),
         Command::NewAlgoOrder(it) => format!("algo order {}", it.request.client_algo_id),
-        Command::SetPosition(it) => format!("a position of the account with uid {}", it.account.0),
+        Command::RestorePosition(it) => {
+            format!("a position of the account with uid {}", it.account.0)
+        }
         Command::SetLeverage(_) | Command::SetMarginType(_) | Command::SetPositionMode(_) => {
             "a futures setting of an account".to_owned()
         }

@@ -1,9 +1,12 @@
 //! Admin routes for the exchange as a whole: status, instruments, snapshots and bans.
 
 use gateway_core::calendar::settable_words;
-use protocol::command::SetInstrumentStatus;
+use gateway_core::error::ApiError;
+use protocol::command::{SetInstrumentStatus, SkipOrderIds};
+use protocol::futures::ALGO_ID_BASE;
 use protocol::instrument::Symbol;
-use protocol::{Envelope, InstrumentStatus};
+use protocol::rules::{RULES_STRICT_FUTURES, SKIPPED_ORDER_ID_MAX};
+use protocol::{Envelope, InstrumentStatus, OrderId};
 use serde::Deserialize;
 
 use super::futures::write_contract;
@@ -13,6 +16,12 @@ use super::request::{Admin, AdminResult, list, object, rejection};
 #[serde(deny_unknown_fields)]
 struct NewStatus {
     status: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OrderIds {
+    next: String,
 }
 
 impl Admin<'_> {
@@ -91,5 +100,29 @@ impl Admin<'_> {
         let (client, _) = found.ok_or_else(|| rejection(404, "no such ban"))?;
         core.shared.limits().lift_ban(client);
         Ok("{}".to_owned())
+    }
+
+    /// Makes the ids of all new orders at least this high.
+    pub(super) async fn skip_order_ids(&self) -> AdminResult {
+        let requested: OrderIds = self.read()?;
+        let next =
+            requested.next.parse().ok().filter(|it| *it <= SKIPPED_ORDER_ID_MAX).map(OrderId);
+        let next = next.ok_or_else(|| {
+            rejection(400, format!("next: a whole number up to {SKIPPED_ORDER_ID_MAX}"))
+        })?;
+        // An audit trail is found by either kind of id, so orders stay away from the ids of algo orders.
+        let next =
+            if next.0 > ALGO_ID_BASE.0 / 2 { next.max(OrderId(2 * ALGO_ID_BASE.0)) } else { next };
+        self.check_upgraded()?;
+        self.ensure(SkipOrderIds { envelope: Envelope::INTERNAL, next }).await?;
+        Ok("{}".to_owned())
+    }
+
+    /// Older nodes of a cluster cannot read the commands of rules version 11.
+    pub(super) fn check_upgraded(&self) -> Result<(), ApiError> {
+        let is_upgraded = self.core()?.views.controls.rules_version >= RULES_STRICT_FUTURES;
+        is_upgraded
+            .then_some(())
+            .ok_or_else(|| rejection(409, "upgrade all nodes of the cluster first"))
     }
 }

@@ -53,6 +53,7 @@ fn contracts(gateway: &Gateway) -> files::File {
             json.object(|json| {
                 json.text_field("symbol", instrument.symbol());
                 json.text_field("name", contract.symbol());
+                json.text_field("wallet", instrument.definition.quote.as_str());
                 json.number_field("maxLeverage", u32::from(contract.definition.leverage_max()));
             });
         }

@@ -128,7 +128,7 @@ fn a_futures_listen_key_that_has_ended_never_works_again() {
         subscribed(&server.ws, &format!("/private/ws?listenKey={key}&events=ACCOUNT_UPDATE"));
     limit(&mut other, "SELL", "100").ok();
     limit(&mut bot, "BUY", "100").ok();
-    assert_eq!(kinds(&mut all), ["NEW", "ACCOUNT_UPDATE", "TRADE"]);
+    assert_eq!(kinds(&mut all), ["NEW", "TRADE_LITE", "ACCOUNT_UPDATE", "TRADE"]);
     assert_eq!(kinds(&mut some), ["ACCOUNT_UPDATE"]);
     assert_eq!(spot.events_so_far(), Vec::<Value>::new());
 

@@ -11,6 +11,7 @@ use test_support::{TIMEOUT, until};
 
 use super::api::now_ms;
 use super::child::{Server, Setting};
+use super::futures_streams::subscribed;
 use super::http::Reply;
 use super::raw::{connect, read_head};
 use super::socket::{ReadResult, Socket};
@@ -229,7 +230,7 @@ fn names_are_listed(server: &Server) {
 /// Scheduled messages arrive even if nothing happens afterwards.
 fn a_quiet_venue_still_sends_what_is_due(server: &Server) {
     let mut trader = server.trader("demo-a");
-    let mut socket = Socket::open(&server.ws, "/ws/ltcusdt@depth@100ms");
+    let mut socket = subscribed(&server.ws, "/ws/ltcusdt@depth@100ms");
     trader.limit("LTCUSDT", "BUY", "1", "90").ok();
     let update = socket.next();
     assert_eq!(

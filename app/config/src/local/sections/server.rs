@@ -180,6 +180,13 @@ pub(super) const SETTINGS: &[Setting] = &[
         value: Flag(|it| &mut it.gateway.listen_keys),
     },
     Setting {
+        key: "server.removed_fields",
+        default: "true",
+        about: "Keeps `avgPrice` and `cumQuote` in the responses to futures orders, which \
+                Binance removed on 2026-06-30.",
+        value: Flag(|it| &mut it.gateway.removed_fields),
+    },
+    Setting {
         key: "server.origins",
         default: "",
         about: "Browser origins that may use the WebSocket API and the admin API. Pages from this \

@@ -170,6 +170,8 @@ components:
         l: { $ref: "#/components/schemas/Decimal" }
         v: { $ref: "#/components/schemas/Decimal" }
         q: { $ref: "#/components/schemas/Decimal" }
+        ps: { type: string }
+        st: { type: integer }
     TickerEvent:
       type: object
       required: [e, E, s, p, P, w, x, c, Q, b, B, a, A, o, h, l, v, q, O, C, F, L, "n"]

@@ -28,6 +28,7 @@
         l: { type: integer }
         T: { $ref: "#/components/schemas/Time" }
         m: { type: boolean }
+        st: { type: integer }
     FuturesBestPricesEvent:
       description: "Best bid `b` with quantity `B`, best ask `a` with `A`; `u` is the book's update id"
       type: object
@@ -42,6 +43,8 @@
         B: { $ref: "#/components/schemas/Decimal" }
         a: { $ref: "#/components/schemas/Decimal" }
         A: { $ref: "#/components/schemas/Decimal" }
+        ps: { type: string }
+        st: { type: integer }
     FuturesDepthEvent:
       description: "`u`: the book's update id after this message; `U` and `pu`: before it"
       type: object
@@ -56,6 +59,8 @@
         pu: { type: integer }
         b: { type: array, items: { $ref: "#/components/schemas/Level" } }
         a: { type: array, items: { $ref: "#/components/schemas/Level" } }
+        ps: { type: string }
+        st: { type: integer }
     MarkPriceEvent:
       description: "`p` and `ap`: mark, `i` and `P`: index, `r`: funding rate, `T`: next funding"
       type: object
@@ -70,6 +75,7 @@
         P: { $ref: "#/components/schemas/Decimal" }
         r: { $ref: "#/components/schemas/Decimal" }
         T: { $ref: "#/components/schemas/Time" }
+        st: { type: integer }
     ContinuousCandleEvent:
       description: "`ps`: pair, `ct`: PERPETUAL"
       type: object
@@ -124,6 +130,8 @@
         F: { type: integer }
         L: { type: integer }
         "n": { type: integer }
+        ps: { type: string }
+        st: { type: integer }
     LiquidationEvent:
       type: object
       required: [e, E, o]
@@ -131,6 +139,8 @@
         e: { type: string }
         E: { $ref: "#/components/schemas/Time" }
         o: { $ref: "#/components/schemas/LiquidationOrder" }
+        ps: { type: string }
+        st: { type: integer }
     LiquidationOrder:
       description: "`p`: limit, `ap`: average price, `l` and `z`: last and total filled quantity"
       type: object
@@ -195,6 +205,7 @@
         pm: { type: string }
         gtd: { type: integer }
         er: { type: string }
+        M: { type: string }
     FuturesAccountUpdate:
       type: object
       required: [e, E, T, a]
@@ -211,6 +222,7 @@
         m: { type: string }
         B: { type: array, items: { $ref: "#/components/schemas/WalletUpdate" } }
         P: { type: array, items: { $ref: "#/components/schemas/PositionUpdate" } }
+        S: { type: string }
     WalletUpdate:
       description: "`wb`: wallet balance, `cw`: its cross part, `bc`: the change other than by profit and commission"
       type: object
@@ -272,6 +284,7 @@
         aq: { $ref: "#/components/schemas/Decimal" }
         act: { type: string }
         rm: { type: string }
+        ia: { type: boolean }
     AccountConfigUpdate:
       type: object
       required: [e, E, T, ac]
@@ -293,3 +306,64 @@
         e: { type: string }
         E: { $ref: "#/components/schemas/Time" }
         listenKey: { type: string }
+    TradeLite:
+      type: object
+      required: [e, E, T, s, q, p, m, c, S, L, l, t, i]
+      properties:
+        e: { type: string }
+        E: { $ref: "#/components/schemas/Time" }
+        T: { $ref: "#/components/schemas/Time" }
+        s: { type: string }
+        q: { $ref: "#/components/schemas/Decimal" }
+        p: { $ref: "#/components/schemas/Decimal" }
+        m: { type: boolean }
+        c: { type: string }
+        S: { type: string }
+        L: { $ref: "#/components/schemas/Decimal" }
+        l: { $ref: "#/components/schemas/Decimal" }
+        t: { type: integer }
+        i: { type: integer }
+    MarginCall:
+      type: object
+      required: [e, E, p]
+      properties:
+        e: { type: string }
+        E: { $ref: "#/components/schemas/Time" }
+        p: { type: array, items: { $ref: "#/components/schemas/MarginCallPosition" } }
+        cw: { $ref: "#/components/schemas/Decimal" }
+    MarginCallPosition:
+      type: object
+      required: [s, ps, pa, mt, iw, mp, up, mm]
+      properties:
+        s: { type: string }
+        ps: { type: string }
+        pa: { $ref: "#/components/schemas/Decimal" }
+        mt: { type: string }
+        iw: { $ref: "#/components/schemas/Decimal" }
+        mp: { $ref: "#/components/schemas/Decimal" }
+        up: { $ref: "#/components/schemas/Decimal" }
+        mm: { $ref: "#/components/schemas/Decimal" }
+    ContractInfoEvent:
+      type: object
+      required: [e, E, s, ct, dt, ot, cs, st]
+      properties:
+        e: { type: string }
+        E: { $ref: "#/components/schemas/Time" }
+        s: { type: string }
+        ct: { type: string }
+        dt: { $ref: "#/components/schemas/Time" }
+        ot: { $ref: "#/components/schemas/Time" }
+        cs: { type: string }
+        st: { type: integer }
+        bks: { type: array, items: { $ref: "#/components/schemas/ContractBracket" } }
+    ContractBracket:
+      type: object
+      required: [bs, bnf, bnc, mmr, cf, mi, ma]
+      properties:
+        bs: { type: integer }
+        bnf: { type: number }
+        bnc: { type: number }
+        mmr: { type: number }
+        cf: { type: number }
+        mi: { type: integer }
+        ma: { type: integer }

@@ -70,6 +70,10 @@
         summary: Each liquidation order, when it is filled
         x-streams: ["<s>@forceOrder", "!forceOrder@arr"]
         payload: { $ref: "#/components/schemas/LiquidationEvent" }
+      contractInfo:
+        summary: The status, the delisting date or the definition of a contract has changed
+        x-streams: ["!contractInfo"]
+        payload: { $ref: "#/components/schemas/ContractInfoEvent" }
   futuresPrivate:
     address: /private/ws/{listenKey}
     title: Futures user data
@@ -85,6 +89,12 @@
       ACCOUNT_UPDATE:
         summary: A wallet or a position has changed
         payload: { $ref: "#/components/schemas/FuturesAccountUpdate" }
+      TRADE_LITE:
+        summary: A fill, before its other events
+        payload: { $ref: "#/components/schemas/TradeLite" }
+      MARGIN_CALL:
+        summary: Positions are near their liquidation
+        payload: { $ref: "#/components/schemas/MarginCall" }
       ALGO_UPDATE:
         summary: A conditional order has a new status
         payload: { $ref: "#/components/schemas/AlgoUpdate" }

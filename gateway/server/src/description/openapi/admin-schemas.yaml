@@ -575,6 +575,17 @@
         crossing: { enum: [shown, whole] }
         depth: { $ref: "#/components/schemas/Count" }
         withdrawnStatus: { enum: [CANCEL_ONLY, HALT, BREAK, TRADING] }
+    Deleveraging:
+      type: object
+      properties:
+        quantity: { $ref: "#/components/schemas/Decimal" }
+        price: { $ref: "#/components/schemas/Decimal" }
+        positionSide: { enum: [BOTH, LONG, SHORT] }
+    OrderIds:
+      type: object
+      required: [next]
+      properties:
+        next: { type: string, pattern: "^[0-9]{1,19}$" }
     ClockWish:
       type: object
       required: [action]

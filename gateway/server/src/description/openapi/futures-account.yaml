@@ -332,3 +332,33 @@
       responses:
         "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
         default: { $ref: "#/components/responses/FuturesError" }
+  /fapi/v1/positionMargin/history:
+    get:
+      operationId: fapiPositionMarginHistory
+      tags: [Futures]
+      summary: Changes of isolated margin
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: type, in: query, schema: { enum: [1, 2] } }
+        - { name: startTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: endTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0 } }
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/FuturesMarginChange" } } } } }
+        default: { $ref: "#/components/responses/FuturesError" }
+  /fapi/v1/adlQuantile:
+    get:
+      operationId: fapiAdlQuantile
+      tags: [Futures]
+      summary: The ranks of positions for auto-deleveraging
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - { name: symbol, in: query, schema: { $ref: "#/components/schemas/Symbol" } }
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/FuturesAdlQuantiles" } } } } }
+        default: { $ref: "#/components/responses/FuturesError" }

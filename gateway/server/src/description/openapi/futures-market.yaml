@@ -214,3 +214,79 @@
       responses:
         "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/FuturesOpenInterest" } } } }
         default: { $ref: "#/components/responses/FuturesError" }
+  /fapi/v1/indexPriceKlines:
+    get:
+      operationId: fapiIndexPriceKlines
+      tags: [Futures]
+      summary: Candles of the index price
+      parameters:
+        - { name: pair, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: interval, in: query, required: true, schema: { $ref: "#/components/schemas/Interval" } }
+        - { name: startTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: endTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/Candle" } } } } }
+        default: { $ref: "#/components/responses/FuturesError" }
+  /fapi/v1/premiumIndexKlines:
+    get:
+      operationId: fapiPremiumIndexKlines
+      tags: [Futures]
+      summary: Candles of mark / index - 1
+      parameters:
+        - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: interval, in: query, required: true, schema: { $ref: "#/components/schemas/Interval" } }
+        - { name: startTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: endTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/Candle" } } } } }
+        default: { $ref: "#/components/responses/FuturesError" }
+  /fapi/v1/rpiDepth:
+    get:
+      operationId: fapiRpiDepth
+      tags: [Futures]
+      summary: The order book, which has no RPI orders
+      parameters:
+        - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/FuturesDepth" } } } }
+        default: { $ref: "#/components/responses/FuturesError" }
+  /fapi/v1/symbolAdlRisk:
+    get:
+      operationId: fapiSymbolAdlRisk
+      tags: [Futures]
+      summary: Always rejected
+      parameters:
+        - { name: symbol, in: query, schema: { $ref: "#/components/schemas/Symbol" } }
+      responses:
+        default: { $ref: "#/components/responses/FuturesError" }
+  /futures/data/openInterestHist:
+    get:
+      operationId: fapiOpenInterestHist
+      tags: [Futures]
+      summary: Past open interest
+      parameters:
+        - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: period, in: query, required: true, schema: { enum: [5m, 15m, 30m, 1h, 2h, 4h, 6h, 12h, 1d] } }
+        - { name: startTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: endTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/FuturesOpenInterestSample" } } } } }
+        default: { $ref: "#/components/responses/FuturesError" }
+  /futures/data/globalLongShortAccountRatio:
+    get:
+      operationId: fapiGlobalLongShortAccountRatio
+      tags: [Futures]
+      summary: Past ratios of long to short positions
+      parameters:
+        - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: period, in: query, required: true, schema: { enum: [5m, 15m, 30m, 1h, 2h, 4h, 6h, 12h, 1d] } }
+        - { name: startTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: endTime, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/FuturesLongShortRatio" } } } } }
+        default: { $ref: "#/components/responses/FuturesError" }

@@ -10,12 +10,14 @@
         - { name: type, in: query, required: true, schema: { enum: [LIMIT, MARKET] } }
         - { name: quantity, in: query, schema: { $ref: "#/components/schemas/Quantity" } }
         - { name: price, in: query, schema: { $ref: "#/components/schemas/Price" } }
-        - { name: timeInForce, in: query, schema: { enum: [GTC, IOC, FOK, GTX] } }
+        - { name: timeInForce, in: query, schema: { enum: [GTC, IOC, FOK, GTX, GTD] } }
         - { name: positionSide, in: query, schema: { enum: [BOTH, LONG, SHORT] } }
         - { name: reduceOnly, in: query, schema: { type: boolean } }
         - { name: newClientOrderId, in: query, schema: { type: string } }
         - { name: selfTradePreventionMode, in: query, schema: { enum: [NONE, EXPIRE_TAKER, EXPIRE_MAKER, EXPIRE_BOTH] } }
         - { name: newOrderRespType, in: query, schema: { enum: [ACK, RESULT] } }
+        - { name: priceMatch, in: query, schema: { enum: [NONE, OPPONENT, OPPONENT_5, OPPONENT_10, OPPONENT_20, QUEUE, QUEUE_5, QUEUE_10, QUEUE_20] } }
+        - { name: goodTillDate, in: query, schema: { type: integer, minimum: 0 } }
         - $ref: "#/components/parameters/timestamp"
         - $ref: "#/components/parameters/recvWindow"
       responses:
@@ -30,9 +32,12 @@
         - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
         - { name: side, in: query, required: true, schema: { $ref: "#/components/schemas/Side" } }
         - { name: quantity, in: query, required: true, schema: { $ref: "#/components/schemas/Quantity" } }
-        - { name: price, in: query, required: true, schema: { $ref: "#/components/schemas/Price" } }
+        - { name: price, in: query, schema: { $ref: "#/components/schemas/Price" } }
         - { name: orderId, in: query, schema: { type: integer, minimum: 0 } }
         - { name: origClientOrderId, in: query, schema: { type: string } }
+        - { name: priceMatch, in: query, schema: { enum: [NONE, OPPONENT, OPPONENT_5, OPPONENT_10, OPPONENT_20, QUEUE, QUEUE_5, QUEUE_10, QUEUE_20] } }
+        - { name: reduceOnly, in: query, schema: { type: boolean } }
+        - { name: modifyId, in: query, schema: { type: integer, minimum: 0 } }
         - $ref: "#/components/parameters/timestamp"
         - $ref: "#/components/parameters/recvWindow"
       responses:
@@ -78,12 +83,14 @@
         - { name: type, in: query, required: true, schema: { enum: [LIMIT, MARKET] } }
         - { name: quantity, in: query, schema: { $ref: "#/components/schemas/Quantity" } }
         - { name: price, in: query, schema: { $ref: "#/components/schemas/Price" } }
-        - { name: timeInForce, in: query, schema: { enum: [GTC, IOC, FOK, GTX] } }
+        - { name: timeInForce, in: query, schema: { enum: [GTC, IOC, FOK, GTX, GTD] } }
         - { name: positionSide, in: query, schema: { enum: [BOTH, LONG, SHORT] } }
         - { name: reduceOnly, in: query, schema: { type: boolean } }
         - { name: newClientOrderId, in: query, schema: { type: string } }
         - { name: selfTradePreventionMode, in: query, schema: { enum: [NONE, EXPIRE_TAKER, EXPIRE_MAKER, EXPIRE_BOTH] } }
         - { name: newOrderRespType, in: query, schema: { enum: [ACK, RESULT] } }
+        - { name: priceMatch, in: query, schema: { enum: [NONE, OPPONENT, OPPONENT_5, OPPONENT_10, OPPONENT_20, QUEUE, QUEUE_5, QUEUE_10, QUEUE_20] } }
+        - { name: goodTillDate, in: query, schema: { type: integer, minimum: 0 } }
         - $ref: "#/components/parameters/timestamp"
         - $ref: "#/components/parameters/recvWindow"
       responses:
@@ -126,7 +133,7 @@
       summary: Open and closed orders
       security: [{ Key: [], Signature: [] }]
       parameters:
-        - { name: symbol, in: query, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+        - { name: symbol, in: query, schema: { $ref: "#/components/schemas/Symbol" } }
         - { name: orderId, in: query, schema: { type: integer, minimum: 0 } }
         - { name: startTime, in: query, schema: { type: integer, minimum: 0 } }
         - { name: endTime, in: query, schema: { type: integer, minimum: 0 } }
@@ -242,7 +249,7 @@
         - { name: type, in: query, required: true, schema: { enum: [STOP, STOP_MARKET, TAKE_PROFIT, TAKE_PROFIT_MARKET, TRAILING_STOP_MARKET] } }
         - { name: quantity, in: query, schema: { $ref: "#/components/schemas/Quantity" } }
         - { name: price, in: query, schema: { $ref: "#/components/schemas/Price" } }
-        - { name: timeInForce, in: query, schema: { enum: [GTC, IOC, FOK, GTX] } }
+        - { name: timeInForce, in: query, schema: { enum: [GTC, IOC, FOK, GTX, GTD, GTE_GTC] } }
         - { name: positionSide, in: query, schema: { enum: [BOTH, LONG, SHORT] } }
         - { name: reduceOnly, in: query, schema: { type: boolean } }
         - { name: triggerPrice, in: query, schema: { $ref: "#/components/schemas/Price" } }
@@ -253,6 +260,9 @@
         - { name: callbackRate, in: query, schema: { $ref: "#/components/schemas/Price" } }
         - { name: clientAlgoId, in: query, schema: { type: string } }
         - { name: selfTradePreventionMode, in: query, schema: { enum: [NONE, EXPIRE_TAKER, EXPIRE_MAKER, EXPIRE_BOTH] } }
+        - { name: priceMatch, in: query, schema: { enum: [NONE, OPPONENT, OPPONENT_5, OPPONENT_10, OPPONENT_20, QUEUE, QUEUE_5, QUEUE_10, QUEUE_20] } }
+        - { name: goodTillDate, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: newOrderRespType, in: query, schema: { enum: [ACK, RESULT] } }
         - $ref: "#/components/parameters/timestamp"
         - $ref: "#/components/parameters/recvWindow"
       responses:
@@ -293,6 +303,7 @@
       parameters:
         - { name: symbol, in: query, schema: { $ref: "#/components/schemas/Symbol" } }
         - { name: algoId, in: query, schema: { type: integer, minimum: 0 } }
+        - { name: algoType, in: query, schema: { enum: [CONDITIONAL] } }
         - $ref: "#/components/parameters/timestamp"
         - $ref: "#/components/parameters/recvWindow"
       responses:

@@ -59,6 +59,7 @@
         filters: { type: array, items: { $ref: "#/components/schemas/FuturesFilter" } }
         orderTypes: { type: array, items: { $ref: "#/components/schemas/Text" } }
         timeInForce: { type: array, items: { $ref: "#/components/schemas/Text" } }
+        settlePlan: { type: integer }
     FuturesFilter:
       type: object
       required: [filterType]
@@ -94,6 +95,7 @@
         quoteQty: { $ref: "#/components/schemas/Decimal" }
         time: { type: integer }
         isBuyerMaker: { type: boolean }
+        isRPITrade: { type: boolean }
     FuturesAggTrade:
       type: object
       required: [a, p, q, nq, f, l, T, m]
@@ -127,6 +129,7 @@
         fundingRate: { $ref: "#/components/schemas/Decimal" }
         fundingTime: { type: integer }
         markPrice: { $ref: "#/components/schemas/Decimal" }
+        rateType: { type: string }
     FuturesFundingInfo:
       type: object
       required: [symbol, adjustedFundingRateCap, adjustedFundingRateFloor, fundingIntervalHours, disclaimer]
@@ -184,7 +187,7 @@
         time: { type: integer }
     FuturesOrder:
       type: object
-      required: [orderId, symbol, status, clientOrderId, price, avgPrice, origQty, executedQty, cumQty, cumQuote,
+      required: [orderId, symbol, status, clientOrderId, price, origQty, executedQty, cumQty,
         timeInForce, type, origType, reduceOnly, closePosition, side, positionSide, stopPrice, workingType,
         priceProtect, priceMatch, selfTradePreventionMode, goodTillDate, updateTime]
       properties:
@@ -213,6 +216,9 @@
         goodTillDate: { type: integer }
         updateTime: { type: integer }
         time: { type: integer }
+        pair: { type: string }
+        cumBase: { type: string }
+        modifyId: { type: integer }
     FuturesAlgoOrder:
       type: object
       required: [algoId, clientAlgoId, algoType, orderType, symbol, side, positionSide, timeInForce, quantity,
@@ -245,6 +251,14 @@
         callbackRate: { type: string }
         actualOrderId: { type: string }
         actualPrice: { $ref: "#/components/schemas/Decimal" }
+        icebergQuantity: { type: "null" }
+        actualType: { type: string }
+        actualQty: { $ref: "#/components/schemas/Decimal" }
+        tpTriggerPrice: { $ref: "#/components/schemas/Decimal" }
+        tpPrice: { $ref: "#/components/schemas/Decimal" }
+        slTriggerPrice: { $ref: "#/components/schemas/Decimal" }
+        slPrice: { $ref: "#/components/schemas/Decimal" }
+        tpOrderType: { type: string }
     FuturesAlgoCanceled:
       type: object
       required: [algoId, clientAlgoId, code, msg]
@@ -285,6 +299,8 @@
         time: { type: integer }
         buyer: { type: boolean }
         maker: { type: boolean }
+        baseQty: { type: string }
+        pair: { type: string }
     FuturesAccount:
       type: object
       required: [totalInitialMargin, totalMaintMargin, totalWalletBalance, totalUnrealizedProfit, totalMarginBalance,
@@ -469,3 +485,45 @@
         listenKey: { type: string }
     FuturesBatchItem:
       oneOf: [{ $ref: "#/components/schemas/FuturesOrder" }, { $ref: "#/components/schemas/Error" }]
+    FuturesOpenInterestSample:
+      type: object
+      required: [symbol, sumOpenInterest, sumOpenInterestValue, timestamp]
+      properties:
+        symbol: { type: string }
+        sumOpenInterest: { $ref: "#/components/schemas/Decimal" }
+        sumOpenInterestValue: { $ref: "#/components/schemas/Decimal" }
+        timestamp: { $ref: "#/components/schemas/Time" }
+    FuturesLongShortRatio:
+      type: object
+      required: [symbol, longShortRatio, longAccount, shortAccount, timestamp]
+      properties:
+        symbol: { type: string }
+        longShortRatio: { $ref: "#/components/schemas/Decimal" }
+        longAccount: { $ref: "#/components/schemas/Decimal" }
+        shortAccount: { $ref: "#/components/schemas/Decimal" }
+        timestamp: { $ref: "#/components/schemas/Time" }
+    FuturesMarginChange:
+      type: object
+      required: [symbol, type, deltaType, amount, asset, time, positionSide]
+      properties:
+        symbol: { type: string }
+        type: { type: integer }
+        deltaType: { type: string }
+        amount: { $ref: "#/components/schemas/Decimal" }
+        asset: { type: string }
+        time: { $ref: "#/components/schemas/Time" }
+        positionSide: { type: string }
+    FuturesAdlQuantiles:
+      type: object
+      required: [symbol, adlQuantile]
+      properties:
+        symbol: { type: string }
+        adlQuantile: { $ref: "#/components/schemas/FuturesAdlQuantile" }
+    FuturesAdlQuantile:
+      type: object
+      required: [LONG, SHORT]
+      properties:
+        LONG: { type: integer }
+        SHORT: { type: integer }
+        BOTH: { type: integer }
+        HEDGE: { type: integer }

@@ -199,3 +199,38 @@
         "409": { $ref: "#/components/responses/Conflict" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/accounts/{name}/positions/{symbol}/deleverage:
+    post:
+      operationId: adminDeleverage
+      tags: [Admin]
+      summary: Auto-deleverages a position
+      security: [{ Token: [] }]
+      parameters:
+        - { name: name, in: path, required: true, schema: { $ref: "#/components/schemas/AccountName" } }
+        - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/Deleveraging" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/AdminPosition" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/order-ids:
+    put:
+      operationId: adminSkipOrderIds
+      tags: [Admin]
+      summary: Makes the ids of new orders at least this high
+      security: [{ Token: [] }]
+      requestBody: { required: true, content: { application/json: { schema: { $ref: "#/components/schemas/OrderIds" } } } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/Empty" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "404": { $ref: "#/components/responses/NotFound" }
+        "409": { $ref: "#/components/responses/Conflict" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/Unknown" }

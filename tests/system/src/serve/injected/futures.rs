@@ -29,13 +29,13 @@ fn rules_tell_futures_from_spot_and_expire_a_listen_key() {
 
     venue.rule(json!({ "on": "user:TRADE", "do": "drop", "account": "demo-a" }));
     limit(&mut venue.other, "SELL", "100").ok();
-    assert_eq!(kinds(&mut socket), ["NEW", "ACCOUNT_UPDATE"]);
+    assert_eq!(kinds(&mut socket), ["NEW", "TRADE_LITE", "ACCOUNT_UPDATE"]);
 
     assert_eq!(venue.rule(json!({ "on": "connect", "do": "expire" }))["hit"], 1);
     assert_eq!(venue.bot.call("PUT", LISTEN_KEY, &[]).rejection(), (400, -1125));
     limit(&mut venue.bot, "BUY", "99").ok();
     assert_eq!(kinds(&mut socket), ["listenKeyExpired"]);
-    assert_eq!(kinds(&mut watcher), ["NEW", "ACCOUNT_UPDATE", "TRADE", "NEW"]);
+    assert_eq!(kinds(&mut watcher), ["NEW", "TRADE_LITE", "ACCOUNT_UPDATE", "TRADE", "NEW"]);
 
     let record = venue.server.admin("GET", "lanes/bot/record", &Value::Null).ok();
     assert!(!record.to_string().contains(&key), "{record}");
