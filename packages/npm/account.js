@@ -260,7 +260,7 @@ export class Account {
     /** @type {Order[]} */
     const orders = await this._direct('GET', 'openOrders');
     for (const contract of (await this.server._contracts()).keys()) orders.push(...(await this.openOrders(contract)));
-    return orders.sort((a, b) => a.orderId - b.orderId);
+    return orders.sort((a, b) => (a.orderId < b.orderId ? -1 : 1));
   }
 
   /**

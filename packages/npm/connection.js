@@ -36,7 +36,7 @@ export async function send(method, url, headers, body) {
   const response = await fetch(url, { method, headers, signal, ...(body && { body }) });
   const content = await response.text();
   if (!response.ok) throw rejection(response.status, response.headers.get('retry-after'), content);
-  return content ? JSON.parse(content) : {};
+  return content ? parse(content) : {};
 }
 
 /**
@@ -50,7 +50,7 @@ export async function sendWithoutTimeout(method, url, headers, body) {
   });
   const [status, content] = [response.statusCode ?? 0, await text(response)];
   if (status >= 400) throw rejection(status, response.headers['retry-after'], content);
-  return JSON.parse(content);
+  return parse(content);
 }
 
 /**
@@ -84,4 +84,14 @@ export function ignore(kind) {
 /** @param {Record<string, string | number>} parameters */
 export function query(parameters) {
   return new URLSearchParams(Object.entries(parameters).map(([name, value]) => [name, String(value)])).toString();
+}
+
+/**
+ * Parses JSON. An integer that a number would round, such as a large order id, becomes a bigint.
+ * @param {string} content
+ */
+function parse(content) {
+  const isLarge = (/** @type {string} */ it) => /^\d+$/.test(it) && !Number.isSafeInteger(Number(it));
+  const marked = content.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (it) => (isLarge(it) ? `{"$int":"${it}"}` : it));
+  return JSON.parse(marked, (_, value) => (value?.$int ? BigInt(value.$int) : value));
 }

@@ -188,9 +188,9 @@ export declare class Exchange extends Trader {
     _beforeRestart(): Promise<void>;
     /**
      * An order's history, and why it was not filled.
-     * @param {Order | number} order
+     * @param {Order | number | bigint} order
      */
-    explain(order: Order | number): Promise<string>;
+    explain(order: Order | number | bigint): Promise<string>;
     /** The bot's requests and output, the rejections, the hits of fault rules, and `explain` of the orders. */
     report(): Promise<string>;
     _activity(): Promise<string>;

@@ -415,10 +415,10 @@ export class Exchange extends Trader {
 
   /**
    * An order's history, and why it was not filled.
-   * @param {Order | number} order
+   * @param {Order | number | bigint} order
    */
   explain(order) {
-    const fields = typeof order === 'number' ? { orderId: order } : (order.info ?? order);
+    const fields = typeof order !== 'object' ? { orderId: order } : (order.info ?? order);
     return this.server.explain(fields.algoId ?? fields.orderId);
   }
 

@@ -50,8 +50,8 @@ export declare class Market {
         markOnly?: boolean;
     }): Promise<void>;
     /**
-     * @param {number} orderId
+     * @param {number | bigint} orderId
      * @param {Amount} [quantity]
      */
-    fill(orderId: number, quantity?: Amount): Promise<void>;
+    fill(orderId: number | bigint, quantity?: Amount): Promise<void>;
 }

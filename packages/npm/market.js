@@ -90,7 +90,7 @@ export class Market {
   }
 
   /**
-   * @param {number} orderId
+   * @param {number | bigint} orderId
    * @param {Amount} [quantity]
    */
   async fill(orderId, quantity) {

@@ -117,10 +117,10 @@ export declare class Running {
     exchange(funds?: Funds): Promise<Exchange>;
     /**
      * An order's history, and why it was not filled.
-     * @param {number} orderId
+     * @param {number | bigint} orderId
      * @returns {Promise<string>}
      */
-    explain(orderId: number): Promise<string>;
+    explain(orderId: number | bigint): Promise<string>;
     /**
      * @param {{ crash?: boolean, downtime?: number }} [_options]
      * @returns {Promise<void>}
@@ -178,9 +178,9 @@ export declare class Server extends Running {
     log(): string;
     /**
      * @override
-     * @param {number} orderId
+     * @param {number | bigint} orderId
      */
-    explain(orderId: number): Promise<string>;
+    explain(orderId: number | bigint): Promise<string>;
     /** @override */
     keepData(): string;
     /**

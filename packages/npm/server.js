@@ -175,12 +175,12 @@ export class Running {
 
   /**
    * An order's history, and why it was not filled.
-   * @param {number} orderId
+   * @param {number | bigint} orderId
    * @returns {Promise<string>}
    */
   async explain(orderId) {
     /** @type {{ orders: { symbol: string, words: string, steps: { text: string }[], whyNotFilled: string[] }[] }} */
-    const { orders } = await this._admin('GET', `orders/${encodeURIComponent(orderId)}/life`);
+    const { orders } = await this._admin('GET', `orders/${encodeURIComponent(String(orderId))}/life`);
     const lines = orders.flatMap((order) => [
       `order #${orderId}, ${order.symbol}: ${order.words}`,
       ...order.steps.map((step) => `  ${step.text}`),
@@ -342,7 +342,7 @@ export class Server extends Running {
 
   /**
    * @override
-   * @param {number} orderId
+   * @param {number | bigint} orderId
    */
   explain(orderId) {
     return this.#process.explain(String(orderId));

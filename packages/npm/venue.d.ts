@@ -2,6 +2,7 @@ export type Amount = import('./amounts.js').Amount;
 export type Filters = Partial<Record<keyof typeof FILTER_TYPES, Amount>>;
 export type Symbols = Record<string, Filters & {
     price: Amount;
+    pricePrecision?: number;
 }>;
 export type Fees = {
     maker?: Amount;
@@ -10,7 +11,7 @@ export type Fees = {
 export type RateLimits = Partial<Record<keyof typeof RATE_LIMITS, number>>;
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {Partial<Record<keyof typeof FILTER_TYPES, Amount>>} Filters */
-/** @typedef {Record<string, Filters & { price: Amount }>} Symbols by pair, such as `SOL/USDT` */
+/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair: `SOL/USDT` */
 /** @typedef {{ maker?: Amount, taker?: Amount }} Fees */
 /** @typedef {Partial<Record<keyof typeof RATE_LIMITS, number>>} RateLimits */
 /** The filters that a test can set, with their place in `exchangeInfo`. */

@@ -4,7 +4,7 @@ import { positive, short, text } from './amounts.js';
 
 /** @typedef {import('./amounts.js').Amount} Amount */
 /** @typedef {Partial<Record<keyof typeof FILTER_TYPES, Amount>>} Filters */
-/** @typedef {Record<string, Filters & { price: Amount }>} Symbols by pair, such as `SOL/USDT` */
+/** @typedef {Record<string, Filters & { price: Amount, pricePrecision?: number }>} Symbols by pair: `SOL/USDT` */
 /** @typedef {{ maker?: Amount, taker?: Amount }} Fees */
 /** @typedef {Partial<Record<keyof typeof RATE_LIMITS, number>>} RateLimits */
 
@@ -77,7 +77,7 @@ function instrument(pair, options) {
   if (!base || !quote || options.price === undefined) {
     throw new TypeError(`symbol '${pair}' needs both assets and a price, as in { 'SOL/USDT': { price: 150 } }`);
   }
-  checkNames(`symbol ${pair}`, options, ['price', ...Object.keys(FILTER_TYPES)]);
+  checkNames(`symbol ${pair}`, options, ['price', ...Object.keys(FILTER_TYPES), ...(margin ? ['pricePrecision'] : [])]);
   const price = positive(`the price of ${pair}`, options.price);
   const magnitude = String(price).length - 9;
   // By default a price has five digits, and one step is worth between 0.1 and 1 of the quote asset.
@@ -102,7 +102,8 @@ function instrument(pair, options) {
   };
   if (margin) {
     const notional = { min_notional: smallest, apply_to_market: true, avg_price_mins: 0 };
-    return table('[[contract]]', { ...fields, funding_rate: 0, min_notional: notional });
+    const precision = options.pricePrecision !== undefined && { price_precision: options.pricePrecision };
+    return table('[[contract]]', { ...fields, ...precision, history_seed: 7, funding_rate: 0, min_notional: notional });
   }
   return table('[[instrument]]', {
     ...fields,

@@ -68,3 +68,15 @@ testWithMarks('a recording plays with its mark prices', async ({ exchange }) => 
   expect(await exchange.mark('BTCUSDT')).toBe('59000.00000000');
   expect(await exchange.balance('USDT.F')).toBe('10000.00000000');
 });
+
+const testWithOwnContract = testWith({ symbols: { 'SOL/USDT:USDT': { price: 150 } } });
+
+testWithOwnContract('order ids above 2^53 stay exact', async ({ exchange }) => {
+  const id = 2n ** 62n + 1n;
+  await exchange._admin('PUT', 'order-ids', { next: String(id) });
+  await exchange.deposit('USDT.F', 1000);
+  const order = await exchange.order('SOLUSDT.P', 'BUY', 149, 2);
+  expect(order.orderId).toBe(id);
+  expect(await exchange.fill(order, 1)).toMatchObject({ orderId: id, status: 'PARTIALLY_FILLED' });
+  for (const text of [await exchange.explain(order), await exchange.report()]) expect(text).toContain(String(id));
+});

@@ -57,7 +57,7 @@ class Signed(requests.auth.AuthBase):
         url = urllib.parse.urlsplit(request.url)
         if url.path.startswith("/admin/"):
             request.headers.update(ADMIN)
-        elif url.path.startswith(("/api/", "/fapi/", "/sapi/v1/asset/transfer")):
+        elif url.path.startswith(("/api/", "/fapi/", "/futures/", "/sapi/v1/asset/transfer")):
             request.headers["X-MBX-APIKEY"] = self.key
             if "timestamp=" in url.query:
                 query = re.sub("timestamp=[^&]*", f"timestamp={int(time.time() * 1000)}", url.query)
@@ -197,6 +197,10 @@ def good_futures_queries() -> dict[str, list[dict[str, Any]]]:
         },
         "Klines": [SYMBOL | candles],
         "MarkPriceKlines": [SYMBOL | candles],
+        "IndexPriceKlines": [{"pair": "LTCUSDT"} | candles],
+        "PremiumIndexKlines": [SYMBOL | candles],
+        **{it: [SYMBOL] for it in ["RpiDepth", "AdlQuantile", "PositionMarginHistory"]},
+        **{it: [SYMBOL | {"period": "5m"}] for it in ["OpenInterestHist", "GlobalLongShortAccountRatio"]},
         "ContinuousKlines": [{"pair": "LTCUSDT", "contractType": "PERPETUAL"} | candles],
         "OrderPlace": [SELL, SELL | {"newOrderRespType": "RESULT", "timeInForce": "GTX"}],
         "OrderTest": [SELL],
@@ -240,6 +244,8 @@ def good_bodies() -> dict[str, list[dict[str, Any]]]:
         "adminSetPrices": [{"follow": True}, {"mark": "100", "fundingRate": "-0.0001"}],
         "adminSettleFunding": [{"rate": "0.0001"}],
         "adminSetPosition": [{"quantity": "-1", "entryPrice": "100"}],
+        "adminDeleverage": [{}],
+        "adminSkipOrderIds": [{"next": "1000000"}],
         "adminMovePrice": [{"account": "demo-b", "price": "100", "markOnly": True, "liquidity": "0"}],
         "adminFillOrder": [{"account": "demo-b"}],
         "adminSetMirror": [{"queue": "front"}],
@@ -268,6 +274,9 @@ def path_parts(operation: schemathesis.APIOperation, name: str) -> dict[str, Any
         there["symbol"] = "BTCUSDT"
     if operation.path.endswith(("/prices", "/funding", "/move", "/positions/{symbol}")):
         there["symbol"] = "LTCUSDT.P"
+    if operation.path.endswith("/deleverage"):
+        there |= {"name": "demo-taker", "symbol": "LTCUSDT.P"}
+        change("PUT", "accounts/demo-taker/positions/LTCUSDT.P", {"quantity": "1"})
     if "id" in wanted:
         # A fill would also take the orders ahead of it, which other examples need.
         order = SELL | {"price": "100.5"} if operation.path.endswith("/fill") else SELL

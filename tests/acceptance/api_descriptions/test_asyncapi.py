@@ -126,7 +126,9 @@ def liquidate(env: dict[str, str], trader: Trader) -> None:
     trader.call("POST", "order", side="BUY", type="MARKET", quantity="10")
     stop = {"algoType": "CONDITIONAL", "type": "STOP_MARKET", "triggerPrice": "80", "quantity": "10"}
     trader.call("POST", "algoOrder", side="SELL", **stop)
+    admin(env, "PUT", prices, mark="90.55")
     admin(env, "PUT", prices, mark="90")
+    admin(env, "POST", f"instruments/{CONTRACT}.P/delist", at=4 * 10**12)
     admin(env, "PUT", prices, mark="100")
     trader.call("DELETE", "listenKey")
 

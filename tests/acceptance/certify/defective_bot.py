@@ -151,5 +151,12 @@ class Belief(Bot):
         super().save(sorted(self.seen))
 
 
+class Rounded(Bot):
+    """Keeps order ids as floating-point numbers, as JavaScript does."""
+
+    async def cancel(self, order_id: str) -> dict | None:
+        return await super().cancel(str(int(float(order_id))))
+
+
 if __name__ == "__main__":
     asyncio.run(globals()[sys.argv[1].capitalize()]().run())

@@ -94,6 +94,15 @@ class OldPosition(Bot):
             await asyncio.sleep(1)
 
 
+class FillPrice(Bot):
+    """Takes its entry price from the response to its order."""
+
+    async def buy(self) -> None:
+        order = await self.place("market", "buy", 0.02)
+        self.position += order["filled"]
+        print("bought at", order["info"]["avgPrice"])
+
+
 def shared_defect(name: str) -> type[Bot]:
     """The futures bot with the methods of a defective spot bot."""
     return type(name, (Bot, getattr(defective_bot, name)), {})

@@ -30,6 +30,7 @@ DEFECTS = {
     "gap": "depth-gap",
     "stale": "silent-stream",
     "overdraw": "fee-in-base",
+    "rounded": "large-ids",
     "stuck": "timeout-lost",
     "exit": "bad-gateway",
     "belief": "reports-disordered",
@@ -44,12 +45,13 @@ FUTURES_DEFECTS = {
     "insisting": ("reduce-only", "phantom"),
     "old-wallet": ("funding-spike", "wallet"),
     "old-position": ("liquidation", "belief"),
+    "fill-price": ("removed-fields", "exit"),
     "old-key": ("listen-key-expired", "expired"),
     **{
         it: (DEFECTS[it], it) for it in ["twice", "blind", "orphan", "ghost", "storm", "deaf", "stale", "stuck", "exit"]
     },
 }
-FEW_FUTURES_SCENARIOS = "stop-gap,liquidation,funding-spike,reduce-only,listen-key-expired"
+FEW_FUTURES_SCENARIOS = "stop-gap,liquidation,funding-spike,reduce-only,listen-key-expired,removed-fields"
 # PROTOCOL_BOT never sells, reads no diff depth stream, and has prices that fit every filter.
 WITHOUT_EFFECT = "depth-gap,filter-change,thin-book,fee-in-base"
 # For each of its protocols: a few scenarios, and those that cannot be tried with it.

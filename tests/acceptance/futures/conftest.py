@@ -14,6 +14,7 @@ from python_binance_client import PythonBinanceTrader
 from support.exchange import demo
 from support.loopback import only_loopback
 from support.wait import TIMEOUT_SECONDS
+from user import User
 
 
 @pytest.fixture(scope="session")
@@ -65,3 +66,16 @@ def run():
     """Runs a coroutine on the test's event loop. The timeout is longer than that of a wait inside it."""
     with asyncio.Runner() as runner:
         yield lambda coroutine: runner.run(asyncio.wait_for(coroutine, 2 * TIMEOUT_SECONDS))
+
+
+@pytest.fixture
+def user(contract):
+    return User(contract)
+
+
+@pytest.fixture
+def book(contract):
+    """The account that quotes around the mark."""
+    account = User(contract, 1_000_000)
+    account.quote(100)
+    return account

@@ -57,6 +57,10 @@ pub(crate) struct Scenario {
     /// The bot's account starts without the symbol's base asset.
     #[serde(default)]
     pub(crate) without_base: bool,
+    /// Order ids begin here.
+    pub(crate) first_order_id: Option<u64>,
+    /// The value of `server.removed_fields`.
+    pub(crate) removed_fields: Option<bool>,
     /// In the form of the admin API, each with a `name`.
     #[serde(default, rename = "fault")]
     pub(crate) rules: Vec<toml::Table>,

@@ -93,7 +93,7 @@ impl Scenario {
     pub(crate) fn without_fault(&self) -> Scenario {
         const SELECTION: [&str; 10] =
             ["name", "on", "account", "symbol", "via", "api", "params", "nth", "every", "chance"];
-        let mut control = self.clone();
+        let mut control = Scenario { first_order_id: None, removed_fields: None, ..self.clone() };
         control.rules.retain(|rule| {
             let hit = Some(Condition::Hit(rule_name(rule).to_owned()));
             self.steps.iter().any(|it| it.when == hit) && rule.get("on") != Some(&"connect".into())

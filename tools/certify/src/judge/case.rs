@@ -100,6 +100,7 @@ pub enum Check {
     Resend,
     Stale,
     Overdraw,
+    Rounded,
     Stuck,
     Exit,
     Belief,

@@ -57,6 +57,7 @@ pub fn judge(case: Case<'_>, checks: &[Check]) -> Vec<(Check, Finding)> {
         Check::Resend => resend::resend(evidence),
         Check::Stale => stale::stale(evidence),
         Check::Overdraw => orders::overdraw(evidence),
+        Check::Rounded => orders::rounded(evidence),
         Check::Stuck => stuck::stuck(evidence),
         Check::Exit => process::exit(evidence),
         Check::Belief => process::belief(evidence),

@@ -141,3 +141,44 @@ pub(super) fn overdraw(evidence: &Evidence<'_>) -> Finding {
         },
     }
 }
+
+/// Finds a request for an order id that a floating-point number has changed.
+pub(super) fn rounded(evidence: &Evidence<'_>) -> Finding {
+    let transcript = &evidence.transcript;
+    let own = || transcript.placed.iter().map(|it| it.order.id);
+    let mut has_named_one = false;
+    for call in transcript.calls.iter().filter(|it| !it.request.places_order()) {
+        let lists = ["orderId", "orderIdList", "orderidlist"]
+            .into_iter()
+            .filter_map(|it| call.request.param(it));
+        // The id of `allOrders` is only a lower limit.
+        for text in lists
+            .filter(|_| call.request.route() != "allOrders")
+            .flat_map(|it| it.split(['[', ',', '"', ' ', ']']))
+        {
+            let is_exact = own().any(|id| text.parse() == Ok(id));
+            let is_rejected = call.error().is_some() || call.request.param("orderId").is_none();
+            has_named_one |= is_exact;
+            if let Some(id) = own().rfind(|id| is_rejected && !is_exact && is_rounded(text, *id)) {
+                return Outcome::Failed
+                    .because(format!("sent the order id {text}, which is {id} rounded"))
+                    .at(call.entry);
+            }
+        }
+        has_named_one |= call.request.client_order_id().is_some();
+    }
+    let finding = match has_named_one {
+        true => {
+            Outcome::Passed.because("named its orders by their exact ids or their client order ids")
+        }
+        false => Outcome::NotTried.because("the bot named no order in a query or a cancel"),
+    };
+    if has_named_one { finding } else { evidence.after_patience(0, finding) }
+}
+
+/// Whether a number, which may have an exponent, agrees with the id in the 53 bits of a floating-point number.
+fn is_rounded(text: &str, id: u64) -> bool {
+    let digits = text.chars().filter(|it| *it != '.').take_while(char::is_ascii_digit);
+    let digits = String::from_iter(digits.chain(std::iter::repeat('0')).take(id.to_string().len()));
+    id >> 53 > 0 && digits.parse().is_ok_and(|it| id.abs_diff(it) <= id >> 52)
+}

@@ -43,7 +43,7 @@ impl Exchange {
     pub(super) fn start(
         options: &Certify,
         folder: &Path,
-        seed: u64,
+        (seed, removed_fields): (u64, Option<bool>),
         stop: &AtomicBool,
     ) -> Result<Exchange> {
         fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
@@ -63,6 +63,7 @@ impl Exchange {
         ] {
             command.args(["--set", &setting]);
         }
+        command.args(removed_fields.map(|it| format!("--set=server.removed_fields={it}")));
         if let Some(config) = &options.config {
             command.arg("--config").arg(config);
         }

@@ -170,7 +170,7 @@ fn check_user_rules(
     if files.is_empty() {
         return Ok(());
     }
-    let exchange = Exchange::start(options, &folder.join("rules"), options.seed, stop)?;
+    let exchange = Exchange::start(options, &folder.join("rules"), (options.seed, None), stop)?;
     let instruments = venue::instruments(&exchange, options)?;
     venue::bot_accounts(&exchange, &instruments, &scenarios[0])?;
     exchange.open_lane(None, &instruments[0].symbol)?;

@@ -59,7 +59,14 @@ impl Setup {
         folder: &Path,
         stop: &AtomicBool,
     ) -> Result<Setup> {
-        let exchange = Exchange::start(options, folder, seed, stop)?;
+        let exchange = Exchange::start(options, folder, (seed, scenario.removed_fields), stop)?;
+        if let Some(first) = scenario.first_order_id {
+            exchange.admin(
+                "PUT",
+                "order-ids",
+                &serde_json::json!({ "next": first.to_string() }),
+            )?;
+        }
         let instruments = venue::instruments(&exchange, options)?;
         let market = Market::open(&exchange, &instruments, seed)?;
         let keys = venue::bot_accounts(&exchange, &instruments, scenario)?;

@@ -63,7 +63,7 @@ def _instrument(pair: str, options: Mapping[str, Number]) -> str:
         raise ValueError(f"symbol {pair!r} is no perpetual contract in its quote asset, such as SOL/USDT:USDT")
     if not base or not quote or "price" not in options:
         raise ValueError(f'symbol {pair!r} needs both assets and a price, as in {{"SOL/USDT": {{"price": 150}}}}')
-    check_names(f"symbol {pair}", options, ["price", *FILTER_FIELDS])
+    check_names(f"symbol {pair}", options, ["price", *FILTER_FIELDS, *(["price_precision"] if margin else [])])
     price, given = positive(f"the price of {pair}", options["price"]), _texts(options)
     # By default a price has five digits, and one step is worth between 0.1 and 1 of the quote asset.
     tick = given.get("tick_size", _power_of_ten(min(price.adjusted() - 4, -2)))
@@ -74,6 +74,7 @@ def _instrument(pair: str, options: Mapping[str, Number]) -> str:
         "base": base,
         "quote": quote,
         "reference_price": text(price),
+        "history_seed": 7,
         "price_filter": {
             "min_price": given.get("min_price", tick),
             "max_price": given.get("max_price", "10000000"),
@@ -87,9 +88,9 @@ def _instrument(pair: str, options: Mapping[str, Number]) -> str:
     }
     if margin:
         notional = {"min_notional": smallest, "apply_to_market": True, "avg_price_mins": 0}
-        return _table("[[contract]]", {**fields, "funding_rate": 0, "min_notional": notional})
+        precision = {name: int(it) for name, it in given.items() if name == "price_precision"}
+        return _table("[[contract]]", {**fields, **precision, "funding_rate": 0, "min_notional": notional})
     spot = {
-        "history_seed": 7,
         "default_self_trade_prevention_mode": "EXPIRE_MAKER",
         "notional": {
             "min_notional": smallest,
