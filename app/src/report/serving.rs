@@ -13,6 +13,7 @@ use config::LogFormat;
 use config::local::ReportSettings;
 use node::{DataDir, lower_priority};
 use report::{Directive, InitialState, ReportHost, Source, Target, follow};
+use store::Reporter;
 use tracing::{error, warn};
 
 use super::{beginning, show, target};
@@ -51,6 +52,10 @@ impl RunningReport {
         }
         let target = target(settings, data).context("report.url")?;
         let (data_dir, file) = DataDir::existing(data)?;
+        // Here and not only on its thread, so that retention and the metrics know of it from the start.
+        // The thread reports a failure.
+        let _ =
+            Reporter::register(&readers.storage, &data_dir.reporters, file.identity, target.name());
         let source = Source {
             readers: readers.named(super::NAME),
             identity: file.identity,
