@@ -19,6 +19,8 @@ const ANY_ABOVE: &str = "any above";
 /// A crate uses only crates above it.
 const ROWS: &[Row] = &[
     row("common/protocol", "protocol", ""),
+    row("common/platform", "platform", ""),
+    row("common/platform/preload", "preload", ""),
     row("common/cli-support", "cli-support", ""),
     row("common/tls", "tls", ""),
     row("common/fix", "fix", "protocol"),

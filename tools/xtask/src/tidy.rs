@@ -15,6 +15,7 @@ const UNSAFE_ALLOWED: &[&str] = &[
     "engine/src/prefetch.rs",
     "gateway/accounts/src/prefetch.rs",
     "app/src/nss.rs",
+    "common/platform/",
 ];
 /// The paths where floats show progress or statistics, and never a price, a quantity or money.
 const FLOATS_ALLOWED: &[&str] = &[
@@ -166,7 +167,7 @@ fn layout(file: &File) -> Vec<Finding> {
 }
 
 fn unsafe_code(file: &File) -> Vec<Finding> {
-    if UNSAFE_ALLOWED.contains(&file.path.as_str()) {
+    if file.is_below(UNSAFE_ALLOWED) {
         return Vec::new();
     }
     let found = words(&file.code).filter(|(_, word)| *word == "unsafe");

@@ -1,0 +1,14 @@
+//! The library that `outcry backtest --skip-idle` preloads into a bot. It replaces the C library's clocks and
+//! timeouts with those of a file that the backtest controls (docs/internals/decisions/skip-idle.md).
+//!
+//! Each exported function has the contract of the C function of that name. All may run in a signal handler or in
+//! an allocator, so they take no lock and allocate nothing.
+#![no_std]
+#![allow(unsafe_code, unsafe_op_in_unsafe_fn)]
+
+#[macro_use]
+mod c_library;
+mod clocks;
+mod shared;
+mod sockets;
+mod timeouts;

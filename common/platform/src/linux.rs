@@ -1,0 +1,98 @@
+//! The calls that only Linux has. On other systems, `not_linux.rs` takes the place of this file.
+#![allow(unsafe_code)]
+
+use std::ffi::CString;
+use std::net::UdpSocket;
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+use std::time::Duration;
+use std::{fs, io, ptr};
+
+use rustix::process::{PidfdFlags, getegid, geteuid, getpid};
+
+/// Settings that forbid namespaces to users: name, the value that does, and one that allows them.
+const NAMESPACE_SETTINGS: [(&str, &str, &str); 3] = [
+    ("user.max_user_namespaces", "0", "10000"),
+    ("kernel.unprivileged_userns_clone", "0", "1"),
+    ("kernel.apparmor_restrict_unprivileged_userns", "1", "0"),
+];
+
+fn check(result: impl Into<i64>) -> io::Result<()> {
+    if result.into() < 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
+}
+
+/// Moves this process into new user, mount and network namespaces, in which only loopback is up. It keeps its user
+/// id, and may mount and bind any port until it runs another program. The error says how to allow namespaces.
+pub fn enter_namespaces() -> io::Result<()> {
+    let forbidding = NAMESPACE_SETTINGS.into_iter().find(|(name, forbids, _)| {
+        fs::read_to_string(format!("/proc/sys/{}", name.replace('.', "/")))
+            .is_ok_and(|it| it.trim() == *forbids)
+    });
+    let remedy = match forbidding {
+        Some((name, _, allows)) => format!("allow them with `sudo sysctl {name}={allows}`"),
+        None => "start a container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`".to_owned(),
+    };
+    unshare().map_err(|error| {
+        io::Error::other(format!("user namespaces are not allowed here ({error}): {remedy}"))
+    })
+}
+
+fn unshare() -> io::Result<()> {
+    let (user, group) = (geteuid().as_raw(), getegid().as_raw());
+    // SAFETY: it takes no pointer, and these flags do not affect file descriptors.
+    check(unsafe { libc::unshare(libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWNET) })?;
+    fs::write("/proc/self/setgroups", "deny")?;
+    fs::write("/proc/self/uid_map", format!("{user} {user} 1"))?;
+    fs::write("/proc/self/gid_map", format!("{group} {group} 1"))?;
+    let mut request = libc::ifreq {
+        ifr_name: [0; _],
+        ifr_ifru: libc::__c_anonymous_ifr_ifru { ifru_flags: libc::IFF_UP as _ },
+    };
+    request.ifr_name[..2].copy_from_slice(&b"lo".map(|it| it as _));
+    let socket = UdpSocket::bind("0.0.0.0:0")?;
+    // SAFETY: this request reads the name and the flags of an `ifreq`.
+    check(unsafe { libc::ioctl(socket.as_raw_fd(), libc::SIOCSIFFLAGS as _, &request) })?;
+    // Some sandboxes allow the namespaces, but no mounts in them.
+    mount_over(Path::new("/dev/null"), Path::new("/dev/null"))
+}
+
+/// Shows the file `source` at `target`. After [`enter_namespaces`], no other process sees that.
+pub fn mount_over(source: &Path, target: &Path) -> io::Result<()> {
+    let [source, target] = [source, target].map(|it| CString::new(it.as_os_str().as_bytes()));
+    let (source, target) = (source?, target?);
+    // SAFETY: both are C strings, and a bind mount ignores the other pointers.
+    check(unsafe {
+        libc::mount(source.as_ptr(), target.as_ptr(), ptr::null(), libc::MS_BIND, ptr::null())
+    })
+}
+
+/// Returns a descriptor that becomes readable when this process has ended, whichever program it runs by then.
+pub fn exit_descriptor() -> io::Result<OwnedFd> {
+    Ok(rustix::process::pidfd_open(getpid(), PidfdFlags::empty())?)
+}
+
+/// Makes a new TCP socket, and those that it accepts, send without the delays of BBR's pacing.
+pub fn disable_pacing(socket: impl AsFd) -> io::Result<()> {
+    Ok(rustix::net::sockopt::set_tcp_congestion(socket, "reno")?)
+}
+
+/// Makes this process the parent of each descendant whose parent ends.
+pub(crate) fn adopt_orphans() -> io::Result<()> {
+    Ok(rustix::process::set_child_subreaper(Some(getpid()))?)
+}
+
+pub(crate) fn signal_thread(process: i32, thread: i32, signal: i32) -> io::Result<()> {
+    // SAFETY: it takes no pointer.
+    check(unsafe { libc::syscall(libc::SYS_tgkill, process, thread, signal) })
+}
+
+pub(crate) fn cpu_time_of(process: i32) -> Option<Duration> {
+    let (mut clock, mut time) = (0, libc::timespec::default());
+    // SAFETY: both write only to their local variable.
+    let is_read = unsafe {
+        libc::clock_getcpuclockid(process, &mut clock) == 0
+            && libc::clock_gettime(clock, &mut time) == 0
+    };
+    is_read.then(|| Duration::new(time.tv_sec as u64, time.tv_nsec as u32))
+}

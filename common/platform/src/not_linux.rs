@@ -1,0 +1,38 @@
+//! The functions of `linux.rs` on other systems.
+
+use std::io;
+use std::os::fd::{AsFd, OwnedFd};
+use std::path::Path;
+use std::time::Duration;
+
+fn unsupported<T>() -> io::Result<T> {
+    Err(io::Error::new(io::ErrorKind::Unsupported, "that needs Linux"))
+}
+
+pub fn enter_namespaces() -> io::Result<()> {
+    unsupported()
+}
+
+pub fn mount_over(_source: &Path, _target: &Path) -> io::Result<()> {
+    unsupported()
+}
+
+pub fn exit_descriptor() -> io::Result<OwnedFd> {
+    unsupported()
+}
+
+pub fn disable_pacing(_socket: impl AsFd) -> io::Result<()> {
+    unsupported()
+}
+
+pub(crate) fn adopt_orphans() -> io::Result<()> {
+    unsupported()
+}
+
+pub(crate) fn signal_thread(_process: i32, _thread: i32, _signal: i32) -> io::Result<()> {
+    unsupported()
+}
+
+pub(crate) fn cpu_time_of(_process: i32) -> Option<Duration> {
+    None
+}

@@ -1,0 +1,225 @@
+//! Finds out from `/proc` whether all descendants of this process sleep.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::{FileExt, FileTypeExt};
+use std::path::Path;
+use std::time::Duration;
+
+use crate::linux::{adopt_orphans, cpu_time_of};
+
+/// Positions among the fields of `stat` that follow the name.
+const STATE: usize = 0;
+const PARENT: usize = 1;
+const CODE_END: usize = 24;
+const STACK_START: usize = 25;
+/// The column of `softnet_stat` with the number of packets that a CPU has yet to deliver.
+const BACKLOG: usize = 11;
+/// The type and the owner of the ELF note that Go's linker puts near the beginning of a program.
+const GO_NOTE: &[u8] = b"\x04\0\0\0Go\0\0";
+const PROGRAM_HEAD_BYTES: u64 = 16 * 1024;
+
+pub struct ProcessTree {
+    own_id: i32,
+    /// Threads of this process whose names begin like this are watched too.
+    own_threads: &'static [&'static str],
+    processes: BTreeMap<i32, Process>,
+    unrelated: BTreeSet<i32>,
+    /// The one that was last seen working comes first.
+    threads: Vec<Thread>,
+    load: File,
+    packets: Option<File>,
+    /// The last id that the system had given out at the last scan, if that scan is still complete.
+    scanned_to: Option<String>,
+    buffer: Vec<u8>,
+}
+
+struct Thread {
+    id: i32,
+    process: i32,
+    stat: File,
+}
+
+#[derive(Default)]
+struct Process {
+    parent: i32,
+    /// Addresses that change when it runs another program.
+    layout: [Option<u64>; 2],
+    /// `None` until its current program has been examined.
+    has_real_clock: Option<bool>,
+}
+
+/// A process whose clock cannot be replaced.
+pub struct RealClockProcess {
+    pub name: String,
+    /// It has a child or reads from a pipe, so it probably waits for another process and not for a timer.
+    pub is_auxiliary: bool,
+}
+
+impl ProcessTree {
+    pub fn new(own_threads: &'static [&'static str]) -> io::Result<ProcessTree> {
+        adopt_orphans()?;
+        Ok(ProcessTree {
+            own_id: std::process::id().cast_signed(),
+            own_threads,
+            processes: BTreeMap::new(),
+            unrelated: BTreeSet::new(),
+            threads: Vec::new(),
+            load: File::open("/proc/loadavg")?,
+            packets: File::open("/proc/net/softnet_stat").ok(),
+            scanned_to: None,
+            buffer: vec![0; 64 * 1024],
+        })
+    }
+
+    /// Whether all threads slept at one moment of this call, with no packet on its way. They are read one by one, so
+    /// their CPU time must not change meanwhile. The caller has to check that for the threads of this process.
+    pub fn is_asleep(&mut self) -> bool {
+        let before = self.cpu_time();
+        if self.has_packets() {
+            return false;
+        }
+        if let Some(working) = (0..self.threads.len()).find(|at| !self.sleeps(*at)) {
+            self.threads.get_mut(..=working).into_iter().for_each(|it| it.rotate_right(1));
+            return false;
+        }
+        let last_id = read(&self.load, &mut self.buffer).rsplit(' ').next().map(str::to_owned);
+        let is_asleep = (last_id == self.scanned_to || !self.scan()) && self.cpu_time() == before;
+        if is_asleep {
+            self.scanned_to = last_id;
+        }
+        is_asleep
+    }
+
+    fn cpu_time(&self) -> Duration {
+        self.processes.keys().filter_map(|id| cpu_time_of(*id)).sum()
+    }
+
+    fn has_packets(&mut self) -> bool {
+        let cpus = self.packets.as_ref().map_or("", |it| read(it, &mut self.buffer));
+        cpus.lines().any(|it| it.split(' ').nth(BACKLOG).is_some_and(|count| count != "00000000"))
+    }
+
+    /// A thread that has ended is removed, and counts as working this once.
+    fn sleeps(&mut self, at: usize) -> bool {
+        let Thread { process, ref stat, .. } = self.threads[at];
+        let stat = read(stat, &mut self.buffer);
+        let Some(state) = live_state(stat) else {
+            self.threads.remove(at);
+            self.scanned_to = None;
+            return false;
+        };
+        if let Some(process) = self.processes.get_mut(&process) {
+            let layout = [CODE_END, STACK_START].map(|it| field(stat, it));
+            if std::mem::replace(&mut process.layout, layout) != layout {
+                process.has_real_clock = None;
+            }
+        }
+        state == 'S'
+    }
+
+    /// Looks for new processes and threads, and returns whether there are any.
+    fn scan(&mut self) -> bool {
+        let all = ids_in("/proc");
+        self.unrelated.retain(|id| all.contains(id));
+        for &id in all.difference(&self.unrelated.clone()) {
+            let mut ancestors =
+                std::iter::successors(parent_of(id), |it| parent_of(*it)).peekable();
+            let Some(&parent) = ancestors.peek() else { continue };
+            // The chain is cut short if an ancestor ends meanwhile. The next scan then tries again.
+            match ancestors.find(|it| [self.own_id, 0].contains(it)) {
+                Some(0) => _ = self.unrelated.insert(id),
+                Some(_) => self.processes.entry(id).or_default().parent = parent,
+                None => {}
+            }
+        }
+        let known = BTreeSet::from_iter(self.threads.iter().map(|it| it.id));
+        for &process in self.processes.keys().chain([&self.own_id]) {
+            for &id in ids_in(&format!("/proc/{process}/task")).difference(&known) {
+                let Ok(stat) = File::open(format!("/proc/{process}/task/{id}/stat")) else {
+                    continue;
+                };
+                let is_named = |name: &str| self.own_threads.iter().any(|it| name.starts_with(it));
+                let is_watched = process != self.own_id || is_named(&name_of(id));
+                if is_watched && live_state(read(&stat, &mut self.buffer)).is_some() {
+                    self.threads.push(Thread { id, process, stat });
+                }
+            }
+        }
+        self.processes.retain(|id, _| self.threads.iter().any(|it| it.process == *id));
+        self.threads.len() > known.len()
+    }
+
+    /// Whether this process was alive when the tree was last found asleep.
+    pub fn has_process(&self, id: u32) -> bool {
+        self.processes.contains_key(&id.cast_signed())
+    }
+
+    pub(crate) fn process_of(&self, thread: i32) -> Option<i32> {
+        self.threads.iter().find(|it| it.id == thread).map(|it| it.process)
+    }
+
+    /// Returns the processes that do not get their time from this file, apart from copies of this program.
+    pub(crate) fn real_clock_processes(
+        &mut self,
+        clock: &Path,
+        except: Option<u32>,
+    ) -> Vec<RealClockProcess> {
+        for (id, process) in &mut self.processes {
+            process.has_real_clock.get_or_insert_with(|| {
+                Some(id.cast_unsigned()) != except && has_real_clock(*id, clock).unwrap_or(true)
+            });
+        }
+        let found = self.processes.iter().filter(|it| it.1.has_real_clock == Some(true));
+        Vec::from_iter(found.map(|(&id, _)| {
+            let input = fs::metadata(format!("/proc/{id}/fd/0")).map(|it| it.file_type());
+            let is_auxiliary = input.is_ok_and(|it| it.is_fifo() || it.is_socket())
+                || self.processes.values().any(|it| it.parent == id);
+            RealClockProcess { name: name_of(id), is_auxiliary }
+        }))
+    }
+}
+
+fn has_real_clock(process: i32, clock: &Path) -> io::Result<bool> {
+    let (program, mut head) = (format!("/proc/{process}/exe"), Vec::new());
+    if fs::read_link(&program)? == std::env::current_exe()? {
+        return Ok(false);
+    }
+    let contains = |all: &[u8], part: &[u8]| all.windows(part.len()).any(|it| it == part);
+    File::open(program)?.take(PROGRAM_HEAD_BYTES).read_to_end(&mut head)?;
+    // Go may load the library, but makes its own system calls.
+    Ok(contains(&head, GO_NOTE)
+        || !contains(
+            &fs::read(format!("/proc/{process}/maps"))?,
+            clock.as_os_str().as_encoded_bytes(),
+        ))
+}
+
+/// Reads a file of `/proc` anew. Of `stat` it returns what follows the name, which may have any bytes.
+fn read<'a>(file: &File, buffer: &'a mut [u8]) -> &'a str {
+    let length = file.read_at(buffer, 0).unwrap_or(0);
+    str::from_utf8(buffer[..length].rsplit(|it| *it == b')').next().unwrap_or_default())
+        .unwrap_or("")
+}
+
+fn field<T: std::str::FromStr>(stat: &str, at: usize) -> Option<T> {
+    stat.split_ascii_whitespace().nth(at)?.parse().ok()
+}
+
+fn live_state(stat: &str) -> Option<char> {
+    field(stat, STATE).filter(|it| !['Z', 'X'].contains(it))
+}
+
+fn parent_of(process: i32) -> Option<i32> {
+    field(read(&File::open(format!("/proc/{process}/stat")).ok()?, &mut [0; 256]), PARENT)
+}
+
+fn name_of(thread: i32) -> String {
+    fs::read_to_string(format!("/proc/{thread}/comm")).unwrap_or_default().trim_end().to_owned()
+}
+
+fn ids_in(folder: &str) -> BTreeSet<i32> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.filter_map(|it| it.file_name().to_str()?.parse().ok()).collect()
+}

@@ -1,0 +1,137 @@
+//! The controlling side of the library in `preload`: it sets a bot's clock and expires its timers. Times are
+//! nanoseconds since 1970.
+#![allow(unsafe_code)]
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering::SeqCst;
+use std::{env, io};
+
+use memmap2::MmapRaw;
+
+use crate::linux::signal_thread;
+use crate::process_tree::{ProcessTree, RealClockProcess};
+use crate::shared::{SharedClock, VARIABLE, WAKE_SIGNAL};
+
+const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
+/// What the monotonic clocks show at the start. Programs often take 0 for "long ago".
+const UPTIME_NS: i64 = 7 * 24 * 3_600 * 1_000_000_000;
+
+pub struct VirtualClock {
+    map: MmapRaw,
+    file: PathBuf,
+}
+
+/// A thread that waits with a timeout. Timers sort in the order in which they have to expire.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Timer {
+    pub deadline: u64,
+    thread: i32,
+    process: i32,
+    index: usize,
+}
+
+/// What the library has counted in all processes of the bot.
+pub struct Usage {
+    pub clock_reads: u64,
+    /// Responses of servers other than the exchange.
+    pub awaited_responses: i32,
+    pub has_timerfd: bool,
+    pub has_alarm: bool,
+}
+
+/// The environment variable that loads a library before those that it names already.
+pub fn preloading(library: &Path) -> (String, String) {
+    let others = env::var("LD_PRELOAD").map(|it| format!(":{it}")).unwrap_or_default();
+    ("LD_PRELOAD".to_owned(), format!("{}{others}", library.display()))
+}
+
+impl VirtualClock {
+    /// Writes the clock's file and the library into a folder.
+    pub fn create(folder: &Path, start: u64, exchange_port: u16) -> io::Result<VirtualClock> {
+        let path = folder.canonicalize()?.join("clock");
+        if path.to_str().is_none_or(|it| it.contains([' ', ':'])) {
+            return Err(io::Error::other(
+                "the path of a preloaded library must have no space or colon: set TMPDIR",
+            ));
+        }
+        fs::write(path.with_extension("so"), LIBRARY)?;
+        fs::write(&path, vec![0; size_of::<SharedClock>()])?;
+        let map = MmapRaw::map_raw(&File::options().read(true).write(true).open(&path)?)?;
+        let clock = VirtualClock { map, file: path };
+        clock.shared().boot.store(start.cast_signed() - UPTIME_NS, SeqCst);
+        clock.shared().exchange_port.store(exchange_port, SeqCst);
+        clock.advance_to(start);
+        Ok(clock)
+    }
+
+    fn shared(&self) -> &SharedClock {
+        // SAFETY: the map is aligned to a page and has the size of this type, which consists of atomics.
+        unsafe { &*self.map.as_ptr().cast() }
+    }
+
+    /// The environment variables of a process that is to use this clock.
+    pub fn variables(&self) -> [(String, String); 3] {
+        [
+            preloading(&self.file.with_extension("so")),
+            (VARIABLE.to_string_lossy().into_owned(), self.file.display().to_string()),
+            // With io_uring, Node would sleep while the kernel works for it.
+            ("UV_USE_IO_URING".to_owned(), "0".to_owned()),
+        ]
+    }
+
+    pub fn now(&self) -> u64 {
+        self.shared().now.load(SeqCst).cast_unsigned()
+    }
+
+    /// It expires no timer.
+    pub fn advance_to(&self, time: u64) {
+        self.shared().now.fetch_max(time.cast_signed(), SeqCst);
+    }
+
+    pub fn usage(&self) -> Usage {
+        let shared = self.shared();
+        Usage {
+            clock_reads: shared.reads.load(SeqCst),
+            awaited_responses: shared.awaited.load(SeqCst),
+            has_timerfd: shared.has_timerfd.load(SeqCst),
+            has_alarm: shared.has_alarm.load(SeqCst),
+        }
+    }
+
+    /// Returns the processes of a sleeping tree that do not use this clock.
+    pub fn real_clock_processes(
+        &self,
+        tree: &mut ProcessTree,
+        except: Option<u32>,
+    ) -> Vec<RealClockProcess> {
+        tree.real_clock_processes(&self.file, except)
+    }
+
+    /// Returns the first timer of a sleeping tree, and frees those of threads that were killed.
+    pub fn next_timer(&self, tree: &ProcessTree) -> Option<Timer> {
+        let used = self.shared().timers.iter().take(self.shared().timers_used.load(SeqCst));
+        let waiting = used.enumerate().filter_map(|(index, timer)| {
+            let thread = Some(timer.thread.load(SeqCst)).filter(|it| *it != 0)?;
+            let process = tree.process_of(thread);
+            if process.is_none() && !Path::new(&format!("/proc/{thread}")).exists() {
+                let _ = timer.thread.compare_exchange(thread, 0, SeqCst, SeqCst);
+            }
+            let deadline = timer.deadline.load(SeqCst).cast_unsigned();
+            (timer.real_deadline[0].load(SeqCst) > 0).then_some(Timer {
+                deadline,
+                thread,
+                process: process?,
+                index,
+            })
+        });
+        waiting.min()
+    }
+
+    /// Wakes the timer's thread. The clock must have reached its deadline.
+    pub fn expire(&self, timer: Timer) {
+        self.shared().timers[timer.index].real_deadline[0].store(0, SeqCst);
+        // The thread may have been killed just now.
+        let _ = signal_thread(timer.process, timer.thread, WAKE_SIGNAL);
+    }
+}
