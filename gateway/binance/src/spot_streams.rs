@@ -130,6 +130,10 @@ impl ClientApi for SpotStreams {
         self.streams.wants_each_update()
     }
 
+    fn next_message(&self, next_update: Stamp) -> Stamp {
+        self.streams.next_message(next_update)
+    }
+
     fn wake_subscribers(&mut self) {
         self.streams.wake_subscribers();
     }

@@ -35,5 +35,5 @@ pub use player::Player;
 pub use recorded_feed::{RecordedFeed, has_recorded_book};
 pub use rounds::{Rounds, Schedule, UpdateStream};
 pub use source::SourceBook;
-pub use status::MirrorStatus;
+pub use status::{ClockFollower, MirrorStatus};
 pub use venue_rules::VenueRules;

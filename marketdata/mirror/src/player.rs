@@ -53,6 +53,7 @@ struct Run {
     /// The loop at whose end it stops, if it does.
     last_round: Option<u64>,
     stops_at_book: bool,
+    stops_at_message: bool,
     /// Called when the run ends.
     callback: Option<ClockCallback>,
 }
@@ -109,10 +110,13 @@ impl Player {
         let Some(run) = self.run.as_ref().filter(|_| !self.status.is_disk_full()) else {
             return self.sleep(IDLE);
         };
-        let Run { speed, until, last_round, stops_at_book, .. } = *run;
+        let Run { speed, until, last_round, stops_at_book, stops_at_message, .. } = *run;
+        let follower = self.status.follower.get().filter(|_| stops_at_message);
+        let next_message = follower
+            .and_then(|it| it.next_message(self.rounds.next_time().unwrap_or(Stamp::NEVER)));
+        let due = self.mirrors.next_due().min(next_message.unwrap_or(Stamp::NEVER));
         self.mirrors.is_batching = speed == Speed::MAX;
-        let limit =
-            self.next_boundary(speed).min(self.mirrors.next_due().max(self.time)).min(until);
+        let limit = self.next_boundary(speed).min(due.max(self.time)).min(until);
         let (ahead, timing) = match speed {
             Speed::MAX => self.play_ahead(limit)?,
             _ => (None, Timing::OnTime),
@@ -126,13 +130,18 @@ impl Player {
         let has_reached_orders = match full {
             Some(_)
                 if (time != until || self.rounds.next_time().is_none())
-                    && time < self.mirrors.next_due() =>
+                    && time < self.mirrors.next_due()
+                    && Some(time) != next_message =>
             {
                 self.tick(time).map(|()| false)?
             }
             _ => self.advance(time)?,
         };
-        if time == until || self.is_round_over(last_round) || stops_at_book && self.has_book_update
+        let has_message = next_message.is_some() && self.has_message()?;
+        if time == until
+            || has_message
+            || self.is_round_over(last_round)
+            || stops_at_book && self.has_book_update
         {
             return self.finish_run(time != until);
         }
@@ -172,6 +181,11 @@ impl Player {
         };
         self.mirrors.send_ahead()?;
         Ok((last, timing))
+    }
+
+    fn has_message(&mut self) -> Result<bool> {
+        self.settle()?;
+        Ok(self.status.follower.get().is_some_and(|it| it.has_message()))
     }
 
     fn is_round_over(&self, round: Option<u64>) -> bool {
@@ -239,22 +253,28 @@ impl Player {
                 let until = self.rounds.next_data_time().unwrap_or(Stamp(self.time.0 + TICK_NS));
                 return self.begin(request.action, Speed::MAX, until, Some(callback));
             }
-            (ClockAction::Run, Some(until)) => {
+            (ClockAction::Run, Some(until)) if !request.runs_to_end => {
                 let speed = request.speed.unwrap_or(Speed::MAX);
                 return self.begin(request.action, speed, until, Some(callback));
             }
-            (ClockAction::Run, None) if request.runs_to_end => {
+            (ClockAction::Run, _) if request.runs_to_end => {
                 if self.rounds.next_time().is_some() {
                     let speed = request.speed.unwrap_or(Speed::MAX);
-                    self.begin(request.action, speed, Stamp::NEVER, Some(callback))?;
+                    self.begin(
+                        request.action,
+                        speed,
+                        until.unwrap_or(Stamp::NEVER),
+                        Some(callback),
+                    )?;
                     if let Some(run) = &mut self.run {
                         (run.last_round, run.stops_at_book) =
                             (Some(self.rounds.round), request.stops_at_book);
+                        run.stops_at_message = request.stops_at_message;
                     }
                     return Ok(());
                 }
             }
-            (ClockAction::Run, None) => {
+            (ClockAction::Run, _) => {
                 self.speed = request.speed.unwrap_or(self.speed);
                 self.run_on()?;
             }
@@ -284,8 +304,15 @@ impl Player {
         callback: Option<ClockCallback>,
     ) -> Result<()> {
         let began = (self.rounds.moved.take().unwrap_or_else(Instant::now), self.time);
-        self.run =
-            Some(Run { speed, began, until, last_round: None, stops_at_book: false, callback });
+        self.run = Some(Run {
+            speed,
+            began,
+            until,
+            last_round: None,
+            stops_at_book: false,
+            stops_at_message: false,
+            callback,
+        });
         (self.last_activity, self.has_book_update) = (self.time, false);
         self.log(action, speed, until)
     }
@@ -355,6 +382,7 @@ impl Player {
     /// The feed is published after the commands were sent, so that no reader sees a book before the engine does.
     fn publish_state(&mut self) -> Result<ClockState> {
         self.feed.iter_mut().try_for_each(|it| it.publish(self.time))?;
+        self.status.follower.get().into_iter().for_each(|it| it.clock_moved(self.time));
         let end = || self.rounds.damage.clone().unwrap_or_else(|| ENDED.to_owned());
         let (from, to) = self.rounds.span();
         let state = ClockState {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering, fence};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
@@ -18,6 +18,16 @@ use crate::venue_rules::VenueRules;
 /// The maximum number of queued clock requests.
 const CLOCK_REQUESTS_MAX: usize = 64;
 
+/// A client that shares the clock of a recording, and has to get each message at its time.
+pub trait ClockFollower: Send + Sync {
+    fn clock_moved(&self, time: Stamp);
+
+    /// Returns the earliest time of its next message of market data, or `None` if it can get no messages at all.
+    fn next_message(&self, next_update: Stamp) -> Option<Stamp>;
+
+    fn has_message(&self) -> bool;
+}
+
 pub struct MirrorStatus {
     /// In the order of the listings.
     pub(crate) gauges: Vec<Mutex<Gauge>>,
@@ -30,6 +40,7 @@ pub struct MirrorStatus {
     pub(crate) clock_requests: Mutex<Option<VecDeque<(ClockRequest, ClockCallback)>>>,
     /// The length of the longest candle of the sources.
     pub(crate) candle_ns: u64,
+    pub follower: OnceLock<Box<dyn ClockFollower>>,
     served: AtomicU64,
     /// The time since `began` at which the node last published awaited events.
     published_ns: AtomicU64,
@@ -51,6 +62,7 @@ impl MirrorStatus {
             clock: Mutex::new(None),
             clock_requests: Mutex::new((!is_live).then(VecDeque::new)),
             candle_ns: listed.iter().map(|it| it.1.candle_ns).max().unwrap_or(0),
+            follower: OnceLock::new(),
             served: AtomicU64::new(u64::MAX),
             published_ns: AtomicU64::new(0),
             began: Instant::now(),

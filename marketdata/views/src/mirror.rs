@@ -113,6 +113,8 @@ pub struct ClockRequest {
     pub runs_to_end: bool,
     /// It stops earlier, after the next update of a recorded book.
     pub stops_at_book: bool,
+    /// It stops earlier, as soon as a message is queued for a client.
+    pub stops_at_message: bool,
 }
 
 impl ClockRequest {
@@ -137,7 +139,29 @@ impl ClockRequest {
             _ if ends > 1 => Err("send `for` or `until`, not both"),
             ClockAction::Jump if ends == 0 => Err("a jump needs `for` or `until`"),
             ClockAction::Jump if runs_to_end => Err("only run goes until the end"),
-            _ => Ok(ClockRequest { action, speed, for_ms, until_ms, runs_to_end, stops_at_book }),
+            _ => Ok(ClockRequest {
+                action,
+                speed,
+                for_ms,
+                until_ms,
+                runs_to_end,
+                stops_at_book,
+                stops_at_message: false,
+            }),
+        }
+    }
+
+    /// A run to the next message, to this time or to the end of the recording, whichever comes first.
+    pub fn until_message(until_ms: Option<u64>) -> ClockRequest {
+        let until_ms = until_ms.filter(|it| *it < CLOCK_MAX.0 / MILLISECOND_NS);
+        ClockRequest {
+            action: ClockAction::Run,
+            speed: None,
+            for_ms: None,
+            until_ms,
+            runs_to_end: true,
+            stops_at_book: false,
+            stops_at_message: true,
         }
     }
 

@@ -24,3 +24,8 @@ impl Elapsed {
         first.into_iter().chain(first.is_some_and(|first| last > first).then_some(last))
     }
 }
+
+/// Returns the first multiple of the step after this time.
+pub(super) fn next_boundary(time: Stamp, step_ns: u64) -> Stamp {
+    Elapsed { before: time, now: Stamp::NEVER }.first(step_ns).unwrap_or(Stamp::NEVER)
+}

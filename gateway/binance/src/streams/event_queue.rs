@@ -7,6 +7,7 @@ use std::task::Wake;
 use gateway_core::options::OutboxLimits;
 use gateway_core::wire::fan_out::WakeList;
 use gateway_core::wire::outbox::SHARED_BYTES;
+use gateway_core::wire::pacing::{PacedQueue, Pacing};
 use gateway_core::wire::pool::Share;
 use protocol::Sequence;
 use tokio::sync::Notify;
@@ -32,6 +33,7 @@ struct QueueState {
     /// Id of the newest message that was pushed.
     newest: EventId,
     end: Option<End>,
+    pacing: Pacing,
 }
 
 /// The send queue of one subscriber. The sender never blocks: a full queue ends the subscription.
@@ -54,7 +56,8 @@ impl EventQueue {
     /// Creates a queue that also counts toward a shared limit.
     pub(super) fn sharing(limits: OutboxLimits, share: Share) -> EventQueue {
         let (messages, newest) = (VecDeque::new(), EventId::default());
-        let waiting = Mutex::new(QueueState { messages, bytes: 0, newest, end: None });
+        let waiting =
+            Mutex::new(QueueState { messages, bytes: 0, newest, end: None, pacing: Pacing::Off });
         EventQueue { limits, state: waiting, ready: Notify::new(), share }
     }
 
@@ -106,8 +109,12 @@ impl EventQueue {
     /// Takes the messages for one chunk. Returns the reason if the stream ends after them.
     pub(super) fn take(&self, writer: &mut EventWriter, into: &mut String) -> Option<End> {
         let mut waiting = self.lock();
+        if waiting.pacing == Pacing::Paused && waiting.end.is_none() {
+            return None;
+        }
         while into.len() < CHUNK_BYTES {
             let Some((id, kind, message)) = waiting.messages.pop_front() else {
+                waiting.pacing.drained();
                 return waiting.end.clone();
             };
             let _ = self.share.set(SHARED_BYTES * waiting.messages.len());
@@ -115,6 +122,18 @@ impl EventQueue {
             writer.write(into, id, kind, &message);
         }
         None
+    }
+}
+
+impl PacedQueue for EventQueue {
+    fn set_pacing(&self, pacing: Pacing) {
+        self.lock().pacing = pacing;
+        self.ready.notify_one();
+    }
+
+    fn has_paused_output(&self) -> bool {
+        let waiting = self.lock();
+        waiting.pacing == Pacing::Paused && !waiting.messages.is_empty()
     }
 }
 

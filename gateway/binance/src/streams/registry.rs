@@ -14,7 +14,7 @@ use protocol::{ApiKey, Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence,
 
 use super::control::{self, Control, Request};
 use super::dialect::{Dialect, SPOT, shown_symbol};
-use super::elapsed::Elapsed;
+use super::elapsed::{Elapsed, next_boundary};
 use super::event_queue::End;
 use super::history::{MessageKind, REPLAY_BYTES_MAX, ReplayBudget};
 use super::market_stream::MarketStream;
@@ -376,6 +376,16 @@ impl Streams {
         for connection in self.connections.values() {
             send_shutdown(connection, now);
         }
+    }
+
+    /// Returns the earliest time of a message, if the market does not change before `next_update`.
+    pub fn next_message(&self, next_update: Stamp) -> Stamp {
+        let streams = self.symbol_streams.iter().flatten();
+        let times =
+            streams.map(|it| it.next_message(self.now, next_update, self.publisher.dialect));
+        let has_others = !self.market_streams.is_empty() || !self.venue_streams.is_empty();
+        let of_others = has_others.then(|| next_update.min(next_boundary(self.now, SECOND_NS)));
+        times.chain(of_others).min().unwrap_or(Stamp::NEVER)
     }
 
     /// Whether no stream has a subscriber.

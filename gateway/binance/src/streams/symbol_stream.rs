@@ -4,8 +4,8 @@ use marketdata::{AggregateTrade, DepthDiff, Instrument, Interval};
 use protocol::event::{BookChanged, Trade};
 use protocol::{Amount, MILLISECOND_NS, Price, SECOND_NS, Side, Stamp, TradeId};
 
-use super::dialect::{BookHistory, shown_symbol};
-use super::elapsed::Elapsed;
+use super::dialect::{BookHistory, Dialect, shown_symbol};
+use super::elapsed::{Elapsed, next_boundary};
 use super::name::{Levels, Speed, TickerKind, Topic, Zone};
 use super::order_stream::OrderStream;
 use super::payload::{self, Top};
@@ -265,6 +265,36 @@ impl SymbolStream {
         }
     }
 
+    /// Returns the earliest time of its next message, if the market does not change before `next_update`.
+    pub(super) fn next_message(&self, now: Stamp, next_update: Stamp, dialect: &Dialect) -> Stamp {
+        let after_change =
+            |is_due: bool, step| next_boundary(if is_due { now } else { next_update }, step);
+        match (self.topic, &self.state) {
+            (Topic::Trade | Topic::AggregateTrade | Topic::BookTicker | Topic::Liquidation, _)
+            | (Topic::Depth(Speed::AtOnce) | Topic::PartialDepth(_, Speed::AtOnce), _) => {
+                next_update
+            }
+            (Topic::Depth(speed), State::Depth(diff, _)) => {
+                after_change(!diff.is_empty(), speed.interval_ns())
+            }
+            (Topic::PartialDepth(_, speed), State::PartialDepth { is_due, .. }) => {
+                after_change(*is_due, speed.interval_ns())
+            }
+            (Topic::MarkPrice(speed), _) => next_boundary(now, speed.interval_ns()),
+            (
+                Topic::Kline(interval, _) | Topic::ContinuousKline(interval),
+                State::Kline { is_due, next_close },
+            ) => {
+                let close = next_close.unwrap_or(next_boundary(now, SECOND_NS));
+                after_change(*is_due, candle_step(interval, dialect)).min(close)
+            }
+            (_, State::Ticker { is_due, .. } | State::AveragePrice { is_due, .. }) => {
+                after_change(*is_due, SECOND_NS).min(next_boundary(now, 60 * SECOND_NS))
+            }
+            _ => next_update.min(next_boundary(now, SECOND_NS)),
+        }
+    }
+
     /// Sends what is due at the interval boundaries that were passed.
     pub(super) fn send_due(
         &mut self,
@@ -353,11 +383,7 @@ impl SymbolStream {
             Topic::ContinuousKline(_) => payload::continuous_kline,
             _ => payload::kline,
         };
-        let step = match interval {
-            _ if publisher.dialect.is_futures => CONTRACT_CANDLE_STEP_NS,
-            Interval::Seconds1 => SECOND_NS,
-            _ => 2 * SECOND_NS,
-        };
+        let step = candle_step(interval, publisher.dialect);
         // There is no boundary between the subscription and the start of the first span.
         let next_close =
             next_close.get_or_insert_with(|| interval.next_open(elapsed.before, offset));
@@ -481,6 +507,15 @@ impl SymbolStream {
         if std::mem::take(is_due) && is_running {
             self.auction_changed(boundary, instrument, publisher);
         }
+    }
+}
+
+/// How often the current candle is sent.
+fn candle_step(interval: Interval, dialect: &Dialect) -> u64 {
+    match interval {
+        _ if dialect.is_futures => CONTRACT_CANDLE_STEP_NS,
+        Interval::Seconds1 => SECOND_NS,
+        _ => 2 * SECOND_NS,
     }
 }
 

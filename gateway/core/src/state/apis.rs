@@ -66,6 +66,12 @@ pub trait ClientApi<S = Views>: Send {
     /// Called when everything that a feed has published up to `now` is in the views.
     fn feeds_settled(&mut self, _now: Stamp, _state: &S) {}
 
+    /// Returns the earliest time at which a stream of market data may have a message, if the market does not change
+    /// before `next_update`.
+    fn next_message(&self, _next_update: Stamp) -> Stamp {
+        Stamp::NEVER
+    }
+
     /// Called before the views are unlocked. It wakes the connections to which it has published.
     fn wake_subscribers(&mut self) {}
 

@@ -10,6 +10,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 pub use super::fault::Fault;
+use super::pacing::{Pacer, Requester};
 use crate::latency::{Latency, RequestTiming};
 use crate::options::Options;
 use crate::wire::activity::Activity;
@@ -54,6 +55,7 @@ pub struct Scheduler {
     pub unread: Arc<Pool>,
     pub sockets: Arc<SocketCounter>,
     pub activity: Activity,
+    pub pacer: Pacer,
     pub latency: Arc<Latency>,
 }
 
@@ -115,6 +117,7 @@ impl Scheduler {
             unread,
             sockets: Arc::default(),
             activity: Activity::default(),
+            pacer: Pacer::default(),
             latency,
         }
     }
@@ -211,6 +214,7 @@ impl Fairness {
 
     pub fn set_outbox(&self, outbox: &Arc<Outbox>) {
         self.outbox.get_or_init(|| Arc::downgrade(outbox));
+        self.scheduler.pacer.add_queue(outbox);
     }
 
     /// Whether the client waits for a response. Such a connection is not idle, however long that takes.
@@ -383,6 +387,14 @@ impl Fairness {
                 (state.invalid_count > INVALID_MAX).then_some(Close::OnlyInvalidRequests)
             }
         }
+    }
+}
+
+impl Requester for Fairness {
+    fn has_pending_request(&self) -> bool {
+        let is_pending = |it: Arc<Outbox>| it.pending_count() > 0 || it.is_reading_paused();
+        self.state().stage == Stage::Handling
+            || self.outbox.get().and_then(Weak::upgrade).is_some_and(is_pending)
     }
 }
 

@@ -132,6 +132,7 @@ impl Port {
             self.accepted += 1;
             let Port { limits_by_address, lane, accepted: number, idle_timeout, .. } = *self;
             let (fairness, security) = (Arc::new(fairness), Security::Plain);
+            self.scheduler.pacer.add_connection(&fairness, &self.threads);
             let peer = Peer {
                 address,
                 local,

@@ -14,6 +14,7 @@ pub mod listener;
 mod load;
 pub mod origin;
 pub mod outbox;
+pub mod pacing;
 pub mod pool;
 mod quotes;
 

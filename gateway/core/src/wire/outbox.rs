@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use self::shared::Payload;
 use super::fault::Fault;
+use super::pacing::{PacedQueue, Pacing};
 use crate::latency::{Latency, RequestTiming};
 use crate::options::OutboxLimits;
 use crate::wire::fan_out::WakeList;
@@ -84,6 +85,7 @@ struct Queue {
     waker: Option<Waker>,
     /// The task has to run although nothing may be queued.
     is_interrupted: bool,
+    pacing: Pacing,
 }
 
 /// A queued message, and the memory that is charged to this connection for it.
@@ -114,7 +116,7 @@ impl Queue {
     #[inline]
     fn is_due(&self) -> bool {
         let has_output = self.reserved.front().map_or(!self.is_empty(), |(bytes, _)| *bytes > 0);
-        has_output && (self.is_urgent || self.held_until.is_none())
+        has_output && (self.is_urgent || self.held_until.is_none()) && self.pacing != Pacing::Paused
     }
 
     /// Whether the connection's task has work to do.
@@ -372,6 +374,8 @@ impl Outbox {
         let mut queue = self.lock();
         if queue.close.is_some() {
             queue.reserved.clear();
+        } else if queue.pacing == Pacing::Paused {
+            return None;
         }
         if let Some(&(bytes, count)) = queue.reserved.front() {
             into.extend(queue.frames.drain(..bytes));
@@ -394,6 +398,9 @@ impl Outbox {
         queue.taken += std::mem::take(&mut queue.frames_count) as u64;
         queue.take_shared(into, PIECE_BYTES);
         (queue.is_urgent, queue.held_until) = (!queue.is_empty(), None);
+        if queue.is_empty() {
+            queue.pacing.drained();
+        }
         let _ = self.share.set(queue.own_bytes());
         queue.close
     }
@@ -499,6 +506,19 @@ impl Outbox {
             Poll::Pending
         })
         .await;
+    }
+}
+
+impl PacedQueue for Outbox {
+    fn set_pacing(&self, pacing: Pacing) {
+        let mut queue = self.lock();
+        (queue.pacing, queue.is_urgent) = (pacing, true);
+        wake(queue);
+    }
+
+    fn has_paused_output(&self) -> bool {
+        let queue = self.lock();
+        queue.pacing == Pacing::Paused && !queue.is_empty()
     }
 }
 

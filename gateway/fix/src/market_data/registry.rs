@@ -243,6 +243,10 @@ impl ClientApi for MarketData {
         self.end_command(&views.market);
     }
 
+    fn next_message(&self, next_update: Stamp) -> Stamp {
+        if self.is_idle() { Stamp::NEVER } else { next_update }
+    }
+
     fn wake_subscribers(&mut self) {
         self.wake_list.wake_all();
     }

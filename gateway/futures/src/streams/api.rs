@@ -144,6 +144,10 @@ impl ClientApi for FuturesStreams {
         self.streams.wants_each_update()
     }
 
+    fn next_message(&self, next_update: Stamp) -> Stamp {
+        self.streams.next_message(next_update)
+    }
+
     fn wake_subscribers(&mut self) {
         self.streams.wake_subscribers();
     }
