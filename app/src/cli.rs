@@ -1,8 +1,10 @@
 //! The command-line arguments of `outcry`.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use certify::isolation::BotAccess;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use inspect::point_in_time::PointInTime;
 
@@ -45,6 +47,10 @@ pub enum Command {
     Run(Run),
     /// Run a demo cluster with automatic failover, or manage a cluster
     Cluster(Cluster),
+    /// Run your bot unchanged: Binance's URLs lead to the exchange, and nothing else is reachable
+    ///
+    /// Exits as the command does, or with 125 to 127 if it was not started.
+    Exec(Exec),
     /// Run your bot on a recorded market, and report its profit and loss
     ///
     /// Exits with 1 if the run is incomplete, and with 2 if it cannot be started.
@@ -243,6 +249,24 @@ pub enum Command {
     /// Exits with 2 if an input file is malformed.
     #[command(subcommand)]
     Bench(Bench),
+}
+
+#[derive(Debug, Clone, Args)]
+#[command(mut_arg("data", |it| it.help("Data folder of a running exchange; default: a temporary demo")))]
+pub struct Exec {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Address of a running exchange, as in http://127.0.0.1:9000; the keys come from the environment
+    #[arg(long, value_name = "URL", conflicts_with_all = ["data", "config", "set"])]
+    pub url: Option<String>,
+    #[command(flatten)]
+    pub access: BotAccess,
+    /// Only check that this system allows the namespaces
+    #[arg(long, exclusive = true)]
+    pub check: bool,
+    /// Command that starts the bot; it gets KEY_A, SECRET_A and the other variables of demo.env
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    pub command: Vec<OsString>,
 }
 
 /// Local settings that most commands take.

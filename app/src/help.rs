@@ -5,7 +5,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
     ("Run", &["serve", "cluster", "run"]),
     (
         "Test a bot",
-        &["backtest", "certify", "drill", "market", "feed", "itch", "instruments", "fork"],
+        &["exec", "backtest", "certify", "drill", "market", "feed", "itch", "instruments", "fork"],
     ),
     ("Inspect", &["explain", "state", "report", "replay", "diff", "bundle", "inspect"]),
     (

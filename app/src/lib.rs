@@ -12,6 +12,7 @@ mod contact;
 pub mod copies;
 pub mod data_folder;
 pub mod doctor;
+pub mod exec;
 pub mod feed;
 mod help;
 pub mod itch;

@@ -34,7 +34,6 @@ const INTERRUPTED: i32 = 130;
 /// How long the first Ctrl-C has to take effect before a second one forces an exit.
 const GRACE_PERIOD: Duration = Duration::from_secs(2);
 
-#[allow(clippy::print_stderr, reason = "the command's final error")]
 fn main() -> ExitCode {
     nss::look_up_without_plugins();
     logging::init();
@@ -46,10 +45,15 @@ fn main() -> ExitCode {
         // The reader of our output has closed the pipe, which needs no message.
         Err(error) if is_broken_pipe(&error) => ExitCode::FAILURE,
         Err(error) => {
-            eprintln!("outcry: {}", escaped(&format!("{error:#}")));
-            ExitCode::from(if runs_bot { BAD_INPUT } else { code_of(&error) })
+            ExitCode::from(fail(if runs_bot { BAD_INPUT } else { code_of(&error) }, &error))
         }
     }
+}
+
+#[allow(clippy::print_stderr, reason = "the command's final error")]
+fn fail(code: u8, error: &anyhow::Error) -> u8 {
+    eprintln!("outcry: {}", escaped(&format!("{error:#}")));
+    code
 }
 
 fn code_of(error: &anyhow::Error) -> u8 {
@@ -102,6 +106,11 @@ fn run(command: Command) -> Result<u8> {
         Command::Drill(Drill::Bot(args)) => {
             let status = drill::bot(&args, &cluster::start_drill_site, &signals()?, out)?;
             return Ok(out.flush().map(|()| status as u8)?);
+        }
+        Command::Exec(args) => {
+            return Ok(
+                outcry::exec::exec(&args).map_or_else(|(code, error)| fail(code, &error), |()| 0)
+            );
         }
         Command::Backtest(args) => return backtest::backtest(&args, &signals()?, out),
         Command::Certify(args) => {

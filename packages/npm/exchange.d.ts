@@ -51,12 +51,14 @@ export declare class Exchange extends Trader {
     } & Record<string, unknown>): Promise<any>;
     /**
      * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
+     * `isolate` runs it under `outcry exec`. It is `true`, or a list of flags such as `['--forward', '5432']`.
      * @param {string[]} command
-     * @param {{ env?: Record<string, string>, cwd?: string }} [options]
+     * @param {{ env?: Record<string, string>, cwd?: string, isolate?: boolean | string[] }} [options]
      */
     startBot(command: string[], options?: {
         env?: Record<string, string>;
         cwd?: string;
+        isolate?: boolean | string[];
     }): Promise<import("child_process").ChildProcess>;
     /**
      * Calls `condition` until its result is truthy and no empty array, and returns that. A failed assertion in it counts

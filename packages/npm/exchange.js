@@ -87,12 +87,17 @@ export class Exchange extends Trader {
 
   /**
    * Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
+   * `isolate` runs it under `outcry exec`. It is `true`, or a list of flags such as `['--forward', '5432']`.
    * @param {string[]} command
-   * @param {{ env?: Record<string, string>, cwd?: string }} [options]
+   * @param {{ env?: Record<string, string>, cwd?: string, isolate?: boolean | string[] }} [options]
    */
   async startBot(command, options = {}) {
-    checkNames('startBot()', options, ['env', 'cwd']);
-    const { env, cwd } = options;
+    checkNames('startBot()', options, ['env', 'cwd', 'isolate']);
+    const { env, cwd, isolate } = options;
+    if (isolate && Array.isArray(command)) {
+      const flags = isolate === true ? [] : isolate;
+      command = [this.server._program(), 'exec', '--url', this.http, ...flags, '--', ...command];
+    }
     const bot = new Bot(command, { ...this.environment, ...env }, cwd);
     await bot.started();
     this._bots.push(bot);

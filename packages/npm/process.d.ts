@@ -4,6 +4,7 @@ export declare const SETTINGS: string[];
 export declare class Process {
     #private;
     extras: import("./extras.js").Extras;
+    program: string;
     data: string;
     isKept: boolean;
     /**

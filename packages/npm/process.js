@@ -16,7 +16,7 @@ export const SETTINGS = ['log.durability=async', 'log.segment_bytes=1048576', 's
 
 /** The demo in a new temporary folder. It can be stopped and started again on the same data. */
 export class Process {
-  #program;
+  program;
   #options;
   #configuration;
   #folder = mkdtempSync(join(tmpdir(), 'outcry-test-'));
@@ -33,14 +33,14 @@ export class Process {
    */
   constructor(program, options, configuration, extras) {
     this.extras = extras;
-    this.#program = program;
+    this.program = program;
     this.#options = options;
     this.#configuration = configuration;
   }
 
   /** The same exchange in a new folder, not started yet. */
   successor() {
-    return new Process(this.#program, this.#options, this.#configuration, this.extras);
+    return new Process(this.program, this.#options, this.#configuration, this.extras);
   }
 
   /**
@@ -62,7 +62,7 @@ export class Process {
     const env = { ...process.env, OUTCRY_DEMO_EXTRAS: this.extras.setting };
     const log = openSync(join(this.#folder, 'log'), 'a');
     // The server exits when its standard input closes, which happens when this process exits.
-    const child = (this.#child = spawn(this.#program, args, { stdio: ['pipe', log, log], env }));
+    const child = (this.#child = spawn(this.program, args, { stdio: ['pipe', log, log], env }));
     closeSync(log);
     /** @type {Error | undefined} */
     let failure;
@@ -108,7 +108,7 @@ export class Process {
    */
   explain(order) {
     return new Promise((resolve) => {
-      execFile(this.#program, ['explain', this.data, order], { timeout: START_MS_MAX }, (error, out, problems) => {
+      execFile(this.program, ['explain', this.data, order], { timeout: START_MS_MAX }, (error, out, problems) => {
         resolve((out + problems).trim() || String(error));
       });
     });

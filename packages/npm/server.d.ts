@@ -140,6 +140,7 @@ export declare class Running {
         wallet: string;
     }>>;
     _secondCounterparty(): Promise<Account>;
+    _program(): string;
     /** @param {string} token of the process that replaces the previous one */
     _openMarket(token: string): void;
     /**
@@ -181,6 +182,8 @@ export declare class Server extends Running {
      * @param {number | bigint} orderId
      */
     explain(orderId: number | bigint): Promise<string>;
+    /** @override */
+    _program(): string;
     /** @override */
     keepData(): string;
     /**

@@ -241,6 +241,10 @@ export class Running {
     return `${prefix}-${this.#lastNumber}`;
   }
 
+  _program() {
+    return binary();
+  }
+
   /** @param {string} token of the process that replaces the previous one */
   _openMarket(token) {
     this._marketNumber += 1;
@@ -346,6 +350,11 @@ export class Server extends Running {
    */
   explain(orderId) {
     return this.#process.explain(String(orderId));
+  }
+
+  /** @override */
+  _program() {
+    return this.#process.program;
   }
 
   /** @override */

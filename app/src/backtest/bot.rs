@@ -16,6 +16,7 @@ use protocol::Amount;
 use super::clock::Schedule;
 use super::options::Backtest;
 use super::plan::{Pace, Plan};
+use super::skip_idle::{Controller, IdleSkipper};
 use super::venue::Recorded;
 use crate::serve::embedded::Handles;
 
@@ -26,8 +27,9 @@ const INTERRUPTED_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 pub(super) struct Bot {
     pub(super) process: BotProcess,
-    /// `None` if the bot moves the clock.
+    /// `None` if the clock waits for the bot.
     pub(super) schedule: Option<Arc<Schedule>>,
+    pub(super) skipper: Option<IdleSkipper>,
     has_faketime: bool,
 }
 
@@ -56,10 +58,15 @@ impl Bot {
             .scheduler
             .activity
             .watch(Box::new(move || waiting.iter().for_each(Schedule::begin)));
-        let process =
-            BotProcess::start_printing_to(&options.command, &environment, destination(options))?;
+        let patience = Duration::from_secs(options.patience.into());
+        let controller = (plan.pace == Pace::SkipIdle)
+            .then(|| Controller::new(exchange, folder, patience, &mut environment))
+            .transpose()?;
+        let command = options.isolation.command(&options.command, &environment)?;
+        let process = BotProcess::start_printing_to(&command, &environment, destination(options))?;
         schedule.iter().for_each(|it| _ = it.bot_started.set(Instant::now()));
-        Ok(Bot { process, schedule, has_faketime })
+        let skipper = controller.map(|it| it.start(&process)).transpose()?;
+        Ok(Bot { process, schedule, skipper, has_faketime })
     }
 
     /// Ends the bot and all its children.

@@ -8,6 +8,7 @@ mod plan;
 mod results;
 mod review;
 mod run;
+mod skip_idle;
 mod venue;
 mod watch;
 
@@ -28,7 +29,8 @@ use plan::Plan;
 
 /// Runs the backtest, and returns the exit code.
 pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> Result<u8> {
-    let mut plan = Plan::of(&options.markets)?;
+    let mut plan = Plan::of(&options.markets, options.skip_idle)?;
+    options.isolation.check()?;
     check_paths(options)?;
     crate::logging::hide_info();
     let outcome = loop {

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use certify::isolation::Isolation;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
@@ -16,6 +17,10 @@ use crate::markets::Markets;
 #[derive(Debug, Clone, Args)]
 #[command(mut_args(adapt_flag_of_serve))]
 pub struct Backtest {
+    /// Run an unmodified bot at full speed: whenever it waits, its clock and the market jump to its next timer
+    /// or message
+    #[arg(long, conflicts_with_all = ["speed", "lockstep"])]
+    pub skip_idle: bool,
     /// Starting balance of the bot's account; may be repeated; default: 10000 of the quote asset
     #[arg(long, value_name = "ASSET=AMOUNT", value_parser = funds, value_delimiter = ',')]
     pub funds: Vec<(AssetName, Amount)>,
@@ -28,7 +33,7 @@ pub struct Backtest {
     /// Address to listen on, for a bot that reads it from a file; default: a free port on 127.0.0.1
     #[arg(long, value_name = "ADDR")]
     pub listen: Option<String>,
-    /// Seconds that the bot has for its first request, and in lockstep for each move of the clock
+    /// Seconds that the bot has for its first request, and for each move of a clock that waits for it
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     #[arg(value_parser = value_parser!(u32).range(1..))]
     pub patience: u32,
@@ -50,6 +55,8 @@ pub struct Backtest {
     /// Keep the exchange's data in this new folder, for `outcry explain` and `outcry replay`
     #[arg(long, value_name = "DIR", value_parser = path_parser(), help_heading = "Result")]
     pub data: Option<PathBuf>,
+    #[command(flatten)]
+    pub isolation: Isolation,
     #[command(flatten)]
     pub markets: Markets,
     /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, KEY_A, SECRET_A, ADMIN_TOKEN and SYMBOL

@@ -18,6 +18,7 @@ pub(super) enum Pace {
     /// The same as `Lockstep`, until the bot has shown whether it moves the clock.
     Undecided,
     Lockstep,
+    SkipIdle,
     /// With this libfaketime.
     Accelerated(Speed, PathBuf),
     RealTime,
@@ -31,13 +32,14 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub(super) fn of(markets: &Markets) -> Result<Plan> {
+    pub(super) fn of(markets: &Markets, skips_idle: bool) -> Result<Plan> {
         ensure!(
             !markets.loops,
             "--loop never ends, so it has no result: use it with `outcry serve`"
         );
         ensure!(!markets.mirror_bots, "a backtest has no other bots: leave --mirror-bots out");
         let (pace, reason) = match markets.speed {
+            _ if skips_idle => (Pace::SkipIdle, "--skip-idle was given".to_owned()),
             _ if markets.lockstep => (Pace::Lockstep, "--lockstep was given".to_owned()),
             Some(Speed::MAX) => {
                 return Err(anyhow!(
@@ -75,22 +77,25 @@ impl Plan {
     }
 
     pub(super) fn real_time() -> Plan {
-        let reason = "the bot does not move the clock, and no --speed was given".to_owned();
+        let reason =
+            "the bot does not move the clock, and no --speed was given; --skip-idle is much faster"
+                .to_owned();
         Plan { pace: Pace::RealTime, reason }
     }
 
     pub(super) const fn mode(&self) -> Mode {
         match self.pace {
             Pace::Undecided | Pace::Lockstep => Mode::Lockstep,
+            Pace::SkipIdle => Mode::SkipIdle,
             Pace::Accelerated(..) => Mode::Accelerated,
             Pace::RealTime => Mode::RealTime,
         }
     }
 
-    /// The speed at which this program moves the clock; `None` if the bot does.
+    /// The speed at which this program moves the clock; `None` if it waits for the bot.
     pub(super) const fn speed(&self) -> Option<Speed> {
         match self.pace {
-            Pace::Undecided | Pace::Lockstep => None,
+            Pace::Undecided | Pace::Lockstep | Pace::SkipIdle => None,
             Pace::Accelerated(speed, _) => Some(speed),
             Pace::RealTime => Some(Speed::REAL),
         }

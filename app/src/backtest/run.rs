@@ -69,6 +69,7 @@ impl Run<'_> {
             Watch::new(plan, Duration::from_secs(options.patience.into()), Instant::now());
         let ending = self.watch(&mut watch, &mut bot, &mut results, thread);
         // The market does not move on while the bot shuts down.
+        watch.warnings.extend(bot.skipper.iter().flat_map(|it| it.stop_market()));
         let paused = clock::request(&exchange.player, "pause");
         bot.end(self.is_stopped(), stop);
         let problem = match ending? {
@@ -111,6 +112,12 @@ impl Run<'_> {
             };
             if let Some(ending) = watch.observe(&seen) {
                 return Ok(ending);
+            }
+            if let Some((problem, warnings)) =
+                bot.skipper.as_ref().and_then(|it| it.reports.try_recv().ok())
+            {
+                watch.warnings.extend(warnings);
+                return Ok(Ending::Finish(problem));
             }
             if !results.poll()? {
                 thread::sleep(POLL_INTERVAL);

@@ -57,11 +57,11 @@ pub(super) fn start(
     let now = options.markets.now || plan.pace == Pace::RealTime;
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };
     let (options, speed) = (options.clone(), plan.speed());
-    let is_lockstep = speed.is_none();
+    let is_lockstep = plan.mode() == backtest::Mode::Lockstep;
     serve_embedded(
         serve,
         markets,
-        !is_lockstep,
+        speed.is_some(),
         stop,
         move |config, demo, instruments, contracts| {
             config.local.gateway.ignores_timestamps = true;

@@ -55,7 +55,7 @@ pub(super) struct Watch {
     lag_max: Duration,
     is_too_slow: bool,
     has_shown_notice: bool,
-    warnings: Vec<String>,
+    pub(super) warnings: Vec<String>,
 }
 
 impl Watch {
@@ -85,7 +85,7 @@ impl Watch {
                 self.plan = Plan::lockstep();
                 announce(&self.plan);
             }
-            Pace::Accelerated(..) | Pace::RealTime if seen.clock_requests > 0 => {
+            Pace::Accelerated(..) | Pace::RealTime | Pace::SkipIdle if seen.clock_requests > 0 => {
                 return Some(Ending::Restart(Plan::lockstep()));
             }
             _ => {}
@@ -101,6 +101,7 @@ impl Watch {
                 exited.or_else(|| is_unmodified.then(|| Ending::Restart(Plan::real_time())))
             }
             (Some(_), Pace::Lockstep) => exit_ending(seen).or_else(|| self.in_lockstep(seen)),
+            (Some(_), Pace::SkipIdle) => exit_ending(seen),
             (Some(_), _) => exit_ending(seen).or_else(|| self.unmodified(seen)),
         }
     }
@@ -117,7 +118,7 @@ impl Watch {
 
     fn before_first_request(&mut self, seen: &Observation) -> Option<Ending> {
         let waited = self.requests.silence(seen.now);
-        if waited > WAITING_NOTICE {
+        if waited > WAITING_NOTICE && self.plan.pace != Pace::SkipIdle {
             self.notice_once("the clock waits for the bot's first request to $BASE_HTTP");
         }
         let timeout = || Ending::Finish(Some(Problem::NoRequest(self.patience)));
@@ -160,8 +161,8 @@ impl Watch {
         let cause = match self.plan.mode() {
             Mode::Accelerated => {
                 " Under libfaketime, Python's threading.Event.wait and other waits on a lock with a timeout \
-                 do not return, and the clock of a static or Go program is not sped up. Use time.sleep or \
-                 asyncio, or --speed 1."
+                 do not return, and the clock of a static or Go program is not sped up. Use --skip-idle, or \
+                 --speed 1."
             }
             _ => "",
         };

@@ -283,6 +283,7 @@ impl GatewayThread {
                 banner!("    account {name}    key {}  secret {}", pair.key, pair.secret);
             }
         }
+        banner!("  your bot       outcry exec --data {} -- COMMAND", start.data().display());
         banner!(
             "  ccxt           ex.urls['api'] = json.loads(re.sub(r'(http|ws)s?://[^/\"]+', \
              r'\\1://{address}', json.dumps(ex.urls['api'])))"

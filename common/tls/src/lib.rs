@@ -18,6 +18,6 @@ pub use acceptor::{Acceptor, Counts, HANDSHAKE_TIMEOUT, Mode, Rejection, Transpo
 pub use certificates::{Certificates, Source};
 pub use error::Error;
 pub use identity::Identity;
-pub use local_ca::{ca_file, copy_local_ca, is_name, server_file};
+pub use local_ca::{ca_file, copy_local_ca, is_name, server_file, temporary_identity};
 pub use stream::Stream;
 pub use tokio_rustls::rustls;

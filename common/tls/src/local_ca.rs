@@ -60,6 +60,17 @@ pub fn copy_local_ca(from: &Path, to: &Path) -> Result<(), Error> {
     Ok(())
 }
 
+/// Makes a certificate for these names and for loopback, whose key stays in memory. Also returns its CA, as PEM.
+pub fn temporary_identity(names: &[String]) -> Result<(Identity, String), Error> {
+    let (label, now) = (Path::new("temporary certificate"), SystemTime::now());
+    let names = [names, &LOOPBACK_NAMES.map(str::to_owned)].concat();
+    // The client's clock may show a later time than this one.
+    let (own, ca) =
+        generate(&names, now + DAY * 365 * 200).map_err(|it| Error::new(label, it.to_string()))?;
+    let file = PemFile::parse(label, own.as_bytes())?;
+    Ok((Identity::new(&file, &file, now)?, ca))
+}
+
 /// Whether a certificate can have this name: an IP address, or a host name that may begin with `*.`.
 pub fn is_name(name: &str) -> bool {
     let host = name.strip_prefix("*.").unwrap_or(name);

@@ -120,6 +120,12 @@ test('a bot is awaited and ends with its test', async ({ exchange }) => {
   expect(bot.signalCode).toBe('SIGTERM');
 });
 
+test.runIf(process.platform === 'linux')('an isolated bot needs no other URL', async ({ exchange }) => {
+  const script = 'grep -q api.binance.com /etc/hosts && curl https://api.binance.com/api/v3/time';
+  await exchange.startBot(['sh', '-c', script], { isolate: true });
+  expect(await exchange.waitFor(() => exchange.requests())).toMatchObject([{ method: 'time' }]);
+});
+
 test('a wait that fails names the condition and what the bot did', async ({ exchange }) => {
   const orders = () => exchange.openOrders();
   await expect(exchange.waitFor(orders, { timeout: 50 })).rejects.toThrow(/openOrders.*returned \[\]\nno request has/s);

@@ -24,6 +24,8 @@ const LINE_LENGTH_MAX: usize = 1_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
     Lockstep,
+    /// Both clocks stand while the bot works, and jump when it waits.
+    SkipIdle,
     /// The exchange's clock and the bot's own run at the same, changed speed.
     Accelerated,
     RealTime,
@@ -33,6 +35,7 @@ impl Mode {
     pub const fn as_str(self) -> &'static str {
         match self {
             Mode::Lockstep => "lockstep",
+            Mode::SkipIdle => "skip-idle",
             Mode::Accelerated => "accelerated",
             Mode::RealTime => "real-time",
         }
@@ -48,6 +51,10 @@ pub enum Problem {
     BotExited,
     NoRequest(Duration),
     ClockNotMoved(Duration),
+    /// The whole recording was played without a request.
+    NeverConnected,
+    /// With the reason why its idle time cannot be skipped.
+    Uncontrolled(String),
     Damaged(String),
     /// The most by which the exchange was behind its schedule, in market time.
     TooSlow(Duration),
@@ -63,7 +70,10 @@ impl Problem {
             Problem::Interrupted => "interrupted",
             Problem::BotFailed(_) => "bot-failed",
             Problem::BotExited => "bot-exited",
-            Problem::NoRequest(_) | Problem::ClockNotMoved(_) => "bot-stalled",
+            Problem::NoRequest(_) | Problem::ClockNotMoved(_) | Problem::NeverConnected => {
+                "bot-stalled"
+            }
+            Problem::Uncontrolled(_) => "bot-uncontrolled",
             Problem::Damaged(_) => "damaged",
             Problem::TooSlow(_) => "too-slow",
         }
@@ -78,13 +88,20 @@ impl fmt::Display for Problem {
             Problem::BotExited => f.write_str("The bot exited before the end of the recording."),
             Problem::NoRequest(time) => write!(
                 f,
-                "The bot sent no request within {}: point it at $BASE_HTTP, or raise --patience.",
+                "The bot sent no request within {}: add --isolate, point it at $BASE_HTTP, or raise --patience.",
                 span_text(*time)
             ),
             Problem::ClockNotMoved(time) => write!(
                 f,
                 "The bot did not move the clock for {}: if it is just slow, raise --patience.",
                 span_text(*time)
+            ),
+            Problem::NeverConnected => {
+                f.write_str("The bot sent no request: add --isolate, or point it at $BASE_HTTP.")
+            }
+            Problem::Uncontrolled(why) => write!(
+                f,
+                "--skip-idle cannot run this bot: {why}. Use --speed 1, or move the clock with --lockstep."
             ),
             Problem::Damaged(why) => write!(f, "The recording is damaged, and ends early: {why}"),
             Problem::TooSlow(lag) => write!(
@@ -256,7 +273,8 @@ impl Outcome {
             Mode::Lockstep => {
                 "In lockstep the market waits while the bot thinks. Orders are delayed only by --latency."
             }
-            Mode::Accelerated | Mode::RealTime => {
+            Mode::SkipIdle => {"The market waited while the bot worked. Orders are delayed only by --latency."}
+Mode::Accelerated | Mode::RealTime => {
                 "The bot and the market ran side by side, so another run may give another result."
             }
         });

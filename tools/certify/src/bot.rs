@@ -52,6 +52,10 @@ impl Environment {
         self.set(&format!("SECRET_{letter}"), secret);
     }
 
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        self.0.iter().rfind(|it| it.0 == name).map(|it| it.1.as_str())
+    }
+
     pub fn set(&mut self, name: &str, value: &str) {
         self.0.push((name.to_owned(), value.to_owned()));
     }
@@ -156,6 +160,11 @@ impl BotProcess {
     /// The process id of the command.
     pub fn id(&self) -> u32 {
         self.leader.id()
+    }
+
+    /// The process id of the shell that kills the group.
+    pub fn guard_id(&self) -> Option<u32> {
+        self.guard.as_ref().map(Child::id)
     }
 
     pub fn exit_status(&mut self) -> Result<Option<ExitStatus>> {

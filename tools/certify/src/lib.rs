@@ -12,6 +12,7 @@
 
 pub mod bot;
 mod catalog;
+pub mod isolation;
 pub mod judge;
 mod options;
 pub mod positions;
@@ -45,6 +46,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
         return Ok(Status::Passed);
     }
     options.report.iter().try_for_each(|file| file.check())?;
+    options.isolation.check()?;
     let folder = tempfile::Builder::new().prefix("outcry-certify-").tempdir();
     let mut folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let mut report = Report {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum, value_parser};
 use cli_support::open::path_parser;
 
+use crate::isolation::Isolation;
 use crate::report_file::ReportFile;
 use crate::scenario::Scenario;
 use crate::text::shell_word;
@@ -78,6 +79,8 @@ pub struct Certify {
     /// Start the bot again when it exits, as a supervisor would
     #[arg(long, help_heading = "Bot")]
     pub restarts: bool,
+    #[command(flatten)]
+    pub isolation: Isolation,
     /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, FIX_OE, KEY_A, SECRET_A, SYMBOL, BOT_DIR and more
     /// as environment variables
     #[arg(last = true, required_unless_present = "list", value_name = "COMMAND")]
@@ -121,6 +124,13 @@ impl Certify {
         let restarts = if self.restarts { " --restarts" } else { "" };
         let futures = if self.futures { " --futures" } else { "" };
         let strict = if self.strict { " --strict" } else { "" };
-        format!("outcry certify{futures}{given}{restarts}{strict} -- {}", self.command_line())
+        let isolate = if self.isolation.isolate { " --isolate" } else { "" };
+        let access = String::from_iter(
+            self.isolation.flags().iter().map(|it| format!(" {}", shell_word(it))),
+        );
+        format!(
+            "outcry certify{futures}{given}{restarts}{strict}{isolate}{access} -- {}",
+            self.command_line()
+        )
     }
 }

@@ -43,6 +43,7 @@ pub fn bot(
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<Status> {
+    args.isolation.check()?;
     let FaultPlan { faults, faketime, left_out } =
         choose(&args.fault, NODES, FakeClock::library())?;
     left_out.iter().for_each(|line| eprintln!("drill: {line}"));
@@ -88,7 +89,11 @@ fn run(
     let (proxies, mut environment) = open_proxies(args.connect, &*own, &watch.history, &recorder)?;
     environment.set("BOT_DIR", &bot_folder.path().to_string_lossy());
     own.start_bots(SEED)?;
-    let process = BotProcess::start(&args.command, &environment, None)?;
+    let process = BotProcess::start(
+        &args.isolation.command(&args.command, &environment)?,
+        &environment,
+        None,
+    )?;
     let mut run = Run { process, recorder, signals, history: History::default() };
     run.history.patience = args.patience * 1_000;
     run.history.facts.assets.insert(SYMBOL.to_owned(), BASE_ASSET.to_owned());

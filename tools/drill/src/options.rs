@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use certify::isolation::Isolation;
 use certify::report_file::ReportFile;
 use clap::{Args, ValueEnum};
 use cli_support::open::path_parser;
@@ -33,6 +34,8 @@ pub struct DrillBot {
     pub strict: bool,
     #[command(flatten)]
     pub mirrors: MirrorFlags,
+    #[command(flatten)]
+    pub isolation: Isolation,
     /// Command that starts the bot; it gets addresses and API keys as environment variables
     #[arg(last = true, required = true, value_name = "COMMAND")]
     pub command: Vec<OsString>,

@@ -11,7 +11,7 @@ const VARIABLES_BYTES_MAX: u64 = 1 << 20;
 /// `NAME=value` lines, with or without `export` and quotes; `#` begins a comment.
 pub struct Variables {
     file: String,
-    values: BTreeMap<String, String>,
+    pub values: BTreeMap<String, String>,
 }
 
 impl Variables {

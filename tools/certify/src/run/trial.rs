@@ -131,7 +131,8 @@ impl<'a> Trial<'a> {
     }
 
     fn start_bot(&mut self) -> Result<()> {
-        let command = &self.plan.options.command;
+        let options = self.plan.options;
+        let command = &options.isolation.command(&options.command, &self.setup.environment)?;
         self.bot = Some(BotProcess::start(command, &self.setup.environment, Some(&self.output))?);
         Ok(())
     }
@@ -139,6 +140,7 @@ impl<'a> Trial<'a> {
     /// Runs a shell command in the bot's environment, and returns its output.
     fn shell(&mut self, script: &str) -> Result<String> {
         let (words, output) = (["sh", "-c", script].map(OsString::from), Output::default());
+        let words = self.plan.options.isolation.command(&words, &self.setup.environment)?;
         let mut process = BotProcess::start(&words, &self.setup.environment, Some(&output))?;
         let end = now() + self.patience;
         let status = loop {
@@ -304,7 +306,7 @@ impl<'a> Trial<'a> {
     fn ensure_may_connect(&self, has_ended: bool) -> Result<()> {
         let advice = match self.job.role == Role::Calm {
             true => {
-                "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or to the --port that you give"
+                "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or needs --isolate or --port"
             }
             false => SHARING_ADVICE,
         };

@@ -90,8 +90,15 @@ class Exchange(Trader):
         *,
         env: Mapping[str, str] | None = None,
         cwd: str | os.PathLike[str] | None = None,
+        isolate: bool | Sequence[str] = False,
     ) -> subprocess.Popen[bytes]:
-        """Starts a process with `environment`. It is stopped with the test, and a failed test shows its output."""
+        """Starts a process with `environment`. It is stopped with the test, and a failed test shows its output.
+
+        `isolate` runs it under `outcry exec`. It is `True`, or a list of flags such as `["--forward", "5432"]`.
+        """
+        if isolate is not False and not isinstance(command, str):
+            flags = [] if isolate is True else isolate
+            command = [self.server._program(), "exec", "--url", self.http, *flags, "--", *command]
         self._bots.append(Bot(command, {**self.environment, **(env or {})}, cwd))
         return self._bots[-1].process
 

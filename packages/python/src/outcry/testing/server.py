@@ -134,6 +134,9 @@ class Running:
         exchange._cleanup.callback(self._exchanges.remove, exchange)
         return exchange
 
+    def _program(self) -> str:
+        return os.fspath(binary())
+
     def explain(self, order_id: int) -> str:
         """An order's history, and why it was not filled."""
         lines = []
@@ -254,6 +257,9 @@ class Server(Running):
     def log(self) -> str:
         """The server's output so far."""
         return self._process.log()
+
+    def _program(self) -> str:
+        return self._recipe[0]
 
     def explain(self, order_id: int) -> str:
         return self._process.explain(str(order_id))

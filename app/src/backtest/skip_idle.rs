@@ -1,0 +1,348 @@
+//! `--skip-idle`: a thread that waits until the bot and the exchange have nothing to do. It then delivers the messages
+//! of one connection, expires one timer, or moves both clocks (docs/internals/decisions/skip-idle.md).
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, Sender, channel, sync_channel};
+use std::sync::{Arc, Weak};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result};
+use backtest::Problem;
+use backtest::progress::notice;
+use certify::bot::{BotProcess, Environment};
+use gateway_core::Gateway;
+use gateway_core::wire::pacing::Pacing;
+use marketdata::mirror::ClockRequest;
+use mirror::{ClockFollower, MirrorStatus};
+use platform::process_tree::ProcessTree;
+use platform::virtual_clock::VirtualClock;
+use protocol::{MILLISECOND_NS, Stamp};
+
+use crate::serve::embedded::Handles;
+
+const GATEWAY_THREADS: &[&str] = &["orders", "views", "writer"];
+/// A working bot is checked again after a quarter of the time that it has worked, within these limits.
+const POLL_INTERVALS: (Duration, Duration) = (Duration::from_micros(50), Duration::from_millis(5));
+/// How long the clock may stand before a bot counts as one that cannot be controlled.
+const VERDICT_TIME: Duration = Duration::from_secs(3);
+/// A bot that only computes may be starting or training, so it gets a notice and all of `--patience`.
+const NOTICE_TIME: Duration = Duration::from_secs(10);
+/// A bot polls in place of waiting if it sends this many requests at one time, or reads its clock at this rate.
+const REQUESTS_MAX: u64 = 2_000;
+const CLOCK_READS_PER_SECOND_MAX: u64 = 200_000;
+/// How long the clock waits for another server.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A bot without any timer or stream may be waiting for something that cannot be seen.
+const BLOCKED_TIME: Duration = Duration::from_secs(1);
+
+/// How a run has ended, and the warnings about it.
+pub(super) type Report = (Option<Problem>, BTreeSet<String>);
+
+/// The thread. It goes on after the run, with the bot's clock at real speed, so that the bot can shut down.
+pub(super) struct IdleSkipper {
+    thread: Option<JoinHandle<()>>,
+    flags: Arc<Flags>,
+    pub(super) reports: Receiver<Report>,
+}
+
+#[derive(Default)]
+struct Flags {
+    is_market_stopped: AtomicBool,
+    is_dropped: AtomicBool,
+}
+
+pub(super) struct Controller {
+    gateway: Arc<Gateway>,
+    player: Arc<MirrorStatus>,
+    clock: Arc<VirtualClock>,
+    tree: ProcessTree,
+    flags: Arc<Flags>,
+    patience: Duration,
+    /// The responses of other servers that are no longer waited for.
+    abandoned_responses: i32,
+    has_shown_notice: bool,
+    warnings: BTreeSet<String>,
+}
+
+/// The counts at the moment since which the clock stands.
+struct Standstill {
+    time: u64,
+    since: Instant,
+    requests: u64,
+    clock_reads: u64,
+}
+
+enum Step {
+    Done,
+    /// It is not known yet whether the bot is idle.
+    Postponed,
+    End(Option<Problem>),
+}
+
+impl Controller {
+    /// Prepares the exchange and the environment for a bot that has not been started yet.
+    pub(super) fn new(
+        exchange: &Handles,
+        folder: &Path,
+        patience: Duration,
+        environment: &mut Environment,
+    ) -> Result<Controller> {
+        let start = exchange.player.clock().context("the recording is not played")?;
+        let clock = Arc::new(VirtualClock::create(
+            folder,
+            whole_milliseconds(start.time),
+            exchange.address.port(),
+        )?);
+        clock.variables().iter().for_each(|(name, value)| environment.set(name, value));
+        let (gateway, player) = (Arc::clone(&exchange.gateway), Arc::clone(&exchange.player));
+        gateway.scheduler.pacer.enable();
+        player.follower.get_or_init(|| {
+            Box::new(Follower {
+                gateway: Arc::downgrade(&gateway),
+                has_feed: !start.books.is_empty(),
+                clock: Arc::clone(&clock),
+            })
+        });
+        let tree = ProcessTree::new(GATEWAY_THREADS)
+            .context("--skip-idle cannot watch processes: use --speed or --lockstep")?;
+        let (flags, warnings) = Default::default();
+        Ok(Controller {
+            gateway,
+            player,
+            clock,
+            tree,
+            flags,
+            patience,
+            abandoned_responses: 0,
+            has_shown_notice: false,
+            warnings,
+        })
+    }
+
+    pub(super) fn start(self, bot: &BotProcess) -> Result<IdleSkipper> {
+        let (flags, ids, (sender, reports)) =
+            (Arc::clone(&self.flags), (bot.id(), bot.guard_id()), channel());
+        let thread = thread::Builder::new()
+            .name("skip idle".to_owned())
+            .spawn(move || self.run(ids, sender))?;
+        Ok(IdleSkipper { thread: Some(thread), flags, reports })
+    }
+
+    fn run(mut self, ids: (u32, Option<u32>), sender: Sender<Report>) {
+        let problem = self.play(ids);
+        if self.clock.usage().has_alarm {
+            self.warnings
+                .insert("The bot has set an alarm signal, which stays on real time.".to_owned());
+        }
+        let _ = sender.send((problem, std::mem::take(&mut self.warnings)));
+        drop(sender);
+        while !self.flags.is_dropped.load(Ordering::Acquire) {
+            thread::sleep(POLL_INTERVALS.1);
+            if self.flags.is_market_stopped.load(Ordering::Acquire) {
+                self.clock.advance_to(self.clock.now() + POLL_INTERVALS.1.as_nanos() as u64);
+                let _ = self.tree.is_asleep() && (self.deliver_messages() || self.expire_timer());
+            }
+        }
+    }
+
+    fn play(&mut self, ids: (u32, Option<u32>)) -> Option<Problem> {
+        let (mut standstill, mut last_step, mut first_try) =
+            (self.standstill(), Instant::now(), None);
+        while !self.flags.is_market_stopped.load(Ordering::Acquire) {
+            thread::sleep((last_step.elapsed() / 4).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1));
+            if self.is_idle() {
+                match self.step(ids, first_try.get_or_insert_with(Instant::now).elapsed()) {
+                    Step::Done => (last_step, first_try) = (Instant::now(), None),
+                    Step::Postponed => {}
+                    Step::End(problem) => return problem,
+                }
+            }
+            if standstill.time != self.clock.now() {
+                standstill = self.standstill();
+            } else if let Some(cause) = self.never_waits(&standstill) {
+                return Some(Problem::Uncontrolled(cause));
+            }
+        }
+        None
+    }
+
+    fn standstill(&self) -> Standstill {
+        let (requests, clock_reads) =
+            (self.gateway.scheduler.activity.requests(), self.clock.usage().clock_reads);
+        Standstill { time: self.clock.now(), since: Instant::now(), requests, clock_reads }
+    }
+
+    fn is_idle(&mut self) -> bool {
+        let pacer = &self.gateway.scheduler.pacer;
+        pacer
+            .idle_count()
+            .is_some_and(|count| self.tree.is_asleep() && pacer.idle_count() == Some(count))
+    }
+
+    /// Called while all is idle. `postponed` is how long ago this step was first tried.
+    fn step(&mut self, (leader, guard): (u32, Option<u32>), postponed: Duration) -> Step {
+        if self.deliver_messages() {
+            return Step::Done;
+        } else if !self.tree.has_process(leader) {
+            return Step::Postponed;
+        }
+        match self.uncontrolled_part(guard) {
+            Some(cause) if postponed > VERDICT_TIME => {
+                return Step::End(Some(Problem::Uncontrolled(cause)));
+            }
+            Some(_) => return Step::Postponed,
+            None if self.awaits_other_server(postponed) => return Step::Postponed,
+            None if self.expire_timer() => return Step::Done,
+            None => {}
+        }
+        if self.player.clock().is_none_or(|it| it.next.is_none()) {
+            return Step::End(
+                (self.gateway.scheduler.activity.requests() == 0)
+                    .then_some(Problem::NeverConnected),
+            );
+        }
+        let deadline =
+            self.clock.next_timer(&self.tree).map(|it| it.deadline.div_ceil(MILLISECOND_NS));
+        if deadline.is_none()
+            && !self.gateway.scheduler.pacer.has_queues()
+            && postponed < BLOCKED_TIME
+        {
+            return Step::Postponed;
+        }
+        self.run_market(deadline);
+        // Nothing has reached the bot, so it is still idle.
+        let _ = self.flags.is_market_stopped.load(Ordering::Acquire)
+            || self.deliver_messages()
+            || self.expire_timer();
+        Step::Done
+    }
+
+    fn deliver_messages(&self) -> bool {
+        self.gateway
+            .scheduler
+            .pacer
+            .paused_output()
+            .map(|it| it.set_pacing(Pacing::Released))
+            .is_some()
+    }
+
+    fn expire_timer(&self) -> bool {
+        let due = self.clock.next_timer(&self.tree).filter(|it| it.deadline <= self.clock.now());
+        due.map(|it| self.clock.expire(it)).is_some()
+    }
+
+    fn run_market(&self, until_ms: Option<u64>) {
+        let (sender, response) = sync_channel(1);
+        self.player.move_clock(
+            ClockRequest::until_message(until_ms),
+            Box::new(move |it| drop(sender.send(it))),
+        );
+        while response.recv_timeout(POLL_INTERVALS.1).is_err()
+            && !self.flags.is_market_stopped.load(Ordering::Acquire)
+        {}
+    }
+
+    /// Returns the reason why a part of the bot would miss the time that is skipped.
+    fn uncontrolled_part(&mut self, guard: Option<u32>) -> Option<String> {
+        for process in self.clock.real_clock_processes(&mut self.tree, guard) {
+            let name = process.name;
+            if !process.is_auxiliary {
+                return Some(format!(
+                    "`{name}` is a static or Go program, or cannot load $LD_PRELOAD"
+                ));
+            }
+            self.warnings.insert(format!(
+                "`{name}` kept the real clock. That is harmless unless it times the bot's trades."
+            ));
+        }
+        self.clock
+            .usage()
+            .has_timerfd
+            .then(|| "it uses timerfd, whose timers stay on real time".to_owned())
+    }
+
+    fn awaits_other_server(&mut self, postponed: Duration) -> bool {
+        let awaited = self.clock.usage().awaited_responses;
+        if awaited > self.abandoned_responses {
+            if postponed < RESPONSE_TIMEOUT {
+                return true;
+            }
+            let text = "The clock moved on while the bot waited for another server, so another run may differ.";
+            self.warnings.insert(text.to_owned());
+        }
+        self.abandoned_responses = awaited;
+        false
+    }
+
+    /// Returns the reason if the bot keeps the clock from ever moving.
+    fn never_waits(&mut self, before: &Standstill) -> Option<String> {
+        let (stood, now) = (before.since.elapsed(), self.standstill());
+        if stood > NOTICE_TIME && !std::mem::replace(&mut self.has_shown_notice, true) {
+            notice(
+                "the clock stands until the bot waits; a bot that never waits needs --speed or --lockstep",
+            );
+        }
+        let (requests, seconds) = (now.requests - before.requests, stood.as_secs());
+        match () {
+            () if stood > self.patience => {
+                Some(format!("it has not waited for {seconds} s, the limit of --patience"))
+            }
+            () if stood < VERDICT_TIME => None,
+            () if requests > REQUESTS_MAX => {
+                Some(format!("it never waits, and has sent {requests} requests at one time"))
+            }
+            () if (now.clock_reads - before.clock_reads) / seconds > CLOCK_READS_PER_SECOND_MAX => {
+                Some("it never waits, but reads its clock in a loop".to_owned())
+            }
+            () => None,
+        }
+    }
+}
+
+impl IdleSkipper {
+    /// Makes sure that it sends no more clock requests. Returns the warnings that have not been reported yet.
+    pub(super) fn stop_market(&self) -> BTreeSet<String> {
+        self.flags.is_market_stopped.store(true, Ordering::Release);
+        self.reports.recv().unwrap_or_default().1
+    }
+}
+
+impl Drop for IdleSkipper {
+    fn drop(&mut self) {
+        self.stop_market();
+        self.flags.is_dropped.store(true, Ordering::Release);
+        drop(self.thread.take().map(JoinHandle::join));
+    }
+}
+
+struct Follower {
+    gateway: Weak<Gateway>,
+    has_feed: bool,
+    clock: Arc<VirtualClock>,
+}
+
+impl ClockFollower for Follower {
+    fn clock_moved(&self, time: Stamp) {
+        self.clock.advance_to(whole_milliseconds(time));
+    }
+
+    fn next_message(&self, next_update: Stamp) -> Option<Stamp> {
+        let gateway = self.gateway.upgrade().filter(|it| it.scheduler.pacer.has_queues())?;
+        gateway.views().apis.each().map(|api| api.next_message(next_update)).min()
+    }
+
+    fn has_message(&self) -> bool {
+        self.gateway.upgrade().is_some_and(|gateway| {
+            // The gateway would read the recorded feed only at its next real timer.
+            while self.has_feed && gateway.views().pump_feed() {}
+            gateway.scheduler.pacer.paused_output().is_some()
+        })
+    }
+}
+
+fn whole_milliseconds(time: Stamp) -> u64 {
+    time.0 - time.0 % MILLISECOND_NS
+}

@@ -1,0 +1,153 @@
+//! Carries connections from the ports inside the namespaces to the exchange. It ends TLS itself, so the exchange
+//! needs no certificate for Binance's names.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::os::fd::OwnedFd;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use platform::linux::disable_pacing;
+use rustix::net::{self, AddressFamily, SocketType};
+use tokio::io::{AsyncRead, AsyncWrite, copy_bidirectional_with_sizes};
+use tokio::net::unix::pipe;
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
+use super::target::Target;
+
+const WEB_PORTS: [u16; 2] = [443, 9443];
+const FIX_PORT: u16 = 9000;
+/// The beginnings of host names, and the variables with the addresses behind them. The first match counts.
+const SERVICES: [(&str, &str); 4] =
+    [("fix-oe.", "FIX_OE"), ("fix-dc.", "FIX_DC"), ("fix-md.", "FIX_MD"), ("", "BASE_HTTP")];
+/// The first byte of every TLS connection.
+const TLS_HANDSHAKE: u8 = 0x16;
+const BUFFER_BYTES: usize = 64 * 1024;
+const BACKLOG: i32 = 1_024;
+
+#[derive(Default)]
+struct Route {
+    /// It is one of Binance's ports, where TLS is ended.
+    ends_tls: bool,
+    /// Where other connections go: to the first of these addresses that accepts them.
+    unchanged: Vec<SocketAddr>,
+}
+
+pub(super) struct Relay {
+    routes: BTreeMap<SocketAddr, Route>,
+    services: [(&'static str, Vec<SocketAddr>); 4],
+    acceptor: tls::Acceptor,
+}
+
+impl Relay {
+    pub(super) fn new(
+        target: &Target,
+        forwarded: &[u16],
+        identity: tls::Identity,
+    ) -> Result<Relay> {
+        let mut routes = BTreeMap::<SocketAddr, Route>::new();
+        for port in WEB_PORTS.into_iter().chain([FIX_PORT]) {
+            routes.entry((Ipv4Addr::LOCALHOST, port).into()).or_default().ends_tls = true;
+        }
+        for address in target.all_addresses().filter(|it| it.ip().is_loopback()) {
+            routes.entry(address).or_default().unchanged = vec![address];
+        }
+        for &port in forwarded {
+            ensure!(
+                !WEB_PORTS.contains(&port),
+                "--forward {port}: Binance's names use this port; give the server another"
+            );
+            let both = [(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()];
+            routes.extend(both.map(|it| (it, Route { ends_tls: false, unchanged: both.to_vec() })));
+        }
+        let services = SERVICES.map(|(host, variable)| (host, target.addresses(variable)));
+        Ok(Relay { routes, services, acceptor: tls::Acceptor::new(tls::Mode::Both, identity) })
+    }
+
+    pub(super) fn addresses(&self) -> Vec<SocketAddr> {
+        self.routes.keys().copied().collect()
+    }
+
+    /// Serves the listeners until `exit` is readable.
+    pub(super) fn run(self, listeners: Vec<OwnedFd>, exit: OwnedFd) -> Result<()> {
+        let relay = Arc::new(self);
+        gateway::server::runtime()?.block_on(async {
+            for listener in listeners {
+                tokio::spawn(Arc::clone(&relay).accept(TcpListener::from_std(listener.into())?));
+            }
+            Ok(pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?)
+        })
+    }
+
+    async fn accept(self: Arc<Self>, listener: TcpListener) {
+        loop {
+            match listener.accept().await {
+                Ok((client, _)) => drop(tokio::spawn(Arc::clone(&self).serve(client))),
+                // It may be out of file descriptors.
+                Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+            }
+        }
+    }
+
+    /// A connection that the exchange resets or refuses is reset for the client too.
+    async fn serve(self: Arc<Self>, mut client: TcpStream) -> io::Result<()> {
+        client.set_nodelay(true)?;
+        let (route, mut first) = (&self.routes[&client.local_addr()?], [0]);
+        if !route.ends_tls || client.peek(&mut first).await? == 0 || first != [TLS_HANDSHAKE] {
+            return carry(&mut client, &route.unchanged)
+                .await
+                .or_else(|_| client.set_zero_linger());
+        }
+        let handshake = self.acceptor.handshake(client, Duration::MAX, async {}).await;
+        let (mut client, _) = handshake.inspect_err(explain_distrust)?;
+        let host = client.get_ref().1.server_name().unwrap_or("");
+        let addresses =
+            self.services.iter().find(|it| host.starts_with(it.0)).map_or(&[][..], |it| &it.1);
+        carry(&mut client, addresses).await.or_else(|_| client.get_ref().0.set_zero_linger())
+    }
+}
+
+fn explain_distrust(error: &io::Error) {
+    static ONCE: std::sync::Once = std::sync::Once::new();
+    if let Some(tls::rustls::Error::AlertReceived(_)) =
+        error.get_ref().and_then(|it| it.downcast_ref())
+    {
+        let text =
+            "the bot does not trust the certificate: name its file of trusted CAs with --ca-bundle";
+        ONCE.call_once(|| backtest::progress::notice(text));
+    }
+}
+
+async fn carry(
+    client: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    addresses: &[SocketAddr],
+) -> io::Result<()> {
+    for &address in addresses {
+        let Ok(socket) = socket_for(address) else { continue };
+        if let Ok(mut server) = TcpSocket::from_std_stream(socket.into()).connect(address).await {
+            server.set_nodelay(true)?;
+            return copy_bidirectional_with_sizes(client, &mut server, BUFFER_BYTES, BUFFER_BYTES)
+                .await
+                .map(drop);
+        }
+    }
+    Err(io::ErrorKind::ConnectionRefused.into())
+}
+
+pub(super) fn listen(address: SocketAddr) -> io::Result<OwnedFd> {
+    let socket = socket_for(address)?;
+    net::bind(&socket, &address)?;
+    net::listen(&socket, BACKLOG)?;
+    Ok(socket)
+}
+
+fn socket_for(address: SocketAddr) -> io::Result<OwnedFd> {
+    let family = if address.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
+    let socket = net::socket(family, SocketType::STREAM, None)?;
+    rustix::io::ioctl_fionbio(&socket, true)?;
+    // Only `--skip-idle` depends on it.
+    let _ = disable_pacing(&socket);
+    Ok(socket)
+}

@@ -1,0 +1,140 @@
+//! The exchange that an isolated command reaches, with its addresses and keys.
+
+use std::collections::BTreeMap;
+use std::env;
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use backtest::progress::notice;
+use certify::isolation::BotAccess;
+use client::{Process, this_program};
+use tempfile::TempDir;
+
+use crate::cli::Settings;
+use crate::commands::load;
+use crate::contact::reachable;
+
+const START_TIMEOUT: Duration = Duration::from_secs(120);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The variables with addresses. Those of a cluster's nodes add a number.
+const ADDRESS_VARIABLES: [&str; 4] = ["BASE_HTTP", "FIX_OE", "FIX_DC", "FIX_MD"];
+
+pub(super) type Variables = BTreeMap<String, String>;
+
+pub(super) struct Target {
+    variables: Variables,
+    /// A temporary demo and its shared memory. It is killed on drop.
+    _demo: Option<(Process, TempDir)>,
+}
+
+impl Target {
+    pub(super) fn open(settings: &Settings, url: Option<&str>, folder: &Path) -> Result<Target> {
+        let variables = match (url, &settings.data) {
+            (Some(url), _) => of_url(url.trim_end_matches('/'))?,
+            (None, Some(data)) if data.join("demo.env").exists() => of_demo(data)?,
+            (None, Some(data)) => {
+                ensure!(
+                    data.join("log").is_dir(),
+                    "--data {} is no data folder: leave it out for a temporary demo",
+                    data.display()
+                );
+                of_url(&format!("http://{}", reachable(load(settings, None)?.local.listen)))?
+            }
+            (None, None) => return start_demo(settings, folder),
+        };
+        let target = Target { variables, _demo: None };
+        let addresses = target.addresses("BASE_HTTP");
+        let first = addresses.first().context("demo.env has no BASE_HTTP: start the demo again")?;
+        if addresses.iter().all(|it| TcpStream::connect_timeout(it, CONNECT_TIMEOUT).is_err()) {
+            // A test may start its bot during a restart.
+            ensure!(
+                url.is_some(),
+                "no exchange responds on {first}: start it, or give its address with --url"
+            );
+            notice(&format!(
+                "no exchange responds on {first}: the bot's connections fail until it is started"
+            ));
+        }
+        Ok(target)
+    }
+
+    /// The address in this variable, and then those of the nodes of a cluster.
+    pub(super) fn addresses(&self, name: &str) -> Vec<SocketAddr> {
+        let of_nodes = (1..).map_while(|number| self.variables.get(&format!("{name}_{number}")));
+        self.variables
+            .get(name)
+            .into_iter()
+            .chain(of_nodes)
+            .filter_map(|it| address_of(it))
+            .collect()
+    }
+
+    pub(super) fn all_addresses(&self) -> impl Iterator<Item = SocketAddr> {
+        ADDRESS_VARIABLES.into_iter().flat_map(|name| self.addresses(name))
+    }
+
+    pub(super) fn variable(&self, name: &str) -> Option<String> {
+        self.variables.get(name).cloned().or_else(|| env::var(name).ok())
+    }
+
+    /// Adds the key and the secret under the names that the user has given.
+    pub(super) fn variables_for(&self, access: &BotAccess) -> Result<Variables> {
+        let mut variables = self.variables.clone();
+        for (names, source) in [(&access.key_env, "KEY_A"), (&access.secret_env, "SECRET_A")] {
+            for name in names {
+                let value = self.variable(source).with_context(|| {
+                    format!("there is no {source} for {name}: export it, or use a demo")
+                })?;
+                variables.insert(name.clone(), value);
+            }
+        }
+        Ok(variables)
+    }
+}
+
+fn address_of(url: &str) -> Option<SocketAddr> {
+    url.trim_start_matches("http://").to_socket_addrs().ok()?.min_by_key(SocketAddr::is_ipv6)
+}
+
+/// The other addresses in the environment count only if they belong to this one.
+fn of_url(url: &str) -> Result<Variables> {
+    let address = address_of(url)
+        .with_context(|| format!("--url {url}: expected http://HOST:PORT with a known host"))?;
+    let is_exported = env::var("BASE_HTTP").is_ok_and(|it| it == url);
+    let all =
+        env::vars_os().filter_map(|(name, it)| name.into_string().ok().zip(it.into_string().ok()));
+    let is_address = |name: &str| ADDRESS_VARIABLES.iter().any(|it| name.starts_with(it));
+    let mut variables = Variables::from_iter(all.filter(|it| is_exported && is_address(&it.0)));
+    variables.insert("BASE_HTTP".to_owned(), format!("http://{address}"));
+    variables.insert("BASE_WS".to_owned(), format!("ws://{address}"));
+    Ok(variables)
+}
+
+fn of_demo(data: &Path) -> Result<Variables> {
+    let file = data.join("demo.env");
+    let read = cli_support::open::Variables::read(&file);
+    Ok(read.with_context(|| file.display().to_string())?.values)
+}
+
+fn start_demo(settings: &Settings, folder: &Path) -> Result<Target> {
+    let (data, memory) = (folder.join("data"), platform::memory_folder("outcry-exec-")?);
+    let mut command = Command::new(this_program());
+    command.args(["serve", "--demo", "--listen", "127.0.0.1:0", "--data"]).arg(&data);
+    let own = [
+        format!("data.runtime_directory={}", memory.path().display()),
+        "demo.extras=tls,fix".to_owned(),
+    ];
+    command.args(own.iter().chain(&settings.set).flat_map(|it| ["--set", it]));
+    command.args(settings.config.iter().flat_map(|it| [Path::new("--config"), it]));
+    let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
+    process
+        .wait_until_ready(START_TIMEOUT)
+        .map_err(|it| anyhow!("the temporary demo {}", it.to_string().trim_end()))?;
+    let variables = of_demo(&data)?;
+    let address = variables.get("BASE_HTTP").context("the demo has no address")?;
+    notice(&format!("a temporary demo runs on {address}"));
+    Ok(Target { variables, _demo: Some((process, memory)) })
+}
