@@ -35,4 +35,6 @@ jobs:
             ~/.cargo/registry
           key: ${{ matrix.mode }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ github.sha }}
           restore-keys: ${{ matrix.mode }}-${{ env.RUSTUP_TOOLCHAIN }}-
+      # For `outcry exec`.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.mode }}

@@ -1,5 +1,6 @@
 //! Benchmark of a backtest on one-minute candles: log size and CPU time for each candle, and memory at the end. The
-//! bot has three resting orders, and the clock runs either in one request or in one for each candle.
+//! bot has three resting orders, and the clock runs either in one request or in one for each candle. A second
+//! bot compares `--skip-idle` with lockstep.
 
 use std::fmt::Write;
 use std::fs;
@@ -9,10 +10,10 @@ use std::time::{Duration, Instant};
 use client::Rest;
 use drill::Venue;
 use protocol::random::Random;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::measurements::median;
-use crate::sandbox::Sandbox;
+use crate::sandbox::{Sandbox, outcry};
 use crate::{Result, machine};
 
 const TOKEN: &str = "the-token-of-the-backtest-bench";
@@ -67,6 +68,51 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     }
     let large = measure(None, 10 * candles, CANDLES_PER_RUN_MAX)?;
     print(&row("one run, ten times the file, this build", &[large]));
+    compare_modes(arguments, print)
+}
+
+/// Runs a Python bot under `outcry backtest`, sleeping and in lockstep.
+fn compare_modes(
+    &Arguments { candles, rounds, .. }: &Arguments,
+    print: &mut dyn FnMut(&str),
+) -> Result<()> {
+    let sandbox = Sandbox::new(None, "")?;
+    let file = sandbox.path("BTCUSDT-1m-2024-01.csv");
+    fs::write(&file, klines(candles + 1)?)?;
+    let (mut cpu_us, mut fills) = ([Vec::new(), Vec::new()], None);
+    for _ in 0..rounds {
+        for (mode, cpu_us) in ["--lockstep", "--skip-idle"].into_iter().zip(&mut cpu_us) {
+            let (mut command, before) = (outcry(None)?, machine::cpu_time_of_children());
+            command.arg("backtest").arg(&file).args([
+                mode,
+                "--json=-",
+                "--funds=USDT=100000000",
+                "--",
+            ]);
+            let output = command
+                .args([
+                    "python3",
+                    "-c",
+                    include_str!("sleeping_bot.py"),
+                    mode,
+                    &candles.to_string(),
+                ])
+                .output()?;
+            cpu_us.push((machine::cpu_time_of_children() - before).as_micros() as u64 / candles);
+            let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+            let expected = fills.get_or_insert_with(|| result["fillList"].clone());
+            if !output.status.success() || result["fills"] == 0 || result["fillList"] != *expected {
+                let printed = String::from_utf8_lossy(&output.stderr);
+                return Err(
+                    format!("{mode} failed, or had no fills or other fills: {printed}").into()
+                );
+            }
+        }
+    }
+    let [lockstep, sleeping] = cpu_us.map(|it| median(&it));
+    let ratio = sleeping as f64 / lockstep as f64;
+    print("\nCPU us for each candle of a Python bot and the exchange together, with equal fills");
+    print(&format!("lockstep {lockstep}, sleeping with --skip-idle {sleeping}, ratio {ratio:.2}"));
     Ok(())
 }
 

@@ -1,0 +1,82 @@
+"""`outcry exec` and `--isolate` lead Binance's URLs to the exchange, and nowhere else."""
+
+import signal
+import subprocess
+
+import pytest
+from support.paths import ROOT
+
+PING = "curl -fsS https://api.binance.com/api/v3/ping"
+NODE_CLIENTS = ["ccxt", "@binance/spot", "binance", "binance-api-node", "node-binance-api"]
+
+
+@pytest.mark.parametrize(
+    "bot",
+    [f"python3 clients.py {it}" for it in ["ccxt_rest", "ccxt_websocket", "python_binance", "binance_sdk"]]
+    + [f"node clients.mjs {it}" for it in NODE_CLIENTS],
+)
+def test_a_client_trades_at_its_default_urls(shell, bot):
+    printed = shell.run(f"HTTPS_PROXY=http://127.0.0.1:1 timeout 120 outcry exec -- {bot}")
+    assert "canceled" in printed.lower().splitlines()
+
+
+def test_the_host_name_selects_spot_or_futures(shell):
+    spot = "stream.binance.com:9443 stream.testnet.binance.vision demo-stream.binance.com"
+    futures = "fstream.binance.com stream.binancefuture.com demo-fstream.binance.com"
+    printed = shell.run(f"outcry exec -- python3 clients.py hosts {spot} {futures}")
+    assert "spot spot spot futures futures futures" in printed
+
+
+def test_another_server_is_reachable_only_if_it_is_forwarded(shell):
+    query = "bash -c 'exec 3<>/dev/tcp/127.0.0.1/5432 && echo >&3 && head -c1 <&3'"
+    assert "refused" in shell.run(f"python3 with_database.py outcry exec -- {query}", status=1)
+    assert shell.run(f"python3 with_database.py outcry exec --forward 5432 -- {query}").endswith("!")
+
+
+def test_it_uses_the_exchange_of_a_data_folder_and_changes_nothing_outside(shell):
+    shell.run(f"""
+        outcry serve --demo --no-bots --data data --set tls.mode=off --ready-file ready &
+        trap 'kill $!' EXIT
+        until [ -e ready ]; do kill -0 $!; done
+        . data/demo.env
+        outside() {{ cat /etc/hosts $(python3 -m certifi) /proc/self/mounts; }}
+        outside > before
+        mkfifo done
+        outcry exec --data data --key-env K --secret-env S -- sh -c 'echo $K $S $(id -u) $({PING}); cat done' | (
+            read inside; outside > during; : > done
+            [ "$inside" = "$KEY_A $SECRET_A 1000 {{}}" ])
+        cmp before during""")
+    assert "no exchange responds" in shell.run("outcry exec --data data -- true", status=125)
+
+
+def test_input_signals_and_the_exit_status_pass_through_and_nothing_is_left(shell):
+    shell.run("echo 7 | outcry exec -- sh -c 'read status; exit $status'", status=7)
+    assert "/dev/pts/" in shell.run("""python3 -c 'import pty; pty.spawn("outcry exec -- tty".split())' </dev/null""")
+    assert "cannot start missing" in shell.run("outcry exec -- missing", status=127)
+    for sent in [signal.SIGTERM, signal.SIGKILL]:
+        with shell.start("exec outcry exec -- sh -c 'echo; exec tail -f /dev/null'", stderr=subprocess.PIPE) as bot:
+            bot.stdout.readline()
+            bot.send_signal(sent)
+            bot.communicate()
+        assert bot.returncode == -sent
+    assert not list((shell.folder / "tmp").iterdir())
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [("exec", 125), ("certify --isolate", 2), ("backtest BTCUSDT_1m.csv --isolate", 2), ("drill bot --isolate", 1)],
+)
+def test_without_namespaces_the_bot_is_not_run(shell, command, status):
+    # The limit belongs to the new user namespace alone.
+    script = f"echo 0 > /proc/sys/user/max_user_namespaces; outcry {command} -- touch ran"
+    assert "sysctl user.max_user_namespaces=" in shell.run(f"unshare --map-root-user sh -ec '{script}'", status)
+    assert not (shell.folder / "ran").exists()
+
+
+def test_a_fixture_starts_an_isolated_bot(shell):
+    (shell.folder / "test_bot.py").write_text("""
+def test_bot(exchange):
+    assert exchange.start_bot(["python3", "clients.py", "binance_sdk"], isolate=True).wait() == 0
+    assert len(exchange.requests("order.place")) == 1
+""")
+    shell.run(f"OUTCRY_BINARY=$PWD/outcry PYTHONPATH={ROOT}/packages/python/src pytest -p outcry.fixture test_bot.py")
