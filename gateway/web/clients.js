@@ -6,6 +6,8 @@ const ws = http.replace(/^http/, 'ws');
 
 /** @type {Record<string, string>} */
 const LINES = {
+  'any bot': `# Binance's URLs lead here, and nothing else is reachable. It needs Linux.
+outcry exec --url http://${location.hostname}:${location.port || 80} -- python3 bot.py`,
   ccxt: `http, ws = "${http}", "${ws}"
 # Replace every URL, or some calls go to the real Binance.
 def local(url):
@@ -17,18 +19,6 @@ def local(url):
 api = exchange.urls["api"] = local(exchange.urls["api"])
 if "ws" in api:
     api["ws"]["spot"] += "/stream"`,
-  'python-binance': `class Outcry(AsyncClient):
-    API_URL = "${http}/api"
-    MARGIN_API_URL = "${http}/sapi"
-    FUTURES_URL = "${http}/fapi"
-    WS_API_URL = "${ws}/ws-api/v3"
-    WS_FUTURES_URL = "${ws}/ws-fapi/v1"
-
-class Sockets(BinanceSocketManager):
-    STREAM_URL = FSTREAM_URL = "${ws}/"`,
-  'official Python': `ConfigurationRestAPI(..., base_path="${http}")
-ConfigurationWebSocketAPI(..., stream_url="${ws}/ws-api/v3")
-ConfigurationWebSocketStreams(stream_url="${ws}")`,
   curl: `curl "${http}/api/v3/depth?symbol=BTCUSDT&limit=5"
 curl -N "${http}/stream/sse?streams=btcusdt@trade"`,
 };
@@ -45,6 +35,6 @@ export function clients() {
   );
   const take = h('button', { type: 'button', class: 'small' }, 'Copy');
   take.addEventListener('click', () => void copy(take, lines.textContent ?? ''));
-  choose('ccxt');
+  choose('any bot');
   return [h('div', { class: 'choice' }, ...buttons, h('span', { class: 'grow' }), take), lines];
 }

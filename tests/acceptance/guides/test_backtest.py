@@ -9,7 +9,7 @@ from support.manual import block, blocks
 from support.skips import skip
 
 PAGE = "docs/guides/backtest.md"
-FIRST, LOCKSTEP, UNMODIFIED_BOT, *OTHERS = (text for _, text in blocks(PAGE, "sh"))
+FIRST, LOCKSTEP, *OTHERS = (text for _, text in blocks(PAGE, "sh"))
 
 
 @pytest.fixture(autouse=True)
@@ -45,10 +45,11 @@ def test_two_runs_in_lockstep_have_the_same_result(terminal):
         assert first[field] == second[field], field
 
 
-def test_an_unmodified_bot_trades_until_the_recording_ends(terminal):
+def test_a_bot_under_libfaketime_trades_until_the_recording_ends(terminal):
     if not any(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1")):
         skip("libfaketime", "it is not installed; .ci/tools installs it")
-    assert re.search(r"2024-03-20T23:5\S+ (buy|sell) ", terminal.run(UNMODIFIED_BOT, terminal.examples))
+    command = "outcry backtest BTCUSDT_1h.csv --from 2024-03-20T23:40 --speed 60 --isolate -- python3 limit_bot.py"
+    assert re.search(r"2024-03-20T23:5\S+ (buy|sell) ", terminal.run(command, terminal.examples))
 
 
 @pytest.mark.parametrize("commands", OTHERS, ids=str.strip)

@@ -10,7 +10,7 @@ from support.wait import until
 
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
-SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, IMBALANCE, PYTEST, BACKTEST = (
+SERVE, SECOND_TERMINAL, EXEC, BOT, DRILL, SERVE_FEEDS, IMBALANCE, PYTEST, BACKTEST = (
     text for _, text in blocks(PAGE, "sh") if not re.search("^(cargo|pip) ", text, re.M)
 )
 
@@ -22,6 +22,11 @@ def virtual_environment(terminal):
     (terminal.folder / ".venv/bin/activate").touch()
     # The installed wheel registers this plugin itself.
     terminal.env["PYTEST_PLUGINS"] = "outcry.fixture"
+
+
+def test_ccxt_gets_a_price_at_its_default_url(terminal):
+    with terminal.serve(SERVE):
+        assert float(terminal.run(EXEC)) > 0
 
 
 def test_the_websocket_bot_prints_its_execution_reports(terminal):
