@@ -30,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
 pub fn run(args: &cli::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let folder = tempfile::tempdir().context("cannot make a folder for the exchange")?;
-    let memory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir())?;
+    let memory = platform::memory_folder("outcry-bench-")?;
     let _exchange = start_exchange(folder.path(), memory.path(), &args.set)?;
     let data = folder.path().join("data");
     let venue = Venue::of(&data.join("demo.env"))?;

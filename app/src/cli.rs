@@ -226,7 +226,7 @@ pub enum Command {
     /// The exchange also does this automatically when it starts.
     Clean {
         /// Directory that contains the runtime folders
-        #[arg(long, value_name = "DIR", default_value = "/dev/shm", value_parser = path_parser())]
+        #[arg(long, value_name = "DIR", default_value_os_t = platform::shared_memory(), value_parser = path_parser())]
         shared_memory: PathBuf,
     },
     /// List the logs and snapshots in a data folder

@@ -1,7 +1,7 @@
 //! The subcommands that need a configuration: what `main` does for each.
 
 use std::io::{Write, stderr, stdout};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -177,7 +177,7 @@ pub(crate) fn node_options(local: &Local) -> Result<NodeOptions> {
         cluster: u128::from_le_bytes(random_bytes()?),
         cluster_config: cluster_config(local)?,
         storage: store::Disk::shared(),
-        shared_memory: local.runtime_directory.clone().unwrap_or_else(|| PathBuf::from("/dev/shm")),
+        shared_memory: local.runtime_directory.clone().unwrap_or_else(platform::shared_memory),
         regenerates_events: false,
         is_simulated: false,
     })

@@ -19,7 +19,6 @@ pub mod itch;
 pub mod load;
 pub mod logging;
 pub mod markets;
-pub mod nss;
 pub mod repair;
 pub mod repair_clock;
 pub mod report;

@@ -19,7 +19,7 @@ use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
 use outcry::{
     admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, load, logging, markets,
-    nss, repair, report, report_query, serve, top,
+    repair, report, report_query, serve, top,
 };
 use story::plain::{EscapingWriter, escaped};
 use tracing::warn;
@@ -35,7 +35,7 @@ const INTERRUPTED: i32 = 130;
 const GRACE_PERIOD: Duration = Duration::from_secs(2);
 
 fn main() -> ExitCode {
-    nss::look_up_without_plugins();
+    platform::nss::look_up_without_plugins();
     logging::init();
     let command = Cli::parse().command;
     // For these, 1 means that the bot has failed or that its run is incomplete.
@@ -75,6 +75,7 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
 /// Returns the exit status, which is 1 if the command completed but one of its checks failed.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
 fn run(command: Command) -> Result<u8> {
+    platform::check_choice()?;
     let out = &mut EscapingWriter(BufWriter::new(stdout()));
     let passed = match command {
         Command::Simulate(simulate) => {

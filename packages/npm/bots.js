@@ -55,7 +55,8 @@ export class Bot {
     try {
       if (this.process.pid !== undefined) process.kill(-this.process.pid, signal);
     } catch (error) {
-      if (/** @type {NodeJS.ErrnoException} */ (error).code !== 'ESRCH') throw error;
+      // macOS denies a signal to a group whose processes have all exited.
+      if (!['ESRCH', 'EPERM'].includes(/** @type {NodeJS.ErrnoException} */ (error).code ?? '')) throw error;
     }
   }
 }

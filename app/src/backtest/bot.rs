@@ -7,10 +7,11 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use backtest::faketime::{self, BotClock};
+use backtest::faketime::BotClock;
 use backtest::progress::forward_output;
 use certify::bot::{BotProcess, Destination, Environment};
 use performance::text::exact;
+use platform::faketime;
 use protocol::Amount;
 
 use super::clock::Schedule;

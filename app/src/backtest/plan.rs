@@ -5,12 +5,14 @@ use std::path::PathBuf;
 
 use anyhow::{Result, anyhow, ensure};
 use backtest::Mode;
-use client::faketime;
 use marketdata::mirror::Speed;
 use performance::text::exact;
+use platform::{faketime, require_linux};
 use protocol::Amount;
 
 use crate::markets::Markets;
+
+const ALTERNATIVES: &str = "use --speed 1, or let the bot move the clock with --lockstep";
 
 /// How one start of the exchange and the bot is run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +41,10 @@ impl Plan {
         );
         ensure!(!markets.mirror_bots, "a backtest has no other bots: leave --mirror-bots out");
         let (pace, reason) = match markets.speed {
-            _ if skips_idle => (Pace::SkipIdle, "--skip-idle was given".to_owned()),
+            _ if skips_idle => {
+                require_linux("--skip-idle", ALTERNATIVES)?;
+                (Pace::SkipIdle, "--skip-idle was given".to_owned())
+            }
             _ if markets.lockstep => (Pace::Lockstep, "--lockstep was given".to_owned()),
             Some(Speed::MAX) => {
                 return Err(anyhow!(
@@ -50,7 +55,10 @@ impl Plan {
             None if !markets.now => return Ok(Plan { pace: Pace::Undecided, ..Plan::lockstep() }),
             None => (Pace::RealTime, "--now was given without --speed".to_owned()),
             Some(Speed::REAL) => (Pace::RealTime, "--speed 1 was given".to_owned()),
-            Some(speed) => Plan::at(speed, faketime::find_library().map_err(|why| anyhow!(why))?),
+            Some(speed) => {
+                require_linux("this --speed", ALTERNATIVES)?;
+                Plan::at(speed, faketime::find_library().map_err(|why| anyhow!(why))?)
+            }
         };
         Ok(Plan { pace, reason })
     }

@@ -36,7 +36,7 @@ pub(super) fn run(
     let mut temporary = tempfile::Builder::new();
     temporary.prefix("outcry-backtest-");
     let folder = temporary.tempdir().context("cannot make a temporary folder: set TMPDIR")?;
-    let runtime = temporary.tempdir_in("/dev/shm").or_else(|_| temporary.tempdir_in(&folder))?;
+    let runtime = platform::memory_folder("outcry-backtest-")?;
     let data = options.data.clone().unwrap_or_else(|| folder.path().join("data"));
     let (mut thread, exchange) = venue::start(options, &plan, (&data, runtime.path()), stop)?;
     let ended = Run { options, exchange: &exchange, stop }.play(plan, &mut thread, folder.path());

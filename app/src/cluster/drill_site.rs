@@ -183,7 +183,7 @@ impl DrillCluster for LocalSite {
             NodeAction::SetEncryption(encryption) => node.encryption = Some(encryption),
             NodeAction::SetClock(offset_s) => {
                 ensure!(
-                    node.id().is_some_and(FakeClock::is_loaded_in),
+                    node.id().is_some_and(platform::faketime::is_loaded_in),
                     "node {number} did not load libfaketime: see {}",
                     node.log.display()
                 );

@@ -42,7 +42,8 @@ impl Machine {
         let data = std::path::absolute(&local.data_directory)?;
         // Under sudo, check for the invoking user and not for root.
         let sudo = std::env::var("SUDO_UID").ok();
-        let shared = local.runtime_directory.as_deref().map_or(Path::new("/dev/shm"), existing);
+        let usual = platform::shared_memory();
+        let shared = local.runtime_directory.as_deref().map_or(&*usual, existing);
         let space = rustix::fs::statvfs(shared).ok();
         // With this durability the newest segments of the logs are stored there too.
         let logs = if local.durability == Durability::Memory { local.segment_bytes } else { 0 };

@@ -49,6 +49,11 @@ const CHECKS: &[(&str, Check)] = &[
 /// False when something costs latency or safety here.
 pub fn doctor(args: &cli::Doctor, out: &mut dyn Write) -> Result<bool> {
     let local = load(&args.settings, None)?.local;
+    if let Err(error) =
+        platform::require_linux("checking the kernel", "use Linux where latency matters")
+    {
+        tracing::warn!("{error}");
+    }
     let run_checks = || -> Result<Vec<Finding>> {
         let machine = Machine::this(&local, certificate::check(&local, SystemTime::now()))?;
         Ok(CHECKS.iter().map(|(_, check)| check(&machine)).collect())

@@ -68,12 +68,7 @@ pub(super) fn mount(folder: &Path, bundles: &BTreeSet<PathBuf>) -> Result<()> {
 /// Finds the file of the Python package certifi, the only one that ccxt trusts. It looks in the Python of the
 /// program, in that of the path, and in the virtual environments that a script or `uv run` would activate.
 pub(super) fn certifi_bundles(program: &OsStr) -> BTreeSet<PathBuf> {
-    let file = match Path::new(program).components().count() {
-        1 => env::split_paths(&env::var_os("PATH").unwrap_or_default())
-            .map(|it| it.join(program))
-            .find(|it| it.is_file()),
-        _ => Some(program.into()),
-    };
+    let file = platform::process::find_program(program.into());
     let is_python =
         |it: &PathBuf| it.file_name().is_some_and(|it| it.to_string_lossy().starts_with("python"));
     let python =

@@ -40,6 +40,9 @@ type Setup = (PathBuf, Variables, Vec<SocketAddr>);
 
 /// Returns only for `--check`, or if the command was not started.
 pub fn exec(options: &Exec) -> Result<(), (u8, anyhow::Error)> {
+    let alternative = "change its URLs (docs/start/clients.md), or use a Linux container";
+    platform::require_linux("isolating a bot", alternative)
+        .map_err(|it| (NOT_ISOLATED, it.into()))?;
     if options.check {
         return enter_namespaces().map_err(|it| (NOT_ISOLATED, it));
     }

@@ -12,7 +12,7 @@ use cli_support::Signals;
 use cli_support::progress::Progress;
 use config::local::ReportSettings;
 use node::offline::Folder;
-use node::{DataDir, NodeFile, lower_priority, runtime_folder};
+use node::{DataDir, NodeFile, runtime_folder};
 use report::{Directive, InitialState, ReportHost, ReportStats, Source, Target, follow};
 use store::segment::LogKind;
 use store::{CursorKind, Cursors, Disk, Lock, Reporter};
@@ -40,7 +40,7 @@ pub fn run(args: &cli::RunReport, signals: &Signals) -> Result<Option<ReportStat
         return forget(data, &target).map(|()| None);
     }
     let source = source(data)?;
-    lower_priority();
+    platform::process::lower_thread_priority();
     let name = target.name();
     match source.is_over {
         true => {

@@ -11,7 +11,7 @@ use bus::Readers;
 use cli_support::progress::Progress;
 use config::LogFormat;
 use config::local::ReportSettings;
-use node::{DataDir, lower_priority};
+use node::DataDir;
 use report::{Directive, InitialState, ReportHost, Source, Target, follow};
 use store::Reporter;
 use tracing::{error, warn};
@@ -107,7 +107,7 @@ impl Drop for RunningReport {
 }
 
 fn run_report(source: Source, target: &Target, mut watch: ThreadWatch, failure: &OnceLock<String>) {
-    lower_priority();
+    platform::process::lower_thread_priority();
     if let Err(error) = follow(&source, target, &mut watch) {
         let text =
             failure.get_or_init(|| format!("the report has ended, the exchange goes on: {error}"));

@@ -13,7 +13,6 @@ use config::local::ReportSettings;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
 use gateway_core::state::{HistoryError, HistoryLink, HistoryStore};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
-use node::lower_priority;
 use protocol::command::AccountName;
 use protocol::instrument::Symbol;
 use protocol::{AccountId, Price, Stamp};
@@ -114,13 +113,8 @@ impl ReaderPool {
 
 impl HistoryLink for ReaderPool {
     fn exists(&self) -> bool {
-        let has_writer = || {
-            self.readers
-                .slots
-                .iter()
-                .flat_map(|it| it.list())
-                .any(|it| it.name == crate::report::NAME && it.process.is_alive())
-        };
+        let has_writer =
+            || self.readers.slots.as_ref().is_some_and(|it| it.has_living(crate::report::NAME));
         self.is_enabled || self.node.has_history_database() || has_writer() && self.knows_database()
     }
 
@@ -137,7 +131,7 @@ impl HistoryLink for ReaderPool {
 }
 
 fn serve_queries(source: &mut Source, queries: &Mutex<Receiver<QueuedQuery>>) {
-    lower_priority();
+    platform::process::lower_thread_priority();
     let mut kept = None;
     loop {
         // The thread that holds the lock waits for the next query.

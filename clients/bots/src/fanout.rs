@@ -10,6 +10,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use client::{Endpoint, SocketError, shown, unix_us};
+use platform::process::memory_bytes;
 use serde_json::json;
 use tls::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -20,7 +21,7 @@ use crate::connection::open_socket;
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
 use crate::scan::{number_after, text_after};
 use crate::session::SessionError;
-use crate::usage::{CpuTime, memory_bytes};
+use crate::usage::CpuTime;
 use crate::wire::{FrameReader, Opcode, push_frame, push_pong};
 
 /// The initial size of a subscriber's receive buffer.

@@ -25,5 +25,5 @@ pub use client::Credentials;
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
 pub use session::SessionError;
 pub use tls::client::trust;
-pub use usage::{CpuTime, memory_bytes};
+pub use usage::CpuTime;
 pub use wire::WireError;

@@ -5,7 +5,6 @@
 pub mod cluster;
 mod credentials;
 mod endpoint;
-pub mod faketime;
 mod outcome;
 mod port;
 mod process;
@@ -16,8 +15,9 @@ mod transport;
 pub use credentials::{Credentials, unix_ms, unix_us};
 pub use endpoint::{Endpoint, UrlError};
 pub use outcome::Outcome;
+pub use platform::process::this_program;
 pub use port::ReservedPort;
-pub use process::{Process, StartError, this_program};
+pub use process::{Process, StartError};
 pub use rest::{Response, Rest, encoded};
 pub use rustix::process::Signal;
 pub use socket::{Socket, SocketError, is_timeout, shown};

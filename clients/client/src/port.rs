@@ -1,17 +1,17 @@
 //! Ports that are known before their server starts.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
-use std::os::fd::OwnedFd;
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 
-use rustix::net::{self, AddressFamily, SocketFlags, SocketType};
+use socket2::{Domain, Socket, Type};
 
 /// A local port that stays reserved whether or not its server runs.
 #[derive(Debug)]
 pub struct ReservedPort {
     pub address: SocketAddr,
-    /// Bound but never listening: a server can bind the port too, but the OS does not hand it out.
-    _socket: OwnedFd,
+    /// Bound but never listening: a server can bind the port too, but the OS does not hand it out. Only Linux allows
+    /// that.
+    _socket: Option<Socket>,
 }
 
 impl ReservedPort {
@@ -22,11 +22,17 @@ impl ReservedPort {
     }
 
     pub fn at(address: SocketAddr) -> io::Result<ReservedPort> {
-        let family = if address.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
-        let socket = net::socket_with(family, SocketType::STREAM, SocketFlags::CLOEXEC, None)?;
-        net::sockopt::set_socket_reuseaddr(&socket, true)?;
-        net::bind(&socket, &address)?;
-        Ok(ReservedPort { address: net::getsockname(&socket)?.try_into()?, _socket: socket })
+        let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+        socket.set_reuse_address(true)?;
+        socket.bind(&address.into())?;
+        let address = socket.local_addr()?.as_socket().unwrap_or(address);
+        if platform::is_portable() {
+            // A closed connection has the same effect for half a minute.
+            socket.listen(1)?;
+            let _client = TcpStream::connect(address)?;
+            drop(socket.accept()?);
+        }
+        Ok(ReservedPort { address, _socket: (!platform::is_portable()).then_some(socket) })
     }
 }
 

@@ -5,17 +5,12 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
-use std::{env, io, thread};
+use std::{io, thread};
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(3);
-
-/// The path with which this program starts itself, even if its file has been replaced.
-pub fn this_program() -> PathBuf {
-    env::current_exe().ok().filter(|it| it.exists()).unwrap_or_else(|| "/proc/self/exe".into())
-}
 
 /// The reason why a server did not become ready, with its output.
 #[derive(Debug, thiserror::Error)]
@@ -175,8 +170,8 @@ mod tests {
         let mut process = serve("exec cat", folder.path());
         let interrupted = process.wait_until_ready_or(Duration::MAX, || true);
         assert!(matches!(interrupted, Err(StartError::NotReady(_))));
-        let entry = PathBuf::from(format!("/proc/{}", process.id()));
+        let id = Pid::from_child(&process.child);
         drop(process);
-        assert!(!entry.exists());
+        assert!(rustix::process::test_kill_process(id).is_err());
     }
 }

@@ -7,20 +7,16 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use rustix::event::{PollFd, PollFlags, poll};
-use rustix::fs::{CWD, Mode, OFlags, mkfifoat};
+use platform::wake::{make_pipe, open_pipe, wait_on_pipe, wake_pipe};
 use store::runtime::{ControlBlock, SLOTS, Watch, slots_in};
 
 fn file(runtime: &Path, slot: u8) -> PathBuf {
     runtime.join(format!("bell-{slot}"))
 }
 
-/// Opens the pipe for reading and writing, so that neither end sees an error when the other one exits.
 fn open(file: &Path, watch: &Watch) -> Result<OwnedFd> {
     watch.add(file)?;
-    let pipe =
-        rustix::fs::open(file, OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty());
-    pipe.with_context(|| format!("cannot open {}", file.display()))
+    open_pipe(file).with_context(|| format!("cannot open {}", file.display()))
 }
 
 /// An external producer's end of its wake-up pipe.
@@ -38,10 +34,7 @@ impl WakePipe {
         watch: &Watch,
     ) -> Result<WakePipe> {
         let file = file(runtime, slot);
-        if !file.exists() {
-            let made = mkfifoat(CWD, &file, Mode::RUSR | Mode::WUSR);
-            made.with_context(|| format!("cannot make {}", file.display()))?;
-        }
+        make_pipe(&file).with_context(|| format!("cannot make {}", file.display()))?;
         Ok(WakePipe { pipe: open(&file, watch)?, control, slot })
     }
 
@@ -54,10 +47,8 @@ impl WakePipe {
     /// Sleeps until events are published or `longest` has passed. Returns at once if `has_new_events` is true.
     pub fn wait(&self, has_new_events: impl FnOnce() -> bool, longest: Duration) {
         self.arm();
-        let mut pipe = [PollFd::new(&self.pipe, PollFlags::IN)];
-        if !has_new_events() && poll(&mut pipe, longest.try_into().ok().as_ref()) == Ok(1) {
-            // Bytes that remain in the pipe only cause a spurious wake-up.
-            let _ = rustix::io::read(&self.pipe, &mut [0; 256]);
+        if !has_new_events() {
+            wait_on_pipe(&self.pipe, longest);
         }
     }
 }
@@ -89,8 +80,7 @@ impl WakePipes {
     #[inline]
     pub fn wake_all(&self) {
         for pipe in slots_in(self.control.take_sleepers()).filter_map(|slot| self.pipe(slot)) {
-            // A full pipe already has a wake-up pending.
-            let _ = rustix::io::write(pipe, &[1]);
+            wake_pipe(pipe);
         }
     }
 

@@ -1,14 +1,21 @@
 //! Everything that is specific to an operating system. Other crates use only what Linux and macOS both have.
+//!
+//! Where Linux has a better way than POSIX, a Linux build contains both, and `OUTCRY_PLATFORM=portable` selects the
+//! one that macOS uses.
 
 pub mod detach;
+pub mod faketime;
 #[cfg_attr(not(target_os = "linux"), path = "not_linux.rs")]
 pub mod linux;
+pub mod nss;
+pub mod process;
 pub mod process_tree;
 #[path = "../preload/src/shared.rs"]
 mod shared;
+mod system;
 pub mod virtual_clock;
+pub mod wake;
 
-pub fn memory_folder(prefix: &str) -> std::io::Result<tempfile::TempDir> {
-    tempfile::TempDir::with_prefix_in(prefix, "/dev/shm")
-        .or_else(|_| tempfile::TempDir::with_prefix(prefix))
-}
+pub use system::{
+    boot_id, check_choice, is_portable, load_average, memory_folder, require_linux, shared_memory,
+};

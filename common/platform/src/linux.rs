@@ -6,10 +6,13 @@ use std::net::UdpSocket;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
+use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 use std::{fs, io, ptr};
 
 use rustix::process::{PidfdFlags, getegid, geteuid, getpid};
+use rustix::thread::futex;
+use rustix::time::{self, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
 /// Settings that forbid namespaces to users: name, the value that does, and one that allows them.
 const NAMESPACE_SETTINGS: [(&str, &str, &str); 3] = [
@@ -95,4 +98,29 @@ pub(crate) fn cpu_time_of(process: i32) -> Option<Duration> {
             && libc::clock_gettime(clock, &mut time) == 0
     };
     is_read.then(|| Duration::new(time.tv_sec as u64, time.tv_nsec as u32))
+}
+
+/// Makes a timer that is finer than a millisecond. It is read like a pipe: eight bytes each time it fires.
+pub fn precise_timer() -> io::Result<OwnedFd> {
+    Ok(time::timerfd_create(
+        TimerfdClockId::Monotonic,
+        TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC,
+    )?)
+}
+
+pub fn set_timer(timer: &OwnedFd, after: Duration) -> io::Result<()> {
+    // Zero would switch it off.
+    let it_value =
+        Timespec::try_from(after.max(Duration::from_nanos(1))).map_err(io::Error::other)?;
+    let once = Itimerspec { it_interval: Timespec::default(), it_value };
+    Ok(time::timerfd_settime(timer, TimerfdTimerFlags::empty(), &once).map(drop)?)
+}
+
+/// It may return early.
+pub(crate) fn futex_wait(word: &AtomicU32, value: u32, longest: Duration) {
+    let _ = futex::wait(word, futex::Flags::empty(), value, longest.try_into().ok().as_ref());
+}
+
+pub(crate) fn futex_wake(word: &AtomicU32) {
+    let _ = futex::wake(word, futex::Flags::empty(), 1);
 }

@@ -3,6 +3,7 @@
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
+use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
 fn unsupported<T>() -> io::Result<T> {
@@ -36,3 +37,15 @@ pub(crate) fn signal_thread(_process: i32, _thread: i32, _signal: i32) -> io::Re
 pub(crate) fn cpu_time_of(_process: i32) -> Option<Duration> {
     None
 }
+
+pub fn precise_timer() -> io::Result<OwnedFd> {
+    unsupported()
+}
+
+pub fn set_timer(_timer: &OwnedFd, _after: Duration) -> io::Result<()> {
+    unsupported()
+}
+
+pub(crate) fn futex_wait(_word: &AtomicU32, _value: u32, _longest: Duration) {}
+
+pub(crate) fn futex_wake(_word: &AtomicU32) {}

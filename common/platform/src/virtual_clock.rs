@@ -41,9 +41,9 @@ pub struct Usage {
 }
 
 /// The environment variable that loads a library before those that it names already.
-pub fn preloading(library: &Path) -> (String, String) {
+pub fn preloading(library: &Path) -> (&'static str, String) {
     let others = env::var("LD_PRELOAD").map(|it| format!(":{it}")).unwrap_or_default();
-    ("LD_PRELOAD".to_owned(), format!("{}{others}", library.display()))
+    ("LD_PRELOAD", format!("{}{others}", library.display()))
 }
 
 impl VirtualClock {
@@ -71,12 +71,12 @@ impl VirtualClock {
     }
 
     /// The environment variables of a process that is to use this clock.
-    pub fn variables(&self) -> [(String, String); 3] {
+    pub fn variables(&self) -> [(&'static str, String); 3] {
         [
             preloading(&self.file.with_extension("so")),
-            (VARIABLE.to_string_lossy().into_owned(), self.file.display().to_string()),
+            (VARIABLE.to_str().unwrap_or_default(), self.file.display().to_string()),
             // With io_uring, Node would sleep while the kernel works for it.
-            ("UV_USE_IO_URING".to_owned(), "0".to_owned()),
+            ("UV_USE_IO_URING", "0".to_owned()),
         ]
     }
 

@@ -140,13 +140,6 @@ impl Facts for DurableFacts {
     }
 }
 
-/// Returns the id of this boot of the machine, or 0 if the system provides none.
-pub fn boot_id() -> u128 {
-    let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    let digits: String = text.chars().filter(char::is_ascii_hexdigit).collect();
-    u128::from_str_radix(&digits, 16).unwrap_or(0)
-}
-
 #[cfg(test)]
 #[cfg(not(loom))]
 mod tests {
@@ -292,6 +285,6 @@ mod tests {
 
     #[test]
     fn the_boot_has_an_id() {
-        assert_eq!(boot_id(), boot_id());
+        assert_eq!(platform::boot_id(), platform::boot_id());
     }
 }

@@ -4,6 +4,7 @@
 use std::fs;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::storage::{Disk, Storage};
@@ -132,7 +133,7 @@ fn is_unused(folder: &Path, id: &str) -> bool {
         // No owner file: made by an older version. Cursors can be recreated, but a log must be kept.
         None => folder.join("log").exists() || is_new(folder),
     };
-    !is_needed && !is_mapped(folder)
+    !is_needed && !is_in_use(folder)
 }
 
 /// Whether the folder is so new that its owner file may still be written.
@@ -141,12 +142,15 @@ fn is_new(folder: &Path) -> bool {
     changed.is_ok_and(|at| at.elapsed().is_ok_and(|age| age < OWNER_FILE_DELAY))
 }
 
-/// Whether any process on this machine has mapped a file in the folder.
-fn is_mapped(folder: &Path) -> bool {
-    let Some(folder) = folder.to_str() else { return true };
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let maps = processes.map(|process| fs::read_to_string(process.path().join("maps")));
-    maps.flatten().any(|maps| maps.contains(folder))
+/// Keeps a folder `run` from being removed as a leftover until the result is dropped.
+pub(crate) fn mark_in_use(run: &Path) -> Option<Arc<fs::File>> {
+    fs::File::open(run).ok().filter(|it| it.lock_shared().is_ok()).map(Arc::new)
+}
+
+/// Releases up to 0.3 take no lock, but Linux shows their maps.
+fn is_in_use(folder: &Path) -> bool {
+    let is_locked = fs::File::open(folder.join("run")).is_ok_and(|it| it.try_lock().is_err());
+    is_locked || platform::process::is_mapped_by_any(folder)
 }
 
 fn size(folder: &Path) -> u64 {

@@ -142,7 +142,7 @@ mod tests {
     }
 
     fn spawn_holder(folder: &Path) -> Child {
-        let mut child = Command::new(std::env::current_exe().unwrap())
+        let mut child = Command::new(platform::process::this_program())
             .args(["--exact", "lock::tests::holder_process", "--nocapture"])
             .env(HOLDER_FOLDER, folder)
             .stdin(Stdio::piped())

@@ -57,6 +57,12 @@ impl Map {
         self.memory.len()
     }
 
+    /// A reference that ends when the memory is unmapped.
+    #[cfg(test)]
+    pub(crate) fn downgrade(&self) -> std::sync::Weak<MmapRaw> {
+        Arc::downgrade(&self.memory)
+    }
+
     /// Some bytes of the map; `None` beyond its end.
     ///
     /// The caller must only request bytes below a published cursor.
@@ -124,9 +130,9 @@ impl MapMut {
         }
     }
 
-    /// Returns the first half of the word at `offset` as a futex. The word must never be accessed as 64 bits.
+    /// Returns the first half of the word at `offset`. The word must never be accessed as 64 bits.
     #[inline]
-    pub(crate) fn futex(&self, offset: usize) -> &AtomicU32 {
+    pub(crate) fn half_word(&self, offset: usize) -> &AtomicU32 {
         // SAFETY: the four bytes lie inside an aligned word of the map and live as long as it does. Every
         // process accesses them atomically and with this size alone (the caller's promise).
         unsafe { AtomicU32::from_ptr(self.word(offset).as_ptr().cast()) }

@@ -37,7 +37,7 @@ use layout::{STAGES, SharedFile};
 /// The locations at which a runtime folder is searched for and created.
 #[derive(Clone, Debug)]
 pub struct RuntimeOptions {
-    /// A tmpfs, `/dev/shm` by default.
+    /// A tmpfs if the system has one.
     pub shared_memory: PathBuf,
     /// Where the folder goes when there is no room there, usually in the data folder.
     pub fallback: PathBuf,
@@ -45,7 +45,7 @@ pub struct RuntimeOptions {
     pub log_id: u128,
     /// Distinguishes the nodes of a cluster; `None` for a single node.
     pub node: Option<u32>,
-    /// The boot of the machine, see [`crate::durable::boot_id`].
+    /// The boot of the machine, see [`platform::boot_id`].
     pub boot_id: u128,
     /// The space needed for cursors, slots, caches, rings and in-memory logs.
     pub bytes_needed: u64,
@@ -54,11 +54,11 @@ pub struct RuntimeOptions {
 impl RuntimeOptions {
     pub fn new(fallback: &Path, log_id: u128) -> RuntimeOptions {
         RuntimeOptions {
-            shared_memory: PathBuf::from("/dev/shm"),
+            shared_memory: platform::shared_memory(),
             fallback: fallback.to_owned(),
             log_id,
             node: None,
-            boot_id: crate::durable::boot_id(),
+            boot_id: platform::boot_id(),
             bytes_needed: ((512 << 10) + COMMANDS_FILE.bytes + EVENTS_FILE.bytes) as u64,
         }
     }
@@ -189,7 +189,7 @@ impl Runtime {
 
     /// Opens the cursors for writing.
     pub fn cursors(&self) -> Result<Cursors, Error> {
-        Ok(Cursors { map: CURSORS_FILE.map_mut(&self.directory)? })
+        Cursors::open(&self.directory)
     }
 
     /// The command log's frame cache.

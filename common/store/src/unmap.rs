@@ -29,7 +29,6 @@ pub(crate) fn release(map: Map) {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
     use std::time::{Duration, Instant};
 
     use super::*;
@@ -38,9 +37,9 @@ mod tests {
     fn every_released_map_is_unmapped_even_when_the_queue_is_full() {
         let file = tempfile::NamedTempFile::new().unwrap();
         file.as_file().set_len(LARGE_BYTES as u64).unwrap();
-        let name = file.path().file_name().unwrap().to_str().unwrap();
-        let is_mapped = || fs::read_to_string("/proc/self/maps").unwrap().contains(name);
         let maps = [(); 4 * QUEUE_LENGTH_MAX].map(|()| Map::of(file.as_file()).unwrap());
+        let references = maps.each_ref().map(Map::downgrade);
+        let is_mapped = || references.iter().any(|it| it.strong_count() > 0);
         assert!(is_mapped());
         maps.into_iter().for_each(release);
         let deadline = Instant::now() + Duration::from_secs(60);

@@ -175,7 +175,7 @@ fn fill(
     }
     let durable = DurableFacts {
         identity,
-        boot_id: store::durable::boot_id(),
+        boot_id: platform::boot_id(),
         index: commands.index,
         position: commands.position,
         events_position: events.position,

@@ -42,7 +42,7 @@ pub use pipeline::idle::{IdleWaiter, WaitStrategy};
 pub use pipeline::ingest::Ingest;
 pub use pipeline::skips::Skips;
 pub use pipeline::stage::{OnPublished, OnSnapshot, Threads};
-pub use pipeline::threads::{RunningNode, lower_priority};
+pub use pipeline::threads::RunningNode;
 pub use pipeline::times::{CommandTimes, StageTimes};
 pub use recovery::command_log::begin_cluster;
 pub use recovery::comparison::Divergence;

@@ -76,7 +76,7 @@ fn fill(into: &Path, file: &NodeFile, facts: &SnapshotFacts, engine: &Engine) ->
     Snapshots::open(Disk::shared(), &data_dir.snapshots, identity)?.write(facts, &state(engine))?;
     let durable = DurableFacts {
         identity,
-        boot_id: store::durable::boot_id(),
+        boot_id: platform::boot_id(),
         index: facts.index,
         position: facts.commands_position,
         events_position: facts.events_position,

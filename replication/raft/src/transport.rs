@@ -19,16 +19,17 @@
 //! - Links are authenticated. They are encrypted if neither node has [`Encryption::Off`].
 
 use std::collections::VecDeque;
-use std::io::{self, ErrorKind, IoSlice, Read, Write};
+use std::io::{self, ErrorKind, IoSlice, PipeReader, PipeWriter, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ring::rand::{SecureRandom, SystemRandom};
-use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
-use rustix::net::{AddressFamily, SocketFlags, SocketType, connect, socket_with};
+use rustix::net::connect;
+use socket2::{Domain, Socket, Type};
 
 use crate::NodeId;
 use crate::codec::MESSAGE_LENGTH_MAX;
@@ -92,12 +93,18 @@ pub enum LinkEvent<'a> {
 
 /// Ends [`Transport::wait`], from any thread.
 #[derive(Debug, Clone)]
-pub struct TransportWaker(Arc<OwnedFd>);
+pub struct TransportWaker(Arc<WakePipe>);
+
+#[derive(Debug)]
+struct WakePipe {
+    reader: PipeReader,
+    writer: PipeWriter,
+}
 
 impl TransportWaker {
     pub fn wake(&self) {
-        // It fails only when it was woken 2^64 times already.
-        let _ = rustix::io::write(&*self.0, &1u64.to_ne_bytes());
+        // A full pipe already has a wake-up pending.
+        let _ = rustix::io::write(&self.0.writer, &[1]);
     }
 }
 
@@ -129,7 +136,9 @@ impl Transport {
         let is_other = |(node, _): &(NodeId, String)| *node != options.node;
         assert!(options.peers.iter().all(is_other), "a node has no link to itself");
         listener.set_nonblocking(true)?;
-        let waker = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
+        let (reader, writer) = io::pipe()?;
+        rustix::io::ioctl_fionbio(&reader, true)?;
+        rustix::io::ioctl_fionbio(&writer, true)?;
         let peer = |(node, name): &(NodeId, String)| Peer {
             node: *node,
             resolver: Resolver::new(name),
@@ -142,7 +151,7 @@ impl Transport {
             peers: options.peers.iter().map(peer).collect(),
             options,
             listener,
-            waker: TransportWaker(Arc::new(waker)),
+            waker: TransportWaker(Arc::new(WakePipe { reader, writer })),
             pending_links: Vec::new(),
             tls: TlsConfig::generate()?,
             random: SystemRandom::new(),
@@ -193,7 +202,7 @@ impl Transport {
         }
         let mut sources = vec![
             PollFd::new(&self.listener, PollFlags::IN),
-            PollFd::from_borrowed_fd(self.waker.0.as_fd(), PollFlags::IN),
+            PollFd::from_borrowed_fd(self.waker.0.reader.as_fd(), PollFlags::IN),
         ];
         let events =
             |has_output| if has_output { PollFlags::IN | PollFlags::OUT } else { PollFlags::IN };
@@ -220,7 +229,7 @@ impl Transport {
     ) -> Result<(), E> {
         let now = Instant::now();
         // The number of wake-ups does not matter.
-        let _ = rustix::io::read(&*self.waker.0, &mut [0; 8]);
+        let _ = rustix::io::read(&self.waker.0.reader, &mut [0; 1_024]);
         for peer in &mut self.peers {
             peer.receive(now, &mut self.chunk, &mut take)?;
         }
@@ -343,9 +352,8 @@ impl Transport {
 
 /// Begins to connect, and does not wait for it.
 fn begin_to_connect(address: &SocketAddr) -> io::Result<TcpStream> {
-    let family = if address.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
-    let flags = SocketFlags::NONBLOCK | SocketFlags::CLOEXEC;
-    let socket = socket_with(family, SocketType::STREAM, flags, None)?;
+    let socket = Socket::new(Domain::for_address(*address), Type::STREAM, None)?;
+    socket.set_nonblocking(true)?;
     match connect(&socket, address) {
         Ok(()) | Err(Errno::INPROGRESS) => Ok(TcpStream::from(socket)),
         Err(error) => Err(error.into()),

@@ -4,7 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::path::PathBuf;
 
 use clap::Args;
-use clients::memory_bytes;
+use platform::process::memory_bytes;
 use protocol::text::grouped;
 use random_market::Shape;
 use serde_json::{Value, json};

@@ -39,7 +39,7 @@ pub(crate) fn run(program: &Path, length: Duration, interrupted: &AtomicBool) ->
         command("serve --demo --listen 127.0.0.1:0 --set server.rate_limits=false --data", &data);
     let mut server = Process::serve(&mut serve, &folder.path().join("log"))?;
     server.wait_until_ready(TIMEOUT)?;
-    let has_clock = FakeClock::is_loaded_in(server.id());
+    let has_clock = platform::faketime::is_loaded_in(server.id());
     if !has_clock {
         println!("left out: the faster clock, which needs a dynamically linked binary");
     }

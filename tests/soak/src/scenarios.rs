@@ -268,7 +268,7 @@ fn write_byte(segment: &Path, byte: u8) -> Result<()> {
 fn wrong_clock(cluster: &mut Cluster) -> Result<()> {
     let [node, others @ ..] = cluster.shuffled(NODES);
     let [offset_s, ..] = cluster.shuffled([DAY_S, DAY_S, 20, -20, -DAY_S]);
-    let is_loaded = cluster.node(node).id().is_some_and(FakeClock::is_loaded_in);
+    let is_loaded = cluster.node(node).id().is_some_and(platform::faketime::is_loaded_in);
     let Some(clock) = cluster.node(node).clock.clone().filter(|_| is_loaded) else {
         cluster.leave_out("the wrong clock: it needs libfaketime and a dynamically linked binary");
         return Ok(());

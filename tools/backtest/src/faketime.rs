@@ -6,7 +6,7 @@
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{env, fs, io};
+use std::{fs, io};
 
 use certify::bot::Environment;
 use performance::mul_div;
@@ -28,8 +28,8 @@ impl BotClock {
     ) -> io::Result<BotClock> {
         let clock = BotClock { file: folder.join("faketime"), start };
         clock.set_speed(SCALE, Duration::ZERO)?;
-        let others = env::var("LD_PRELOAD").map(|it| format!(":{it}")).unwrap_or_default();
-        environment.set("LD_PRELOAD", &format!("{}{others}", library.display()));
+        let (preload, libraries) = platform::virtual_clock::preloading(library);
+        environment.set(preload, &libraries);
         environment.set("FAKETIME_TIMESTAMP_FILE", &clock.file.to_string_lossy());
         environment.set("FAKETIME_FMT", "%s");
         // The file is read at each call, the bot's children share its start, and files keep their real times.
@@ -52,13 +52,6 @@ fn setting(start: Stamp, speed: u64, elapsed: Duration) -> String {
     let origin = i128::from(start.0) + elapsed - mul_div(elapsed, speed.into(), SCALE.into());
     let (origin, second) = (origin.max(0), i128::from(SECOND_NS));
     format!("@{}.{:09} x{}\n", origin / second, origin % second, Amount(speed.into()))
-}
-
-/// Removes the shared memory that libfaketime leaves behind when this process does not exit by itself.
-pub fn remove_shared_memory(process: u32) {
-    for name in ["faketime_shm", "sem.faketime_sem"] {
-        let _ = fs::remove_file(format!("/dev/shm/{name}_{process}"));
-    }
 }
 
 #[cfg(test)]

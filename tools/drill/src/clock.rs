@@ -21,12 +21,13 @@ impl FakeClock {
 
     /// Finds libfaketime. Fails if it is not installed, or if this program cannot load it.
     pub fn library() -> Result<PathBuf> {
+        platform::require_linux("a wrong clock", "choose other faults")?;
         ensure!(
             !cfg!(target_feature = "crt-static"),
             "this binary is linked statically and cannot load libfaketime: use one that \
              `cargo build` or `cargo install` made"
         );
-        client::faketime::find_library().map_err(anyhow::Error::msg)?.context(
+        platform::faketime::find_library().map_err(anyhow::Error::msg)?.context(
             "libfaketime is not installed: on Debian or Ubuntu, run `sudo apt-get install libfaketime`",
         )
     }
@@ -39,8 +40,9 @@ impl FakeClock {
     }
 
     pub fn environment(&self) -> [(&'static str, OsString); 5] {
+        let (preload, libraries) = platform::virtual_clock::preloading(&self.library);
         [
-            ("LD_PRELOAD", self.library.clone().into()),
+            (preload, libraries.into()),
             ("FAKETIME_TIMESTAMP_FILE", self.file.clone().into()),
             ("FAKETIME_CACHE_DURATION", "1".into()),
             ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
@@ -54,11 +56,5 @@ impl FakeClock {
         let new = self.file.with_extension("new");
         let written = fs::write(&new, format!("{offset_s:+}")).and(fs::rename(&new, &self.file));
         written.with_context(|| format!("cannot write {}", self.file.display()))
-    }
-
-    /// False if the process has ignored the library, as a statically linked one does.
-    pub fn is_loaded_in(process: u32) -> bool {
-        fs::read_to_string(format!("/proc/{process}/maps"))
-            .is_ok_and(|it| it.contains("libfaketime"))
     }
 }

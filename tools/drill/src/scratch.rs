@@ -19,8 +19,8 @@ impl Scratch {
     pub(super) fn new() -> Result<Scratch> {
         let name = format!("outcry-drill-{}", std::process::id());
         let path = std::env::temp_dir().join(&name);
-        let shared = match Path::new("/dev/shm") {
-            memory if memory.is_dir() => memory.join(&name),
+        let shared = match platform::shared_memory() {
+            memory if memory.is_dir() && !platform::is_portable() => memory.join(&name),
             _ => path.join("shared"),
         };
         for folder in [&path, &shared] {

@@ -10,8 +10,6 @@ use std::time::Duration;
 
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Statement, TransactionBehavior};
-use rustix::fs::{CWD, FileType, Mode, mknodat};
-use rustix::io::Errno;
 
 use crate::database::{Database, Put};
 use crate::ddl::Dialect;
@@ -138,9 +136,11 @@ fn create_if_missing(path: &Path) -> io::Result<()> {
         // A symbolic link to a file that does not exist yet.
         return create_if_missing(&path.parent().unwrap_or(path).join(target));
     }
-    match mknodat(CWD, path, FileType::RegularFile, Mode::RUSR | Mode::WUSR, 0) {
-        Ok(()) | Err(Errno::EXIST) => Ok(()),
-        Err(error) => Err(error.into()),
+    // It is closed before it gets its name.
+    let closed = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?.into_temp_path();
+    match closed.persist_noclobber(path) {
+        Err(failed) if failed.error.kind() != io::ErrorKind::AlreadyExists => Err(failed.error),
+        _ => Ok(()),
     }
 }
 

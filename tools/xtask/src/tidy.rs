@@ -14,9 +14,13 @@ const UNSAFE_ALLOWED: &[&str] = &[
     "common/store/src/map.rs",
     "engine/src/prefetch.rs",
     "gateway/accounts/src/prefetch.rs",
-    "app/src/nss.rs",
     "common/platform/",
 ];
+/// The paths that may use what only one operating system has. `doctor` examines Linux, and the rest does not ship.
+const SYSTEM_SPECIFIC: &[&str] = &["common/platform/", "app/src/doctor/", "tests/", "tools/xtask/"];
+const SYSTEM_WORDS: &str = "target_os target_vendor libc nix core_affinity futex eventfd epoll inotify timerfd_create \
+    memfd_create pidfd_open mkfifoat mknodat pipe_with SocketFlags sched_setaffinity nice current_exe";
+const SYSTEM_STRINGS: [&str; 4] = ["\"/proc", "\"/sys", "\"/dev/shm", "\"LD_PRELOAD"];
 /// The paths where floats show progress or statistics, and never a price, a quantity or money.
 const FLOATS_ALLOWED: &[&str] = &[
     "tools/xtask/",
@@ -71,6 +75,7 @@ fn check_file(file: &File) -> Vec<Finding> {
     findings.extend(doc_examples(file));
     findings.extend(layout(file));
     findings.extend(unsafe_code(file));
+    findings.extend(system_specific(file));
     findings.extend(floats(file));
     findings.extend(default_hashers(file));
     findings.extend(impure(file));
@@ -79,7 +84,10 @@ fn check_file(file: &File) -> Vec<Finding> {
 
 fn check_tree(files: &[File]) -> Vec<Finding> {
     let mut findings = no_std_declared(files);
-    findings.extend(missing_paths(files, &[UNSAFE_ALLOWED, FLOATS_ALLOWED, PURE].concat()));
+    findings.extend(missing_paths(
+        files,
+        &[UNSAFE_ALLOWED, SYSTEM_SPECIFIC, FLOATS_ALLOWED, PURE].concat(),
+    ));
     findings.extend(decisions_linked(files));
     findings.extend(broken_links(files));
     findings.extend(structure::unused_dependencies(files));
@@ -172,6 +180,21 @@ fn unsafe_code(file: &File) -> Vec<Finding> {
     }
     let found = words(&file.code).filter(|(_, word)| *word == "unsafe");
     found.map(|(at, _)| file.finding(at, format!("unsafe outside {UNSAFE_ALLOWED:?}"))).collect()
+}
+
+fn system_specific(file: &File) -> Vec<Finding> {
+    if file.is_below(SYSTEM_SPECIFIC) || file.extension() != "rs" {
+        return Vec::new();
+    }
+    let listed = Vec::from_iter(SYSTEM_WORDS.split(' '));
+    let calls = words(&file.code).filter(|(_, word)| listed.contains(word));
+    let strings = SYSTEM_STRINGS.into_iter().flat_map(|it| file.text.match_indices(it));
+    let found = calls.chain(strings).filter(|(at, _)| !file.is_test(*at));
+    found
+        .map(|(at, text)| {
+            file.finding(at, format!("`{text}` depends on the system: move it to common/platform"))
+        })
+        .collect()
 }
 
 fn floats(file: &File) -> Vec<Finding> {
@@ -398,6 +421,13 @@ mod tests {
         check(unsafe_code, "common/store/src/log.rs", "a\nunsafe { b }", &[2]);
         check(unsafe_code, "common/store/src/map.rs", "unsafe { b }", &[]);
         check(unsafe_code, "common/store/src/log.rs", "#![deny(unsafe_code)] // unsafe", &[]);
+    }
+
+    #[test]
+    fn what_depends_on_the_system_stays_in_its_crate() {
+        let source = "futex::wait()\n// futex\nread(\"/proc/self\")";
+        check(system_specific, "common/store/src/log.rs", source, &[1, 3]);
+        check(system_specific, "common/platform/src/linux.rs", source, &[]);
     }
 
     #[test]

@@ -7,10 +7,11 @@
 //! `sleepers` and `rings` have a bit for each slot.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{Ordering, fence};
 use std::time::Duration;
 
-use rustix::thread::futex;
+use platform::wake::Parker;
 
 use super::layout::{CONTROL_BLOCK_FILE, LINE};
 use crate::error::Error;
@@ -47,11 +48,15 @@ pub enum StatusWord {
 #[derive(Clone, Debug)]
 pub struct ControlBlock {
     map: MapMut,
+    parker: Arc<Parker>,
 }
 
 impl ControlBlock {
     pub fn open(directory: &Path) -> Result<ControlBlock, Error> {
-        Ok(ControlBlock { map: CONTROL_BLOCK_FILE.map_mut(directory)? })
+        Ok(ControlBlock {
+            map: CONTROL_BLOCK_FILE.map_mut(directory)?,
+            parker: Arc::new(Parker::new(directory.join("wake-node"))),
+        })
     }
 
     #[inline]
@@ -80,26 +85,13 @@ impl ControlBlock {
 
     /// Parks the node for at most `longest`, unless `has_work` reports that work has arrived in the meantime.
     pub fn park_node(&self, has_work: impl FnOnce() -> bool, longest: Duration) {
-        let sleeps = self.map.futex(NODE_SLEEPS);
-        sleeps.store(1, Ordering::Relaxed);
-        // Pairs with the fence in `wake_node`: at least one side sees the other's store.
-        fence(Ordering::SeqCst);
-        if !has_work() {
-            // The node polls again however the wait ends.
-            let _ = futex::wait(sleeps, futex::Flags::empty(), 1, longest.try_into().ok().as_ref());
-        }
-        sleeps.store(0, Ordering::Relaxed);
+        self.parker.park(self.map.half_word(NODE_SLEEPS), has_work, longest);
     }
 
     /// Wakes the node after a push. Costs only a fence and a load unless the node is asleep.
     #[inline]
     pub fn wake_node(&self) {
-        fence(Ordering::SeqCst);
-        let sleeps = self.map.futex(NODE_SLEEPS);
-        if sleeps.load(Ordering::Relaxed) != 0 && sleeps.swap(0, Ordering::Relaxed) != 0 {
-            // If this fails, the node wakes at its timeout.
-            let _ = futex::wake(sleeps, futex::Flags::empty(), 1);
-        }
+        self.parker.unpark(self.map.half_word(NODE_SLEEPS));
     }
 
     /// Marks the producer in this slot as about to sleep. It must check for new events once more afterwards.

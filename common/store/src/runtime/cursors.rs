@@ -1,11 +1,14 @@
 //! The live cursors: the log position that each stage has reached.
 
+use std::fs::File;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use super::layout::{CURSORS_FILE, LINE};
 use crate::error::Error;
+use crate::leftovers::mark_in_use;
 use crate::map::{Map, MapMut};
 use crate::memory::{Memory, Words};
 
@@ -63,13 +66,18 @@ pub struct CursorPosition {
 /// ```
 #[derive(Clone, Debug)]
 pub struct Cursors {
-    pub(super) map: MapMut,
+    map: MapMut,
+    in_use: Option<Arc<File>>,
 }
 
 impl Cursors {
+    pub(super) fn open(directory: &Path) -> Result<Cursors, Error> {
+        Ok(Cursors { map: CURSORS_FILE.map_mut(directory)?, in_use: mark_in_use(directory) })
+    }
+
     /// Creates cursors that are private to this process, for tests and tools.
     pub fn anonymous() -> io::Result<Cursors> {
-        Ok(Cursors { map: MapMut::anonymous(CURSORS_FILE.bytes)? })
+        Ok(Cursors { map: MapMut::anonymous(CURSORS_FILE.bytes)?, in_use: None })
     }
 
     /// Moves a cursor. A reader that sees the new value also sees everything written before this call.
@@ -97,7 +105,7 @@ impl Cursors {
 
     /// The same cursors, only to be read.
     pub fn reader(&self) -> CursorsReader {
-        CursorsReader { map: self.map.share() }
+        CursorsReader { map: self.map.share(), _in_use: self.in_use.clone() }
     }
 }
 
@@ -105,12 +113,13 @@ impl Cursors {
 #[derive(Clone, Debug)]
 pub struct CursorsReader {
     map: Map,
+    _in_use: Option<Arc<File>>,
 }
 
 impl CursorsReader {
     /// Maps the cursors in a runtime folder.
     pub fn open(directory: &Path) -> Result<CursorsReader, Error> {
-        Ok(CursorsReader { map: CURSORS_FILE.map(directory)? })
+        Ok(CursorsReader { map: CURSORS_FILE.map(directory)?, _in_use: mark_in_use(directory) })
     }
 
     #[inline]

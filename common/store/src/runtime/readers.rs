@@ -1,7 +1,7 @@
 //! The reader slots, and the processes that hold them.
 
-use std::fs;
-use std::path::Path;
+use std::fs::File;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 
 use super::layout::{LINE, READER_SLOTS, READERS_FILE};
@@ -12,32 +12,20 @@ use crate::map::MapMut;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Process {
     pub pid: u32,
-    /// Clock ticks since boot.
+    /// Clock ticks since boot. It is 0 if the system does not tell it, and the reader holds a lock instead.
     pub start: u64,
 }
 
 impl Process {
     pub fn current() -> Process {
         let pid = std::process::id();
-        Process { pid, start: start_time(pid).unwrap_or(0) }
-    }
-
-    /// False if the pid does not exist, is a zombie or belongs to another process. No heartbeat is involved.
-    pub fn is_alive(&self) -> bool {
-        start_time(self.pid) == Some(self.start)
+        Process { pid, start: start_time(pid).filter(|_| !platform::is_portable()).unwrap_or(0) }
     }
 }
 
-/// Returns the start time of a running process.
+/// `None` if the pid does not exist or is a zombie.
 fn start_time(pid: u32) -> Option<u64> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The second field is the name in parentheses, which may hold anything.
-    let (_, fields) = stat.rsplit_once(')')?;
-    let mut fields = fields.split_ascii_whitespace();
-    let state = fields.next()?;
-    // Of the remaining fields, counted from the fourth, the start time is the 22nd.
-    let start: u64 = fields.nth(18)?.parse().ok()?;
-    (state != "Z" && state != "X").then_some(start & START_MASK)
+    platform::process::start_time(pid).map(|it| it & START_MASK)
 }
 
 /// The offset and the maximum length of the name in a slot. Longer names are truncated.
@@ -68,6 +56,7 @@ const START_MASK: u64 = (1 << (64 - START_SHIFT)) - 1;
 #[derive(Clone, Debug)]
 pub struct ReaderSlots {
     map: MapMut,
+    directory: PathBuf,
 }
 
 /// The contents of a reader slot.
@@ -85,7 +74,7 @@ pub struct ReaderFacts {
 impl ReaderSlots {
     /// Maps the slots in a runtime folder.
     pub fn open(directory: &Path) -> Result<ReaderSlots, Error> {
-        Ok(ReaderSlots { map: READERS_FILE.map_mut(directory)? })
+        Ok(ReaderSlots { map: READERS_FILE.map_mut(directory)?, directory: directory.to_owned() })
     }
 
     /// Claims a slot for this process, starting at `position`.
@@ -107,35 +96,55 @@ impl ReaderSlots {
         let claiming = owner_word(process, CLAIMING);
         let live = owner_word(process, LIVE);
         let (success, failure) = (Ordering::AcqRel, Ordering::Relaxed);
-        let claimed = |slot: &usize| {
-            let word = self.map.word(slot_offset(*slot));
-            word.compare_exchange(FREE, claiming, success, failure).is_ok()
+        let claim = |slot: usize| {
+            let lock = if process.start == 0 { Some(self.lock(slot)?) } else { None };
+            self.map
+                .word(slot_offset(slot))
+                .compare_exchange(FREE, claiming, success, failure)
+                .ok()?;
+            Some(ReaderSlot { map: self.map.clone(), slot, owner: live, lock })
         };
-        let slot = (0..READER_SLOTS).find(claimed)?;
-        let slot = ReaderSlot { map: self.map.clone(), slot, owner: live };
+        let slot = (0..READER_SLOTS).find_map(claim)?;
         slot.set_position(position, 0, 0);
         self.map.word(slot_offset(slot.slot)).store(live, Ordering::Release);
         Some(slot)
     }
 
+    /// `None` if a living reader holds the slot's lock.
+    fn lock(&self, slot: usize) -> Option<File> {
+        let file = File::create(self.directory.join(format!("reader-{slot}")));
+        file.ok().filter(|it| it.try_lock().is_ok())
+    }
+
     /// Frees the slots of dead processes and returns their number.
     pub fn reap(&self) -> u64 {
-        let mut freed = 0;
-        for slot in 0..READER_SLOTS {
-            let word = self.map.word(slot_offset(slot));
+        let is_freed = |slot: &usize| {
+            let word = self.map.word(slot_offset(*slot));
             let owner = word.load(Ordering::Acquire);
-            if owner & STATE_MASK == FREE || process_of(owner).is_alive() {
-                continue;
-            }
-            let (success, failure) = (Ordering::AcqRel, Ordering::Relaxed);
-            freed += u64::from(word.compare_exchange(owner, FREE, success, failure).is_ok());
+            let free =
+                || word.compare_exchange(owner, FREE, Ordering::AcqRel, Ordering::Relaxed).is_ok();
+            owner & STATE_MASK != FREE && self.if_dead(*slot, process_of(owner), free) == Some(true)
+        };
+        (0..READER_SLOTS).filter(is_freed).count() as u64
+    }
+
+    /// Runs `action` if the slot's process has ended. No heartbeat is involved.
+    fn if_dead<T>(&self, slot: usize, process: Process, action: impl FnOnce() -> T) -> Option<T> {
+        match process.start {
+            0 => self.lock(slot).map(|_lock| action()),
+            start => (start_time(process.pid) != Some(start)).then(action),
         }
-        freed
     }
 
     /// The slots that are taken.
     pub fn list(&self) -> Vec<ReaderFacts> {
         (0..READER_SLOTS).filter_map(|slot| self.facts(slot)).collect()
+    }
+
+    pub fn has_living(&self, name: &str) -> bool {
+        self.list()
+            .iter()
+            .any(|it| it.name == name && self.if_dead(it.slot, it.process, || ()).is_none())
     }
 
     /// The lowest position that a reader still needs; `None` without readers. Call `reap` first.
@@ -182,6 +191,7 @@ pub struct ReaderSlot {
     map: MapMut,
     slot: usize,
     owner: u64,
+    lock: Option<File>,
 }
 
 impl ReaderSlot {
@@ -215,6 +225,8 @@ impl Drop for ReaderSlot {
         let word = self.map.word(slot_offset(self.slot));
         // Fails only if the slot was reaped, and then it is no longer ours to free.
         let _ = word.compare_exchange(self.owner, FREE, Ordering::AcqRel, Ordering::Relaxed);
+        // A child process that another thread is starting would keep the lock until its exec.
+        let _ = self.lock.as_ref().map(File::unlock);
     }
 }
 
@@ -232,13 +244,15 @@ mod tests {
         Process { pid, start: 1 }
     }
 
-    fn slots() -> ReaderSlots {
-        ReaderSlots { map: MapMut::anonymous(READERS_FILE.bytes).unwrap() }
+    fn slots() -> (ReaderSlots, tempfile::TempDir) {
+        let (map, folder) =
+            (MapMut::anonymous(READERS_FILE.bytes).unwrap(), tempfile::tempdir().unwrap());
+        (ReaderSlots { map, directory: folder.path().to_owned() }, folder)
     }
 
     #[test]
     fn a_slot_records_what_its_reader_needs_until_dropped() {
-        let slots = slots();
+        let (slots, _folder) = slots();
         assert_eq!(slots.lowest_position(), None);
         let one = slots.claim(500).unwrap();
         let two = slots.claim(300).unwrap();
@@ -257,7 +271,7 @@ mod tests {
 
     #[test]
     fn sixty_four_readers_fit_and_the_dead_make_room() {
-        let slots = slots();
+        let (slots, _folder) = slots();
         let dead = dead();
         let mut held: Vec<ReaderSlot> = (0..60).map(|n| slots.claim(n).unwrap()).collect();
         for _ in 0..4 {
@@ -270,33 +284,36 @@ mod tests {
 
     #[test]
     fn a_process_of_the_same_pid_that_started_later_is_another_one() {
-        let slots = slots();
+        let (slots, _folder) = slots();
         let ours = Process::current();
-        let older = Process { start: ours.start - 1, ..ours };
+        let older = Process { start: ours.start.wrapping_sub(1), ..ours };
         std::mem::forget(slots.claim_for(older, 1).unwrap());
         let _alive = slots.claim(2).unwrap();
-        assert!(ours.is_alive() && !older.is_alive());
         assert_eq!(slots.reap(), 1);
         assert_eq!(slots.lowest_position(), Some(2));
     }
 
     #[test]
-    fn a_killed_process_is_dead_before_its_parent_waits_for_it() {
-        let mut child = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
-        let pid = child.id();
-        let process = Process { pid, start: start_time(pid).unwrap() };
-        assert!(process.is_alive());
+    fn a_reader_without_a_start_time_lives_until_its_process_is_killed() {
+        let (slots, _folder) = slots();
+        let mut slot = slots.claim_for(Process { pid: 1, start: 0 }, 7).unwrap();
+        let mut child = Command::new("cat")
+            .stdin(Stdio::piped())
+            .stdout(slot.lock.take().unwrap())
+            .spawn()
+            .unwrap();
+        assert_eq!((slots.reap(), slots.lowest_position()), (0, Some(7)));
         child.kill().unwrap();
-        while process.is_alive() {
+        while slots.reap() == 0 {
             std::thread::yield_now();
         }
+        assert_eq!(slots.lowest_position(), None);
         child.wait().unwrap();
-        assert!(!process.is_alive());
     }
 
     #[test]
     fn threads_never_share_a_slot() {
-        let slots = slots();
+        let (slots, _folder) = slots();
         std::thread::scope(|scope| {
             for _ in 0..4 {
                 scope.spawn(|| {

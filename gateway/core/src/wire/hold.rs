@@ -11,10 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use rustix::time::{
-    Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,
-    timerfd_settime,
-};
+use platform::linux::{precise_timer, set_timer};
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 use tokio::time::Instant;
@@ -37,11 +34,10 @@ type Held = VecDeque<(Instant, Weak<Outbox>)>;
 impl HoldTimer {
     /// Returns `None` if `longest` is zero or no timer can be created.
     pub fn new(longest: Duration) -> Option<HoldTimer> {
-        if longest.is_zero() {
+        if longest.is_zero() || platform::is_portable() {
             return None;
         }
-        let flags = TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC;
-        let timer = timerfd_create(TimerfdClockId::Monotonic, flags).ok()?;
+        let timer = precise_timer().ok()?;
         Some(HoldTimer {
             longest,
             timer,
@@ -82,7 +78,6 @@ impl HoldTimer {
     }
 
     async fn release_in_time(&self) -> io::Result<()> {
-        // A timer is read like a pipe: eight bytes each time it fires.
         let mut timer = pipe::Receiver::from_owned_fd_unchecked(self.timer.try_clone()?)?;
         self.is_running.store(true, Ordering::Relaxed);
         loop {
@@ -107,12 +102,7 @@ impl HoldTimer {
     }
 
     fn set(&self, deadline: Instant) -> io::Result<()> {
-        // Zero would switch it off.
-        let left = deadline.saturating_duration_since(Instant::now()).max(Duration::from_nanos(1));
-        let it_value = Timespec::try_from(left).map_err(io::Error::other)?;
-        let once = Itimerspec { it_interval: Timespec::default(), it_value };
-        timerfd_settime(&self.timer, TimerfdTimerFlags::empty(), &once)?;
-        Ok(())
+        set_timer(&self.timer, deadline.saturating_duration_since(Instant::now()))
     }
 }
 

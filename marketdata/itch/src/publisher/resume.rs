@@ -160,5 +160,5 @@ impl Log {
 }
 
 fn this_boot() -> Option<String> {
-    Some(store::durable::boot_id()).filter(|id| *id != 0).map(|id| format!("{id:032x}"))
+    Some(platform::boot_id()).filter(|id| *id != 0).map(|id| format!("{id:032x}"))
 }

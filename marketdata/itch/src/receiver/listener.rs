@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use protocol::random::Random;
 use rustix::event::{PollFd, PollFlags, Timespec};
-use rustix::net::{AddressFamily, SocketFlags, SocketType, sockopt};
+use socket2::{Domain, Socket, Type};
 
 use super::sequencer::{Need, Sequencer};
 use super::snapshot::fetch_snapshot;
@@ -59,10 +59,14 @@ pub struct Counts {
 
 /// Opens a non-blocking socket that receives one multicast group. Several programs can do that at once.
 pub fn join(group: SocketAddrV4, interface: Ipv4Addr) -> io::Result<UdpSocket> {
-    let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
-    let socket = rustix::net::socket_with(AddressFamily::INET, SocketType::DGRAM, flags, None)?;
-    sockopt::set_socket_reuseaddr(&socket, true)?;
-    sockopt::set_socket_recv_buffer_size(&socket, RECEIVE_BUFFER_BYTES)?;
+    let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
+    socket.set_nonblocking(true)?;
+    socket.set_reuse_address(true)?;
+    // Linux reduces a size above its limit, and macOS rejects it.
+    let mut size = RECEIVE_BUFFER_BYTES;
+    while size > 0 && socket.set_recv_buffer_size(size).is_err() {
+        size /= 2;
+    }
     // Bound to the group's address, it gets no packets of other groups with the same port.
     rustix::net::bind(&socket, &group)?;
     let socket = UdpSocket::from(socket);

@@ -189,7 +189,7 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
     };
     let durable = DurableFacts {
         identity: shared.identity,
-        boot_id: store::durable::boot_id(),
+        boot_id: platform::boot_id(),
         index: facts.index,
         position: facts.commands_position,
         events_position: facts.events_position,

@@ -55,7 +55,7 @@ pub(crate) fn install_hook() {
 
 /// Identifies this build by the size and modification time of its executable.
 fn program() -> String {
-    let file = fs::metadata("/proc/self/exe");
+    let file = fs::metadata(platform::process::this_program());
     file.map(|file| format!("program {} {}", file.len(), file.mtime())).unwrap_or_default()
 }
 

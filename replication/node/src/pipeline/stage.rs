@@ -151,14 +151,12 @@ impl Stage {
 
     fn pin(&self) -> Result<()> {
         let Some(core) = self.core else { return Ok(()) };
-        if core_affinity::set_for_current(core_affinity::CoreId { id: core }) {
-            return Ok(());
-        }
+        let Err(cause) = platform::process::pin_thread(core) else { return Ok(()) };
         let what = format!("cannot pin stage {} to core {core}", self.name);
         if self.strict_pinning {
-            return Err(anyhow!("{what}; choose one of the allowed cores"));
+            return Err(anyhow!("{what}; {cause}"));
         }
-        warn!("{what}; it runs anywhere");
+        warn!("{what}; it runs anywhere; {cause}");
         Ok(())
     }
 

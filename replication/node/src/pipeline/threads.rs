@@ -100,7 +100,7 @@ impl RunningNode {
         let on_snapshot = threads.on_snapshot.clone();
         let flags = Arc::clone(&shared.flags);
         let run = move |stage: &Stage| {
-            lower_priority();
+            platform::process::lower_thread_priority();
             SnapshotThread { engine: &snapshot_engine, stage, flags: &flags, on_snapshot }.run()
         };
         let snapshots = Some(background.spawn(run)?);
@@ -214,13 +214,6 @@ fn join<T>(stage: JoinHandle<Result<T>>) -> Result<T> {
     stage
         .join()
         .map_err(|_| anyhow!("a stage panicked: this is a bug; the data folder is intact"))?
-}
-
-/// Lowers the priority of a background thread, so that threads that serve clients win a shared core.
-pub fn lower_priority() {
-    const NICE: i32 = 10;
-    // A failure is harmless.
-    let _ = rustix::process::nice(NICE);
 }
 
 fn run_ingest(mut ingest: Ingest, stage: &Stage, next: &Waker) -> Result<Ingest> {

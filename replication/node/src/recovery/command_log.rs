@@ -90,7 +90,7 @@ impl CommandLog {
 fn log_options(options: &NodeOptions, identity: Identity, start: Tail) -> CommandLogOptions {
     CommandLogOptions {
         identity,
-        boot_id: store::durable::boot_id(),
+        boot_id: platform::boot_id(),
         durability: options.durability,
         async_interval: options.async_interval,
         segment_bytes: options.segment_bytes,

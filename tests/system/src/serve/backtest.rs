@@ -290,7 +290,7 @@ fn an_unmodified_bot_is_started_again_in_the_present_and_the_result_has_the_reco
 
 #[test]
 fn with_libfaketime_the_bot_has_the_recorded_time_and_a_stall_is_reported() {
-    if !matches!(client::faketime::find_library(), Ok(Some(_))) {
+    if !matches!(platform::faketime::find_library(), Ok(Some(_))) {
         return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
     }
     let backtest = Backtest::start(&["--speed", "300"]);

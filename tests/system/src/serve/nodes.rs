@@ -99,7 +99,7 @@ fn a_leader_that_loses_its_disk_or_its_links_loses_no_order() {
 
 #[test]
 fn a_leaders_wrong_clock_does_not_move_log_time() {
-    if client::faketime::find_library().unwrap().is_none() {
+    if platform::faketime::find_library().unwrap().is_none() {
         return test_support::skip("libfaketime", "it is not installed; .ci/tools installs it");
     }
     assert_eq!(passed_drill("clock")["fault"], "wrong clock");

@@ -48,10 +48,7 @@ impl Exchange {
     ) -> Result<Exchange> {
         fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
         let data = folder.join("data");
-        let mut temporary = tempfile::Builder::new();
-        temporary.prefix("outcry-certify-");
-        let shared_memory =
-            temporary.tempdir_in("/dev/shm").or_else(|_| temporary.tempdir_in(folder))?;
+        let shared_memory = platform::memory_folder("outcry-certify-")?;
         let mut command = Command::new(this_program());
         command.args(["serve", "--demo", "--no-bots", "--listen", "127.0.0.1:0"]);
         command.args(["--seed", &seed.to_string()]).arg("--data").arg(&data);

@@ -106,7 +106,8 @@ impl Starts {
             ensure!(!stop.load(Ordering::Acquire), "stopped");
             let mut began = self.began.lock().unwrap_or_else(PoisonError::into_inner);
             began.retain(|it| {
-                it.elapsed() < START_TIME || it.elapsed() < BUSY_START_TIME && is_machine_busy()
+                it.elapsed() < START_TIME
+                    || it.elapsed() < BUSY_START_TIME && (platform::load_average() > cores())
             });
             if began.len() < self.limit {
                 let turn = Instant::now();
@@ -121,13 +122,4 @@ impl Starts {
     fn end_turn(&self, turn: Instant) {
         self.began.lock().unwrap_or_else(PoisonError::into_inner).retain(|it| *it != turn);
     }
-}
-
-/// False on a system that does not show its load in this file.
-fn is_machine_busy() -> bool {
-    let text = std::fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    text.split('.')
-        .next()
-        .and_then(|it| it.parse::<usize>().ok())
-        .is_some_and(|load| load > cores())
 }

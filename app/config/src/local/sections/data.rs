@@ -15,7 +15,7 @@ pub(super) const SETTINGS: &[Setting] = &[
         key: "data.runtime_directory",
         default: "auto",
         about: "Folder for cursors and the logs' newest frames (9 MB). With durability `memory` \
-                it holds the entire logs. `auto` is `/dev/shm/outcry-<id of the log>`.",
+                it holds the entire logs. `auto` is `/dev/shm/outcry-<id of the log>`, on macOS in `$TMPDIR`.",
         value: Text("auto, or a path on an in-memory file system", |local, text| {
             let chosen = path(text)?;
             local.runtime_directory = (text != "auto").then_some(chosen);

@@ -45,10 +45,11 @@ class Bot:
     def stop(self) -> None:
         if self._output.closed:
             return
-        with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
+        # macOS denies a signal to a group whose processes have all exited.
+        with contextlib.suppress(ProcessLookupError, PermissionError, subprocess.TimeoutExpired):
             os.killpg(self.process.pid, signal.SIGTERM)
             self.process.wait(STOP_SECONDS_MAX)
-        with contextlib.suppress(ProcessLookupError):
+        with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
         self._final_output = self.output()

@@ -1,4 +1,4 @@
-//! The search for libfaketime, which gives a child process a clock of its own.
+//! libfaketime, which gives a child process a clock of its own.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -25,4 +25,16 @@ pub fn find_library() -> Result<Option<PathBuf>, String> {
     let folders = prefixes.flat_map(|prefix| folders.map(|it| prefix.join(it)));
     let folders = folders.flat_map(|it| [it.join("faketime"), it.join("libfaketime"), it]);
     Ok(folders.flat_map(|folder| NAMES.map(|it| folder.join(it))).find(|it| it.is_file()))
+}
+
+/// Removes the shared memory that libfaketime leaves behind when this process does not exit by itself.
+pub fn remove_shared_memory(process: u32) {
+    for name in ["faketime_shm", "sem.faketime_sem"] {
+        let _ = fs::remove_file(format!("/dev/shm/{name}_{process}"));
+    }
+}
+
+/// False if the process has ignored the library, as a statically linked one does.
+pub fn is_loaded_in(process: u32) -> bool {
+    fs::read_to_string(format!("/proc/{process}/maps")).is_ok_and(|it| it.contains("libfaketime"))
 }
