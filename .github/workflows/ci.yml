@@ -38,3 +38,26 @@ jobs:
       # For `outcry exec`.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.mode }}
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo test --locked -p platform -p store -p bus -p engine -p rule-tests
+      - run: cargo xtask package
+      - run: pip install dist/*.whl && outcry --version
+      - run: tests/acceptance/run dist/outcry portable
+      - run: tests/acceptance/run dist/outcry releases -- -k same_hashes
+      - name: Name the packages apart from those for Linux
+        run: cd dist && mv outcry outcry-macos-arm64 && for it in *.tgz; do mv "$it" "${it%.tgz}-macos-arm64.tgz"; done
+      - uses: actions/upload-artifact@v4
+        with:
+          name: macos
+          path: dist

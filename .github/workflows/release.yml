@@ -17,7 +17,7 @@ jobs:
   packages:
     needs: check
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     permissions:
       contents: write
     steps:
@@ -25,7 +25,12 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo xtask cross && mv dist/arm64/*.whl dist && rm -r dist/arm64
       - run: cargo xtask package
+      - uses: actions/download-artifact@v4
+        with:
+          name: macos
+          path: dist
       - name: Check that the tag names the program's version
         run: |
           version=$(dist/outcry --version)

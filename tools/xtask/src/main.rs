@@ -36,6 +36,8 @@ usage: cargo xtask <what>
                                builds the named packages, or all, in dist/; from a given static
                                program, or else from one that is built, also for another
                                processor
+  cross [macos] [arm64]        type-checks for Apple silicon; builds for arm64 Linux, and replays the released
+                               logs under qemu; installs what that needs
   tidy                         fast checks of text and manifests
   golden                       rewrites the expected results: stories, hashes, tables in the docs
   sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
@@ -92,6 +94,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
             package::run(root, Source::Build { target: Some(target) }, kinds)
         }
         ["package", kinds @ ..] => package::run(root, Source::Build { target: None }, kinds),
+        ["cross", systems @ ..] => call(Command::new(root.join(".ci/cross")).args(systems)),
         ["tidy"] => tidy::run(root),
         ["golden"] => golden(root),
         ["sbe", schemas] => sbe::run(root, Path::new(schemas)),

@@ -9,8 +9,8 @@ mod parts;
 mod program;
 mod wheel;
 
-use anyhow::{Context, Result, bail};
-use parts::{Architecture, Package, Parts};
+use anyhow::{Context, Result, bail, ensure};
+use parts::{Architecture, MACOS, Package, Parts};
 use std::env::consts::ARCH;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,8 +30,13 @@ pub(crate) enum Source<'a> {
     Build { target: Option<&'a str> },
 }
 
-const X86_64: Architecture = Architecture { machine: "x86_64", node: "x64", debian: "amd64" };
-const AARCH64: Architecture = Architecture { machine: "aarch64", node: "arm64", debian: "arm64" };
+const X86_64: Architecture =
+    Architecture { machine: "x86_64", node: "x64", debian: "amd64", system: "linux" };
+const AARCH64: Architecture =
+    Architecture { machine: "aarch64", node: "arm64", debian: "arm64", system: "linux" };
+const MAC_ARM: Architecture = Architecture { system: MACOS, ..AARCH64 };
+const MAC_INTEL: Architecture = Architecture { system: MACOS, ..X86_64 };
+const LINUX_KINDS: [&str; 2] = ["image", "deb"];
 
 /// Builds the `wanted` packages, or all if the list is empty.
 pub(crate) fn run(root: &Path, source: Source<'_>, wanted: &[&str]) -> Result<()> {
@@ -52,7 +57,12 @@ pub(crate) fn run(root: &Path, source: Source<'_>, wanted: &[&str]) -> Result<()
     }
     let parts = Parts { root, program, architecture };
     for (kind, make) in KINDS {
-        if wanted.is_empty() || wanted.contains(&kind) {
+        if architecture.system == MACOS && LINUX_KINDS.contains(&kind) {
+            ensure!(
+                !wanted.contains(&kind),
+                "the package `{kind}` needs a program for Linux: build it there"
+            );
+        } else if wanted.is_empty() || wanted.contains(&kind) {
             let Package { name, bytes } = make(&parts)?;
             fs::write(root.join(&folder).join(&name), &bytes)
                 .with_context(|| format!("cannot write {name}"))?;
@@ -71,12 +81,16 @@ fn folder(architecture: Architecture) -> String {
     }
 }
 
-/// Reads the architecture from the program's ELF header.
+/// Reads the architecture from the program's ELF or Mach-O header.
 fn architecture(program: &[u8]) -> Result<Architecture> {
     match program.get(..20) {
         Some([0x7f, b'E', b'L', b'F', .., 0x3e, 0]) => Ok(X86_64),
         Some([0x7f, b'E', b'L', b'F', .., 0xb7, 0]) => Ok(AARCH64),
-        _ => bail!("packages take a program of Linux for x86-64 or arm64, and this is none"),
+        Some([0xcf, 0xfa, 0xed, 0xfe, 0x0c, ..]) => Ok(MAC_ARM),
+        Some([0xcf, 0xfa, 0xed, 0xfe, 0x07, ..]) => Ok(MAC_INTEL),
+        _ => {
+            bail!("packages take a program of Linux or macOS for x86-64 or arm64, and this is none")
+        }
     }
 }
 
@@ -89,6 +103,10 @@ mod tests {
         let head = |machine: u8| [b"\x7fELF".as_slice(), &[0; 14], &[machine, 0]].concat();
         assert_eq!(architecture(&head(0x3e)).unwrap(), X86_64);
         assert_eq!(architecture(&head(0xb7)).unwrap(), AARCH64);
+        assert_eq!(
+            architecture(&[b"\xcf\xfa\xed\xfe\x0c\0\0\x01", &[0; 12][..]].concat()).unwrap(),
+            MAC_ARM
+        );
         assert!(architecture(&head(0x28)).is_err());
         assert!(architecture(b"#!/bin/sh").is_err());
     }

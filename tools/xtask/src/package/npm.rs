@@ -12,7 +12,7 @@ pub(super) fn make(parts: &Parts<'_>) -> Result<Package> {
     let mut described: Value =
         serde_json::from_slice(&read(parts.root, &format!("{FOLDER}/package.json"))?)?;
     described["version"] = VERSION.into();
-    described["os"] = json!(["linux"]);
+    described["os"] = json!([parts.architecture.system]);
     described["cpu"] = json!([parts.architecture.node]);
     let files = described["files"].as_array().context("package.json names no `files`")?;
 

@@ -5,6 +5,8 @@ use std::path::Path;
 /// All packages have the version of the workspace.
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
+pub(super) const MACOS: &str = "darwin";
+
 /// The inputs of a package.
 pub(super) struct Parts<'a> {
     pub(super) root: &'a Path,
@@ -25,4 +27,6 @@ pub(super) struct Architecture {
     pub(super) node: &'static str,
     /// The name in Debian and OCI.
     pub(super) debian: &'static str,
+    /// The operating system, as Node names it.
+    pub(super) system: &'static str,
 }

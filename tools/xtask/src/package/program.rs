@@ -1,4 +1,4 @@
-//! The program in all packages. It is linked statically, so one file runs on every Linux of its architecture.
+//! The program in all packages. For Linux it is linked statically, so one file runs on every distribution.
 //! It contains no paths of the machine that built it.
 
 use crate::cargo::{call, cargo, target_folder};
@@ -24,7 +24,7 @@ pub(super) fn build(root: &Path, target: Option<&str>) -> Result<PathBuf> {
         let (variable, linker) = linker(target)?;
         command.env(variable, linker);
     }
-    call(command.env("CARGO_ENCODED_RUSTFLAGS", flags(&folder)?.join("\x1f")))?;
+    call(command.env("CARGO_ENCODED_RUSTFLAGS", flags(&folder, target)?.join("\x1f")))?;
     Ok(folder.join(target).join("release/outcry"))
 }
 
@@ -66,13 +66,15 @@ fn linker(target: &str) -> Result<(String, OsString)> {
 
 /// The compiler flags. They do not include the clone's path, so that clones can share built dependencies.
 /// Cargo names our own files relative to the root anyway.
-fn flags(target_folder: &Path) -> Result<Vec<String>> {
+fn flags(target_folder: &Path, target: &str) -> Result<Vec<String>> {
     let home = env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
     let home = home.context("no folder of cargo: set CARGO_HOME")?;
-    Ok(vec![
-        "-Ctarget-feature=+crt-static".to_owned(),
+    let mut flags =
+        Vec::from_iter(target.contains("linux").then(|| "-Ctarget-feature=+crt-static".to_owned()));
+    flags.extend([
         format!("--remap-path-prefix={}=cargo", home.display()),
         format!("--remap-path-prefix={}=target", target_folder.display()),
-    ])
+    ]);
+    Ok(flags)
 }

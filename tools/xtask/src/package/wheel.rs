@@ -2,7 +2,7 @@
 //! `packages/python/pyproject.toml`, which pip also uses for a build from source.
 
 use super::archive::{Entry, read, sha256, zip};
-use super::parts::{Package, Parts, VERSION};
+use super::parts::{MACOS, Package, Parts, VERSION};
 use crate::files::tree;
 use anyhow::{Context, Result};
 use base64::Engine;
@@ -19,9 +19,11 @@ pub(super) fn make(parts: &Parts<'_>) -> Result<Package> {
     let project = described.get("project").and_then(Value::as_table).context("no [project]")?;
     let readme = String::from_utf8(read(parts.root, &format!("{FOLDER}/README.md"))?)?;
 
-    // The program needs no library: it runs with every glibc, and with musl.
-    let machine = parts.architecture.machine;
-    let tag = format!("py3-none-manylinux_2_17_{machine}.musllinux_1_1_{machine}");
+    let tag = match (parts.architecture.system, parts.architecture.machine) {
+        (MACOS, machine) => format!("py3-none-macosx_11_0_{}", machine.replace("aarch64", "arm64")),
+        // The program needs no library: it runs with every glibc, and with musl.
+        (_, machine) => format!("py3-none-manylinux_2_17_{machine}.musllinux_1_1_{machine}"),
+    };
     let name = project.get("name").and_then(Value::as_str).context("no name in [project]")?;
     let stem = format!("{}-{VERSION}", name.replace('-', "_"));
     let information = format!("{stem}.dist-info");
