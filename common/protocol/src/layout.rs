@@ -1,4 +1,4 @@
-//! Descriptions of the types inside records, from which docs/internals/records.md is generated. They are no
+//! Descriptions of the types inside records, from which common/protocol/RECORDS.md is generated. They are no
 //! part of a schema hash.
 
 /// The byte layout of a type.

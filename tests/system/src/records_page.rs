@@ -1,4 +1,4 @@
-//! The page docs/internals/records.md lists the fields of every record kind as the code declares them.
+//! The page common/protocol/RECORDS.md lists the fields of every record kind as the code declares them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use protocol::{Command, Event, FeedEvent};
 
 use crate::manual::read;
 
-const PAGE: &str = "docs/internals/records.md";
+const PAGE: &str = "common/protocol/RECORDS.md";
 /// Everything from this heading on is generated.
 const FIRST_HEADING: &str = "\n## Commands\n";
 
