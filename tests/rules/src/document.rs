@@ -6,7 +6,6 @@ use protocol::RejectReason;
 
 /// The text that precedes the number of each section.
 const SECTION: &str = "\n## ";
-const REASONS: &str = "\n## Reasons\n\n";
 
 /// The numbers of the sections that name this reason.
 fn sections_of(name: &str, rules: &str) -> Vec<String> {
@@ -16,21 +15,6 @@ fn sections_of(name: &str, rules: &str) -> Vec<String> {
     let mut numbers: Vec<u32> = sections.filter_map(number).collect();
     numbers.sort_unstable();
     numbers.into_iter().map(|number| format!("§{number}")).collect()
-}
-
-/// The index at the end of the page: each reason, its text, and the sections that give it.
-fn index(rules: &str) -> String {
-    let mut index = String::from("| reason | text | given in |\n|---|---|---|\n");
-    for reason in RejectReason::ALL {
-        let name = format!("{reason:?}");
-        let sections = sections_of(&name, rules);
-        assert!(
-            !sections.is_empty(),
-            "docs/internals/rules.md does not say when a command is refused `{name}`"
-        );
-        index += &format!("| `{name}` | {reason} | {} |\n", sections.join(", "));
-    }
-    index
 }
 
 /// Returns the names in `reason` columns that are not reject reasons.
@@ -64,19 +48,14 @@ fn unknown_reasons(rules: &str) -> Vec<String> {
 #[test]
 fn the_rules_say_when_each_reason_is_given() {
     let docs = test_support::repository_path("docs/internals");
-    let page = docs.join("rules.md");
-    let text = fs::read_to_string(&page).unwrap();
-    let (rules, found) = text.split_once(REASONS).unwrap();
-    let others =
-        ["rules-venue.md", "rules-futures.md"].map(|it| fs::read_to_string(docs.join(it)).unwrap());
-    let all = rules.to_owned() + &others.concat();
-    let expected = index(&all);
-    assert_eq!(unknown_reasons(&all), [""; 0]);
-    if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        fs::write(&page, [rules, REASONS, &expected].concat()).unwrap();
-        return;
+    let rules = ["rules.md", "rules-venue.md", "rules-futures.md"]
+        .map(|it| fs::read_to_string(docs.join(it)).unwrap())
+        .concat();
+    for reason in RejectReason::ALL {
+        let name = format!("{reason:?}");
+        assert!(!sections_of(&name, &rules).is_empty(), "no rule rejects with `{name}`");
     }
-    assert_eq!(found, expected, "UPDATE_GOLDEN=1 rewrites it");
+    assert_eq!(unknown_reasons(&rules), [""; 0]);
 }
 
 #[test]

@@ -324,10 +324,7 @@ pub const REJECTIONS: Table = Table {
         integer("sequence", "number of the command"),
         text("part", "command, cancel, new order"),
         text("command", "the kind of command, such as NewOrder"),
-        text(
-            "reason",
-            "why it was rejected, a reason from [rules.md](../internals/rules.md#reasons)",
-        ),
+        text("reason", "why it was rejected, a reason from [rules.md](../internals/rules.md)"),
         text("account", "name of the account, if the command has one").nullable(),
         text("symbol", "the instrument, if the command has one").nullable(),
         text("client_order_id", "of the order that was to be placed, changed or canceled")

@@ -1,5 +1,4 @@
-//! The rules for dependencies between crates: the table of docs/internals/ARCHITECTURE.md as data, checked against the
-//! manifests.
+//! The rules for dependencies between crates, checked against the manifests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -171,10 +170,6 @@ pub(crate) fn violations(root: &Path) -> Vec<String> {
     let stale = ROWS.iter().filter(|row| crates.iter().all(|each| each.path != row.folder));
     found.extend(stale.map(|row| format!("{}: has a row and is no member", row.folder)));
     found.extend(engine_closure(&crates));
-    match fs::read_to_string(root.join("docs/internals/ARCHITECTURE.md")) {
-        Ok(page) => found.extend(page_differs(&page)),
-        Err(error) => found.push(format!("docs/internals/ARCHITECTURE.md: {error}")),
-    }
     found
 }
 
@@ -308,26 +303,6 @@ fn engine_closure(crates: &[Crate]) -> Vec<String> {
     found
 }
 
-/// The table as it appears in the document.
-fn table() -> String {
-    let mut text = String::from("| folder | crate | may use |\n|---|---|---|\n");
-    for Row { folder, package, may_use } in ROWS {
-        let uses = match *may_use {
-            "" => "none of ours".into(),
-            ANY_ABOVE => ANY_ABOVE.into(),
-            names => names.replace(' ', ", "),
-        };
-        text += &format!("| `{folder}` | {package} | {uses} |\n");
-    }
-    text
-}
-
-fn page_differs(page: &str) -> Option<String> {
-    let table = table();
-    (!page.contains(&table))
-        .then(|| format!("docs/internals/ARCHITECTURE.md: the table should read\n{table}"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -422,11 +397,5 @@ mod tests {
     #[test]
     fn a_new_crate_needs_a_row() {
         check("clients/bot", "", &[&format!("clients/bot: `new` needs a row in {}", file!())]);
-    }
-
-    #[test]
-    fn a_page_with_another_table_is_found() {
-        assert!(page_differs(&format!("# A\n\n{}\nb", table())).is_none());
-        assert!(page_differs(&table().replace("protocol, store", "protocol")).is_some());
     }
 }

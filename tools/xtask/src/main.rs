@@ -166,7 +166,6 @@ fn bench(manifest: &Path) -> Command {
 fn golden(root: &Path) -> Result<()> {
     for (package, filter) in [
         ("rule-tests", "golden"),
-        ("rule-tests", "document"),
         ("outcry", "determinism"),
         ("outcry", "records_page"),
         ("outcry", "report_page"),
