@@ -48,6 +48,7 @@ pub struct HardStateFacts {
 /// have already seen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ProcessStart {
+    /// 56 random bits, then the node's number in the lowest 8.
     pub member: u64,
     /// Increases with each start.
     pub number: u64,

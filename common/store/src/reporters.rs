@@ -55,7 +55,7 @@ impl ReporterPosition {
 }
 
 /// ```text
-///   48                40 + 16
+///   48                56                  64         72      80                280
 ///   | events position | commands position | sequence | stamp | name, 200 bytes |
 /// ```
 impl Facts for ReporterPosition {

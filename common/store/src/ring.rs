@@ -4,6 +4,9 @@
 //! those consumed) and `released` (the end of those committed). Free space is counted from `released`, so
 //! after a leader change the consumer can take uncommitted records again. New orders may fill at most three
 //! quarters of a ring; the rest is reserved for cancels and admin commands.
+//!
+//! `head` moves only when a record is complete, so nobody reads what a killed producer left half written. A record
+//! and its header take at most a quarter of the capacity.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{Ordering, fence};

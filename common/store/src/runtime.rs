@@ -2,6 +2,17 @@
 //!
 //! It is recreated after each boot of the machine, survives process restarts, and is removed at the last
 //! clean shutdown. Crash recovery never trusts its contents; it reads the logs.
+//!
+//! | file | content | module |
+//! |---|---|---|
+//! | `cursors` | how far each stage is; the sequence is stored before the position | `cursors` |
+//! | `readers`, `reader-N` | the readers that retention waits for; without `/proc`, their locks | `readers` |
+//! | `commands`, `events` | the frame caches | `cache` |
+//! | `board`, `wake-node` | the control block; the pipe that wakes a node without a futex | `control_block` |
+//! | `ring-N`, `bell-N` | an attached process's ring; the named pipe that wakes it | `ring` |
+//! | `times` | the times of the stages for the latest commands | `times` |
+//!
+//! `layout` has their header, formats and sizes. An attached process of another format is rejected.
 
 use std::fs::{self, DirBuilder};
 use std::io;

@@ -1,10 +1,23 @@
 //! The incremental state hash that `StateHashed` carries (docs/internals/decisions/state-hash.md). It sweeps over the
 //! state one slice at a time, so that no command has to hash more than a few entities.
 //!
-//! The slices depend only on the state, never on its memory layout: orders, owners and balances are
-//! assigned by a hash of their ids, the rest by index. So a loaded engine continues with the same slices as
-//! the one that was saved. An entity is hashed as its snapshot records. The assignment of entities to
-//! slices is part of the rules, so changing it needs a new rules version.
+//! The slices depend only on the state, never on its memory layout. Changing them needs a new rules version.
+//!
+//! - The cursor runs from 0 to 2^32 and begins again. A slice is a range of it, 2^32 / max(64, entities) wide. An
+//!   instrument counts as 16 entities.
+//! - Owners and balances belong to the slice that has the upper half of the seeded hash of their id. Orders belong
+//!   to the slice that has the hash of their id with its bits reversed. Whatever the size of the array of buckets,
+//!   a share of these numbers is a share of the buckets, so a slice looks at a few of them. The array shrinks when
+//!   it is 32 times as long as there are orders.
+//! - Instruments, accounts, assets and gateway slots are lists. A slice has the same share of each list as of the
+//!   cursor's range.
+//! - An entity's hash is that of its records in a snapshot. An order's also covers the order before it in its
+//!   queue, and the record of its order list: an open list has an open order.
+//! - A slice is the wrapping sum of its entities' hashes. The sweep's hash is mixed with each slice.
+//! - Keys, transfers and rate limits change by venue commands only. Their sums are updated with each change, and
+//!   rebuilt when a snapshot is read.
+//! - Cursor and hash are state, in the snapshot's header. An engine that was loaded continues with the slices of
+//!   the one that was saved.
 
 use crate::engine::{Engine, Sweep};
 use crate::matching::order_index::OrderIndex;

@@ -1,4 +1,9 @@
 //! The files of the runtime folder: their names and sizes, and the check of their header when they are mapped.
+//!
+//! ```text
+//!   0              8        12     16                   32                   48        128
+//!   | magic        | format | 0    | log id             | boot id            | zeros    |
+//! ```
 
 use std::path::Path;
 use std::sync::Arc;

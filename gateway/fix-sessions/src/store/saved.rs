@@ -1,5 +1,21 @@
 //! The store as a part of the saved views (docs/internals/format.md). Messages have any length, so the part is a
 //! sequence of little-endian numbers and length-prefixed bytes, not of records.
+//!
+//! It is empty if there has never been a session. A number is a u32 unless a type is given.
+//!
+//! - The part: format 2; 1 if sessions may be missing, else 0; the number of sessions; the sessions; the number of
+//!   accounts; the ids of each.
+//! - Session: account; name (text); next inbound and next outbound number; sequence of the last logon or disconnect
+//!   (u64); owner; the count and the kept messages; the count and the unsent responses, each a request's number and
+//!   a message; the time of its last reset (u64).
+//! - Ids: account; for the newer and the older ClOrdIDs a count, and for each its hash and order (u64 each),
+//!   instrument and MsgSeqNum.
+//! - Owner: the number of its Logon response, or only 0 if there is no owner; node and slot (u8 each); incarnation;
+//!   connection id.
+//! - Message: the index of its content, which sessions share. At its first use there follow the stamp (u64),
+//!   MsgType (text) and the body (text).
+//!
+//! Format 1 lacks the ids and the time of the reset.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;

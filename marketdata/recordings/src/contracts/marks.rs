@@ -1,5 +1,9 @@
 //! The marks inside one candle of mark prices. The mark is the traded price plus the basis at the open, within the
 //! high and the low that it has reached so far. A liquidation then meets the book of that moment.
+//!
+//! A mark's high lags behind the traded high. If only the last high of a candle had a lag, the mark would show that
+//! no higher price follows. So each step gets a lag from a similar step of the last 256 candles. Of 16 such draws,
+//! the nearest to the recorded high is taken and corrected. The low is treated alike.
 
 use feed::update::{Candle, Change, MarketUpdate};
 use protocol::random::Random;

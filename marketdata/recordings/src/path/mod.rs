@@ -5,6 +5,9 @@
 //! (`fit`). The candles of `related` symbols get their paths together. `trades` converts a path to market
 //! updates, with quantities from `volume`, and `expanded` merges those with the rest of a recording. `depth` adds
 //! the depth of the book.
+//!
+//! Candles of few trades have shorter wicks than a fine random walk, so their walks have fewer moves too. The
+//! library has 14,400 walks. A candle takes an unused one, and new walks replace the used ones.
 
 mod depth;
 mod expanded;

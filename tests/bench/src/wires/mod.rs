@@ -2,6 +2,26 @@
 //! SBE cost.
 //!
 //! A new transport of market data is a row in `fairness::TRANSPORTS`, and a new cost a row in `cost::VARIANTS`.
+//!
+//! The rounds are interleaved.
+//!
+//! **Fairness.** Eight receivers get the same change of the book: by multicast from the ITCH feed, or by WebSocket
+//! from `<s>@orders`. One order or cancel is in flight at a time. Each receiver has a thread that blocks in a read,
+//! and the receivers join in a new order in each round. An arrival has two times:
+//!
+//! - *kernel* is the socket's receive timestamp (`SO_TIMESTAMPNS`). On loopback, Linux stamps a multicast packet
+//!   once for all sockets. That spread is therefore always 0, and the benchmark gives no ratio for it.
+//! - *thread* is when the read returns. It includes the wait for a core, which eight threads share with the server.
+//!
+//! The benchmark also prints each receiver's share of first arrivals, and the shares by order of joining. The
+//! kernel wakes multicast receivers in a fixed order: on one machine, the second to last to join was first in 41 %
+//! of the arrivals.
+//!
+//! **Neighbors.** The time from sending an order to its multicast message is measured at one receiver: alone, and
+//! beside one that never reads and one that loses 40 % of the packets and requests them again.
+//!
+//! **CPU time** counts all threads of a new server under the workload of the WebSocket API benchmark, at 20,000
+//! orders a second and at saturation. The feed sends on two lines and has no receiver.
 
 mod arrivals;
 mod compare;

@@ -1,5 +1,28 @@
 //! The cost and the delay of an order over FIX and in SBE, and the cost of a stream message in SBE, each compared
 //! with JSON.
+//!
+//! Each of 8 rounds starts a new server for every row, and one client thread sends them the same 120,000 requests,
+//! without TLS. The servers take turns of 8,000 requests, and are stopped between their turns. A ratio is the
+//! median of the rounds' ratios.
+//!
+//! **CPU time of an order** counts all threads of the server. Four makers each place 100 orders in one write. Four
+//! takers then fill half of them, and the makers cancel the rest. The client reads every response and report before
+//! the next step, and a rejected request ends the benchmark. Every connection is logged on and gets the execution
+//! reports of its account. On the WebSocket API it also gets a response to each request, which for an order is the
+//! short `ACK`, and the balance events that user data includes. In FIX the first report is the acknowledgement. SBE
+//! has no setting, so the row for unused protocols only opens the FIX ports.
+//!
+//! **From order to report** is the time from the write of one resting order to the read of its first execution
+//! report, with nothing else in flight.
+//!
+//! **CPU time of a stream message** is what 32 subscribers add to the run with JSON orders, divided by the messages
+//! that they receive. They subscribe to the trades and best prices of all four symbols, without the combined
+//! wrapper. The messages come in bursts, so one write carries many. In a quiet market each message needs a system
+//! call, which costs the same in both encodings.
+//!
+//! A FIX SBE request is converted to tag-value fields, so that both encodings share one session and one set of
+//! checks. A stream message is encoded once for all subscribers, so most of its cost does not depend on the
+//! encoding.
 
 use std::thread;
 use std::time::{Duration, Instant};

@@ -1,8 +1,12 @@
-//! Paths for the candles of related symbols, which move together (docs/internals/recordings.md).
+//! Paths for the candles of related symbols, which move together.
 //!
 //! `relations` expresses each symbol's returns by those of other symbols and a residual. `search` draws paths
 //! from that model which nearly have the recorded highs and lows, and `exact` makes them fit. All of this is
 //! statistics on logarithmic returns. The four prices of a candle never pass through a float.
+//!
+//! Separate walks would drift apart and meet again at the close, which a pairs bot could trade. A symbol follows up
+//! to 8 of the 200 symbols before it; one without a relation stays apart. `triangles` have exact factors and no
+//! residual. The search tries more candidates for larger candles.
 #![expect(clippy::float_arithmetic, reason = "statistics, with the same result on every machine")]
 
 mod exact;
