@@ -1,4 +1,28 @@
-//! The binary encoding of listings and market updates. `docs/internals/recordings.md` has the layout.
+//! The binary encoding of listings and market updates.
+//!
+//! A *number* is unsigned LEB128, and a *text* its length and UTF-8. A *difference* is the number
+//! `digits × 32 + zeros × 2 + sign` for ±digits × 10^zeros, where sign 1 is minus. Times, update ids, order ids
+//! and prices are differences to the previous one in the frame, or to 0; quantities always to 0. Prices and
+//! quantities count 10^-8.
+//!
+//! An update is the symbol's index, the time, the number `changes × 2 + has an update id`, that id, and the
+//! changes. A change begins with a tag; an odd tag means the sell side.
+//!
+//! - 0: a complete book follows
+//! - 2: the book is lost: the reason, a text
+//! - 4, 5: level: price, quantity
+//! - 6, 7: trade, by its taker: price, quantity
+//! - 8, 9: new order: order id, price, quantity
+//! - 10: reduced order: order id, remaining quantity
+//! - 12: fill: order id, quantity
+//! - 14: candle (version 2): open, high, low, close, volume, taker buy volume, and the close time as a difference
+//!   to the update's
+//! - 16: a price that is passed without a trade (version 2): price, and the quantity 0
+//! - 18: the depth of a book that the engine computes (version 2): quantity
+//! - 20: mark price (version 3): price, the index as a difference to it, and the end of its validity as a
+//!   difference to the update's time
+//! - 22: candle of mark prices (version 3): as for 14
+//! - 24, 25: next funding (version 3); with 25 it has a rate: the rate and the funding time, as differences to 0
 
 use anyhow::{Context, Result, bail, ensure};
 use feed::update::{Candle, Change, ContractCoverage, Detail, Listing, MarketUpdate};

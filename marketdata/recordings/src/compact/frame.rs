@@ -6,6 +6,17 @@
 //! ```
 //!
 //! Checksums are CRC-32C. A header's checksum is chained to the previous one, so a missing frame is detected.
+//! It covers the first 20 bytes of all headers so far. The body's covers the compressed bytes. `time` is that of
+//! the last update before the frame, in nanoseconds since 1970. The kinds and their bodies:
+//!
+//! - 1, first: for each symbol: the texts venue, market, symbol, base, quote; the numbers multiplier, tick, lot,
+//!   first price, book (0 levels, 1 orders, 2 generated levels, 3 none), min notional; the text exchangeInfo; from
+//!   version 2, the length of the longest candle; from version 3, the length of the shortest mark candle, then the
+//!   time ranges that have marks and those that have funding rates, each as a count and pairs of numbers
+//! - 2: updates
+//! - 3: an update with each complete book at `time`. A seek follows the headers and starts at the last such frame
+//!   before its target
+//! - 4, last: empty. Its `time` is the end of the recording
 
 use std::fs::File;
 use std::io::{ErrorKind, Read, Write};
