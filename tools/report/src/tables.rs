@@ -97,7 +97,8 @@ pub const ORDERS: Table = Table {
         number("pegged_price", "the price that its peg gave; 0: not pegged, or not yet"),
         text("position_side", "on a contract: BOTH, LONG, SHORT").of_contracts(),
         flag("is_reduce_only", "on a contract: it can only reduce the position").of_contracts(),
-        text("source", "on a contract: client, algo, liquidation, delisting, deleveraging").of_contracts(),
+        text("source", "on a contract: client, algo, liquidation, delisting, deleveraging")
+            .of_contracts(),
         integer("algo_id", "the algo order that placed it").of_contracts(),
     ],
     key: &["order_id"],

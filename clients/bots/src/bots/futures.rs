@@ -43,6 +43,16 @@ struct Quote {
     price: Price,
 }
 
+impl Quote {
+    fn from_order(order: &Value) -> Option<Quote> {
+        Some(Quote {
+            id: order["orderId"].as_u64()?,
+            side: if order["side"] == "BUY" { Side::Buy } else { Side::Sell },
+            price: Price::parse(order["price"].as_str()?).ok()?,
+        })
+    }
+}
+
 /// What a bot knows of one contract.
 struct Book<'a> {
     symbol: &'a BotSymbol,
@@ -145,8 +155,7 @@ impl FuturesBot<'_> {
     ) -> Result<(), ConnectionError> {
         let has_traded = book.read_position(connection).await?;
         if book.quotes.is_empty() || !book.drop_filled(connection, has_traded).await? {
-            book.quotes.clear();
-            self.cancel_all(ws, book.symbol).await?;
+            book.quotes = self.open_quotes(ws, book.symbol).await?;
         }
         let (mut taken, mut misplaced) = (Vec::new(), Vec::new());
         for quote in &book.quotes {
@@ -201,16 +210,25 @@ impl FuturesBot<'_> {
     }
 
     /// The WebSocket API has no method for this.
-    async fn cancel_all(&self, ws: &str, symbol: &BotSymbol) -> Result<(), ConnectionError> {
+    async fn open_quotes(
+        &self,
+        ws: &str,
+        symbol: &BotSymbol,
+    ) -> Result<Vec<Quote>, ConnectionError> {
         let (base, symbol) = (ws.replacen("ws", "http", 1), symbol.symbol.clone());
         let credentials = self.credentials().clone();
         let sent = tokio::task::spawn_blocking(move || {
-            let (path, parameters) = ("/fapi/v1/allOpenOrders", [("symbol", symbol.as_str())]);
-            Rest::new(&base).signed(&credentials, "DELETE", path, &parameters)
+            let (path, parameters) = ("/fapi/v1/openOrders", [("symbol", symbol.as_str())]);
+            Rest::new(&base).signed(&credentials, "GET", path, &parameters)
         });
         match sent.await {
-            Ok(Ok(it)) if it.status == 200 => Ok(()),
-            Ok(Ok(it)) => Err(ConnectionError::Rejected { method: "cancel", response: it.text() }),
+            Ok(Ok(it)) if it.status == 200 => {
+                let orders = it.json().unwrap_or_default();
+                Ok(orders.as_array().into_iter().flatten().filter_map(Quote::from_order).collect())
+            }
+            Ok(Ok(it)) => {
+                Err(ConnectionError::Rejected { method: "openOrders", response: it.text() })
+            }
             _ => Err(ConnectionError::Closed),
         }
     }

@@ -163,7 +163,7 @@ fn apply_report(state: &mut BotState, prefix: &str, report: &ExecutionReport) {
     }
 }
 
-fn order_number(prefix: &str, client_order_id: &str) -> Option<u64> {
+pub(super) fn order_number(prefix: &str, client_order_id: &str) -> Option<u64> {
     client_order_id.strip_prefix(prefix)?.parse().ok()
 }
 

@@ -112,13 +112,6 @@ impl BotState {
         }
     }
 
-    /// Resets the state for a new connection, after all orders were canceled. Numbering continues, so that an
-    /// event about an old order never matches a new one.
-    pub(super) fn restart(&mut self) {
-        self.orders.clear();
-        self.touches.fill(None);
-    }
-
     /// Returns the bot's orders of one instrument and side, including pending ones.
     pub(super) fn own(
         &self,

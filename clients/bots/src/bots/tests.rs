@@ -320,6 +320,8 @@ fn a_connection_that_is_lost_is_made_again() {
         // Each loss is reported once. The newest connection may still be open.
         assert!((losses(name)..=losses(name) + 1).contains(&tally.connections), "{report:?}");
     }
+    assert_eq!(venue.request_count("openOrders.cancelAll"), 3, "a reconnect empties the book");
+    assert!(venue.request_count("openOrders.status") >= 3);
 }
 
 #[test]

@@ -8,11 +8,13 @@ use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
 use client::{Credentials, Endpoint, unix_ms};
+use protocol::Quantity;
+use serde_json::{Value, json};
 use tokio::time::MissedTickBehavior;
 
 use super::market::BotSymbol;
 use super::message::{self, ErrorBody, Incoming};
-use super::state::{BotState, Intent};
+use super::state::{BotState, Intent, Phase};
 use super::trader::Trader;
 use crate::connection::{Connection, ConnectionError};
 use crate::session::symbol_json;
@@ -156,22 +158,52 @@ impl<T: Trader> Bot<T> {
         }
     }
 
-    /// Logs on and starts from a clean state: no open orders, and known balances.
+    /// Logs on, and brings its orders and balances in line with the venue's.
     async fn set_up(&mut self, connection: &mut Connection) -> Result<(), ConnectionError> {
         connection.logon(&self.credentials).await?;
-        for symbol in &self.state.symbols {
-            let symbol = symbol_json(&symbol.symbol);
-            let parameters = format!("{{\"symbol\":{symbol},\"timestamp\":{}}}", unix_ms());
-            match connection.call("openOrders.cancelAll", &parameters).await {
-                Err(ConnectionError::Rejected { response, .. }) if response.contains("-2011") => {}
-                result => drop(result?),
-            }
-        }
-        self.state.restart();
         connection.call("userDataStream.subscribe", "{}").await?;
+        for instrument in 0..self.state.symbols.len() {
+            self.reconcile(connection, instrument).await?;
+        }
+        self.state.touches.fill(None);
         let parameters = format!("{{\"timestamp\":{}}}", unix_ms());
         let account = connection.call("account.status", &parameters).await?;
         message::apply_account(&mut self.state, &account);
+        Ok(())
+    }
+
+    /// Keeps the open orders whose state it knows, and cancels the others. Canceling all of them after a
+    /// failover would show the users' bots an empty book.
+    async fn reconcile(
+        &mut self,
+        connection: &mut Connection,
+        instrument: usize,
+    ) -> Result<(), ConnectionError> {
+        let symbol = self.state.symbols[instrument].symbol.clone();
+        let parameters = json!({ "symbol": symbol, "timestamp": unix_ms() });
+        if self.tally.connections == 0 {
+            return cancel(connection, "openOrders.cancelAll", &parameters).await;
+        }
+        let response = connection.call("openOrders.status", &parameters.to_string()).await?;
+        let response: Value = serde_json::from_str(&response).unwrap_or_default();
+        let mut kept = Vec::new();
+        for order in response["result"].as_array().into_iter().flatten() {
+            let text = |field: &str| order[field].as_str().unwrap_or_default();
+            let number = message::order_number(&self.prefix, text("clientOrderId"));
+            match number.and_then(|it| self.state.orders.get_mut(&it)) {
+                Some(own) if own.phase == Phase::Open => {
+                    own.filled = Quantity::parse(text("executedQty")).unwrap_or(own.filled);
+                    kept.extend(number);
+                }
+                _ => {
+                    let id = &order["orderId"];
+                    let parameters =
+                        json!({ "symbol": symbol, "orderId": id, "timestamp": unix_ms() });
+                    cancel(connection, "order.cancel", &parameters).await?;
+                }
+            }
+        }
+        self.state.orders.retain(|it, own| own.order.instrument != instrument || kept.contains(it));
         Ok(())
     }
 
@@ -359,6 +391,18 @@ impl<T: Trader> Bot<T> {
             connection_state.filters_due = Some(connection_state.tick);
         }
         connection_state.rejected(status, error);
+    }
+}
+
+/// It is no error if there is nothing to cancel.
+async fn cancel(
+    connection: &mut Connection,
+    method: &'static str,
+    parameters: &Value,
+) -> Result<(), ConnectionError> {
+    match connection.call(method, &parameters.to_string()).await {
+        Err(ConnectionError::Rejected { response, .. }) if response.contains("-2011") => Ok(()),
+        result => result.map(drop),
     }
 }
 
