@@ -95,10 +95,10 @@ fn bind_for_demo(start: &Startup<'_>) -> Result<Option<Sockets>> {
 
 /// Whether a demo can have the feed. It warns if not.
 pub(crate) fn has_multicast(interface: Ipv4Addr) -> bool {
-    let joined = addresses::of_demo()
-        .groups
-        .iter()
-        .try_for_each(|it| itch::receiver::join(*it, interface).map(drop));
+    let joined = addresses::of_demo().groups.iter().try_for_each(|it| {
+        itch::publisher::open_line(*it, interface, 0)?;
+        itch::receiver::join(*it, interface).map(drop)
+    });
     joined
         .inspect_err(|error| warn!("the ITCH feed is off: no multicast on {interface}: {error}"))
         .is_ok()

@@ -21,6 +21,7 @@ use tokio::sync::oneshot;
 
 use crate::receiver::Addresses;
 use lines::Lines;
+pub use lines::open_line;
 pub use options::Options;
 pub use resume::{Exchange, Log, StartPoint};
 pub use state::Metrics;

@@ -1,6 +1,6 @@
 //! The multicast lines, which carry the same packets.
 
-use std::net::{SocketAddr, SocketAddrV4, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
 
 use anyhow::{Context, Result};
 use protocol::random::Random;
@@ -21,7 +21,7 @@ pub(super) struct Lines {
 impl Lines {
     pub(super) fn open(options: &Options) -> Result<Lines> {
         let open = |group: &SocketAddrV4| {
-            open_line(*group, options).with_context(|| {
+            open_line(*group, options.interface, options.ttl).with_context(|| {
                 format!(
                     "cannot send multicast to {group} from {}; itch.interface must be an address of this \
                      machine, on an interface that is up",
@@ -61,18 +61,19 @@ impl Lines {
 
 /// Returns the socket, and the group with its port. A group without one takes the socket's own port, which
 /// no other feed of this machine has.
-fn open_line(
+pub fn open_line(
     mut group: SocketAddrV4,
-    options: &Options,
+    interface: Ipv4Addr,
+    ttl: u8,
 ) -> std::io::Result<(UdpSocket, SocketAddrV4)> {
-    let socket = UdpSocket::bind((options.interface, 0))?;
+    let socket = UdpSocket::bind((interface, 0))?;
     if group.port() == 0 {
         group.set_port(socket.local_addr()?.port());
     }
     // A receiver may bind that port on all addresses.
     sockopt::set_socket_reuseaddr(&socket, true)?;
-    sockopt::set_ip_multicast_if(&socket, &options.interface)?;
-    socket.set_multicast_ttl_v4(options.ttl.into())?;
+    sockopt::set_ip_multicast_if(&socket, &interface)?;
+    socket.set_multicast_ttl_v4(ttl.into())?;
     socket.set_multicast_loop_v4(true)?;
     socket.connect(SocketAddr::V4(group))?;
     Ok((socket, group))
