@@ -14,9 +14,6 @@ use crate::error::ApiError;
 use crate::options::Options;
 use crate::wire::listener::Peer;
 
-const BINANCE_DOMAINS: [&str; 4] =
-    [".binance.com", ".binance.vision", ".binancefuture.com", ".binance.us"];
-
 /// Returns `host` of `host:port`, without the brackets of an IPv6 address.
 fn host_of(authority: &str) -> &str {
     match authority.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
@@ -133,8 +130,7 @@ pub fn check_operator(options: &Options, peer: &Peer, headers: &HeaderMap) -> Re
 }
 
 /// Checks that the request's origin may use the WebSocket API. Over TLS it may also be the host that is called,
-/// if the certificate covers it: a foreign page cannot have that name. Nor can it be a secure page of Binance, whose
-/// TLS `outcry exec` has ended.
+/// if the certificate covers it: a foreign page cannot have that name.
 pub fn check_client_origin(
     options: &Options,
     peer: &Peer,
@@ -143,12 +139,8 @@ pub fn check_client_origin(
     let [origin, host] =
         [text(headers, ORIGIN).and_then(|it| Some(it.split_once("://")?.1)), text(headers, HOST)]
             .map(|authority| authority.map(|it| it.trim_end_matches(":443")));
-    let is_secure = text(headers, ORIGIN).is_some_and(|it| it.starts_with("https://"));
     match host.filter(|_| origin == host) {
         Some(host) if peer.is_certified_for(host_of(host)) => Ok(()),
-        Some(host) if is_secure && BINANCE_DOMAINS.iter().any(|it| host_of(host).ends_with(it)) => {
-            Ok(())
-        }
         _ => check_known_origin(options, peer, headers),
     }
 }
