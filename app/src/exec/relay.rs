@@ -11,7 +11,9 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use platform::linux::disable_pacing;
 use rustix::net::{self, AddressFamily, SocketType};
-use tokio::io::{AsyncRead, AsyncWrite, copy_bidirectional_with_sizes};
+use tokio::io::{
+    AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy_bidirectional_with_sizes,
+};
 use tokio::net::unix::pipe;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
@@ -96,16 +98,18 @@ impl Relay {
         client.set_nodelay(true)?;
         let (route, mut first) = (&self.routes[&client.local_addr()?], [0]);
         if !route.ends_tls || client.peek(&mut first).await? == 0 || first != [TLS_HANDSHAKE] {
-            return carry(&mut client, &route.unchanged)
+            return carry(&mut client, &route.unchanged, None)
                 .await
                 .or_else(|_| client.set_zero_linger());
         }
         let handshake = self.acceptor.handshake(client, Duration::MAX, async {}).await;
         let (mut client, _) = handshake.inspect_err(explain_distrust)?;
-        let host = client.get_ref().1.server_name().unwrap_or("");
+        let host = client.get_ref().1.server_name().unwrap_or("").to_owned();
         let addresses =
             self.services.iter().find(|it| host.starts_with(it.0)).map_or(&[][..], |it| &it.1);
-        carry(&mut client, addresses).await.or_else(|_| client.get_ref().0.set_zero_linger())
+        carry(&mut client, addresses, Some(&host))
+            .await
+            .or_else(|_| client.get_ref().0.set_zero_linger())
     }
 }
 
@@ -120,20 +124,43 @@ fn explain_distrust(error: &io::Error) {
     }
 }
 
+/// `host` is the name for which TLS was ended.
 async fn carry(
     client: &mut (impl AsyncRead + AsyncWrite + Unpin),
     addresses: &[SocketAddr],
+    host: Option<&str>,
 ) -> io::Result<()> {
     for &address in addresses {
         let Ok(socket) = socket_for(address) else { continue };
         if let Ok(mut server) = TcpSocket::from_std_stream(socket.into()).connect(address).await {
             server.set_nodelay(true)?;
+            if let Some(host) = host {
+                let (mut first, mut peeked) = (Vec::with_capacity(BUFFER_BYTES), [0]);
+                tokio::select! {
+                    read = client.read_buf(&mut first) => read?,
+                    read = server.peek(&mut peeked) => read?,
+                };
+                server.write_all(&without_own_origin(&first, host)).await?;
+            }
             return copy_bidirectional_with_sizes(client, &mut server, BUFFER_BYTES, BUFFER_BYTES)
                 .await
                 .map(drop);
         }
     }
     Err(io::ErrorKind::ConnectionRefused.into())
+}
+
+/// Some WebSocket clients send the host that they call as their `Origin`. The exchange accepts that only over TLS,
+/// which has ended here.
+fn without_own_origin(request: &[u8], host: &str) -> Vec<u8> {
+    let own = ["", ":443", ":9443"].map(|port| format!("origin: https://{host}{port}\r\n"));
+    let is_own = |line: &[u8]| own.iter().any(|it| line.eq_ignore_ascii_case(it.as_bytes()));
+    let lines = request.split_inclusive(|byte| *byte == b'\n');
+    lines
+        .filter(|line| !(request.starts_with(b"GET ") && is_own(line)))
+        .flatten()
+        .copied()
+        .collect()
 }
 
 pub(super) fn listen(address: SocketAddr) -> io::Result<OwnedFd> {
@@ -150,4 +177,25 @@ fn socket_for(address: SocketAddr) -> io::Result<OwnedFd> {
     // Only `--skip-idle` depends on it.
     let _ = disable_pacing(&socket);
     Ok(socket)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_called_host_is_removed_as_an_origin() {
+        for (origin, is_kept) in [
+            ("a.binance.com", false),
+            ("a.binance.com:9443", false),
+            ("a.binance.com.example", true),
+        ] {
+            let request = format!("GET /ws HTTP/1.1\r\nOrigin: https://{origin}\r\n\r\n");
+            let expected = if is_kept { &request } else { "GET /ws HTTP/1.1\r\n\r\n" };
+            assert_eq!(
+                without_own_origin(request.as_bytes(), "a.binance.com"),
+                expected.as_bytes()
+            );
+        }
+    }
 }
