@@ -194,7 +194,7 @@ impl Driver {
             match event {
                 Event::Stop => return Ok(()),
                 Event::Opened(Ok(socket)) => self.opened(now, socket)?,
-                Event::Opened(Err(error)) => self.lost(now, &error.to_string())?,
+                Event::Opened(Err(error)) => self.failed_to_open(now, &error)?,
                 Event::Renewed(Ok(socket)) => self.renewed(now, socket)?,
                 Event::Renewed(Err(error)) => self.renew_again(&error),
                 Event::Secondary(output) => self.handle_secondary(now, &output)?,
@@ -240,6 +240,13 @@ impl Driver {
         self.take_link(now, Box::new(socket))?;
         self.input(now, Input::Opened);
         Ok(())
+    }
+
+    /// Reports the whole error in a note, because a status keeps only its first 64 bytes.
+    fn failed_to_open(&mut self, now: u64, error: &Error) -> Result<(), Failure> {
+        let (venue, market) = (self.parts.venue, self.parts.market);
+        self.out.notes.push((None, format!("{venue} {market}: {error}")));
+        self.lost(now, &error.to_string())
     }
 
     /// Replaces the connection that is open, or has just closed, with the new one.

@@ -358,3 +358,22 @@ fn a_host_that_blocks_our_address_gets_no_more_requests() {
         );
     });
 }
+
+#[tokio::test]
+async fn a_connection_that_fails_to_open_is_reported_with_its_whole_cause() {
+    // A port that is bound, but does not listen.
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let address = socket.local_addr().unwrap().to_string();
+    let cause = TcpStream::connect(&address).await.unwrap_err();
+    let expected = format!("binance spot: no connection to {address}: {cause}");
+
+    let options = Mock { address, ..Mock::start().await }.options(&[Binance::spot()]);
+    let output = Shared::default();
+    let listener: Rc<RefCell<dyn Listener>> = Rc::<RefCell<FeedOutput>>::clone(&output);
+    let (_stop, stopping) = watch::channel(false);
+    tokio::select! {
+        ended = super::run(options, listener, stopping) => panic!("ended: {ended:?}"),
+        () = until("reported", &output, || output.borrow().notes.contains(&expected)) => {}
+    }
+}
