@@ -170,7 +170,7 @@ fn golden(root: &Path) -> Result<()> {
         ("outcry", "records_page"),
         ("outcry", "report_page"),
     ] {
-        Selection { package, filter }.run(root, "dev", &[("UPDATE_GOLDEN", "1")])?;
+        Selection { package, filter }.run(root, "test", &[("UPDATE_GOLDEN", "1")])?;
     }
     Ok(())
 }

@@ -87,9 +87,9 @@ impl LongRun {
     }
 }
 
-/// In the dev profile, whose arithmetic is checked.
+/// In the test profile, whose arithmetic is checked.
 fn fuzz(root: &Path, seconds: u64, seed: u64) -> Result<()> {
-    let fuzzer = ["run", "--quiet", "-p", "fuzz", "--"];
+    let fuzzer = ["run", "--quiet", "--profile", "test", "-p", "fuzz", "--"];
     let targets = output(cargo(root).args(fuzzer).arg("--list"))?;
     ensure!(!targets.is_empty(), "the fuzzer lists no target");
     let limits = ["--seconds", &seconds.to_string(), "--seed", &seed.to_string()];
