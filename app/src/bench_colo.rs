@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
-use client::{Process, this_program};
 use clients::probe::{self, ProbeOptions};
 use clients::{Latencies, Percentiles, PercentilesHeading};
 use colo::{Session, Update};
 use drill::Venue;
 use protocol::command::OrderRequest;
 use protocol::{OrderId, Quantity, SCALE, Side};
+use sdk::{Process, this_program};
 
 use crate::cli;
 use crate::serve::demo::QUIET_SYMBOL;

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use cli_support::open::Variables;
-use client::{Rest, cluster};
 use config::local::Local;
+use sdk::{Rest, cluster};
 use serde_json::Value;
 
 use crate::cli::{CLUSTER_DEMO_ENV, Settings};

@@ -9,13 +9,13 @@ use clap::{Args, Subcommand, ValueEnum};
 use cli_support::Signals;
 use cli_support::open::path_parser;
 use cli_support::progress::Progress;
+use history::read::export::{Format, of_day};
+use history::read::output::OutputFormat;
+use history::tables::{TABLES, Table, table};
+use history::{Target, read};
 use node::offline::Folder;
-use performance::{Summary, default_quote};
+use pnl::{Summary, default_quote};
 use protocol::date::days;
-use report::read::export::{Format, of_day};
-use report::read::output::OutputFormat;
-use report::tables::{TABLES, Table, table};
-use report::{Target, read};
 use story::plain::EscapingWriter;
 use tracing::warn;
 
@@ -60,7 +60,7 @@ impl From {
         if (self.url.is_empty() || self.data.is_some())
             && let Ok(folder) = Folder::open(&data)
             && let Err(error) = check_belongs(&target, &folder)
-            && matches!(error.downcast_ref(), Some(report::Error::Mismatch { .. }))
+            && matches!(error.downcast_ref(), Some(history::Error::Mismatch { .. }))
         {
             bail!("{error}. To read it anyway, name it with --url alone");
         }

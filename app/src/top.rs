@@ -8,8 +8,8 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cli_support::Signals;
 use cli_support::open::Variables;
-use client::Rest;
 use clients::top::{self, ExchangeAddress};
+use sdk::Rest;
 
 use crate::cli;
 use crate::contact::{demo_bases, demo_env, demo_file, first_alive};

@@ -4,9 +4,9 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Result;
+use history::Target;
 use inspect::verify::{print_result, verify_with};
 use node::offline::Folder;
-use report::Target;
 use store::Disk;
 
 use crate::report_check::check_belongs;
@@ -52,7 +52,7 @@ fn verify_databases(
                 if Path::new(name).is_file()
                     && matches!(
                         error.downcast_ref(),
-                        Some(report::read::Error::Missing { .. })
+                        Some(history::read::Error::Missing { .. })
                     ) =>
             {
                 Ok(format!("{name} has no tables yet"))

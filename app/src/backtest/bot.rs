@@ -10,8 +10,8 @@ use anyhow::{Context, Result};
 use backtest::faketime::BotClock;
 use backtest::progress::forward_output;
 use certify::bot::{BotProcess, Destination, Environment};
-use performance::text::exact;
 use platform::faketime;
+use pnl::text::exact;
 use protocol::Amount;
 
 use super::clock::Schedule;

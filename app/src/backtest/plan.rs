@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use anyhow::{Result, anyhow, ensure};
 use backtest::Mode;
 use marketdata::mirror::Speed;
-use performance::text::exact;
 use platform::{faketime, require_linux};
+use pnl::text::exact;
 use protocol::Amount;
 
 use crate::markets::Markets;

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result};
 use bus::EventReader;
-use performance::{EventTracker, History, Summary, Tracker};
+use pnl::{EventTracker, History, Summary, Tracker};
 use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
 use protocol::{AccountId, Event, Stamp};
@@ -14,7 +14,7 @@ use crate::serve::performance::rejected_orders;
 /// The number of events that are read between two checks of the bot and the clock.
 const EVENTS_PER_POLL: usize = 50_000;
 
-/// The first [`performance::ROWS_MAX`] liquidations of the bot, with their times.
+/// The first [`pnl::ROWS_MAX`] liquidations of the bot, with their times.
 type Liquidations = Vec<(Stamp, LiquidationBegan)>;
 
 pub(super) struct Results {
@@ -58,7 +58,7 @@ impl Results {
                 self.tracker.apply(seen.event, seen.command.stamp);
                 if let Event::LiquidationBegan(it) = seen.event
                     && it.account == self.account
-                    && self.liquidations.len() < performance::ROWS_MAX
+                    && self.liquidations.len() < pnl::ROWS_MAX
                 {
                     self.liquidations.push((seen.command.stamp, *it));
                 }
@@ -100,7 +100,7 @@ impl Results {
             ),
             (summary.fills == 0, "The bot had no fills."),
             (
-                summary.fills > performance::ROWS_MAX as u64,
+                summary.fills > pnl::ROWS_MAX as u64,
                 "Only the first 1,000,000 fills are listed and revalued.",
             ),
         ];

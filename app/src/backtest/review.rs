@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use backtest::{Outcome, Revaluation};
 use cli_support::progress::Progress;
 use feed::update::Change;
-use performance::FillRow;
+use pnl::FillRow;
 use protocol::{MILLISECOND_NS, Stamp};
 use recordings::step_time;
 

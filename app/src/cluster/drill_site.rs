@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use client::{ReservedPort, Signal};
 use clients::Credentials;
 use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
@@ -15,6 +14,7 @@ use drill::{
 };
 use gateway_fix::Role;
 use protocol::{Price, Quantity};
+use sdk::{ReservedPort, Signal};
 use toml::Table;
 
 use super::feed_ports::FeedPorts;

@@ -4,9 +4,9 @@ use std::net::UdpSocket;
 use std::path::Path;
 
 use anyhow::Result;
-use client::ReservedPort;
 use itch::publisher::{Options, Sockets};
 use itch::receiver::Addresses;
+use sdk::ReservedPort;
 use toml::{Table, Value};
 
 use crate::itch::addresses;

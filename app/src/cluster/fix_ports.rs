@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use anyhow::Result;
-use client::ReservedPort;
 use gateway_fix::Role;
+use sdk::ReservedPort;
 use toml::{Table, Value};
 
 use crate::serve::fix_ports::{FixAddresses, of_last_demo};

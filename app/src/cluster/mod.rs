@@ -20,9 +20,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
-use client::{ReservedPort, Rest, Signal};
 use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
+use sdk::{ReservedPort, Rest, Signal};
 use toml::Table;
 use tracing::{info, warn};
 

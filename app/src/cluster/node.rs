@@ -5,9 +5,9 @@ use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use client::{Process, ReservedPort, Signal, StartError, this_program};
 use drill::FakeClock;
 use replication::Encryption;
+use sdk::{Process, ReservedPort, Signal, StartError, this_program};
 use toml::{Table, Value};
 
 use super::venue::Venue;

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use client::cluster::{SECRET_FILE, copy_secret, peers};
-use client::{ReservedPort, Signal};
 use drill::ClusterClient;
+use sdk::cluster::{SECRET_FILE, copy_secret, peers};
+use sdk::{ReservedPort, Signal};
 use toml::Table;
 
 use super::feed_ports::FeedPorts;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use backtest::progress::notice;
 use certify::isolation::BotAccess;
-use client::{Process, this_program};
+use sdk::{Process, this_program};
 use tempfile::TempDir;
 
 use crate::cli::Settings;

@@ -10,15 +10,15 @@ use clap::Args;
 use cli_support::Signals;
 use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use cli_support::progress::Progress;
+use history::Value;
+use history::read::export::{Format, Schema, Sink, escape_formula};
+use history::tables::Kind;
 use marketdata::{
     FEED_SOURCES_MAX, FeedCursor, FeedUpdate, Feeds, ObiDepths, Signals as BookSignals,
 };
 use protocol::feed::FEED_SCALE_MAX;
 use protocol::{FeedEvent, FeedState, Stamp};
 use recordings::captures::feeds;
-use report::Value;
-use report::read::export::{Format, Schema, Sink, escape_formula};
-use report::tables::Kind;
 
 const COLUMNS: [(&str, Kind); 12] = [
     ("receive_time", Kind::Time),

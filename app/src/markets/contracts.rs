@@ -6,7 +6,7 @@ use config::{Config, Instrument, contract, synthetic};
 use feed::escaped::Escaped;
 use feed::update::{ContractCoverage, Detail, Listing};
 use inspect::point_in_time::utc;
-use performance::text::exact;
+use pnl::text::exact;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{Filters, LotSize, Symbol, filter};
 use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SECOND_NS, Stamp};

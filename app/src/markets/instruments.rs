@@ -7,7 +7,7 @@ use config::import::import_response;
 use config::{Changes, Instrument, Source, Venue};
 use feed::update::Listing;
 use node::venue::VenueState;
-use performance::MIRROR_ACCOUNT;
+use pnl::MIRROR_ACCOUNT;
 use protocol::command::{AccountName, DefineAccount, SetFees, Transfer, account_permission};
 use protocol::instrument::{AssetName, LotSize, PriceFilter, Symbol, filter};
 use protocol::mirror::{MirrorPolicy, SetMirror, WithdrawMirror};

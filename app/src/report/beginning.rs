@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
+use history::InitialState;
 use node::offline::Folder;
 use node::venue::VenueState;
 use protocol::AccountId;
-use report::InitialState;
 use store::reader::Cursor;
 use store::segment::LogKind;
 

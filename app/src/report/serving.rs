@@ -11,8 +11,8 @@ use bus::Readers;
 use cli_support::progress::Progress;
 use config::LogFormat;
 use config::local::ReportSettings;
+use history::{Directive, InitialState, ReportHost, Source, Target, follow};
 use node::DataDir;
-use report::{Directive, InitialState, ReportHost, Source, Target, follow};
 use store::Reporter;
 use tracing::{error, warn};
 

@@ -12,12 +12,12 @@ use bus::{Fingerprint, LogMatch, Readers};
 use config::local::ReportSettings;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
 use gateway_core::state::{HistoryError, HistoryLink, HistoryStore};
+use history::read::history::{self as stored, History};
+use history::{Target, read};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::instrument::Symbol;
 use protocol::{AccountId, Price, Stamp};
-use report::read::history::{self, History};
-use report::{Target, read};
 
 use super::link::NodeLink;
 use crate::report::target;
@@ -205,13 +205,13 @@ impl QueryConnection<'_> {
     }
 }
 
-fn owner(it: &Owner) -> history::Owner {
-    history::Owner { account: it.account, name: it.name, symbol: it.symbol }
+fn owner(it: &Owner) -> stored::Owner {
+    stored::Owner { account: it.account, name: it.name, symbol: it.symbol }
 }
 
-fn page(it: &Page) -> history::Page {
+fn page(it: &Page) -> stored::Page {
     let Page { from, start, end, is_from_start, limit } = *it;
-    history::Page { from, start, end, is_from_start, limit }
+    stored::Page { from, start, end, is_from_start, limit }
 }
 
 impl HistoryStore for QueryConnection<'_> {

@@ -11,7 +11,7 @@ use gateway_core::state::host::PerformanceQuery;
 use gateway_core::state::rejections::RejectionCount;
 use node::offline::Folder;
 use node::venue::VenueState;
-use performance::{EventTracker, RejectedOrders, Summary, Tracker, default_quote};
+use pnl::{EventTracker, RejectedOrders, Summary, Tracker, default_quote};
 use store::reader::Cursor;
 
 use super::views::begins_at;

@@ -55,8 +55,7 @@ struct Snapshot {
 
 fn rest_book(base: &str) -> Result<(u64, [Side; 2]), Box<dyn Error>> {
     let path = format!("/api/v3/depth?symbol={SYMBOL}&limit=5000");
-    let snapshot: Snapshot =
-        serde_json::from_value(client::Rest::new(base).get(&path)?.success()?)?;
+    let snapshot: Snapshot = serde_json::from_value(sdk::Rest::new(base).get(&path)?.success()?)?;
     let mut book = [Side::default(), Side::default()];
     book[0].change(snapshot.bids);
     book[1].change(snapshot.asks);

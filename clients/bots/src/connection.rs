@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use client::{Credentials, Endpoint, shown, unix_ms};
 use futures_util::{SinkExt, StreamExt};
+use sdk::{Credentials, Endpoint, shown, unix_ms};
 use tls::Stream;
 use tokio::sync::watch;
 use tokio::time::timeout;

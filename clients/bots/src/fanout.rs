@@ -9,8 +9,8 @@ use std::io;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use client::{Endpoint, SocketError, shown, unix_us};
 use platform::process::memory_bytes;
+use sdk::{Endpoint, SocketError, shown, unix_us};
 use serde_json::json;
 use tls::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -21,8 +21,8 @@ pub mod top;
 mod usage;
 mod wire;
 
-pub use client::Credentials;
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
+pub use sdk::Credentials;
 pub use session::SessionError;
 pub use tls::client::trust;
 pub use usage::CpuTime;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-use client::{Credentials, Message, Socket, SocketError, is_timeout, shown, unix_ms};
+use sdk::{Credentials, Message, Socket, SocketError, is_timeout, shown, unix_ms};
 
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
 use crate::load::LoadSymbol;

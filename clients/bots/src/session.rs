@@ -3,7 +3,7 @@
 use std::io::{self, Read};
 use std::time::Duration;
 
-use client::{Credentials, Socket, SocketError, shown, unix_ms};
+use sdk::{Credentials, Socket, SocketError, shown, unix_ms};
 use serde_json::json;
 use tls::client::BlockingStream;
 

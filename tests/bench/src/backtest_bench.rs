@@ -7,9 +7,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use client::Rest;
 use drill::Venue;
 use protocol::random::Random;
+use sdk::Rest;
 use serde_json::{Value, json};
 
 use crate::measurements::median;

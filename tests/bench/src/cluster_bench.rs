@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use bus::Readers;
 use clap::Parser;
-use client::ReservedPort;
 use node::{
     ClusterConfig, ClusterView, Links, Node, NodeOptions, RunningNode, WaitStrategy, begin_cluster,
 };
 use replication::{Clock, Durability, LinkKey, NodeId, SystemClock};
+use sdk::ReservedPort;
 use store::CursorKind;
 use workload::QUANTILE_NAMES;
 

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
-use client::Rest;
 use protocol::text::grouped;
 use recordings::Recording;
+use sdk::Rest;
 
 use crate::measurements::median;
 use crate::sandbox::{Process, Sandbox};

@@ -10,9 +10,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use client::Rest;
 use clients::load::{Executed, LoadOptions, LoadReport, run as run_load};
 use protocol::text::grouped;
+use sdk::Rest;
 
 use crate::comparison::check_all_accepted;
 use crate::gateway_bench::Server;

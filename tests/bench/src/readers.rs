@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use client::{Socket, unix_ms};
+use sdk::{Socket, unix_ms};
 use serde_json::json;
 
 use crate::gateway_bench::Server;

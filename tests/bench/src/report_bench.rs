@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use cli_support::progress::per_second;
-use report::{Target, tables};
+use history::{Target, tables};
 
 use crate::sandbox::outcry;
 use crate::{Result, machine};

@@ -7,10 +7,10 @@ use std::time::Instant;
 
 use bus::Bus;
 use clap::Args;
-use client::{Credentials, Rest};
 use colo::{Session, Update};
 use protocol::hash::hash_bytes;
 use protocol::{OrderId, Price, Quantity, SCALE, Side};
+use sdk::{Credentials, Rest};
 
 use crate::sandbox::{Process, Sandbox, wait_for};
 use crate::{Result, machine};

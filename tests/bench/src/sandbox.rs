@@ -6,7 +6,7 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use client::this_program;
+use sdk::this_program;
 
 use crate::Result;
 use crate::pipeline_bench::Folders;
@@ -38,14 +38,14 @@ pub(crate) fn wait_for(what: &str, mut is_done: impl FnMut() -> Result<bool>) ->
 
 /// A server that is ready. It is killed on drop.
 pub(crate) struct Process {
-    pub(crate) child: client::Process,
+    pub(crate) child: sdk::Process,
     /// `run node` has no address.
     http: Option<String>,
 }
 
 impl Process {
     pub(crate) fn start(command: &mut Command, log: &Path) -> Result<Process> {
-        let mut child = client::Process::serve(command, log)
+        let mut child = sdk::Process::serve(command, log)
             .map_err(|it| format!("cannot start {:?}: {it}", command.get_program()))?;
         let ready = child.wait_until_ready(TIMEOUT).map_err(|it| format!("the server {it}"))?;
         Ok(Process { child, http: ready["http"].as_str().map(str::to_owned) })

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
-use client::{ReservedPort, Signal};
+use sdk::{ReservedPort, Signal};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

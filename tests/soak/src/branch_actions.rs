@@ -6,7 +6,7 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use client::ReservedPort;
+use sdk::ReservedPort;
 use serde_json::json;
 
 use crate::branch::{Branch, NODE, copy_folder, texts};

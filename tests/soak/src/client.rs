@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
-use client::{Credentials, Rest, SocketError};
+use sdk::{Credentials, Rest, SocketError};
 use serde_json::{Value, json};
 
 use crate::history::{Call, Fill, History, Order, Outcome, WINDOW_MS, is_futures};
@@ -276,7 +276,7 @@ impl Client {
         node: usize,
         (method, path, content): (&str, &str, &Value),
         sent: Ms,
-        send: impl FnOnce(Rest) -> io::Result<client::Response>,
+        send: impl FnOnce(Rest) -> io::Result<sdk::Response>,
     ) -> Response {
         let (id, base) = (self.unique(), self.addresses[node - 1].to_string());
         self.record.write("request", node, &json!([id, method, path, content]));
@@ -296,7 +296,7 @@ impl Client {
     /// Opens a connection to the WebSocket API.
     pub(crate) fn connect(&self, node: usize) -> Result<Socket> {
         let address = self.addresses[node - 1];
-        let socket = client::Socket::open(&format!("ws://{address}"), "/ws-api/v3", TIMEOUT)
+        let socket = sdk::Socket::open(&format!("ws://{address}"), "/ws-api/v3", TIMEOUT)
             .map_err(|error| anyhow!("no WebSocket at node {node}: {error}"))?;
         Ok(Socket { client: self.clone(), node, id: self.unique(), socket, events: Vec::new() })
     }
@@ -312,7 +312,7 @@ pub(crate) struct Socket {
     client: Client,
     node: usize,
     id: u64,
-    socket: client::Socket,
+    socket: sdk::Socket,
     /// Events of user streams that were received and not yet taken.
     pub(crate) events: Vec<Value>,
 }

@@ -13,10 +13,10 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use client::cluster::{copy_secret, leader, peers};
-use client::{ReservedPort, Signal};
 use drill::{FakeClock, Links, Rule};
 use protocol::random::Random;
+use sdk::cluster::{copy_secret, leader, peers};
+use sdk::{ReservedPort, Signal};
 use serde_json::json;
 use tempfile::TempDir;
 use test_support::nats::Nats;

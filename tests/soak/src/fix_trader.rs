@@ -77,7 +77,7 @@ impl Session<'_> {
                 sender_comp_id: "SOAK",
                 target_comp_id: "OUTCRY",
                 msg_seq_num: self.last_number,
-                sending_time: Stamp(client::unix_us() * 1_000),
+                sending_time: Stamp(sdk::unix_us() * 1_000),
                 precision: Precision::Milliseconds,
                 orig_sending_time: None,
             };

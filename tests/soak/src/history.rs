@@ -1,6 +1,6 @@
 //! The history of a run: the requests and responses that are compared with the log at the end.
 
-pub(crate) use client::Outcome;
+pub(crate) use sdk::Outcome;
 
 use crate::record::Ms;
 

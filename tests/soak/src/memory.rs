@@ -10,8 +10,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use client::{Credentials, Process, Rest, Socket, unix_ms};
 use drill::FakeClock;
+use sdk::{Credentials, Process, Rest, Socket, unix_ms};
 use serde_json::Value;
 
 const TIMEOUT: Duration = Duration::from_secs(60);

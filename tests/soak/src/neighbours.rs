@@ -11,7 +11,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use client::{Process, Rest};
+use sdk::{Process, Rest};
 use tempfile::TempDir;
 
 /// Connections of a bad client.

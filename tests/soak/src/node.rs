@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use client::{Process, Signal, cluster};
 use drill::FakeClock;
+use sdk::{Process, Signal, cluster};
 use serde_json::{Value, json};
 
 use crate::configuration::{configuration, merge};

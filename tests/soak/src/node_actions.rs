@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::Result;
-use client::{Process, ReservedPort, Signal};
+use sdk::{Process, ReservedPort, Signal};
 use serde_json::json;
 
 use crate::branch::{Branch, NODE};

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use client::Process;
+use sdk::Process;
 
 /// The time limit for the start and for the shutdown of the server.
 const TIMEOUT: Duration = Duration::from_secs(60);

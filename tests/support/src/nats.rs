@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, io};
 
-use client::{Process, ReservedPort};
+use sdk::{Process, ReservedPort};
 
 use crate::wait::{TIMEOUT, until};
 

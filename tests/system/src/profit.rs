@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use performance::{EventTracker, Tracker};
+use pnl::{EventTracker, Tracker};
 use protocol::{AccountId, AssetId, Event, InstrumentId, SCALE, StpMode, TransferDirection};
 use random_market::{RandomLog, Shape};
 

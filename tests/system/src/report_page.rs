@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use report::tables::{Column, Kind, TABLES, Table};
+use history::tables::{Column, Kind, TABLES, Table};
 
 use test_support::root;
 

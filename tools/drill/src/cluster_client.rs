@@ -5,8 +5,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use client::{Rest, cluster};
 use replication::Encryption;
+use sdk::{Rest, cluster};
 use serde_json::{Value, json};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);

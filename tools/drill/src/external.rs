@@ -28,10 +28,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open;
-use client::{Credentials, Rest};
 use clients::fix_client::FixAddress;
 use clients::load::LoadSymbol;
 use itch::receiver::Addresses;
+use sdk::{Credentials, Rest};
 use toml::{Table, Value};
 
 use crate::cluster::{DrillCluster, Feed, FixPorts, InterruptCheck, NodeAction};

@@ -17,8 +17,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use client::{Credentials, Endpoint, Outcome, Socket, SocketError, UrlError, unix_ms};
 use protocol::Side;
+use sdk::{Credentials, Endpoint, Outcome, Socket, SocketError, UrlError, unix_ms};
 use serde_json::{Value, json};
 
 pub use entry::{AuditEntry, AuditEvent};

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use client::Credentials;
 use protocol::{Price, Quantity};
+use sdk::Credentials;
 
 use super::{AuditEntry, AuditEvent, AuditedTraderOptions, trade};
 use crate::fake::{FakeVenue, QUERIED_ORDER};

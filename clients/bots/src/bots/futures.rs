@@ -6,9 +6,9 @@ use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use client::{Credentials, Endpoint, Rest, unix_ms};
 use protocol::random::Random;
 use protocol::{Price, Quantity, Side};
+use sdk::{Credentials, Endpoint, Rest, unix_ms};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 

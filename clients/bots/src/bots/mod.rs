@@ -23,7 +23,7 @@ mod tests;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use client::Endpoint;
+use sdk::Endpoint;
 use tokio::sync::watch;
 
 pub use market::BotSymbol;

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
-use client::Credentials;
+use sdk::Credentials;
 
 use super::market::BotSymbol;
 

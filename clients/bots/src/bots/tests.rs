@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use std::pin::pin;
 use std::time::Instant;
 
-use client::Credentials;
 use futures_util::FutureExt;
 use protocol::{Amount, OrderKind, OrderStatus, Quantity, Side, notional};
+use sdk::Credentials;
 
 use super::deep::is_deep;
 use super::maker::Maker;

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
-use client::{Credentials, Endpoint, unix_ms};
 use protocol::Quantity;
+use sdk::{Credentials, Endpoint, unix_ms};
 use serde_json::{Value, json};
 use tokio::time::MissedTickBehavior;
 

@@ -11,9 +11,9 @@ mod tests;
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
 
-use client::{Endpoint, unix_us};
 use fix::Message;
 use protocol::Stamp;
+use sdk::{Endpoint, unix_us};
 use tls::client::BlockingStream;
 
 use crate::session::SessionError;

@@ -253,7 +253,7 @@ fn number_of(message: &Message<'_>, tag: u32) -> Result<u32, SessionError> {
 }
 
 fn text_of(message: &Message<'_>) -> String {
-    let text = client::shown(message.get(tag::TEXT).unwrap_or(b"no reason given"));
+    let text = sdk::shown(message.get(tag::TEXT).unwrap_or(b"no reason given"));
     text.replace(char::is_control, " ")
 }
 

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use client::UrlError;
+use sdk::UrlError;
 
 use crate::session::SessionError;
 

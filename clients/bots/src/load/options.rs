@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use client::Credentials;
+use sdk::Credentials;
 
 use super::error::LoadError;
 use super::fix_link::FixOptions;

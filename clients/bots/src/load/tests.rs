@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use client::Credentials;
 use protocol::{Price, Quantity};
+use sdk::Credentials;
 
 use super::{LoadError, LoadOptions, LoadSymbol, run};
 use crate::fake::FakeVenue;

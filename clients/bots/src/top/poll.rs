@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
-use client::{Response, Rest, is_timeout};
+use sdk::{Response, Rest, is_timeout};
 use serde_json::Value;
 
 /// The timeout for one response.

@@ -3,8 +3,8 @@
 use std::net::{Ipv4Addr, SocketAddrV4, TcpStream};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use client::{Socket, unix_ms};
 use itch::receiver::Addresses;
+use sdk::{Socket, unix_ms};
 use serde_json::{Value, json};
 
 use crate::Result;

@@ -136,7 +136,7 @@ fn keys_of_every_kind_sign(server: &Server) {
     Trader::new(server, &generated).balances();
     let named = add(json!({ "key": "carol-hmac", "secret": "known" })).ok();
     assert_eq!(named["secret"], *NOTHING, "a secret that was sent is not shown");
-    Trader::new(server, &client::Credentials::new("carol-hmac", "known")).balances();
+    Trader::new(server, &sdk::Credentials::new("carol-hmac", "known")).balances();
     let made = add(json!({ "key": "carol-ed25519", "publicKey": spki })).ok();
     assert_eq!((&made["kind"], &made["isUsable"]), (&json!("ED25519"), &json!(true)));
     ed25519(server).balances();

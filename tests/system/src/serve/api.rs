@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-pub(super) use client::unix_ms as now_ms;
-use client::{Credentials, encoded};
 use protocol::number::parse_decimal;
+pub(super) use sdk::unix_ms as now_ms;
+use sdk::{Credentials, encoded};
 use serde_json::{Value, json};
 use test_support::until;
 

@@ -5,8 +5,8 @@ use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use client::Credentials;
 use inspect::replay::Outcome;
+use sdk::Credentials;
 use serde_json::Value;
 use store::LogKind;
 use store::segment;

@@ -1,4 +1,4 @@
-//! The `outcry` processes of the tests, started by the launcher of the `client` crate.
+//! The `outcry` processes of the tests, started by the launcher of the `sdk` crate.
 //!
 //! A process is killed when it is dropped, and a server also stops when this process dies. Everything that it
 //! writes is in the test's folder, including shared memory.
@@ -13,8 +13,8 @@ use std::sync::LazyLock;
 use std::thread;
 
 use clap::Parser;
-use client::{ReservedPort, Signal};
 use outcry::cli::{self, Cli};
+use sdk::{ReservedPort, Signal};
 use serde_json::Value;
 use test_support::{TIMEOUT, until};
 
@@ -53,7 +53,7 @@ pub(super) fn output<E: std::fmt::Display>(
 
 /// A child process whose output is shown if the test fails.
 pub(super) struct Process {
-    inner: client::Process,
+    inner: sdk::Process,
     log: PathBuf,
 }
 
@@ -64,12 +64,12 @@ impl Process {
     }
 
     pub(super) fn spawn(command: &mut Command, log: &Path) -> Process {
-        Process { inner: client::Process::spawn(command, log).unwrap(), log: log.to_owned() }
+        Process { inner: sdk::Process::spawn(command, log).unwrap(), log: log.to_owned() }
     }
 
     /// Starts `serve`, `run node` or `run gateway`, and does not wait.
     pub(super) fn serve(arguments: &[&str], log: &Path) -> Process {
-        let inner = client::Process::serve(&mut command(arguments), log).unwrap();
+        let inner = sdk::Process::serve(&mut command(arguments), log).unwrap();
         Process { inner, log: log.to_owned() }
     }
 
@@ -90,15 +90,15 @@ impl Process {
 }
 
 impl Deref for Process {
-    type Target = client::Process;
+    type Target = sdk::Process;
 
-    fn deref(&self) -> &client::Process {
+    fn deref(&self) -> &sdk::Process {
         &self.inner
     }
 }
 
 impl DerefMut for Process {
-    fn deref_mut(&mut self) -> &mut client::Process {
+    fn deref_mut(&mut self) -> &mut sdk::Process {
         &mut self.inner
     }
 }
@@ -214,11 +214,11 @@ impl Setting {
     /// few seconds for that, in a query of the history or when it stops.
     #[track_caller]
     pub(super) fn wait_for_report(&self) {
-        let report = report::Target::parse("", &self.data(), None).unwrap();
+        let report = history::Target::parse("", &self.data(), None).unwrap();
         until("the report has begun", || {
             let mut has_rows = false;
             self.data().join("report.db").exists()
-                && report.read(&report::tables::ACCOUNTS, &mut |_| has_rows = true).is_ok()
+                && report.read(&history::tables::ACCOUNTS, &mut |_| has_rows = true).is_ok()
                 && has_rows
         });
     }

@@ -9,9 +9,9 @@ use std::sync::{Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-use client::{Credentials, ReservedPort};
 use node::offline::Folder;
 use protocol::event::OrderAccepted;
+use sdk::{Credentials, ReservedPort};
 use serde_json::{Value, json};
 use store::segment::LogKind;
 use test_support::{pause, until};
@@ -46,7 +46,7 @@ pub(super) fn setting(folder: &Path, node: usize, addresses: &[String]) -> Setti
 
 /// Creates an empty data folder with the secret key of another.
 pub(super) fn copy_key(from: &Setting, to: &Setting) {
-    client::cluster::copy_secret(&from.data(), &to.data()).unwrap();
+    sdk::cluster::copy_secret(&from.data(), &to.data()).unwrap();
 }
 
 /// Bootstraps a cluster in the first node's folder, which the others may join.
@@ -129,14 +129,14 @@ impl Load {
             ("price", "50"),
             ("newClientOrderId", &id),
         ];
-        match client::Rest::new(&base).signed(credentials, "POST", "/api/v3/order", &order) {
+        match sdk::Rest::new(&base).signed(credentials, "POST", "/api/v3/order", &order) {
             Ok(response) if response.status == 200 => {
                 let body = response.json().unwrap();
                 lock(&self.acknowledged).insert(id, body["orderId"].as_u64().unwrap());
                 true
             }
             // The node is down or there is no leader. The outcome is unknown, so the id is not reused.
-            Ok(client::Response { status: 503 | 504, .. }) | Err(_) => false,
+            Ok(sdk::Response { status: 503 | 504, .. }) | Err(_) => false,
             Ok(rejected) => panic!("node {}: {} {}", node + 1, rejected.status, rejected.text()),
         }
     }

@@ -1,7 +1,7 @@
 //! Tests of the operator's controls: trading rules, phases and their auctions, risk limits and kill switches.
 //! Also tests cancel on disconnect, which a client enables for itself.
 
-use client::Message;
+use sdk::Message;
 use serde_json::{Value, json};
 use test_support::until;
 

@@ -3,7 +3,6 @@
 
 use std::path::Path;
 
-use client::Credentials;
 use node::seal::Sealer;
 use node::venue::{VenueState, set_up};
 use node::{Node, RunningNode};
@@ -11,6 +10,7 @@ use outcry::{cli, commands};
 use protocol::command::{RemoveKey, SetInstrumentStatus};
 use protocol::{Command, Envelope, InstrumentStatus, Text};
 use replication::{Durability, SystemClock};
+use sdk::Credentials;
 use serde_json::{Value, json};
 use test_support::until;
 

@@ -241,7 +241,7 @@ fn a_gateway_process_keeps_its_ports_and_ends_sessions_at_a_stop() {
     drop(client);
     assert!(server.process.wait().success());
     // Keeps the system from giving the port to another test.
-    let reserved = ::client::ReservedPort::at(last.parse().unwrap());
+    let reserved = sdk::ReservedPort::at(last.parse().unwrap());
     let server = setting.start();
     assert!(server.env["FIX_DC"] == last || reserved.is_err());
     let mut client = Client::log_on(&server, "FIX_DC", "A", "|9406=Y");

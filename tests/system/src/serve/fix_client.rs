@@ -6,12 +6,12 @@ use std::net::TcpStream;
 use std::path::Path;
 
 use base64::Engine as _;
-use client::Credentials;
 use fix::time::{self, Precision};
 use fix::{Header, frame};
 use protocol::{MILLISECOND_NS, Stamp};
 use ring::signature::Ed25519KeyPair;
 use sbe::tag_value;
+use sdk::Credentials;
 use test_support::TIMEOUT;
 use tls::client::config_trusting;
 use tls::pem::PemFile;

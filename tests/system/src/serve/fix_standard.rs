@@ -1,6 +1,6 @@
 //! Tests of standard FIX on a running server: resent requests, rejected Logons, and the limits of a key.
 
-use client::Credentials;
+use sdk::Credentials;
 use serde_json::Value;
 use tempfile::TempDir;
 use test_support::until;

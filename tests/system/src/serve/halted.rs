@@ -1,8 +1,8 @@
 //! Tests a command that makes the engine panic. There must be no crash loop, and after the operator skips the
 //! command every node must continue.
 
-use client::Credentials;
 use outcry::admin;
+use sdk::Credentials;
 use test_support::until;
 
 use super::api::{Trader, rows};
@@ -23,7 +23,7 @@ fn poison(server: &Server) -> Credentials {
         ("newClientOrderId", POISON),
     ];
     let sent = rest(&server.http).signed(&credentials, "POST", "/api/v3/order", &order);
-    assert!(!matches!(sent, Ok(client::Response { status: 200, .. })), "{sent:?}");
+    assert!(!matches!(sent, Ok(sdk::Response { status: 200, .. })), "{sent:?}");
     credentials
 }
 

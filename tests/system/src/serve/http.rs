@@ -2,7 +2,7 @@
 
 use std::io;
 
-use client::{Response, Rest};
+use sdk::{Response, Rest};
 use serde_json::Value;
 use test_support::TIMEOUT;
 

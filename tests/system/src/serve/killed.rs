@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use client::Credentials;
+use sdk::Credentials;
 use serde_json::{Value, json};
 use store::sim::Random;
 use test_support::{pause, until};

@@ -1,7 +1,7 @@
 //! Tests of rate limits. Usage is reported, excess requests are rejected, and a client that does not back off
 //! is banned until the operator lifts the ban.
 
-use client::Message;
+use sdk::Message;
 use serde_json::{Value, json};
 
 use super::api::{DAY_MS, Trader, avoid_end_of_window, rows};

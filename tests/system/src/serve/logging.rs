@@ -29,7 +29,7 @@ fn serve(format: &str, rust_log: &str) -> (String, String) {
         .current_dir(&folder)
         .env_clear()
         .env("RUST_LOG", rust_log);
-    let mut server = client::Process::serve(&mut command, &folder.path().join("log")).unwrap();
+    let mut server = sdk::Process::serve(&mut command, &folder.path().join("log")).unwrap();
     server.wait_until_ready(TIMEOUT).unwrap();
     let status = server.stop(TIMEOUT);
     let (out, log) = (fs::read_to_string(folder.path().join("out")).unwrap(), server.output());

@@ -3,8 +3,8 @@
 use std::fs;
 use std::net::{TcpListener, TcpStream};
 
-use client::ReservedPort;
 use outcry::copies;
+use sdk::ReservedPort;
 use serde_json::Value;
 use test_support::{TIMEOUT, until};
 

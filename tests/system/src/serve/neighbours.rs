@@ -4,7 +4,7 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 
-use client::Message;
+use sdk::Message;
 use serde_json::{Value, json};
 use test_support::until;
 

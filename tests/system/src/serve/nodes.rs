@@ -5,8 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use client::{Credentials, Rest};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
+use sdk::{Credentials, Rest};
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 

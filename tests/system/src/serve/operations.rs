@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use client::Signal;
 use outcry::copies;
+use sdk::Signal;
 use serde_json::json;
 use test_support::until;
 

@@ -231,12 +231,9 @@ fn books_that_were_dropped_come_back_with_the_same_ids() {
     let server = Setting::quiet(folder.path(), "").set("server.rate_limits", "false").start();
     trade(&server, "90");
     let before = snapshot(&server);
-    let mut socket = client::Socket::open(
-        &server.ws,
-        "/ws-api/v3?returnRateLimits=false",
-        Duration::from_secs(60),
-    )
-    .unwrap();
+    let mut socket =
+        sdk::Socket::open(&server.ws, "/ws-api/v3?returnRateLimits=false", Duration::from_secs(60))
+            .unwrap();
     socket.logon(&server.key("demo-a", &["TRADE"])).unwrap();
     for _ in 0..=ORDER_BOOKS_UNUSED_MAX / 500 {
         let params = json!({ "symbol": SYMBOL, "orderId": 999, "timestamp": now_ms(), "recvWindow": 60_000 });

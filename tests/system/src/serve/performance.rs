@@ -77,9 +77,9 @@ fn the_route_follows_the_trades_and_agrees_with_the_daily_report_and_after_a_res
     server.stop();
 
     let [first, last] = ["from", "to"].map(|it| before[it].as_u64().unwrap() / 86_400_000);
-    let report = report::Target::parse("", &setting.data(), None).unwrap();
+    let report = history::Target::parse("", &setting.data(), None).unwrap();
     let days = (first..=last)
-        .map(|day| report::read::performance(&report, day, "demo-a", "USDT").unwrap());
+        .map(|day| history::read::performance(&report, day, "demo-a", "USDT").unwrap());
     let days = Vec::from_iter(days);
     assert_eq!(days.iter().map(|it| it.profit.0).sum::<i128>(), units(&before["profit"]));
     // The test may have run across midnight.

@@ -1,7 +1,7 @@
 //! Tests of responses that need a complete exchange: orders by quote quantity, test orders, order counting,
 //! filters of user data, and the start and end of a WebSocket API connection.
 
-use client::Message;
+use sdk::Message;
 use serde_json::{Value, json};
 use test_support::TIMEOUT;
 

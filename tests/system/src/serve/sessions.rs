@@ -5,9 +5,9 @@ use std::io::{self, Read, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use client::tungstenite::protocol::CloseFrame;
-use client::tungstenite::protocol::frame::coding::CloseCode;
-use client::tungstenite::{Error, Message};
+use sdk::tungstenite::protocol::CloseFrame;
+use sdk::tungstenite::protocol::frame::coding::CloseCode;
+use sdk::tungstenite::{Error, Message};
 use serde_json::{Value, json};
 use test_support::TIMEOUT;
 
@@ -61,7 +61,7 @@ fn a_key_of_the_same_text_is_another_key(server: &Server) {
         "quantity": "1", "price": "90",
     });
     rejected(&mut trading, "order.place", &order);
-    let mut other = server.logged_on(&client::Credentials::new(&*key.key, "another"));
+    let mut other = server.logged_on(&sdk::Credentials::new(&*key.key, "another"));
     let open =
         other.ok("openOrders.status", &json!({ "timestamp": now_ms(), "recvWindow": 60_000 }));
     assert_eq!(open, json!([]));

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use client::{Message, SocketError, tungstenite};
+use sdk::{Message, SocketError, tungstenite};
 use serde_json::{Value, json};
 use test_support::TIMEOUT;
 
@@ -16,7 +16,7 @@ pub(super) enum ReadResult {
     Silence,
 }
 
-pub(super) struct Socket(client::Socket);
+pub(super) struct Socket(sdk::Socket);
 
 impl Socket {
     /// `base`: `ws://host:port`, or `wss://host:port` with a CA that this process trusts.
@@ -27,7 +27,7 @@ impl Socket {
 
     /// If the upgrade is rejected, the error has the status and the body.
     pub(super) fn try_open(base: &str, path: &str) -> Result<Socket, String> {
-        match client::Socket::open(base, path, TIMEOUT) {
+        match sdk::Socket::open(base, path, TIMEOUT) {
             Ok(mut socket) => {
                 socket.decode = match path.contains("responseFormat=sbe") {
                     true => |message| Ok(decode_sbe(message)),

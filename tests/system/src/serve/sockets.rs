@@ -5,7 +5,7 @@ use std::io::Write;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use client::Message;
+use sdk::Message;
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use base64::Engine as _;
-use client::ReservedPort;
 use ring::signature::Ed25519KeyPair;
 use rustix::process::{Pid, Signal, kill_process};
+use sdk::ReservedPort;
 use serde_json::{Value, json};
 use test_support::{TIMEOUT, until};
 use tls::client::{config_trusting, connect_blocking_with};

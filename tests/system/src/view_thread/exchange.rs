@@ -5,7 +5,6 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use client::{Credentials, Socket};
 use engine::{Engine, RULES_VERSION};
 use gateway::Apis;
 use gateway::server::{serve, with_threads};
@@ -17,6 +16,7 @@ use gateway_fix::SessionStore;
 use parking_lot::Mutex;
 use protocol::command::{AddKey, key_permission};
 use protocol::{Bytes, Command, Envelope, Event, KeyKind, Origin, Sequenced, Text};
+use sdk::{Credentials, Socket};
 use serde_json::json;
 use story::StoryParser;
 use tokio::net::TcpListener;

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use std::thread;
 use std::time::Duration;
 
-use client::{Rest, Socket};
 use gateway_core::state::VIEW_LAG_MAX;
 use protocol::command::{CancelAllOrders, RemoveKey};
 use protocol::random::Random;
 use protocol::{AccountId, Envelope, InstrumentId, Text};
+use sdk::{Rest, Socket};
 use serde_json::{Value, json};
 use test_support::{pause, until};
 

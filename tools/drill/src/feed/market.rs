@@ -4,9 +4,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use client::{Credentials, Rest};
 use clients::load::LoadSymbol;
 use protocol::{Amount, Price, Side};
+use sdk::{Credentials, Rest};
 use serde_json::Value;
 
 /// The price levels of each side that are compared.

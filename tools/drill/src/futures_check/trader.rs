@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use certify::positions::signed_amount as amount;
-use client::{Credentials, Response, Rest};
 use protocol::{Amount, Price, Quantity, SCALE, Side};
+use sdk::{Credentials, Response, Rest};
 use serde_json::{Value, json};
 
 use super::record::{
@@ -235,8 +235,8 @@ impl Trader {
             return Outcome::Acknowledged(body["orderId"].as_u64().unwrap_or(0));
         }
         self.error = Some(text);
-        let outcome = client::Outcome::of(status, body["code"].as_i64());
-        if outcome == client::Outcome::Rejected { Outcome::Rejected } else { Outcome::Unknown }
+        let outcome = sdk::Outcome::of(status, body["code"].as_i64());
+        if outcome == sdk::Outcome::Rejected { Outcome::Rejected } else { Outcome::Unknown }
     }
 
     fn admin(&self, node: usize, method: &str, route: &str, body: &Value) -> Result<Response> {

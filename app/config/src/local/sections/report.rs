@@ -19,7 +19,7 @@ pub(super) const SETTINGS: &[Setting] = &[
              psql; empty: `report.db` in the data folder",
             |local, text| {
                 let is_sqlite = text.is_empty() || text.starts_with("sqlite:");
-                (is_sqlite || report::is_connection_string(text))
+                (is_sqlite || history::is_connection_string(text))
                     .then(|| local.report.url = text.to_owned())
             },
         ),

@@ -12,8 +12,8 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use client::is_timeout;
-use client::tungstenite::{self, Message, WebSocket};
+use sdk::is_timeout;
+use sdk::tungstenite::{self, Message, WebSocket};
 use serde_json::Value;
 use store::sim::Random;
 use test_support::{TIMEOUT, pause, until};
@@ -315,7 +315,7 @@ fn relay_response(
     }
     let head = String::from_utf8_lossy(&head).into_owned();
     let path = head.split(' ').nth(1).unwrap_or("/").to_owned();
-    let response = client::Rest::new(upstream).get(&path)?;
+    let response = sdk::Rest::new(upstream).get(&path)?;
     let (status, body) = (response.status, response.text());
     let snapshot = serde_json::from_str::<Value>(&body).ok().filter(|_| status == 200);
     let older = shared.snapshots.lock().unwrap().iter().rev().find(|it| it.0 == path).cloned();

@@ -1,6 +1,6 @@
 //! A quiet venue with fault injection, and a bot whose key the rules can hit.
 
-use client::Credentials;
+use sdk::Credentials;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

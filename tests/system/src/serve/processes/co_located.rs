@@ -156,7 +156,7 @@ fn its_orders_go_when_it_dies_and_only_then() {
     let server = setting.start();
     let (data, key) = (setting.data(), server.key("demo-a", &PERMISSIONS).key);
     let start = |owner: &mut Trader| {
-        let mut command = Command::new(client::this_program());
+        let mut command = Command::new(sdk::this_program());
         command.args(["--exact", "serve::processes::co_located::be_a_program", "--nocapture"]);
         let program =
             Process::spawn(command.env(DATA, &data).env(KEY, &key), &folder.path().join("program"));

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
 
-use report::read::{self, output::OutputFormat};
+use history::read::{self, output::OutputFormat};
 use serde_json::json;
 use test_support::until;
 

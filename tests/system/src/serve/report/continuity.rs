@@ -8,12 +8,12 @@ use std::sync::atomic::AtomicBool;
 
 use clap::Parser;
 use cli_support::Signals;
+use history::read::export::Format;
+use history::read::output::OutputFormat;
+use history::read::{self, Error};
+use history::tables::{ORDERS, PROGRESS, TRADES};
+use history::{ReportStats, Target};
 use outcry::cli::{Cli, Command, Run};
-use report::read::export::Format;
-use report::read::output::OutputFormat;
-use report::read::{self, Error};
-use report::tables::{ORDERS, PROGRESS, TRADES};
-use report::{ReportStats, Target};
 
 use super::postgres::Postgres;
 use super::tables::{check_equal, check_ledger, rows, target};

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use clap::Parser;
 use cli_support::Signals;
+use history::Target;
+use history::read::output::OutputFormat;
 use inspect::explain::{ExplainOptions, explain};
 use inspect::state::{StateFilter, state};
 use outcry::cli::{Cli, Command, Run};
-use report::Target;
-use report::read::output::OutputFormat;
 use serde_json::{Value, json};
 
 use super::postgres::Postgres;
@@ -71,7 +71,7 @@ fn write_report(data: &Path, url: &str) -> Target {
 /// The rows of a query as CSV, without the heading and without trailing zeros.
 fn query(report: &Target, sql: &str) -> String {
     let mut out = Vec::new();
-    report::read::query(report, sql, OutputFormat::Csv, &Arc::default(), &mut out).unwrap();
+    history::read::query(report, sql, OutputFormat::Csv, &Arc::default(), &mut out).unwrap();
     let short = |it: &str| match it.contains('.') {
         true => it.trim_end_matches('0').trim_end_matches('.').to_owned(),
         false => it.to_owned(),
@@ -171,12 +171,12 @@ fn a_futures_position_is_told_alike_by_all_tools_from_its_opening_to_its_liquida
     check_explanations(&data, &query(&whole, "SELECT order_id FROM liquidations"));
     // A run over midnight has no single day.
     if query(&whole, "SELECT count(DISTINCT time_ns / 86400000000000) FROM ledger") == "1" {
-        let day = report::read::newest_day(&whole).unwrap().unwrap();
-        check_profit(&report::read::performance(&whole, day, "a", "USDT.F").unwrap().to_json());
+        let day = history::read::newest_day(&whole).unwrap().unwrap();
+        check_profit(&history::read::performance(&whole, day, "a", "USDT.F").unwrap().to_json());
     }
     let Some(postgres) = Postgres::start() else { return };
     let url = postgres.url();
-    let released = test_support::root().join("tools/report/schema/postgres-1.sql");
+    let released = test_support::root().join("reporting/history/schema/postgres-1.sql");
     let version = "COMMENT ON TABLE progress IS 'outcry report, version 1'";
     postgres.psql(&url, &(std::fs::read_to_string(released).unwrap() + version));
     check_equal(&write_report(&data, &url), &whole);

@@ -133,7 +133,7 @@ fn trade_and_kill(url: &str, mut database: Option<&mut Postgres>, runs: u64) -> 
 fn finish(folder: &Path, url: &str) {
     let mut report = report(folder, url);
     // A long run leaves many rows to write.
-    let status = client::Process::wait(&mut report, 10 * TIMEOUT).expect("the report still runs");
+    let status = sdk::Process::wait(&mut report, 10 * TIMEOUT).expect("the report still runs");
     assert!(status.success(), "{}", report.output());
 }
 

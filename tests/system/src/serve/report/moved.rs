@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use report::tables::ORDERS;
+use history::tables::ORDERS;
 use test_support::until;
 
 use super::tables::{check_equal, rows, target};

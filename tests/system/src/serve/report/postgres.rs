@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use client::ReservedPort;
+use sdk::ReservedPort;
 use test_support::until;
 
 const CERTIFICATE: &str = include_str!("../feed_live/certificate.pem");

@@ -1,6 +1,6 @@
 //! Tests of the report that `serve` writes.
 
-use report::tables::{ACCOUNTS, TRANSFERS};
+use history::tables::{ACCOUNTS, TRANSFERS};
 use serde_json::json;
 use test_support::until;
 
@@ -69,7 +69,7 @@ fn commission_in_bnb_is_in_the_ledger_and_in_the_summary_of_the_day() {
     let report = target(&format!("sqlite:{}", setting.data().join("report.db").display()));
     check_ledger(&report);
     let mut summary = Vec::new();
-    report::read::day(&report, time / 86_400_000).unwrap().write(&mut summary).unwrap();
+    history::read::day(&report, time / 86_400_000).unwrap().write(&mut summary).unwrap();
     let summary = String::from_utf8(summary).unwrap();
     assert!(summary.contains("Fees\n  0.00075 BNB\n  0.6 USDT\n\n"), "{summary}");
     assert!(summary.contains("fees 0.00075 BNB"), "{summary}");

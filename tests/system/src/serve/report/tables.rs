@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 
-use report::tables::{ACCOUNTS, BALANCES, LEDGER, TABLES, TRADES, Table};
-use report::{Target, Value};
+use history::tables::{ACCOUNTS, BALANCES, LEDGER, TABLES, TRADES, Table};
+use history::{Target, Value};
 
 pub(super) fn target(url: &str) -> Target {
     Target::parse(url, Path::new("/nowhere"), None).unwrap()

@@ -1,0 +1,155 @@
+//! The tables of symbols, trades, fills and rejections. A long table shows its first and its last rows.
+
+use certify::report_file::escaped;
+use pnl::text::{exact, rounded, signed, time};
+use pnl::{FillRow, RejectedOrders, RoundTrip, SymbolSummary, mul_div};
+use protocol::futures::{MarginType, PositionSide};
+use protocol::text::grouped;
+use protocol::{Amount, SCALE};
+
+use crate::outcome::Outcome;
+
+/// The number of rows that are shown at each end of a long table.
+const END_ROWS: usize = 250;
+
+/// A column whose name begins with `>` holds numbers.
+fn table<T>(
+    title: &str,
+    columns: &[&str],
+    rows: &[T],
+    cells: impl Fn(&T) -> Vec<String>,
+) -> String {
+    if rows.is_empty() {
+        return format!("<h2>{title}</h2>\n<p class=\"none\">None.</p>\n");
+    }
+    let class = |column: &str| if column.starts_with('>') { " class=\"n\"" } else { "" };
+    let head = columns
+        .iter()
+        .map(|it| format!("<th scope=\"col\"{}>{}", class(it), it.trim_start_matches('>')));
+    let row = |row: &T| {
+        let cells = columns.iter().zip(cells(row));
+        let cells = cells.map(|(column, cell)| format!("<td{}>{}", class(column), escaped(&cell)));
+        format!("<tr>{}\n", cells.collect::<String>())
+    };
+    let (first, rest) = rows.split_at(END_ROWS.min(rows.len()));
+    let (left_out, last) = rest.split_at(rest.len().saturating_sub(END_ROWS));
+    let gap = (!left_out.is_empty()).then(|| {
+        let (width, count) = (columns.len(), grouped(left_out.len()));
+        format!("<tr><td class=\"none\" colspan=\"{width}\">Left out here: {count}. --json lists them.\n")
+    });
+    format!(
+        "<h2>{title} <span class=\"none\">{}</span></h2>\n<div class=\"rows\" tabindex=\"0\" role=\"region\" aria-label=\"{title}\"><table>\
+         <thead><tr>{}</thead>\n{}</table></div>\n",
+        grouped(rows.len()),
+        head.collect::<String>(),
+        first.iter().map(row).chain(gap).chain(last.iter().map(row)).collect::<String>()
+    )
+}
+
+pub(super) fn symbols(outcome: &Outcome) -> String {
+    let summary = &outcome.summary;
+    let price = |it: Option<Amount>| it.map_or("–".to_owned(), |it| summary.price(it));
+    let mut columns = vec![
+        "Symbol",
+        ">Realized",
+        ">Unrealized",
+        ">Fees",
+        ">Fills",
+        ">Still held",
+        ">Bought at",
+        ">Last price",
+    ];
+    if summary.futures.is_some() {
+        columns.splice(5.., [">Position", ">Entry price", ">Mark price", ">Funding"]);
+    }
+    table("Symbols", &columns, &summary.symbols, |it: &SymbolSummary| {
+        let side = it.position_side.filter(|side| *side != PositionSide::Both);
+        vec![
+            side.map_or(it.symbol.clone(), |side| format!("{} {}", it.symbol, side.as_str())),
+            signed(summary.money(it.realized)),
+            signed(summary.money(it.unrealized)),
+            summary.money(it.fees),
+            grouped(it.fills),
+            exact(it.position),
+            price(it.entry_price),
+            price(it.last_price),
+            signed(summary.money(it.funding)),
+        ]
+    })
+}
+
+pub(super) fn liquidations(outcome: &Outcome) -> String {
+    let summary = &outcome.summary;
+    if summary.futures.is_none() {
+        return String::new();
+    }
+    let columns =
+        ["Time", "Symbol", "Margin", ">Position", ">Mark price", ">Bankruptcy price", ">Equity"];
+    table("Liquidations", &columns, &outcome.liquidations, |(at, it)| {
+        vec![
+            time(outcome.recorded(*at)),
+            outcome.symbol(it.instrument).to_owned(),
+            if it.margin_type == MarginType::Cross { "cross" } else { "isolated" }.to_owned(),
+            exact(it.quantity),
+            summary.price(Amount(it.mark.0.into())),
+            summary.price(Amount(it.price.0.into())),
+            summary.money(it.equity),
+        ]
+    })
+}
+
+pub(super) fn trades(outcome: &Outcome) -> String {
+    let summary = &outcome.summary;
+    // A short position is sold first.
+    let [bought, sold] = match summary.futures {
+        Some(_) => [">Bought at", ">Sold at"],
+        None => [">Entry price", ">Exit price"],
+    };
+    let columns = ["Closed", "Symbol", ">Profit", ">Quantity", bought, sold, ">Fees"];
+    table("Trades", &columns, &outcome.history.round_trips, |it: &RoundTrip| {
+        let each = |all: Amount| summary.price(Amount(mul_div(all.0, SCALE.into(), it.quantity.0)));
+        vec![
+            time(outcome.recorded(it.time)),
+            outcome.symbol(it.instrument).to_owned(),
+            signed(summary.money(it.profit())),
+            exact(it.quantity),
+            each(it.cost),
+            each(it.proceeds),
+            summary.money(it.fees),
+        ]
+    })
+}
+
+pub(super) fn fills(outcome: &Outcome) -> String {
+    let columns =
+        ["Time", "Side", "Symbol", "Role", ">Quantity", ">Price", ">Fee", ">Slippage", ">Order"];
+    table("Fills", &columns, &outcome.history.fills, |it: &FillRow| {
+        vec![
+            time(outcome.recorded(it.time)),
+            it.side.as_str().to_owned(),
+            outcome.symbol(it.instrument).to_owned(),
+            if it.is_maker { "maker" } else { "taker" }.to_owned(),
+            exact(it.quantity.into()),
+            price(Amount(it.price.0.into())),
+            outcome.summary.money(it.fee),
+            outcome.summary.money(it.slippage),
+            it.order.to_string(),
+        ]
+    })
+}
+
+/// A price with all its digits, and with two decimals at least.
+fn price(price: Amount) -> String {
+    if price.0 % i128::from(SCALE / 100) == 0 { rounded(price, 2) } else { exact(price) }
+}
+
+pub(super) fn rejections(outcome: &Outcome) -> String {
+    let rows = &outcome.summary.rejections;
+    table("Rejected orders", &["Reason", ">Code", ">Orders"], rows, |it: &RejectedOrders| {
+        vec![
+            it.reason.clone(),
+            it.code.map_or("–".to_owned(), |it| it.to_string()),
+            grouped(it.count),
+        ]
+    })
+}

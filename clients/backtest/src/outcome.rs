@@ -1,0 +1,308 @@
+//! The result of a backtest, and its text for a terminal.
+
+use std::fmt;
+use std::time::Duration;
+
+use certify::text::one_line;
+use pnl::text::{Figures, rounded, signed, time};
+use pnl::{History, Ratio, Summary};
+use protocol::futures::LiquidationBegan;
+use protocol::text::grouped;
+use protocol::{Amount, InstrumentId, MILLISECOND_NS, Stamp};
+
+use crate::revaluation::Revaluation;
+
+/// The exit code of a run that is not whole, and of one that a signal has stopped.
+const INCOMPLETE: u8 = 1;
+const INTERRUPTED: u8 = 130;
+/// The most symbols that a title names.
+const TITLE_SYMBOLS_MAX: usize = 4;
+/// A longer line is cut short in a terminal.
+const LINE_LENGTH_MAX: usize = 1_000;
+
+/// Who moves the clock, and how fast.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mode {
+    Lockstep,
+    /// Both clocks stand while the bot works, and jump when it waits.
+    SkipIdle,
+    /// The exchange's clock and the bot's own run at the same, changed speed.
+    Accelerated,
+    RealTime,
+}
+
+impl Mode {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Mode::Lockstep => "lockstep",
+            Mode::SkipIdle => "skip-idle",
+            Mode::Accelerated => "accelerated",
+            Mode::RealTime => "real-time",
+        }
+    }
+}
+
+/// A reason why the figures are not those of a whole, valid run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Problem {
+    Interrupted,
+    /// With its exit status.
+    BotFailed(String),
+    BotExited,
+    NoRequest(Duration),
+    ClockNotMoved(Duration),
+    /// The whole recording was played without a request.
+    NeverConnected,
+    /// With the reason why its idle time cannot be skipped.
+    Uncontrolled(String),
+    Damaged(String),
+    /// The most by which the exchange was behind its schedule, in market time.
+    TooSlow(Duration),
+}
+
+impl Problem {
+    pub const fn exit_code(&self) -> u8 {
+        if matches!(self, Problem::Interrupted) { INTERRUPTED } else { INCOMPLETE }
+    }
+
+    pub(crate) const fn status(&self) -> &'static str {
+        match self {
+            Problem::Interrupted => "interrupted",
+            Problem::BotFailed(_) => "bot-failed",
+            Problem::BotExited => "bot-exited",
+            Problem::NoRequest(_) | Problem::ClockNotMoved(_) | Problem::NeverConnected => {
+                "bot-stalled"
+            }
+            Problem::Uncontrolled(_) => "bot-uncontrolled",
+            Problem::Damaged(_) => "damaged",
+            Problem::TooSlow(_) => "too-slow",
+        }
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Problem::Interrupted => f.write_str("The run was interrupted."),
+            Problem::BotFailed(status) => write!(f, "The bot failed ({status}): see its output."),
+            Problem::BotExited => f.write_str("The bot exited before the end of the recording."),
+            Problem::NoRequest(time) => write!(
+                f,
+                "The bot sent no request within {}: add --isolate, point it at $BASE_HTTP, or raise --patience.",
+                span_text(*time)
+            ),
+            Problem::ClockNotMoved(time) => write!(
+                f,
+                "The bot did not move the clock for {}: if it is just slow, raise --patience.",
+                span_text(*time)
+            ),
+            Problem::NeverConnected => {
+                f.write_str("The bot sent no request: add --isolate, or point it at $BASE_HTTP.")
+            }
+            Problem::Uncontrolled(why) => write!(
+                f,
+                "--skip-idle cannot run this bot: {why}. Use --speed 1, or move the clock with --lockstep."
+            ),
+            Problem::Damaged(why) => write!(f, "The recording is damaged, and ends early: {why}"),
+            Problem::TooSlow(lag) => write!(
+                f,
+                "This machine did not keep up: the market was up to {} behind the bot's clock. Choose a \
+                 lower --speed.",
+                span_text(*lag)
+            ),
+        }
+    }
+}
+
+/// What a recording has of a market.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DataKind {
+    Candles,
+    Trades,
+    Quotes,
+    Levels,
+    Orders,
+}
+
+impl DataKind {
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            DataKind::Candles => "candles",
+            DataKind::Trades => "trades",
+            DataKind::Quotes => "quotes",
+            DataKind::Levels => "levels",
+            DataKind::Orders => "orders",
+        }
+    }
+
+    /// What a result on this kind of data cannot know.
+    pub(crate) const fn limits(self) -> &'static [&'static str] {
+        match self {
+            DataKind::Candles => &[
+                "Candles do not say whether the high or the low came first. The path inside each candle is \
+                 generated from the seed, so a stop loss and a target in the same candle may be hit in the \
+                 wrong order. Try another --seed, or shorter candles.",
+                "Candles have no order book. Spread, depth and slippage are settings, not facts, and a real \
+                 book is thinnest when prices move fastest.",
+                "Candles have no queue. A limit order is filled only when the price passes through it.",
+            ],
+            DataKind::Trades => &[
+                "Trades have no order book. Spread, depth and slippage are settings, not facts.",
+                "Trades have no queue. A limit order is filled only when the price passes through it.",
+            ],
+            DataKind::Quotes => &[
+                "Quotes show only the best bid and ask. The levels behind them are generated, so the price of \
+                 a larger order is an estimate.",
+                "Quotes do not show which orders were ahead of the bot's. Its place in the queue is an estimate.",
+            ],
+            DataKind::Levels => &[
+                "Price levels do not show whether canceled quantity was ahead of the bot's order or behind it. \
+                 Its place in the queue is an estimate.",
+                "Hidden orders, and changes between two updates of the book, are not in the recording.",
+            ],
+            DataKind::Orders => &[
+                "Single orders give the bot's place in the queue, but hidden orders and the hidden parts of \
+                 icebergs are not in the recording.",
+            ],
+        }
+    }
+}
+
+/// Everything that the reports show.
+#[derive(Debug, Clone)]
+pub struct Outcome {
+    /// The bot's command line, and the recordings as they were named.
+    pub command: String,
+    pub recordings: Vec<String>,
+    pub symbols: Vec<String>,
+    pub kinds: Vec<DataKind>,
+    pub mode: Mode,
+    pub mode_reason: String,
+    /// The end of the recording by the exchange's clock, if it is known.
+    pub end: Option<Stamp>,
+    /// The exchange's time minus the recorded time.
+    pub shift_ms: i64,
+    /// The most important first.
+    pub problems: Vec<Problem>,
+    pub warnings: Vec<String>,
+    /// Names as in the JSON, and values.
+    pub settings: Vec<(&'static str, String)>,
+    pub summary: Summary,
+    pub history: History,
+    /// `None` unless candles were played.
+    pub revaluation: Option<Revaluation>,
+    pub liquidations: Vec<(Stamp, LiquidationBegan)>,
+}
+
+impl Outcome {
+    pub fn exit_code(&self) -> u8 {
+        self.problems.first().map_or(0, Problem::exit_code)
+    }
+
+    /// Converts a time of the exchange to the time in the recording.
+    pub(crate) fn recorded(&self, time: Stamp) -> Stamp {
+        Stamp(time.0.saturating_add_signed(self.shift_ms.saturating_mul(-(MILLISECOND_NS as i64))))
+    }
+
+    /// The dates that were played, and their share of the recording if that is not all of it.
+    pub(crate) fn played(&self) -> String {
+        let Summary { from, to, .. } = self.summary;
+        let share = self.end.filter(|end| *end > to).and_then(|end| {
+            (u128::from(to.0 - from.0) * 100).checked_div(end.0.saturating_sub(from.0).into())
+        });
+        let share = share.map(|it| format!(", {it} % of the recording")).unwrap_or_default();
+        format!("{} to {} UTC{share}", time(self.recorded(from)), time(self.recorded(to)))
+    }
+
+    /// The name of a symbol that was traded, or that buy-and-hold holds.
+    pub fn symbol(&self, id: InstrumentId) -> &str {
+        let traded = self.summary.symbols.iter().map(|it| (it.instrument, &it.symbol));
+        let held = self.summary.benchmark.iter().map(|it| (it.0, &it.1));
+        traded.chain(held).find(|it| it.0 == id).map_or("", |it| it.1)
+    }
+
+    /// The symbols of the recording, those with fills first.
+    pub(crate) fn title(&self) -> String {
+        let mut names = Vec::from_iter(self.symbols.iter().map(String::as_str));
+        names.sort_by_cached_key(|name| self.summary.symbols.iter().all(|it| it.symbol != *name));
+        match names.split_at_checked(TITLE_SYMBOLS_MAX) {
+            Some((first, more @ [_, ..])) => {
+                format!("{} and {} more", first.join(", "), more.len())
+            }
+            _ => names.join(", "),
+        }
+    }
+
+    /// The figures of the summary, and those that only a backtest has.
+    pub(crate) fn figures(&self) -> Figures {
+        let Outcome { summary, history, .. } = self;
+        let [mut result, money, mut trading] = summary.figures();
+        let number =
+            |ratio: Option<Ratio>| ratio.map_or("–".to_owned(), |it| rounded(Amount(it.0), 2));
+        if let Some(it) = self.revaluation {
+            let (revalued, all) = (grouped(it.fills), grouped(summary.fills));
+            let remark =
+                format!("{}, {revalued} of {all} fills at the next recorded price", summary.quote);
+            result.push(("Revalued profit", signed(summary.money(it.profit(summary))), remark));
+        }
+        result.push(("Sharpe ratio", number(history.sharpe_ratio()), String::new()));
+        trading.insert(2, ("Profit factor", number(history.profit_factor()), String::new()));
+        [result, money, trading]
+    }
+
+    fn revaluation_warning(&self) -> Option<String> {
+        self.revaluation?.warning(&self.summary)
+    }
+
+    pub(crate) fn all_warnings(&self) -> impl Iterator<Item = String> {
+        self.revaluation_warning().into_iter().chain(self.warnings.iter().cloned())
+    }
+
+    /// What any result of this run cannot know.
+    pub(crate) fn limits(&self) -> Vec<&'static str> {
+        let mut limits = Vec::from_iter(self.kinds.iter().flat_map(|it| it.limits()).copied());
+        limits.push(
+            "The recorded market never saw the bot's orders. Nobody reacts to them, and they do not move later \
+             prices, so large orders look cheaper than they would be.",
+        );
+        limits.extend(self.summary.futures.map(|_| {
+            "Leverage brackets are settings, and the venue's may have been stricter. There is no \
+             auto-deleveraging, so a profitable position is never closed against the bot's will."
+        }));
+        limits.push(match self.mode {
+            Mode::Lockstep => {
+                "In lockstep the market waits while the bot thinks. Orders are delayed only by --latency."
+            }
+            Mode::SkipIdle => {"The market waited while the bot worked. Orders are delayed only by --latency."}
+Mode::Accelerated | Mode::RealTime => {
+                "The bot and the market ran side by side, so another run may give another result."
+            }
+        });
+        limits
+    }
+}
+
+impl fmt::Display for Outcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let line = |text: &str| one_line(text, LINE_LENGTH_MAX);
+        let title = if self.problems.is_empty() { "Backtest" } else { "INCOMPLETE backtest" };
+        writeln!(f, "\n{title}: {}", self.played())?;
+        self.revaluation_warning().map_or(Ok(()), |it| writeln!(f, "Warning: {}", line(&it)))?;
+        writeln!(f, "Mode: {}, because {}", self.mode.as_str(), line(&self.mode_reason))?;
+        writeln!(f, "Symbols: {}", line(&self.title()))?;
+        self.summary.write(self.figures(), f)?;
+        if !(self.warnings.is_empty() && self.problems.is_empty()) {
+            writeln!(f)?;
+        }
+        self.warnings.iter().try_for_each(|it| writeln!(f, "Warning: {}", line(it)))?;
+        self.problems.iter().try_for_each(|it| writeln!(f, "Incomplete: {}", line(&it.to_string())))
+    }
+}
+
+/// A duration in its largest unit of which it has at least two, rounded down: `90 s`, `3 min`, `30 days`.
+pub fn span_text(span: Duration) -> String {
+    let units = [(86_400_000, "days"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];
+    let ms = span.as_millis();
+    let (size, name) = units.into_iter().find(|it| ms >= 2 * it.0).unwrap_or((1, "ms"));
+    format!("{} {name}", ms / size)
+}

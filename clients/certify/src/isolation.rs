@@ -1,0 +1,80 @@
+//! The flags with which a command runs its bot under `outcry exec`.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use clap::{Args, value_parser};
+use cli_support::open::path_parser;
+use sdk::this_program;
+
+use crate::bot::Environment;
+
+/// What an isolated bot gets besides the exchange.
+#[derive(Debug, Clone, Default, Args)]
+pub struct BotAccess {
+    /// Also give the bot the API key in this variable, as in BINANCE_API_KEY; may be repeated
+    #[arg(long, value_name = "NAME", value_parser = variable_name, help_heading = "Isolation")]
+    pub key_env: Vec<String>,
+    /// Also give the bot the API secret in this variable; may be repeated
+    #[arg(long, value_name = "NAME", value_parser = variable_name, help_heading = "Isolation")]
+    pub secret_env: Vec<String>,
+    /// Let the bot reach this TCP port of localhost, as for its database; may be repeated
+    #[arg(long, value_name = "PORT", value_parser = value_parser!(u16).range(1..), value_delimiter = ',')]
+    #[arg(help_heading = "Isolation")]
+    pub forward: Vec<u16>,
+    /// A file of trusted CAs that the bot reads and that is not found automatically; may be repeated
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), help_heading = "Isolation")]
+    pub ca_bundle: Vec<PathBuf>,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+#[command(mut_group("BotAccess", |it| it.requires("isolate")))]
+pub struct Isolation {
+    /// Run the bot as `outcry exec` does: Binance's URLs lead to the exchange, and nothing else is reachable
+    #[arg(long, help_heading = "Isolation")]
+    pub isolate: bool,
+    #[command(flatten)]
+    access: BotAccess,
+}
+
+impl Isolation {
+    /// Fails now if the bot could not be isolated, which would later look like a failure of the bot.
+    pub fn check(&self) -> Result<()> {
+        if self.isolate {
+            let output = Command::new(this_program()).args(["exec", "--check"]).output()?;
+            let message = String::from_utf8_lossy(&output.stderr);
+            ensure!(output.status.success(), "{}", message.trim().trim_start_matches("outcry: "));
+        }
+        Ok(())
+    }
+
+    /// The flags that were given with `--isolate`.
+    pub(crate) fn flags(&self) -> Vec<String> {
+        let BotAccess { key_env, secret_env, forward, ca_bundle } = &self.access;
+        let mut flags = Vec::from_iter(key_env.iter().map(|it| format!("--key-env={it}")));
+        flags.extend(secret_env.iter().map(|it| format!("--secret-env={it}")));
+        flags.extend(forward.iter().map(|it| format!("--forward={it}")));
+        flags.extend(ca_bundle.iter().map(|it| format!("--ca-bundle={}", it.display())));
+        flags
+    }
+
+    /// Returns the command that starts a bot with this environment.
+    pub fn command(&self, bot: &[OsString], environment: &Environment) -> Result<Vec<OsString>> {
+        if !self.isolate {
+            return Ok(bot.to_vec());
+        }
+        let url = environment.get("BASE_HTTP").context("the exchange has no address")?;
+        let mut words = vec![this_program().into(), "exec".into(), format!("--url={url}").into()];
+        words.extend(self.flags().into_iter().map(OsString::from));
+        Ok([&words, &["--".into()][..], bot].concat())
+    }
+}
+
+fn variable_name(text: &str) -> Result<String, &'static str> {
+    let is_name = !text.is_empty() && !text.contains(['=', '$', ' ']);
+    is_name
+        .then(|| text.to_owned())
+        .ok_or("expected only the name of a variable, as in BINANCE_API_KEY")
+}

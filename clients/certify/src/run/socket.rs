@@ -1,0 +1,86 @@
+//! A blocking connection to a WebSocket API or a futures user data stream on the exchange's main port.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use sdk::Credentials;
+use serde_json::{Value, json};
+
+use crate::text::now;
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+const IDLE_MAX: Duration = Duration::from_secs(10);
+/// A futures stream is closed if it gets more than 10 messages in a second, and a pong is one of them.
+const FLUSH_INTERVAL: Duration = Duration::from_millis(125);
+
+/// A request as it is sent, without its id.
+pub(super) type SocketRequest = Value;
+
+/// A signed request. `params` is an object of strings.
+pub(super) fn signed(key: &Credentials, method: &str, mut params: Value) -> SocketRequest {
+    params["recvWindow"] = "60000".into();
+    json!({ "method": method, "params": key.signed(params, now()) })
+}
+
+pub(super) struct Socket {
+    socket: sdk::Socket,
+    next_flush: Instant,
+    last_use: Instant,
+}
+
+impl Socket {
+    /// Logs on with an UNLIMITED key, so that unsigned requests have no rate limit either.
+    pub(super) fn open(http: &str, key: &Credentials, is_futures: bool) -> Result<Socket> {
+        let api = if is_futures { "ws-fapi/v1" } else { "ws-api/v3" };
+        let mut socket = Socket::connect(http, &format!("{api}?returnRateLimits=false"))?;
+        socket.call(signed(key, "session.logon", json!({})))?;
+        Ok(socket)
+    }
+
+    pub(super) fn connect(http: &str, path: &str) -> Result<Socket> {
+        let socket =
+            sdk::Socket::open(&http.replacen("http", "ws", 1), &format!("/{path}"), TIMEOUT)?;
+        Ok(Socket { socket, next_flush: Instant::now(), last_use: Instant::now() })
+    }
+
+    /// The user data events that arrived between responses, with their envelopes.
+    pub(super) fn take_events(&mut self) -> impl Iterator<Item = Value> {
+        self.socket.events.drain(..)
+    }
+
+    /// Returns the result. A rejection is an error.
+    pub(super) fn call(&mut self, request: SocketRequest) -> Result<Value> {
+        let method = request["method"].clone();
+        let mut response = self.batch(vec![request])?.pop().unwrap_or_default();
+        ensure!(response["status"] == 200, "{method} was rejected: {}", response["error"]["msg"]);
+        Ok(response["result"].take())
+    }
+
+    /// Pings are answered only during a request, and the exchange closes a connection that does not answer them.
+    pub(super) fn keep_open(&mut self) -> Result<()> {
+        if self.last_use.elapsed() >= IDLE_MAX {
+            self.call(json!({ "method": "session.status", "params": {} }))?;
+        }
+        Ok(())
+    }
+
+    /// Reads all events that a stream has queued so far.
+    pub(super) fn flush_events(&mut self) -> Result<()> {
+        thread::sleep(self.next_flush.saturating_duration_since(Instant::now()));
+        self.batch(vec![json!({ "method": "LIST_SUBSCRIPTIONS" })])?;
+        self.next_flush = Instant::now() + FLUSH_INTERVAL;
+        Ok(())
+    }
+
+    /// Sends requests in one write, so that they are executed in order and almost at once. Returns their
+    /// responses, including rejections.
+    pub(super) fn batch(&mut self, requests: Vec<SocketRequest>) -> Result<Vec<Value>> {
+        self.last_use = Instant::now();
+        let queue =
+            |it: Value| self.socket.queue(it["method"].as_str().unwrap_or(""), &it["params"]);
+        let ids: Result<Vec<u64>, _> = requests.into_iter().map(queue).collect();
+        ids.and_then(|ids| ids.into_iter().map(|id| self.socket.response(id)).collect())
+            .context("the connection to the exchange was lost")
+    }
+}

@@ -1,0 +1,55 @@
+//! Times and numbers as they appear in verdicts and reports, and text that is safe to print.
+
+use protocol::text::write_escaped;
+
+/// Unix time or a duration, in milliseconds.
+pub type Millis = u64;
+
+/// The system clock, which is also the clock of a lane's record.
+pub use sdk::unix_ms as now;
+
+/// `40 ms` or `2.3 s`.
+pub fn duration(ms: Millis) -> String {
+    match ms {
+        ..1_000 => format!("{ms} ms"),
+        _ if ms % 1_000 < 100 => format!("{} s", ms / 1_000),
+        _ => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
+    }
+}
+
+/// A decimal number without trailing zeros.
+pub(crate) fn decimal(number: impl ToString) -> String {
+    let text = number.to_string();
+    match text.contains('.') {
+        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
+        false => text,
+    }
+}
+
+/// `1 order`, `2 orders`.
+pub fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// `-4014 or -4023`.
+pub(crate) fn codes(codes: &[i64]) -> String {
+    codes.iter().map(i64::to_string).collect::<Vec<_>>().join(" or ")
+}
+
+/// At most `length` characters on one line, with control characters escaped.
+pub fn one_line(text: &str, length: usize) -> String {
+    let end = text.char_indices().nth(length).map_or(text.len(), |(at, _)| at);
+    let mut line = String::new();
+    // Writing to a string cannot fail.
+    let _ = write_escaped(&text[..end], &[], &mut line);
+    if end < text.len() { line + "…" } else { line }
+}
+
+/// A word as a POSIX shell reads it back.
+pub fn shell_word(word: &str) -> String {
+    let is_plain = |it: char| it.is_ascii_alphanumeric() || "_-+=/.,:@%".contains(it);
+    match !word.is_empty() && word.chars().all(is_plain) {
+        true => word.to_owned(),
+        false => format!("'{}'", word.replace('\'', r"'\''")),
+    }
+}

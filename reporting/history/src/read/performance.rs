@@ -1,0 +1,527 @@
+//! An account's profit and loss on one day. It replays the day's trades, fills and transfers through a
+//! [`Tracker`], from the balances and prices at midnight. For a futures wallet it replays the changes of the
+//! positions, and the mark prices.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use pnl::{Fill, MIRROR_ACCOUNT, RejectedOrders, Summary, Tracker};
+use protocol::futures::{Position, PositionCause, PositionChanged, PositionSide};
+use protocol::{
+    AccountId, Amount, AssetId, InstrumentId, MINUTE_NS, OrderId, Price, Quantity, Side, Stamp,
+};
+
+use super::error::Error;
+use crate::database::Database;
+use crate::tables::*;
+use crate::value::{Fields, quoted};
+
+const DAY_NS: u64 = 24 * 60 * MINUTE_NS;
+/// The number of trades of a symbol that are read at once.
+const TRADES_PER_READ: u64 = 4_096;
+
+struct Symbol {
+    id: InstrumentId,
+    name: String,
+    base: AssetId,
+    quote: AssetId,
+}
+
+/// The trades of a symbol on the day that are not replayed yet.
+struct Trades {
+    symbol: Symbol,
+    read: VecDeque<Trade>,
+    unread_ids: std::ops::Range<u64>,
+}
+
+struct Trade {
+    id: u64,
+    price: Price,
+    time: Stamp,
+    sequence: u64,
+}
+
+struct Transfer {
+    sequence: u64,
+    time: Stamp,
+    asset: AssetId,
+    amount: Amount,
+}
+
+/// What moves the equity of a futures wallet.
+enum WalletStep {
+    Mark(InstrumentId, Price),
+    Transfer(AssetId, Amount),
+    /// With the id of its trade, if it has one.
+    Position(PositionChanged, Option<u64>),
+    Liquidation(InstrumentId, Option<OrderId>),
+}
+
+/// Steps with their time and the sequence of their command.
+type WalletSteps = Vec<(Stamp, u64, WalletStep)>;
+
+struct Day<'a> {
+    database: &'a mut dyn Database,
+    start: u64,
+    /// The conditions for the account's rows, and for those of the day among them.
+    of_account: String,
+    of_day: String,
+    assets: BTreeMap<String, AssetId>,
+    tracker: Tracker,
+}
+
+/// Reads the result of a day, which is counted from 1970.
+pub(crate) fn read(
+    database: &mut dyn Database,
+    day: u64,
+    account: &str,
+    quote: &str,
+) -> Result<Summary, Error> {
+    let (start, of_account) = (day * DAY_NS, format!("account = {}", quoted(account)));
+    let of_day = format!("{of_account} AND time_ns >= {start} AND time_ns < {}", start + DAY_NS);
+    let (assets, tracker) = (BTreeMap::new(), Tracker::new(quote, None));
+    let mut day = Day { database, start, of_account, of_day, assets, tracker };
+    day.tracker.advance(Stamp(start));
+    let mut symbols = day.define_symbols()?;
+    let is_wallet = day.define_contracts(&symbols, quote)?;
+    let (fills, transfers) = (day.fills(&symbols)?, day.transfers()?);
+    symbols.retain(|it| day.tracker.covers(it.id));
+    let mut steps = Vec::new();
+    for contract in symbols.iter().filter(|_| is_wallet) {
+        day.open_positions(contract)?;
+        day.wallet_steps(contract, &mut steps)?;
+    }
+    let held = day.open_balances()?;
+    if is_wallet {
+        day.replay_wallet(steps, fills, transfers);
+    } else {
+        let trades = day.open_prices(needed(symbols, held, day.assets.get(quote)))?;
+        day.replay(trades, fills, transfers)?;
+    }
+    let rejections = day.rejections(is_wallet)?;
+    day.tracker.summary(account, rejections).map_err(Error::Performance)
+}
+
+/// The symbols that may give a price to one of these assets, directly or by way of another asset.
+fn needed(
+    mut symbols: Vec<Symbol>,
+    mut assets: BTreeSet<AssetId>,
+    quote: Option<&AssetId>,
+) -> Vec<Symbol> {
+    let between =
+        Vec::from_iter(symbols.iter().filter(|it| assets.contains(&it.base)).map(|it| it.quote));
+    assets.extend(between);
+    symbols.retain(|it| {
+        assets.contains(&it.base) || assets.contains(&it.quote) && quote != Some(&it.quote)
+    });
+    symbols
+}
+
+impl Day<'_> {
+    fn rows<T>(
+        &mut self,
+        table: &'static Table,
+        only: &str,
+        row: impl Fn(&mut Fields<'_, '_>) -> Option<T>,
+    ) -> Result<Vec<T>, Error> {
+        let mut rows = Vec::new();
+        self.database.read(table, only, &mut |values| {
+            row(&mut Fields::of(values)).map(|it| rows.push(it))
+        })?;
+        Ok(rows)
+    }
+
+    fn define_symbols(&mut self) -> Result<Vec<Symbol>, Error> {
+        let assets =
+            self.rows(&ASSETS, "", |it| Some((it.text()?.to_owned(), AssetId(it.small()?))))?;
+        let assets = BTreeMap::from_iter(assets);
+        assets.iter().for_each(|(name, id)| self.tracker.define_asset(*id, name));
+        let symbols = self.rows(&INSTRUMENTS, "", |it| {
+            let (name, id) = (it.text()?.to_owned(), InstrumentId(it.small()?));
+            Some(Symbol {
+                id,
+                name,
+                base: *assets.get(it.text()?)?,
+                quote: *assets.get(it.text()?)?,
+            })
+        })?;
+        symbols
+            .iter()
+            .for_each(|it| self.tracker.define_symbol(it.id, &it.name, it.base, it.quote));
+        self.assets = assets;
+        Ok(symbols)
+    }
+
+    /// Returns whether `quote` is the wallet of a contract.
+    fn define_contracts(&mut self, symbols: &[Symbol], quote: &str) -> Result<bool, Error> {
+        let contracts = self.rows(&CONTRACTS, "", |it| {
+            let name = it.text()?;
+            symbols.iter().find(|it| it.name == name)
+        })?;
+        contracts.iter().for_each(|it| self.tracker.define_contract(it.id, it.quote));
+        Ok(contracts.iter().any(|it| self.assets.get(quote) == Some(&it.quote)))
+    }
+
+    /// Sets a contract's mark price and the account's positions at midnight.
+    fn open_positions(&mut self, contract: &Symbol) -> Result<(), Error> {
+        let (symbol, start) = (quoted(&contract.name), self.start);
+        let only =
+            format!("symbol = {symbol} AND opened_ns < {start} ORDER BY opened_ns DESC LIMIT 1");
+        for (_, mark) in self.rows(&MARK_PRICES, &only, mark_price)? {
+            self.tracker.set_mark(contract.id, mark, Stamp(start));
+        }
+        for side in PositionSide::ALL {
+            let only = format!(
+                "{} AND symbol = {symbol} AND position_side = '{side}' AND time_ns < {start} \
+                 ORDER BY sequence DESC, line DESC LIMIT 1",
+                self.of_account
+            );
+            for [_, (.., step)] in
+                self.rows(&POSITION_CHANGES, &only, |it| change(it, contract.id))?
+            {
+                if let WalletStep::Position(last, _) = step
+                    && !last.position.is_flat()
+                {
+                    let (cause, realised, payment) =
+                        (PositionCause::Operator, Amount::ZERO, Amount::ZERO);
+                    self.tracker.change_position(&PositionChanged {
+                        cause,
+                        realised,
+                        payment,
+                        ..last
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a contract's steps of the day.
+    fn wallet_steps(&mut self, contract: &Symbol, steps: &mut WalletSteps) -> Result<(), Error> {
+        let (id, symbol, start) = (contract.id, quoted(&contract.name), self.start);
+        let end = start + DAY_NS;
+        let only = format!("symbol = {symbol} AND opened_ns >= {start} AND opened_ns < {end}");
+        let mut marks = self.rows(&MARK_PRICES, &only, mark_price)?;
+        let changes = self.rows(&MARK_CHANGES, &only.replace("opened_ns", "time_ns"), |it| {
+            it.skip(1);
+            let sequence = it.integer()?;
+            it.skip(1);
+            let mark = WalletStep::Mark(id, Price(it.integer()?));
+            Some((Stamp(it.integer()?), sequence, mark))
+        })?;
+        // Before schema version 3, only the last mark of each minute was kept.
+        marks.retain(|it| changes.first().is_none_or(|first| it.0 < first.0));
+        steps.extend(changes);
+        steps.extend(marks.into_iter().map(|(time, mark)| (time, 0, WalletStep::Mark(id, mark))));
+        let only = format!("{} AND symbol = {symbol}", self.of_day);
+        let liquidations = self.rows(&LIQUIDATIONS, &only, |it| {
+            it.skip(2);
+            let sequence = it.integer()?;
+            it.skip(8);
+            let order = it.maybe_integer()?.map(OrderId);
+            it.skip(3);
+            Some((Stamp(it.integer()?), sequence, WalletStep::Liquidation(id, order)))
+        })?;
+        steps.extend(liquidations);
+        steps.extend(
+            self.rows(&POSITION_CHANGES, &only, |it| change(it, id))?.into_iter().flatten(),
+        );
+        Ok(())
+    }
+
+    fn replay_wallet(
+        &mut self,
+        mut steps: WalletSteps,
+        mut fills: BTreeMap<(InstrumentId, u64), Vec<Fill>>,
+        transfers: VecDeque<Transfer>,
+    ) {
+        let step = |it: Transfer| (it.time, it.sequence, WalletStep::Transfer(it.asset, it.amount));
+        steps.extend(transfers.into_iter().map(step));
+        steps.sort_by_key(|(time, sequence, _)| (*time, *sequence));
+        let (tracker, mut before, mut marks) = (&mut self.tracker, (Stamp(0), 0), BTreeMap::new());
+        let mut liquidation_orders = BTreeSet::new();
+        for (time, sequence, step) in steps {
+            if std::mem::replace(&mut before, (time, sequence)) != (time, sequence) {
+                tracker.revalue();
+            }
+            tracker.advance(time);
+            match step {
+                WalletStep::Mark(id, mark) => {
+                    if marks.insert(id, mark) != Some(mark) {
+                        tracker.set_mark(id, mark, time);
+                    }
+                }
+                WalletStep::Transfer(asset, amount) => tracker.transfer(asset, amount),
+                WalletStep::Liquidation(id, order) => {
+                    tracker.count_liquidation(id);
+                    liquidation_orders.extend(order);
+                }
+                WalletStep::Position(change, trade) => {
+                    tracker.change_position(&change);
+                    let own = trade.and_then(|trade| fills.remove(&(change.instrument, trade)));
+                    let mark = tracker.last_price(change.instrument);
+                    for fill in own.into_iter().flatten() {
+                        let expected = mark.filter(|_| !liquidation_orders.contains(&fill.order));
+                        tracker.fill(&Fill { expected, ..fill });
+                    }
+                }
+            }
+        }
+        tracker.revalue();
+    }
+
+    /// The account's fills by trade. Only those of stop orders have their expected price yet.
+    fn fills(
+        &mut self,
+        symbols: &[Symbol],
+    ) -> Result<BTreeMap<(InstrumentId, u64), Vec<Fill>>, Error> {
+        let (of_day, assets) = (self.of_day.clone(), self.assets.clone());
+        let takers = format!(
+            "order_id IN (SELECT order_id FROM executions WHERE {of_day} AND NOT is_maker)"
+        );
+        let stops = BTreeMap::from_iter(self.rows(&ORDERS, &takers, |it| {
+            let order = OrderId(it.integer()?);
+            it.skip(8);
+            let stop_price = Price(it.integer()?);
+            it.skip(16);
+            Some((
+                order,
+                Some(stop_price)
+                    .filter(|price| !price.is_zero())
+                    .filter(|_| it.maybe_integer() == Some(None)),
+            ))
+        })?);
+        let ids = BTreeMap::from_iter(symbols.iter().map(|it| (it.name.as_str(), it.id)));
+        let rows = self.rows(&EXECUTIONS, &of_day, |it| {
+            it.skip(1);
+            let (instrument, trade) = (*ids.get(it.text()?)?, it.integer()?);
+            let (is_maker, order) = (it.flag()?, OrderId(it.integer()?));
+            it.skip(2);
+            let (side, price, quantity) =
+                (Side::parse(it.text()?)?, Price(it.integer()?), Quantity(it.integer()?));
+            it.skip(1);
+            let (commission, commission_asset) = (it.amount()?, *assets.get(it.text()?)?);
+            let (time, expected) = (Stamp(it.integer()?), stops.get(&order).copied().flatten());
+            let fill = Fill {
+                time,
+                instrument,
+                order,
+                side,
+                is_maker,
+                price,
+                quantity,
+                commission,
+                commission_asset,
+                expected,
+                placed: Stamp(0),
+                last_stop: Stamp(0),
+            };
+            Some((trade, fill))
+        })?;
+        let mut fills: BTreeMap<_, Vec<Fill>> = BTreeMap::new();
+        rows.into_iter().for_each(|(trade, fill)| {
+            fills.entry((fill.instrument, trade)).or_default().push(fill)
+        });
+        Ok(fills)
+    }
+
+    fn transfers(&mut self) -> Result<VecDeque<Transfer>, Error> {
+        let causes =
+            "cause IN ('opening', 'deposit', 'withdrawal', 'prevented match', 'wallet transfer')";
+        let (only, assets) =
+            (format!("{} AND {causes} ORDER BY sequence, line", self.of_day), self.assets.clone());
+        let rows = self.rows(&LEDGER, &only, |it| {
+            it.skip(1);
+            let (asset, sequence) = (*assets.get(it.text()?)?, it.integer()?);
+            it.skip(2);
+            let amount = it.amount()?;
+            it.skip(5);
+            Some(Transfer { sequence, time: Stamp(it.integer()?), asset, amount })
+        });
+        rows.map(VecDeque::from)
+    }
+
+    /// Books the balances at midnight. Returns all assets that the account has ever had.
+    fn open_balances(&mut self) -> Result<BTreeSet<AssetId>, Error> {
+        let of_account = self.of_account.clone();
+        let names =
+            self.rows(&BALANCES, &of_account, |it| it.text().and(it.text()).map(str::to_owned))?;
+        let (mut held, mut has_balance) = (BTreeSet::new(), false);
+        for name in names {
+            let Some(&asset) = self.assets.get(&name) else { continue };
+            let only = format!(
+                "{of_account} AND asset = {} AND time_ns < {} ORDER BY sequence DESC, line DESC LIMIT 1",
+                quoted(&name),
+                self.start
+            );
+            let balance = self.rows(&LEDGER, &only, |it| {
+                it.skip(6);
+                Some(it.amount()? + it.amount()?)
+            })?;
+            balance.iter().for_each(|it| self.tracker.transfer(asset, *it));
+            has_balance |= !balance.is_empty();
+            held.insert(asset);
+        }
+        if has_balance {
+            self.tracker.start();
+        }
+        Ok(held)
+    }
+
+    /// Sets the last prices before the day, and finds the day's trades.
+    fn open_prices(&mut self, symbols: Vec<Symbol>) -> Result<Vec<Trades>, Error> {
+        let mut all = Vec::new();
+        for symbol in symbols {
+            let only = format!(
+                "symbol = {} AND interval = '1d' AND opened_ns <= {} ORDER BY opened_ns DESC LIMIT 2",
+                quoted(&symbol.name),
+                self.start
+            );
+            let candles = self.rows(&CANDLES, &only, |it| {
+                it.skip(2);
+                let opened = it.integer()?;
+                it.skip(3);
+                let close = Price(it.integer()?);
+                it.skip(5);
+                Some((opened, close, it.integer()?..it.integer()? + 1))
+            })?;
+            if let Some((_, close, _)) = candles.iter().find(|it| it.0 < self.start) {
+                self.tracker.set_price(symbol.id, *close);
+            }
+            if let Some((.., unread_ids)) = candles.into_iter().find(|it| it.0 == self.start) {
+                all.push(Trades { symbol, read: VecDeque::new(), unread_ids });
+            }
+        }
+        Ok(all)
+    }
+
+    /// Returns the symbols on which a mirror has traded on the day.
+    fn mirrors(&mut self, trades: &[Trades]) -> Result<BTreeSet<InstrumentId>, Error> {
+        let of_day = self.of_day.replacen(
+            &self.of_account,
+            &format!("account = {}", quoted(MIRROR_ACCOUNT)),
+            1,
+        );
+        let mut mirrors = BTreeSet::new();
+        for Trades { symbol, .. } in trades {
+            let only =
+                format!("{of_day} AND symbol = {} ORDER BY trade_id LIMIT 1", quoted(&symbol.name));
+            mirrors.extend(self.rows(&EXECUTIONS, &only, |_| Some(symbol.id))?);
+        }
+        Ok(mirrors)
+    }
+
+    fn replay(
+        &mut self,
+        mut trades: Vec<Trades>,
+        mut fills: BTreeMap<(InstrumentId, u64), Vec<Fill>>,
+        mut transfers: VecDeque<Transfer>,
+    ) -> Result<(), Error> {
+        let mirrors = self.mirrors(&trades)?;
+        let mut arrivals: BTreeMap<OrderId, Option<Price>> = BTreeMap::new();
+        loop {
+            let next = self.next_trade(&mut trades)?;
+            let sequence = next.as_ref().map_or(u64::MAX, |it| it.1.sequence);
+            while let Some(transfer) = transfers.pop_front_if(|it| it.sequence <= sequence) {
+                self.tracker.advance(transfer.time);
+                self.tracker.transfer(transfer.asset, transfer.amount);
+            }
+            let Some((id, trade)) = next else { return Ok(()) };
+            let before = self.tracker.last_price(id);
+            self.tracker.advance(trade.time);
+            let own = fills.remove(&(id, trade.id)).unwrap_or_default();
+            // The source of a mirror never sees the account's taker.
+            if before.is_none() || !mirrors.contains(&id) || own.iter().all(|it| it.is_maker) {
+                self.tracker.set_price(id, trade.price);
+            }
+            for fill in own {
+                // A taker has its first fill as soon as it arrives.
+                let expected =
+                    fill.expected.or_else(|| *arrivals.entry(fill.order).or_insert(before));
+                self.tracker.fill(&Fill { expected, ..fill });
+            }
+        }
+    }
+
+    /// Returns the oldest trade of all symbols.
+    fn next_trade(&mut self, all: &mut [Trades]) -> Result<Option<(InstrumentId, Trade)>, Error> {
+        for trades in all.iter_mut() {
+            while trades.read.is_empty() && !trades.unread_ids.is_empty() {
+                let (symbol, first) = (quoted(&trades.symbol.name), trades.unread_ids.start);
+                let end = trades.unread_ids.end.min(first + TRADES_PER_READ);
+                let only =
+                    format!("symbol = {symbol} AND trade_id >= {first} AND trade_id < {end}");
+                trades.read = self.rows(&TRADES, &only, trade)?.into();
+                trades.unread_ids.start = end;
+            }
+        }
+        let oldest = all
+            .iter_mut()
+            .filter_map(|it| Some((it.read.front()?.sequence, it)))
+            .min_by_key(|it| it.0);
+        Ok(oldest.and_then(|(_, it)| Some((it.symbol.id, it.read.pop_front()?))))
+    }
+
+    /// The orders that the engine has rejected. Those that a gateway rejects never reach the database.
+    fn rejections(&mut self, is_wallet: bool) -> Result<Vec<RejectedOrders>, Error> {
+        let commands = match is_wallet {
+            true => {
+                "command IN ('NewContractOrder', 'NewAlgoOrder', 'ContractOrderWithOptions', 'AlgoOrderWithOptions')"
+            }
+            false => {
+                "command IN ('NewOrder', 'NewOrderWithTerms', 'NewOrderList', 'CancelReplace')"
+            }
+        };
+        let (only, mut counts) =
+            (format!("{} AND {commands} AND part <> 'cancel'", self.of_day), BTreeMap::new());
+        self.database.read(&REJECTIONS, &only, &mut |row| {
+            let mut fields = Fields::of(row);
+            fields.skip(3);
+            *counts.entry(fields.text()?.to_owned()).or_default() += 1;
+            Some(())
+        })?;
+        Ok(counts
+            .into_iter()
+            .map(|(reason, count)| RejectedOrders { code: None, reason, count })
+            .collect())
+    }
+}
+
+/// Reads a row of `mark_prices`.
+fn mark_price(fields: &mut Fields<'_, '_>) -> Option<(Stamp, Price)> {
+    fields.skip(2);
+    let mark = Price(fields.integer()?);
+    fields.skip(2);
+    Some((Stamp(fields.integer()?), mark))
+}
+
+/// Reads a row of `position_changes` as its mark price and its change.
+fn change(fields: &mut Fields<'_, '_>, id: InstrumentId) -> Option<[(Stamp, u64, WalletStep); 2]> {
+    fields.skip(2);
+    let sequence = fields.integer()?;
+    fields.skip(1);
+    let change = PositionChanged {
+        account: AccountId::NONE,
+        instrument: id,
+        position_side: PositionSide::parse(fields.text()?)?,
+        cause: PositionCause::parse(fields.text()?)?,
+        position: Position {
+            quantity: fields.amount()?,
+            cost: fields.amount()?,
+            ..Position::default()
+        },
+        realised: fields.amount()?,
+        payment: fields.amount()?,
+    };
+    let step = WalletStep::Position(change, fields.maybe_integer()?);
+    let (mark, time) = (WalletStep::Mark(id, Price(fields.integer()?)), Stamp(fields.integer()?));
+    Some([(time, sequence, mark), (time, sequence, step)])
+}
+
+fn trade(fields: &mut Fields<'_, '_>) -> Option<Trade> {
+    fields.skip(1);
+    let id = fields.integer()?;
+    fields.skip(1);
+    let price = Price(fields.integer()?);
+    fields.skip(5);
+    Some(Trade { id, price, time: Stamp(fields.integer()?), sequence: fields.integer()? })
+}

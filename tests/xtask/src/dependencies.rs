@@ -1,0 +1,401 @@
+//! The rules for dependencies between crates, checked against the manifests.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+use toml::{Table, Value};
+
+/// One crate, and which of our crates it may use.
+struct Row {
+    folder: &'static str,
+    package: &'static str,
+    /// Names of packages, separated by spaces, or [`ANY_ABOVE`].
+    may_use: &'static str,
+}
+
+const ANY_ABOVE: &str = "any above";
+
+/// A crate uses only crates above it.
+const ROWS: &[Row] = &[
+    row("common/protocol", "protocol", ""),
+    row("common/platform", "platform", ""),
+    row("common/platform/preload", "preload", ""),
+    row("common/cli-support", "cli-support", ""),
+    row("common/tls", "tls", ""),
+    row("common/fix", "fix", "protocol"),
+    row("common/sbe", "sbe", "protocol fix"),
+    row("common/store", "store", "protocol platform"),
+    row("common/bus", "bus", "protocol platform store"),
+    row("common/story", "story", "protocol"),
+    row("engine", "engine", "protocol"),
+    row("replication/sequencer", "sequencer", "protocol store"),
+    row("replication/raft", "replication", "protocol store"),
+    row(
+        "replication/node",
+        "node",
+        "protocol platform cli-support store bus story engine sequencer replication",
+    ),
+    row("marketdata/views", "marketdata", "protocol"),
+    row("marketdata/feed", "feed", "protocol store bus marketdata"),
+    row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
+    row("marketdata/itch", "itch", "protocol platform cli-support tls store bus marketdata"),
+    row("marketdata/recordings", "recordings", "protocol cli-support engine marketdata feed"),
+    row("gateway/accounts", "accounts", "protocol"),
+    row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts"),
+    row("gateway/core", "gateway-core", "protocol platform tls marketdata accounts"),
+    row("gateway/binance", "gateway-binance", "protocol sbe marketdata accounts gateway-core"),
+    row(
+        "gateway/futures",
+        "gateway-futures",
+        "protocol marketdata accounts gateway-core gateway-binance",
+    ),
+    row(
+        "gateway/faults",
+        "gateway-faults",
+        "protocol fix sbe marketdata accounts gateway-core gateway-binance gateway-futures",
+    ),
+    row(
+        "gateway/fix",
+        "gateway-fix",
+        "protocol tls fix sbe marketdata accounts fix-sessions gateway-core gateway-binance gateway-faults",
+    ),
+    row(
+        "gateway/server",
+        "gateway",
+        "protocol marketdata accounts gateway-core gateway-binance gateway-futures gateway-faults gateway-fix",
+    ),
+    row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
+    row("clients/sdk", "sdk", "protocol platform tls"),
+    row("clients/bots", "clients", "protocol platform tls fix sdk"),
+    row("clients/colo", "colo", "protocol bus marketdata accounts"),
+    row("reporting/pnl", "pnl", "protocol"),
+    row("reporting/history", "history", "protocol cli-support store bus marketdata accounts pnl"),
+    row("reporting/inspect", "inspect", "protocol cli-support store story engine node marketdata"),
+    row("tools/random-market", "random-market", "protocol story engine"),
+    row("tools/workload", "workload", "protocol cli-support engine clients"),
+    row("tools/simulation", "simulation", ANY_ABOVE),
+    row("clients/certify", "certify", "protocol platform cli-support fix sbe sdk"),
+    row("clients/backtest", "backtest", "protocol platform cli-support pnl certify"),
+    row("tools/drill", "drill", ANY_ABOVE),
+    row("app/config", "config", ANY_ABOVE),
+    row("app", "outcry", ANY_ABOVE),
+    row("tests/support", TEST_SUPPORT, "sdk"),
+    row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
+    row("tests/fuzz", "fuzz", ANY_ABOVE),
+    row("tests/bench", "bench", ANY_ABOVE),
+    row("tests/soak", "soak", "protocol platform fix sdk clients drill test-support"),
+    row("tests/xtask", "xtask", ""),
+];
+
+/// Every crate may use this one in its tests.
+const TEST_SUPPORT: &str = "test-support";
+
+/// The dev-dependencies of this crate are those of the system tests, which may use anything.
+const APP: &str = "app";
+
+const fn row(folder: &'static str, package: &'static str, may_use: &'static str) -> Row {
+    Row { folder, package, may_use }
+}
+
+impl Row {
+    fn allows(&self, package: &str) -> bool {
+        let mut above = ROWS.iter().take_while(|row| row.folder != self.folder);
+        above.any(|row| row.package == package)
+            && (self.may_use == ANY_ABOVE || self.may_use.split(' ').any(|it| it == package))
+    }
+}
+
+/// The crate that a file belongs to, and the crates in the same top-level folder that name it in their row.
+pub(crate) fn affected_packages(file: &str) -> Vec<&'static str> {
+    let Some(own) = ROWS.iter().find(|row| Path::new(file).starts_with(row.folder)) else {
+        return Vec::new();
+    };
+    let is_beside = |row: &&Row| row.folder.split('/').next() == own.folder.split('/').next();
+    let uses = |row: &&Row| row.may_use.split(' ').any(|it| it == own.package);
+    ROWS.iter().filter(is_beside).filter(uses).chain([own]).map(|row| row.package).collect()
+}
+
+/// All that the engine may be built from, its own dependencies' dependencies included.
+const ENGINE_CLOSURE: &[&str] = &["engine", "protocol", "hashbrown", "rkyv", "xxhash-rust"];
+/// Features by which those would bring in std, or a hasher with a random seed.
+const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", "rayon"];
+/// Third-party packages, and the only crates that may use them.
+const ONLY_IN: &[(&str, &str)] = &[
+    (
+        "serde_json",
+        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed history sdk clients bench xtask inspect recordings certify drill soak pnl backtest sbe",
+    ),
+    (
+        "anyhow",
+        "outcry config xtask bus colo cli-support node inspect certify drill workload recordings mirror itch simulation soak",
+    ),
+];
+/// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.
+const DEV_ONLY: &[&str] = &["loom", "tempfile", "async-nats"];
+
+/// A manifest, reduced to what these rules need.
+struct Crate {
+    /// The folder, seen from the root.
+    path: String,
+    package: String,
+    dependencies: Vec<Dependency>,
+}
+
+struct Dependency {
+    name: String,
+    kind: Kind,
+    default_features: bool,
+    features: Vec<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Normal,
+    Build,
+    Dev,
+}
+
+/// Everything in the workspace that breaks the table, as lines to print.
+pub(crate) fn violations(root: &Path) -> Vec<String> {
+    let crates = match workspace(root) {
+        Ok(crates) => crates,
+        Err(error) => return vec![error],
+    };
+    let mut found = Vec::new();
+    for each in &crates {
+        found.extend(placement(each));
+        found.extend(forbidden_uses(each));
+        found.extend(packages_of_others(each));
+    }
+    let stale = ROWS.iter().filter(|row| crates.iter().all(|each| each.path != row.folder));
+    found.extend(stale.map(|row| format!("{}: has a row and is no member", row.folder)));
+    found.extend(engine_closure(&crates));
+    found
+}
+
+fn workspace(root: &Path) -> Result<Vec<Crate>, String> {
+    let manifest = parse(&root.join("Cargo.toml"))?;
+    let shared = manifest.get("workspace").and_then(Value::as_table).ok_or("no [workspace]")?;
+    let catalog = shared.get("dependencies").and_then(Value::as_table).ok_or("no dependencies")?;
+    let members = shared.get("members").and_then(Value::as_array).ok_or("no members")?;
+    members
+        .iter()
+        .map(|member| {
+            let path = member.as_str().ok_or("a member that is not a string")?;
+            read_crate(path, &parse(&root.join(path).join("Cargo.toml"))?, catalog)
+        })
+        .collect()
+}
+
+fn parse(path: &Path) -> Result<Table, String> {
+    let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    text.parse().map_err(|error| format!("{}: {error}", path.display()))
+}
+
+fn read_crate(path: &str, manifest: &Table, catalog: &Table) -> Result<Crate, String> {
+    let package = manifest.get("package").and_then(|package| package.get("name"));
+    let package = package.and_then(Value::as_str).ok_or(format!("{path}: no package name"))?;
+    let mut dependencies = sections(manifest, catalog);
+    for platform in manifest.get("target").and_then(Value::as_table).into_iter().flatten() {
+        dependencies.extend(platform.1.as_table().into_iter().flat_map(|it| sections(it, catalog)));
+    }
+    Ok(Crate { path: path.into(), package: package.into(), dependencies })
+}
+
+/// The dependencies of one manifest, or of one of its `[target.…]` tables.
+fn sections(table: &Table, catalog: &Table) -> Vec<Dependency> {
+    let names = [
+        ("dependencies", Kind::Normal),
+        ("build-dependencies", Kind::Build),
+        ("dev-dependencies", Kind::Dev),
+    ];
+    let mut found = Vec::new();
+    for (section, kind) in names {
+        for (key, value) in table.get(section).and_then(Value::as_table).into_iter().flatten() {
+            found.push(read_dependency(key, value, kind, catalog));
+        }
+    }
+    found
+}
+
+fn read_dependency(key: &str, value: &Value, kind: Kind, catalog: &Table) -> Dependency {
+    let inherits = value.get("workspace").and_then(Value::as_bool) == Some(true);
+    let shared = if inherits { catalog.get(key) } else { None };
+    let sources = || shared.into_iter().chain([value]);
+    let name = sources().find_map(|source| source.get("package").and_then(Value::as_str));
+    let defaults = |source: &Value| source.get("default-features").and_then(Value::as_bool);
+    let features = sources().filter_map(|source| source.get("features")?.as_array()).flatten();
+    Dependency {
+        name: name.unwrap_or(key).into(),
+        kind,
+        // Cargo ignores `default-features = false` of a member when the workspace has them on.
+        default_features: defaults(shared.unwrap_or(value)).unwrap_or(true)
+            || (inherits && defaults(value) == Some(true)),
+        features: features.filter_map(Value::as_str).map(str::to_owned).collect(),
+    }
+}
+
+fn row_of(each: &Crate) -> Option<&'static Row> {
+    ROWS.iter().find(|row| row.folder == each.path && row.package == each.package)
+}
+
+fn placement(each: &Crate) -> Option<String> {
+    let Crate { path, package, .. } = each;
+    row_of(each).is_none().then(|| format!("{path}: `{package}` needs a row in {}", file!()))
+}
+
+fn forbidden_uses(each: &Crate) -> Vec<String> {
+    let Some(row) = row_of(each) else { return Vec::new() };
+    let is_test_helper =
+        |it: &&Dependency| it.kind == Kind::Dev && (it.name == TEST_SUPPORT || each.path == APP);
+    let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
+    let wrong = used.filter(|it| is_ours(&it.name) && !row.allows(&it.name));
+    wrong.map(|it| format!("{}: may not use `{}`", each.path, it.name)).collect()
+}
+
+fn is_ours(name: &str) -> bool {
+    ROWS.iter().any(|row| row.package == name)
+}
+
+fn packages_of_others(each: &Crate) -> Vec<String> {
+    let mut found = Vec::new();
+    for Dependency { name, kind, .. } in &each.dependencies {
+        let users = ONLY_IN.iter().find(|(package, _)| package == name).map(|(_, users)| *users);
+        if users.is_some_and(|users| !users.split(' ').any(|it| it == each.package)) {
+            found.push(format!("{}: may not use `{name}`", each.path));
+        }
+        let for_tests = *kind == Kind::Dev
+            && !each.path.starts_with("tests/")
+            && each.path != APP
+            && !is_ours(name);
+        if for_tests && !DEV_ONLY.contains(&name.as_str()) {
+            found.push(format!("{}: `{name}` for tests only; use {DEV_ONLY:?}", each.path));
+        }
+    }
+    found
+}
+
+/// Checks that the engine's dependencies, followed through our own crates, have no std and no randomness.
+fn engine_closure(crates: &[Crate]) -> Vec<String> {
+    let by_name: BTreeMap<&str, &Crate> =
+        crates.iter().map(|each| (each.package.as_str(), each)).collect();
+    let (mut found, mut seen, mut open) = (Vec::new(), BTreeSet::new(), vec!["engine"]);
+    while let Some(name) = open.pop() {
+        let Some(each) = by_name.get(name).filter(|_| seen.insert(name)) else { continue };
+        for dependency in each.dependencies.iter().filter(|it| it.kind != Kind::Dev) {
+            let to = dependency.name.as_str();
+            if !ENGINE_CLOSURE.contains(&to) {
+                found.push(format!("{name}: `{to}` would become a part of the engine"));
+            }
+            let features = dependency.features.iter().map(String::as_str);
+            let rejected: Vec<_> =
+                features.filter(|it| ENGINE_FEATURES_REJECTED.contains(it)).collect();
+            let with_defaults = dependency.default_features && !by_name.contains_key(to);
+            if with_defaults || !rejected.is_empty() {
+                found.push(format!("{name}: `{to}` with default features or {rejected:?}"));
+            }
+            open.push(to);
+        }
+    }
+    if seen.is_empty() {
+        found.push("there is no crate `engine`".into());
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_crate_uses_only_what_its_row_allows() {
+        let found = violations(&crate::cargo::root());
+        assert!(found.is_empty(), "{}", found.join("\n"));
+    }
+
+    #[track_caller]
+    fn check(path: &str, manifest: &str, expected: &[&str]) {
+        let catalog = "engine = { path = \"engine\" }\nhashbrown = \"1\"\nserde_json = \"1\"\n\
+                       rkyv = { version = \"1\", default-features = false }\ntempfile = \"1\"";
+        let catalog: Table = catalog.parse().unwrap();
+        let package = ROWS.iter().find(|row| row.folder == path).map_or("new", |row| row.package);
+        let manifest = format!("package.name = \"{package}\"\n{manifest}");
+        let each = read_crate(path, &manifest.parse().unwrap(), &catalog).unwrap();
+        let crates = [each];
+        let mut found = Vec::from_iter(placement(&crates[0]));
+        found.extend(forbidden_uses(&crates[0]));
+        found.extend(packages_of_others(&crates[0]));
+        if path == "engine" {
+            found.extend(engine_closure(&crates));
+        }
+        let found: Vec<&str> = found.iter().map(String::as_str).collect();
+        assert_eq!(found, expected, "{path}: {manifest}");
+    }
+
+    #[test]
+    fn a_dependency_against_the_table_is_found_in_every_section() {
+        let rejected = ["gateway/server: may not use `engine`"];
+        for section in [
+            "dependencies",
+            "build-dependencies",
+            "dev-dependencies",
+            "target.'cfg(unix)'.dependencies",
+            "target.'cfg(unix)'.dev-dependencies",
+        ] {
+            check("gateway/server", &format!("[{section}]\nengine.workspace = true"), &rejected);
+        }
+        check(
+            "gateway/server",
+            "[dependencies]\nother = { package = \"engine\", path = \"a\" }",
+            &rejected,
+        );
+        check("gateway/server", "[dependencies]\nprotocol = { path = \"a\" }", &[]);
+        check("app", "[dependencies]\nengine.workspace = true", &[]);
+        check("app", "[dependencies]\nfuzz = { path = \"a\" }", &["app: may not use `fuzz`"]);
+        check(
+            "tests/xtask",
+            "[dependencies]\nprotocol = { path = \"a\" }",
+            &["tests/xtask: may not use `protocol`"],
+        );
+    }
+
+    #[test]
+    fn packages_of_others_stay_where_they_belong() {
+        let json = "[dependencies]\nserde_json.workspace = true";
+        check("app", json, &[]);
+        check("common/store", json, &["common/store: may not use `serde_json`"]);
+        check("common/store", "[dev-dependencies]\ntempfile.workspace = true", &[]);
+        check(
+            "common/store",
+            "[dev-dependencies]\nrand = \"1\"",
+            &["common/store: `rand` for tests only; use [\"loom\", \"tempfile\", \"async-nats\"]"],
+        );
+        check("tests/fuzz", "[dev-dependencies]\nrand = \"1\"", &[]);
+        check("app", "[dev-dependencies]\nrand = \"1\"", &[]);
+    }
+
+    #[test]
+    fn the_engine_is_built_from_a_closed_list_without_std() {
+        check("engine", "[dependencies]\nrkyv.workspace = true", &[]);
+        check(
+            "engine",
+            "[dependencies]\nrkyv = { workspace = true, features = [\"std\"] }",
+            &["engine: `rkyv` with default features or [\"std\"]"],
+        );
+        check(
+            "engine",
+            "[dependencies]\nhashbrown.workspace = true",
+            &["engine: `hashbrown` with default features or []"],
+        );
+        check(
+            "engine",
+            "[dependencies]\ntokio = { version = \"1\", default-features = false }",
+            &["engine: `tokio` would become a part of the engine"],
+        );
+    }
+
+    #[test]
+    fn a_new_crate_needs_a_row() {
+        check("clients/bot", "", &[&format!("clients/bot: `new` needs a row in {}", file!())]);
+    }
+}
