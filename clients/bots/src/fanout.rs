@@ -5,7 +5,6 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -16,13 +15,14 @@ use tls::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, LocalSet};
+use websocket::frame::write_client_text;
+use websocket::{Codec, Message, Role};
 
 use crate::connection::open_socket;
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
 use crate::scan::{number_after, text_after};
-use crate::session::SessionError;
+use crate::session::{MESSAGE_BYTES_MAX, SessionError};
 use crate::usage::CpuTime;
-use crate::wire::{FrameReader, Opcode, push_frame, push_pong};
 
 /// The initial size of a subscriber's receive buffer.
 const RECEIVE_CAPACITY: usize = 8 << 10;
@@ -205,7 +205,7 @@ impl FanoutReport {
 
 struct Subscriber {
     stream: Stream,
-    reader: FrameReader,
+    codec: Codec,
     /// By stream, in the order in which they were first seen.
     positions: Vec<StreamPosition>,
 }
@@ -222,35 +222,34 @@ impl Subscriber {
         // It subscribes after the upgrade, so that no message stays behind in the library's buffer.
         let opened = open_socket(endpoint, "/stream?timeUnit=MICROSECOND").await;
         let stream = opened.map_err(SocketError::from)?.into_inner();
-        let reader = FrameReader::new(RECEIVE_CAPACITY);
-        let mut subscriber = Subscriber { stream, reader, positions: Vec::new() };
-        let mut out = Vec::new();
-        push_frame(&mut out, Opcode::Text, request.as_bytes());
-        subscriber.write(&out).await?;
+        let mut codec = Codec::new(Role::Client, MESSAGE_BYTES_MAX, RECEIVE_CAPACITY);
+        write_client_text(&mut codec.out, |out| out.extend_from_slice(request.as_bytes()));
+        let mut subscriber = Subscriber { stream, codec, positions: Vec::new() };
         loop {
-            match subscriber.reader.next_frame()?.map(|frame| shown(frame.payload)) {
-                Some(response) if response.contains("\"result\":null") => return Ok(subscriber),
-                Some(response) => {
+            match subscriber.codec.next_message()? {
+                Some(Message::Text(text)) if text.contains("\"result\":null") => {
+                    return Ok(subscriber);
+                }
+                Some(Message::Text(text)) => {
+                    let response = shown(text.as_bytes());
                     return Err(SessionError::Rejected { method: "SUBSCRIBE", response });
                 }
-                None => subscriber.read().await.map(drop)?,
+                Some(_) => {}
+                None => subscriber.write_and_read().await?,
             }
         }
     }
 
-    async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        if !bytes.is_empty() {
-            self.stream.write_all(bytes).await?;
+    /// Writes what is queued, and then waits for more bytes.
+    async fn write_and_read(&mut self) -> Result<(), SessionError> {
+        if !self.codec.out.is_empty() {
+            self.stream.write_all(&self.codec.out).await?;
             self.stream.flush().await?;
+            self.codec.out.clear();
         }
-        Ok(())
-    }
-
-    /// Waits for bytes and takes them.
-    async fn read(&mut self) -> Result<(), SessionError> {
-        match self.stream.read(self.reader.room()).await? {
+        match self.stream.read(self.codec.input.free_space()).await? {
             0 => return Err(SessionError::Closed),
-            count => self.reader.received(count),
+            count => self.codec.input.advance(count),
         }
         Ok(())
     }
@@ -258,15 +257,10 @@ impl Subscriber {
     /// Reads messages until the connection is lost.
     async fn listen(mut self, shared: Rc<RefCell<Shared>>) {
         let error = loop {
-            let pongs = self.take_messages(&mut shared.borrow_mut());
-            let responded = match pongs {
-                Ok(pongs) => self.write(&pongs).await.map_err(SessionError::from),
-                Err(error) => Err(error),
-            };
-            if let Err(error) = responded {
+            if let Err(error) = self.count_messages(&mut shared.borrow_mut()) {
                 break error;
             }
-            if let Err(error) = self.read().await {
+            if let Err(error) = self.write_and_read().await {
                 break error;
             }
         };
@@ -275,19 +269,17 @@ impl Subscriber {
         report.note(&error.to_string());
     }
 
-    /// Counts the messages that were read, and returns the pongs to send.
-    fn take_messages(&mut self, shared: &mut Shared) -> Result<Vec<u8>, SessionError> {
-        let mut pongs = Vec::new();
+    /// Counts the messages that were read.
+    fn count_messages(&mut self, shared: &mut Shared) -> Result<(), SessionError> {
         let now_us = unix_us();
-        while let Some(frame) = self.reader.next_frame()? {
-            match frame.opcode {
-                Opcode::Text => shared.count(frame.payload, &mut self.positions, now_us),
-                Opcode::Ping => push_pong(&mut pongs, frame.payload),
-                Opcode::Close => return Err(SessionError::Closed),
-                Opcode::Binary | Opcode::Pong => {}
+        while let Some(message) = self.codec.next_message()? {
+            match message {
+                Message::Text(text) => shared.count(text.as_bytes(), &mut self.positions, now_us),
+                Message::Close => return Err(SessionError::Closed),
+                Message::Binary(_) | Message::Ping(_) | Message::Pong(_) => {}
             }
         }
-        Ok(pongs)
+        Ok(())
     }
 }
 

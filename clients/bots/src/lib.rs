@@ -19,11 +19,9 @@ mod scan;
 mod session;
 pub mod top;
 mod usage;
-mod wire;
 
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
 pub use sdk::Credentials;
 pub use session::SessionError;
 pub use tls::client::trust;
 pub use usage::CpuTime;
-pub use wire::WireError;

@@ -6,9 +6,9 @@ use std::time::Duration;
 use sdk::{Credentials, Socket, SocketError, shown, unix_ms};
 use serde_json::json;
 use tls::client::BlockingStream;
+use websocket::{Decoder, InvalidFrame, Message, ReadBuffer, Role};
 
 use crate::scan::response_head;
-use crate::wire::{FrameReader, WireError};
 
 /// The path of the WebSocket API, with the option that omits rate limits from responses.
 pub(crate) const API_PATH: &str = "/ws-api/v3?returnRateLimits=false";
@@ -17,7 +17,10 @@ pub(crate) const API_PATH: &str = "/ws-api/v3?returnRateLimits=false";
 pub(crate) const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The size of a connection's receive buffer.
-const RECEIVE_CAPACITY: usize = 256 << 10;
+pub(crate) const RECEIVE_CAPACITY: usize = 256 << 10;
+
+/// A longer message from the server ends the session.
+pub(crate) const MESSAGE_BYTES_MAX: usize = 16 << 20;
 
 /// The reason why a session could not be used.
 #[derive(Debug, thiserror::Error)]
@@ -27,7 +30,7 @@ pub enum SessionError {
     #[error("socket: {0}")]
     Socket(io::Error),
     #[error(transparent)]
-    Wire(#[from] WireError),
+    Frame(#[from] InvalidFrame),
     #[error("closed by the server")]
     Closed,
     /// The server ended a FIX session, with this text.
@@ -68,26 +71,41 @@ pub(crate) fn cancel_all(socket: &mut Socket, symbol: &str) -> Result<(), Socket
     }
 }
 
-/// Subscribes to the user data stream, and hands the connection over to the load generator's codec.
-pub(crate) fn subscribe(mut socket: Socket) -> Result<(BlockingStream, FrameReader), SessionError> {
+/// A connection whose frames the load generator reads and writes itself.
+pub(crate) struct RawConnection {
+    pub(crate) stream: BlockingStream,
+    pub(crate) input: ReadBuffer,
+    /// Bytes that wait to be written.
+    pub(crate) out: Vec<u8>,
+}
+
+/// Subscribes to the user data stream, and takes the connection out of the WebSocket library.
+pub(crate) fn subscribe(mut socket: Socket) -> Result<RawConnection, SessionError> {
     let method = "userDataStream.subscribe";
     socket.send(json!({ "id": 0, "method": method, "params": {} }).to_string())?;
-    // The codec reads the response, because `Socket` might also buffer the events that follow it.
-    let (mut stream, mut reader) = (socket.inner.into_inner(), FrameReader::new(RECEIVE_CAPACITY));
+    // Our decoder reads the response, because `Socket` might also buffer the events that follow it.
+    let mut stream = socket.inner.into_inner();
+    let mut decoder = Decoder::new(Role::Client, MESSAGE_BYTES_MAX);
+    let mut input = ReadBuffer::new(RECEIVE_CAPACITY);
+    let mut out = Vec::new();
     loop {
-        while let Some(frame) = reader.next_frame()? {
-            match response_head(frame.payload).map(|head| head.status) {
-                Some(200) => return Ok((stream, reader)),
+        while let Some(message) = decoder.next_message(&mut input, &mut out)? {
+            let Message::Text(text) = message else { continue };
+            match response_head(text.as_bytes()).map(|head| head.status) {
+                Some(200) => return Ok(RawConnection { stream, input, out }),
                 Some(_) => {
-                    return Err(SessionError::Rejected { method, response: shown(frame.payload) });
+                    return Err(SessionError::Rejected {
+                        method,
+                        response: shown(text.as_bytes()),
+                    });
                 }
                 None => {}
             }
         }
-        match stream.read(reader.room()) {
+        match stream.read(input.free_space()) {
             Ok(0) => return Err(SessionError::Closed),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            count => reader.received(count?),
+            count => input.advance(count?),
         }
     }
 }

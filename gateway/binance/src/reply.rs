@@ -5,9 +5,9 @@ use gateway_core::latency::RequestTiming;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::PendingResponse;
-use gateway_core::wire::websocket::codec::{push_binary, push_text};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use websocket::frame::{push_binary, push_text};
 
 pub use crate::api_response::ApiResponse;
 use crate::binary::Sbe;

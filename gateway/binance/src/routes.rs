@@ -18,8 +18,8 @@ use gateway_core::wire::http::{decode, error_response, with_cors};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{check_client_origin, check_operator};
 use gateway_core::wire::websocket::UpgradeRequest;
-use gateway_core::wire::websocket::codec::Codec;
 use protocol::{ApiKey, KeyKind};
+use websocket::Codec;
 
 use super::binary::Sbe;
 use super::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
@@ -234,7 +234,8 @@ pub async fn socket_api_route(
         cancel_on_disconnect,
         is_operator_allowed,
     };
-    let codec = Codec::new(gateway.options.request_bytes_max, REQUESTS_READ_BYTES);
+    let codec =
+        Codec::new(websocket::Role::Server, gateway.options.request_bytes_max, REQUESTS_READ_BYTES);
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
         socket_api::serve(&api, socket, opened, &peer.fairness, admitted).await;
@@ -298,7 +299,11 @@ fn serve_streams(
     (start, route): (Start, Route),
     admitted: ConnectionPermit,
 ) -> Response {
-    let codec = Codec::new(api.gateway.options.request_bytes_max, SUBSCRIPTION_READ_BYTES);
+    let codec = Codec::new(
+        websocket::Role::Server,
+        api.gateway.options.request_bytes_max,
+        SUBSCRIPTION_READ_BYTES,
+    );
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
         streams::socket::serve(api, socket, start, route, &peer.fairness, admitted).await;

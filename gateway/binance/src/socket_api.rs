@@ -22,13 +22,13 @@ use gateway_core::wire::socket::{
     EndReason, Liveness, ReadProgress, close_handshake, run_connection,
 };
 use gateway_core::wire::websocket::ClientSocket;
-use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
+use websocket::{Codec, InvalidFrame, Message};
 
 use super::api::Api;
 use super::binary::Sbe;

@@ -15,7 +15,6 @@ use gateway_core::facts::BalanceFacts;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::{LatencyStats, report};
 use gateway_core::wire::outbox::{Close, Outbox};
-use gateway_core::wire::websocket::codec::push_text;
 use marketdata::Market;
 use protocol::command::key_permission;
 use protocol::{
@@ -23,6 +22,7 @@ use protocol::{
 };
 use rustc_hash::FxHashMap;
 use sbe::Writer;
+use websocket::frame::push_text;
 
 use super::binary;
 use super::executions::{self, Execution, ListStatus};

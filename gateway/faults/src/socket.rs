@@ -20,7 +20,6 @@ use gateway_core::state::limits::PeerId;
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::intercept::{Forwarded, Interceptor};
 use gateway_core::wire::outbox::{Outbox, PendingResponse};
-use gateway_core::wire::websocket::codec::{opcode, push_binary, push_text, split_frame};
 use gateway_futures::FUTURES;
 use protocol::ApiKey;
 use sbe::SchemaId;
@@ -28,6 +27,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
+use websocket::frame::{opcode, push_binary, push_text, split_frame};
 
 use crate::binary::{self, Binary, SocketResponse};
 use crate::connection::{Connection, Message, without_listen_key};

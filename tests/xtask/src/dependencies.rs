@@ -22,6 +22,7 @@ const ROWS: &[Row] = &[
     row("common/platform/preload", "preload", ""),
     row("common/cli-support", "cli-support", ""),
     row("common/tls", "tls", ""),
+    row("common/websocket", "websocket", "protocol"),
     row("common/fix", "fix", "protocol"),
     row("common/sbe", "sbe", "protocol fix"),
     row("common/store", "store", "protocol platform"),
@@ -42,8 +43,12 @@ const ROWS: &[Row] = &[
     row("marketdata/recordings", "recordings", "protocol cli-support engine marketdata feed"),
     row("gateway/accounts", "accounts", "protocol"),
     row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts"),
-    row("gateway/core", "gateway-core", "protocol platform tls marketdata accounts"),
-    row("gateway/binance", "gateway-binance", "protocol sbe marketdata accounts gateway-core"),
+    row("gateway/core", "gateway-core", "protocol platform tls websocket marketdata accounts"),
+    row(
+        "gateway/binance",
+        "gateway-binance",
+        "protocol websocket sbe marketdata accounts gateway-core",
+    ),
     row(
         "gateway/futures",
         "gateway-futures",
@@ -52,7 +57,7 @@ const ROWS: &[Row] = &[
     row(
         "gateway/faults",
         "gateway-faults",
-        "protocol fix sbe marketdata accounts gateway-core gateway-binance gateway-futures",
+        "protocol websocket fix sbe marketdata accounts gateway-core gateway-binance gateway-futures",
     ),
     row(
         "gateway/fix",
@@ -66,7 +71,7 @@ const ROWS: &[Row] = &[
     ),
     row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
     row("clients/sdk", "sdk", "protocol platform tls"),
-    row("clients/bots", "clients", "protocol platform tls fix sdk"),
+    row("clients/bots", "clients", "protocol platform tls websocket fix sdk"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("reporting/pnl", "pnl", "protocol"),
     row("reporting/history", "history", "protocol cli-support store bus marketdata accounts pnl"),

@@ -15,14 +15,11 @@ use fix::Message;
 use protocol::Stamp;
 use sdk::{Endpoint, unix_us};
 use tls::client::BlockingStream;
+use websocket::ReadBuffer;
 
-use crate::session::SessionError;
-use crate::wire::FrameReader;
+use crate::session::{MESSAGE_BYTES_MAX, RECEIVE_CAPACITY, SessionError};
 pub use key::{Ed25519Key, FixKey};
 pub use session::FixSession;
-
-/// The size of a connection's receive buffer.
-const RECEIVE_CAPACITY: usize = 256 << 10;
 
 /// The address of a FIX port.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,10 +38,20 @@ pub fn now() -> Stamp {
     Stamp(unix_us().saturating_mul(1_000))
 }
 
+/// Takes the next message from the bytes of a connection, if it is complete.
+#[inline]
+pub(crate) fn next_message(input: &mut ReadBuffer) -> Result<Option<&[u8]>, SessionError> {
+    match fix::frame::next(input.unread(), MESSAGE_BYTES_MAX) {
+        Ok(Some(length)) => Ok(Some(input.take(length))),
+        Ok(None) => Ok(None),
+        Err(_) => Err(SessionError::Fix("a garbled message".to_owned())),
+    }
+}
+
 /// A blocking connection to a FIX port.
 pub struct FixConnection {
     pub(crate) stream: BlockingStream,
-    pub(crate) reader: FrameReader,
+    pub(crate) input: ReadBuffer,
     /// Messages that the next [`FixConnection::flush`] writes.
     pub out: Vec<u8>,
 }
@@ -53,7 +60,7 @@ impl FixConnection {
     /// Connects. Each read and write then waits at most `timeout`.
     pub fn open(address: &FixAddress, timeout: Duration) -> Result<FixConnection, SessionError> {
         let stream = address.0.connect(timeout)?;
-        Ok(FixConnection { stream, reader: FrameReader::new(RECEIVE_CAPACITY), out: Vec::new() })
+        Ok(FixConnection { stream, input: ReadBuffer::new(RECEIVE_CAPACITY), out: Vec::new() })
     }
 
     pub fn set_read_timeout(&self, timeout: Duration) -> Result<(), SessionError> {
@@ -88,13 +95,13 @@ impl FixConnection {
         let is_timeout = |kind| {
             matches!(kind, ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted)
         };
-        match self.stream.read(self.reader.room()) {
+        match self.stream.read(self.input.free_space()) {
             Ok(0) => return Err(SessionError::Closed),
-            Ok(count) => self.reader.received(count),
+            Ok(count) => self.input.advance(count),
             Err(error) if is_timeout(error.kind()) => return Ok(false),
             Err(error) => return Err(error.into()),
         }
-        while let Some(bytes) = self.reader.next_fix_message()? {
+        while let Some(bytes) = next_message(&mut self.input)? {
             let message = Message::parse(bytes);
             let handled = session.handle(&message, now, &mut self.out);
             on_message(&message, matches!(handled, Ok(true)));

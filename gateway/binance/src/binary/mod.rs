@@ -19,11 +19,11 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
-use gateway_core::wire::websocket::codec::push_binary;
 use protocol::{RateLimitInterval, RateLimitKind};
 use sbe::template::spot;
 use sbe::{SPOT, SchemaId, Writer};
 use serde_json::Value;
+use websocket::frame::push_binary;
 
 use crate::api_response::{ApiResponse, to_http};
 use crate::params::Params;

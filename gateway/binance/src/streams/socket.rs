@@ -11,9 +11,9 @@ use gateway_core::wire::socket::{
     EndReason, Liveness, ReadProgress, close_handshake, run_connection,
 };
 use gateway_core::wire::websocket::ClientSocket;
-use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
 use protocol::{ApiKey, Stamp};
 use tokio::time::Instant;
+use websocket::{Codec, InvalidFrame, Message};
 
 use super::ccxt_symbols::CcxtSymbols;
 use super::connected::ConnectionGuard;
@@ -280,7 +280,10 @@ mod tests {
     }
 
     async fn run(options: &Options, outbox: &Arc<Outbox>, peer: &mut Peer) -> EndReason {
-        let mut socket = Socket::new(peer, Codec::new(options.request_bytes_max, 2_048));
+        let mut socket = Socket::new(
+            peer,
+            Codec::new(websocket::Role::Server, options.request_bytes_max, 2_048),
+        );
         let mut listener =
             Listener::new(options.stream_messages_per_second, outbox, |text: &str| {
                 outbox.push(&[text.as_bytes()])
@@ -391,9 +394,10 @@ mod tests {
             let mut liveness = Liveness::new(&options, options.idle_timeout, opened);
             let pinged = opened + options.ping_interval;
             assert_eq!(liveness.check(pinged), Ok(Some("1".to_owned())));
-            let (mut codec, pong) = (Codec::new(100, 100), frame(PONG, payload));
-            codec.read_buffer()[..pong.len()].copy_from_slice(&pong);
-            codec.advance(pong.len());
+            let (mut codec, pong) =
+                (Codec::new(websocket::Role::Server, 100, 100), frame(PONG, payload));
+            codec.input.free_space()[..pong.len()].copy_from_slice(&pong);
+            codec.input.advance(pong.len());
             let mut listener =
                 Listener::new(options.stream_messages_per_second, &outbox, |_: &str| {});
             assert!(listener.read(&mut codec, &mut liveness, pinged).is_ok());

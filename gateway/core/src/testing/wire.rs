@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::wire::fairness::Fairness;
 use crate::wire::outbox::{Close, Outbox};
-use crate::wire::websocket::codec::{MASKED, OPCODE, opcode, push_header, split_frame};
+use websocket::frame::{OPCODE, opcode, push_masked, split_frame};
 
 /// Takes all queued messages. Shared messages are returned without a copy.
 pub fn drain(outbox: &Outbox, into: &mut Vec<Arc<str>>) -> Option<Close> {
@@ -38,10 +38,6 @@ pub fn texts_of(bytes: &[u8]) -> Vec<String> {
 
 pub fn client_frame(first: u8, payload: &[u8], mask: [u8; 4]) -> Vec<u8> {
     let mut frame = Vec::new();
-    push_header(&mut frame, first & OPCODE, payload.len());
-    frame[0] = first;
-    frame[1] |= MASKED;
-    frame.extend_from_slice(&mask);
-    frame.extend(payload.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+    push_masked(&mut frame, first, payload, mask);
     frame
 }

@@ -23,7 +23,7 @@ use crate::latency::{Latency, RequestTiming};
 use crate::options::OutboxLimits;
 use crate::wire::fan_out::WakeList;
 use crate::wire::pool::{Pool, Share};
-use crate::wire::websocket::codec::push_text;
+use websocket::frame::push_text;
 
 /// This many bytes of shared messages are copied for one write. It is also the capacity that a connection
 /// keeps.

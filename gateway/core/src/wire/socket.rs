@@ -14,7 +14,8 @@ use crate::wire::fairness::Fairness;
 use crate::wire::intercept::{self, Forwarded, Interceptor};
 use crate::wire::outbox::{Close, Outbox};
 use crate::wire::websocket::Socket;
-use crate::wire::websocket::codec::{Codec, Message, push_close, push_ping};
+use websocket::frame::{push_close, push_ping};
+use websocket::{Codec, Message};
 
 /// How long a closing client may take to read its last messages, and then to send its close frame.
 pub const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -352,7 +353,7 @@ mod tests {
 
     use super::*;
     use crate::testing::wire::{client_frame, fairness, frames_of};
-    use crate::wire::websocket::codec::opcode;
+    use websocket::frame::opcode;
 
     #[tokio::test]
     async fn a_pong_never_lands_inside_a_long_message() {
@@ -361,7 +362,7 @@ mod tests {
         outbox.push_shared(&long);
         let (ours, mut theirs) = duplex(1_024);
         let server = async {
-            let mut socket = Socket::new(ours, Codec::new(1_024, 1_024));
+            let mut socket = Socket::new(ours, Codec::new(websocket::Role::Server, 1_024, 1_024));
             let read = |codec: &mut Codec, _: &mut Liveness, _| {
                 while codec.next_message().unwrap().is_some() {}
                 Ok(ReadProgress::All)

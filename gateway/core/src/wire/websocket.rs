@@ -12,12 +12,10 @@ use base64::Engine as _;
 use hyper::upgrade::{OnUpgrade, Upgraded};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use websocket::Codec;
 
-use self::codec::Codec;
 use crate::error::ApiError;
 use crate::wire::http::error_response;
-
-pub mod codec;
 
 /// The only version of the protocol.
 const VERSION: &str = "13";
@@ -118,10 +116,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Socket<S> {
     }
 
     fn poll_fill(&mut self, context: &mut Context<'_>) -> Poll<io::Result<bool>> {
-        let mut room = ReadBuf::new(self.codec.read_buffer());
+        let mut room = ReadBuf::new(self.codec.input.free_space());
         ready!(Pin::new(&mut self.stream).poll_read(context, &mut room))?;
         let count = room.filled().len();
-        self.codec.advance(count);
+        self.codec.input.advance(count);
         Poll::Ready(Ok(count > 0))
     }
 

@@ -5,8 +5,8 @@ use std::net::TcpStream;
 use std::time::Instant;
 
 use gateway_core::testing::wire::client_frame;
-use gateway_core::wire::websocket::codec::split_frame;
 use tungstenite::client::IntoClientRequest;
+use websocket::frame::split_frame;
 
 use super::exchange::TIMEOUT;
 use crate::Result;

@@ -3,9 +3,9 @@
 
 use std::io::{self, Read, Write};
 
-use gateway_core::wire::websocket::codec::{Codec, InvalidFrame, Message};
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{self, Error, WebSocket, error::ProtocolError};
+use websocket::{Codec, InvalidFrame, Message};
 
 use crate::choices::Choices;
 use crate::feedback::note;
@@ -128,15 +128,16 @@ struct Conversation {
 }
 
 fn read_by_codec(stream: &[u8], pieces: [usize; 2]) -> Conversation {
-    let (mut codec, mut received) = (Codec::new(MESSAGE_MAX, ROOM), Vec::new());
+    let (mut codec, mut received) =
+        (Codec::new(websocket::Role::Server, MESSAGE_MAX, ROOM), Vec::new());
     let (mut rest, mut pieces) = (stream, pieces.into_iter().cycle());
     let mut end = End::Open;
     while !rest.is_empty() && end == End::Open {
-        let room = codec.read_buffer();
+        let room = codec.input.free_space();
         let length = pieces.next().unwrap_or(1).min(room.len()).min(rest.len());
         let (piece, later) = rest.split_at(length);
         room[..length].copy_from_slice(piece);
-        codec.advance(length);
+        codec.input.advance(length);
         rest = later;
         end = loop {
             match codec.next_message() {

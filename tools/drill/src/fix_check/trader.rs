@@ -283,7 +283,7 @@ impl Trader {
 /// Whether an error is more than a lost connection, or a node that cannot serve now.
 fn is_violation(error: &SessionError) -> bool {
     match error {
-        SessionError::Fix(_) | SessionError::Wire(_) => true,
+        SessionError::Fix(_) => true,
         // The trader never repeats a number. Further Logons would hide this, because each has a higher one.
         SessionError::LoggedOut(text) | SessionError::Rejected { response: text, .. } => {
             text.contains("MsgSeqNum too low")

@@ -9,11 +9,11 @@ use gateway_core::testing::wire::fairness;
 use gateway_core::testing::{FakeLink, gateway};
 use gateway_core::wire::socket::{ReadProgress, run_connection};
 use gateway_core::wire::websocket::Socket;
-use gateway_core::wire::websocket::codec::Codec;
 use protocol::Envelope;
 use protocol::command::Tick;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use websocket::Codec;
 
 use super::*;
 use crate::request::SPOT;
@@ -83,7 +83,10 @@ fn spawn_subscriber(api: &Api, number: usize, writes: UnboundedSender<usize>) {
     streams.subscribe(id, names, &views.market).unwrap();
     outbox.push(&[b"subscribed"]);
     tokio::spawn(async move {
-        let mut socket = Socket::new(Recorder(number, writes), Codec::new(1_024, 1_024));
+        let mut socket = Socket::new(
+            Recorder(number, writes),
+            Codec::new(websocket::Role::Server, 1_024, 1_024),
+        );
         let options = Options { ping_interval: Duration::from_secs(86_400), ..Options::default() };
         let read = |_: &mut Codec, _: &mut _, _| Ok(ReadProgress::All);
         run_connection(&mut socket, &outbox, &options, &fairness(), read).await

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::sync::Arc;
 
-use crate::wire::websocket::codec::{opcode, push_binary, push_header};
+use websocket::frame::{opcode, push_binary, push_header};
 
 /// A binary message up to this size is copied to each connection, which costs less than sharing it.
 const COPIED_BYTES_MAX: usize = 128;

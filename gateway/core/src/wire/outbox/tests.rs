@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::testing::wire::{frames_of, texts_of};
-use crate::wire::websocket::codec::opcode::{BINARY, TEXT};
+use websocket::frame::opcode::{BINARY, TEXT};
 
 #[test]
 fn a_message_behind_a_shared_one_counts_fully_in_the_total() {
