@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use std::fmt;
 
 use gateway_core::error::ApiError;
-use gateway_core::scan::Scanner;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
 use gateway_core::wire::http::decode;
+use json_scan::{JsonScanner, ParseError};
 use protocol::{DecimalError, Price, Quantity, number::parse_decimal};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -114,27 +114,22 @@ impl<'a> Params<'a> {
         params?.bounded()
     }
 
-    /// The fast path of `of_json` for an object of the usual shape. Returns `None` if `serde_json` must parse
-    /// it.
-    pub(crate) fn scan(from: &mut Scanner<'a>) -> Option<Params<'a>> {
+    /// The fast path of `of_json` for an object of the usual shape. After an error, `serde_json` must parse it.
+    pub(crate) fn scan(scanner: &mut JsonScanner<'a, str>) -> Result<Params<'a>, ParseError> {
         let mut entries: Vec<Param<'a>> = Vec::with_capacity(16);
-        let mut marks = 0;
-        if !from.consume(b'{') {
-            return None;
-        }
-        while !from.consume(b'}') {
-            if !entries.is_empty() && !from.consume(b',') {
-                return None;
+        let mut name_bits = 0;
+        scanner.plain_object(|name, scanner| {
+            let value = scanner.plain_value()?;
+            let may_be_repeated = name_bits & name_bit(name) != 0;
+            let is_repeated = may_be_repeated && entries.iter().any(|entry| entry.name == name);
+            if entries.len() == PARAMS_MAX || is_repeated {
+                return Err(scanner.error("a repeated parameter, or too many"));
             }
-            let (name, (_, value)) = (from.name()?, from.value()?);
-            let is_twice = marks & name_bit(name) != 0 && entries.iter().any(|it| it.name == name);
-            if entries.len() == PARAMS_MAX || is_twice {
-                return None;
-            }
-            marks |= name_bit(name);
+            name_bits |= name_bit(name);
             entries.push(Param { name: name.into(), value: value.into(), is_null: false });
-        }
-        Some(Params { entries, excess: 0, name_bits: marks })
+            Ok(())
+        })?;
+        Ok(Params { entries, excess: 0, name_bits })
     }
 
     /// Creates an empty list, for an API that translates its requests into parameters.

@@ -10,7 +10,6 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{ConnectionPermit, is_slice_over};
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::scan::Scanner;
 use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
@@ -22,6 +21,7 @@ use gateway_core::wire::socket::{
     EndReason, Liveness, ReadProgress, close_handshake, run_connection,
 };
 use gateway_core::wire::websocket::ClientSocket;
+use json_scan::{JsonScanner, ParseError};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
@@ -205,7 +205,7 @@ pub struct Frame<'a> {
 
 /// Parses a request: in one pass if it has the usual shape, otherwise with `serde_json`.
 pub fn parse_frame(text: &str) -> Result<Frame<'_>, ApiError> {
-    scan_frame(text).map_or_else(|| parse_any_frame(text), Ok)
+    scan_frame(text).or_else(|_| parse_any_frame(text))
 }
 
 /// Parses a request of any shape. It must be an object; `serde_json` alone would also accept an array of its
@@ -232,28 +232,22 @@ fn unreadable() -> ApiError {
 }
 
 /// A request of the usual shape, read in one pass.
-fn scan_frame(text: &str) -> Option<Frame<'_>> {
-    let mut from = Scanner::new(text);
-    let (mut id, mut method, mut params) = (None, None, None);
-    if !from.consume(b'{') {
-        return None;
-    }
-    loop {
-        let is_new = match from.name()? {
-            "id" => id.replace(from.value()?.0).is_none(),
-            "method" => method.replace(Cow::Borrowed(from.text()?)).is_none(),
-            "params" => params.replace(Params::scan(&mut from)?).is_none(),
-            _ => false,
-        };
-        if !is_new {
-            return None;
+fn scan_frame(text: &str) -> Result<Frame<'_>, ParseError> {
+    let mut scanner = JsonScanner::of_text(text);
+    let mut id = None;
+    let mut method = None;
+    let mut params = None;
+    scanner.plain_object(|name, scanner| {
+        match name {
+            "id" if id.is_none() => id = Some(scanner.raw_plain_value()?),
+            "method" if method.is_none() => method = Some(Cow::Borrowed(scanner.plain_text()?)),
+            "params" if params.is_none() => params = Some(Params::scan(scanner)?),
+            _ => return Err(scanner.error("an unknown or repeated field")),
         }
-        if !from.consume(b',') {
-            break;
-        }
-    }
-    let is_complete = from.consume(b'}') && from.is_at_end();
-    is_complete.then(|| Frame { id, method, params: Ok(params.unwrap_or_default()) })
+        Ok(())
+    })?;
+    scanner.end()?;
+    Ok(Frame { id, method, params: Ok(params.unwrap_or_default()) })
 }
 
 /// Whether an id has at most 36 characters, and fits the buffer with its escapes.

@@ -10,9 +10,9 @@ pub use quoted::QuotedEnum;
 
 use std::ops::Range;
 
+use json_scan::first_special;
 use protocol::{Amount, Price, Quantity, Stamp, Text};
 
-use crate::scan::first_special;
 use digits::DIGITS;
 
 /// The unit in which times are written.

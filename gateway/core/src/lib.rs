@@ -17,7 +17,6 @@ pub mod json;
 pub mod latency;
 pub mod mirror;
 pub mod options;
-pub mod scan;
 pub mod state;
 pub mod testing;
 pub mod wire;

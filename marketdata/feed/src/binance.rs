@@ -18,12 +18,13 @@ use crate::decimal::Decimal;
 use crate::message::{
     Depth, Item, ParseError, ParsedMark, ParsedMessage, ParsedQuote, ParsedTrade, Symbol,
 };
-use crate::scan::JsonScanner;
+use crate::scan::ScanMarketData;
 use crate::time::event_ns;
 use crate::url::encoded;
 use crate::venue::{
     Continuity, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
 };
+use json_scan::JsonScanner;
 use marketdata::Interval;
 use protocol::Side;
 use protocol::futures::is_funding_rate;

@@ -8,12 +8,13 @@
 use crate::candles::{self, CandleRequest};
 use crate::decimal::Decimal;
 use crate::message::{Depth, Item, ParseError, ParsedMessage, ParsedTrade, Symbol};
-use crate::scan::JsonScanner;
+use crate::scan::ScanMarketData;
 use crate::time::event_ns;
 use crate::url::encoded;
 use crate::venue::{
     Continuity, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
 };
+use json_scan::JsonScanner;
 use marketdata::Interval;
 use protocol::Side;
 use std::borrow::Cow;

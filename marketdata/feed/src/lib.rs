@@ -21,7 +21,7 @@ mod message;
 pub mod multiplier;
 pub mod naive;
 pub mod normalizer;
-pub mod scan;
+mod scan;
 pub mod session;
 pub mod shell;
 mod source;

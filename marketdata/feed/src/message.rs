@@ -1,5 +1,7 @@
 //! The parsed form of a venue's message: depth, trades and quotes, the same for all venues.
 
+pub use json_scan::ParseError;
+
 use crate::decimal::Decimal;
 use protocol::Side;
 use std::ops::Range;
@@ -111,12 +113,3 @@ pub struct ParsedMark {
 
 /// A venue's symbol as it appears in its messages (upper case at both venues).
 pub type Symbol = protocol::feed::FeedSymbol;
-
-/// The reason why a message cannot be used, in human-readable form.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{what} at byte {at}")]
-pub struct ParseError {
-    pub what: &'static str,
-    /// Offset in the message.
-    pub at: usize,
-}

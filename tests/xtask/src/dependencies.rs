@@ -23,6 +23,7 @@ const ROWS: &[Row] = &[
     row("common/cli-support", "cli-support", ""),
     row("common/tls", "tls", ""),
     row("common/websocket", "websocket", "protocol"),
+    row("common/json-scan", "json-scan", ""),
     row("common/fix", "fix", "protocol"),
     row("common/sbe", "sbe", "protocol fix"),
     row("common/store", "store", "protocol platform"),
@@ -37,17 +38,25 @@ const ROWS: &[Row] = &[
         "protocol platform cli-support store bus story engine sequencer replication",
     ),
     row("marketdata/views", "marketdata", "protocol"),
-    row("marketdata/feed", "feed", "protocol store bus marketdata"),
+    row("marketdata/feed", "feed", "protocol json-scan store bus marketdata"),
     row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
     row("marketdata/itch", "itch", "protocol platform cli-support tls store bus marketdata"),
-    row("marketdata/recordings", "recordings", "protocol cli-support engine marketdata feed"),
+    row(
+        "marketdata/recordings",
+        "recordings",
+        "protocol cli-support json-scan engine marketdata feed",
+    ),
     row("gateway/accounts", "accounts", "protocol"),
     row("gateway/fix-sessions", "fix-sessions", "protocol fix marketdata accounts"),
-    row("gateway/core", "gateway-core", "protocol platform tls websocket marketdata accounts"),
+    row(
+        "gateway/core",
+        "gateway-core",
+        "protocol platform tls websocket json-scan marketdata accounts",
+    ),
     row(
         "gateway/binance",
         "gateway-binance",
-        "protocol websocket sbe marketdata accounts gateway-core",
+        "protocol websocket json-scan sbe marketdata accounts gateway-core",
     ),
     row(
         "gateway/futures",
@@ -128,7 +137,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed history sdk clients bench xtask inspect recordings certify drill soak pnl backtest sbe",
+        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed history sdk clients bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan",
     ),
     (
         "anyhow",

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use feed::adapter::{self, Venue};
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
-use feed::scan::JsonScanner;
 use feed::time::{SECOND_NS, unit_ns};
 use feed::url;
+use json_scan::JsonScanner;
 
 /// A parsed line.
 pub(super) enum Line<'a> {
