@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
-use clients::probe::{self, ProbeOptions};
-use clients::{Latencies, Percentiles, PercentilesHeading};
 use colo::{Session, Update};
 use drill::Venue;
+use load::probe::{self, ProbeOptions};
+use load::{Latencies, Percentiles, PercentilesHeading};
 use protocol::command::OrderRequest;
 use protocol::{OrderId, Quantity, SCALE, Side};
 use sdk::{Process, this_program};

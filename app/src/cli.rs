@@ -496,7 +496,7 @@ pub struct Load {
     #[arg(long)]
     pub spread: bool,
     /// Maximum number of orders waiting for a response
-    #[arg(long, value_name = "N", default_value_t = clients::load::IN_FLIGHT_MAX as u32)]
+    #[arg(long, value_name = "N", default_value_t = load::IN_FLIGHT_MAX as u32)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1 << 20))]
     pub in_flight: u32,
     /// Symbol to trade; may be repeated; default: all symbols, up to four

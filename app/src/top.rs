@@ -1,4 +1,4 @@
-//! `outcry top`: finds a running exchange, and starts the terminal view of `clients` for it.
+//! `outcry top`: finds a running exchange, and starts the terminal view for it.
 
 use std::env;
 use std::io::{self, IsTerminal, Write, stdout};
@@ -8,8 +8,8 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use cli_support::Signals;
 use cli_support::open::Variables;
-use clients::top::{self, ExchangeAddress};
 use sdk::Rest;
+use top::ExchangeAddress;
 
 use crate::cli;
 use crate::contact::{demo_bases, demo_env, demo_file, first_alive};

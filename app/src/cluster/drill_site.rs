@@ -5,15 +5,15 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use clients::Credentials;
-use clients::fix_client::FixAddress;
-use clients::load::LoadSymbol;
 use drill::{
     ClusterClient, DrillCluster, FakeClock, Feed, InterruptCheck, Layout, Links, ManagedCluster,
     NodeAction, traders_on,
 };
 use gateway_fix::Role;
+use load::LoadSymbol;
+use load::fix_client::FixAddress;
 use protocol::{Price, Quantity};
+use sdk::Credentials;
 use sdk::{ReservedPort, Signal};
 use toml::Table;
 

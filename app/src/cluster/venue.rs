@@ -5,9 +5,9 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use clients::Credentials;
 use config::contract::DEMO_WALLET;
 use config::{Config, Instrument, history};
+use sdk::Credentials;
 use toml::{Table, Value};
 
 use crate::markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS};

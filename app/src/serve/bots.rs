@@ -6,7 +6,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use clients::bots::{BotOptions, BotSymbol, Rates};
+use bots::{BotOptions, BotSymbol, Rates};
 use config::{Config, Instrument};
 use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
@@ -70,14 +70,14 @@ impl Bots {
             seed,
             rates: RATES,
             slowdown: Arc::clone(&slower),
-            levels: clients::bots::LEVELS,
-            deep_levels: clients::bots::DEEP_LEVELS_MAX,
+            levels: bots::LEVELS,
+            deep_levels: bots::DEEP_LEVELS_MAX,
             opened: Some(opened),
         };
         let (stop, stopping) = watch::channel(false);
         let thread = spawn("bots", move || {
             let report = |line: &str| warn!("bots: {line}");
-            runtime()?.block_on(clients::bots::run(options, stopping, report));
+            runtime()?.block_on(bots::run(options, stopping, report));
             Ok(())
         })?;
         // If the bots cannot trade, they say why, and the exchange runs without them.

@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use cli_support::atomic_file::write_atomically;
-use clients::Credentials;
 use config::Config;
 use node::seal::{Sealer, random_bytes, write_key};
 use node::venue::VenueState;
 use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
+use sdk::Credentials;
 
 /// The venue of the demo, as a configuration file.
 pub(crate) const VENUE: &str = include_str!("demo.toml");

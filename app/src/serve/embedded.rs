@@ -10,7 +10,6 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use bus::Readers;
 use cli_support::Signals;
-use clients::Credentials;
 use config::Deposit;
 use feed::update::Listing;
 use gateway_core::Gateway;
@@ -18,6 +17,7 @@ use mirror::MirrorStatus;
 use protocol::InstrumentDefinition;
 use protocol::synthetic::BookShape;
 use recordings::Recording;
+use sdk::Credentials;
 
 use super::threads::{joined, spawn};
 use crate::markets::contracts::MirroredContract;

@@ -8,7 +8,6 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use bus::{EventReader, FeedReader, Readers, Slot};
-use clients::Credentials;
 use config::Durability;
 use gateway::Apis;
 use gateway_core::options::Time;
@@ -22,6 +21,7 @@ use node::seal::Sealer;
 use node::venue::VenueState;
 use parking_lot::Mutex;
 use protocol::command::Origin;
+use sdk::Credentials;
 use store::Lock;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpListener;

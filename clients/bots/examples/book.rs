@@ -2,7 +2,7 @@
 //! whenever both have the same update id (docs/reference/fanout.md).
 //!
 //! ```text
-//! cargo run -p clients --example book -- nats://127.0.0.1:4222 http://127.0.0.1:8080
+//! cargo run -p bots --example book -- nats://127.0.0.1:4222 http://127.0.0.1:8080
 //! ```
 #![allow(clippy::print_stdout)]
 

@@ -11,8 +11,8 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::{self, Message, Utf8Bytes};
 use tokio_tungstenite::{WebSocketStream, client_async};
 
-use crate::scan::response_head;
-use crate::session::API_PATH;
+use sdk::API_PATH;
+use sdk::scan::response_head;
 
 /// The timeout for connecting, for writing, and for a response during setup.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -50,7 +50,7 @@ pub(crate) async fn stopped(stop: &mut watch::Receiver<bool>) {
 }
 
 /// Connects and upgrades to WebSocket. The caller sets the timeout.
-pub(crate) async fn open_socket(
+pub async fn open_socket(
     endpoint: &Endpoint,
     path: &str,
 ) -> tungstenite::Result<WebSocketStream<Stream>> {

@@ -1,27 +1,157 @@
-//! Client programs of the venue: the demo bots, the load generator, the round-trip probe, the stream
-//! subscribers, a FIX client, and a terminal dashboard.
+//! Three bots that generate activity for the demo: a market maker, a noise trader and a taker. The maker and
+//! the taker also trade perpetual contracts.
 //!
-//! They use only the venue's APIs and streams, and from this workspace only `client`, `tls`, the codecs,
-//! and the fixed-point numbers and enums of `protocol`. Nothing here prints: results are returned or
-//! passed to a callback.
+//! A bot's decisions depend only on its seed and on the server's messages. The strategies ([`Trader`]) use no
+//! sockets or clocks. Each bot has its own connection and account.
 
-pub mod audited;
-pub mod bots;
 mod connection;
-#[cfg(test)]
-mod fake;
-pub mod fanout;
-pub mod fix_client;
-mod latency;
-pub mod load;
-pub mod probe;
-mod scan;
-mod session;
-pub mod top;
-mod usage;
+mod deep;
+mod futures;
+mod maker;
+mod market;
+mod message;
+mod noise;
+mod options;
+mod random_walk;
+mod state;
+mod taker;
+mod trader;
+mod trading;
 
-pub use latency::{Latencies, Percentiles, PercentilesHeading};
-pub use sdk::Credentials;
-pub use session::SessionError;
-pub use tls::client::trust;
-pub use usage::CpuTime;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use sdk::Endpoint;
+use tokio::sync::watch;
+
+pub use connection::open_socket;
+pub use market::BotSymbol;
+pub use options::{BotOptions, Rates};
+pub use trading::Tally;
+
+use connection::stopped;
+use futures::Role;
+use maker::Maker;
+use noise::Noise;
+use options::{BACK_OFF_MAX, BACK_OFF_MIN};
+use taker::Taker;
+use trader::Trader;
+use trading::Bot;
+
+/// The default number of the market maker's levels per side.
+pub const LEVELS: u64 = 15;
+
+/// The maximum number of the market maker's levels per side. Including the tail, it stays below the venue's
+/// usual limit of 200 open orders.
+pub const LEVELS_MAX: u64 = 80;
+
+/// The maximum number of the market maker's deep orders per side.
+pub const DEEP_LEVELS_MAX: u64 = 12;
+
+/// The maximum number of lines that one run reports.
+const LINES_MAX: u32 = 100;
+
+/// The statistics of one run.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct BotsReport {
+    pub maker: Tally,
+    pub noise: Tally,
+    pub taker: Tally,
+}
+
+/// Runs the three bots until `stop` is true or its sender is dropped, then returns immediately; open orders
+/// stay. They reconnect while the server is unreachable. `report` gets at most 100 lines.
+pub async fn run(
+    options: BotOptions,
+    stop: watch::Receiver<bool>,
+    report: impl Fn(&str),
+) -> BotsReport {
+    let lines = AtomicU32::new(0);
+    let report = |line: &str| {
+        if lines.fetch_add(1, Ordering::Relaxed) < LINES_MAX {
+            report(line);
+        }
+    };
+    let endpoints = match options.ws.iter().map(|ws| Endpoint::parse(ws)).collect() {
+        Ok::<Vec<_>, _>(endpoints) => endpoints,
+        Err(error) => {
+            report(&format!("bots: {error}"));
+            return BotsReport::default();
+        }
+    };
+    let symbols = usable(&options.symbols, &report);
+    if symbols.is_empty() || endpoints.is_empty() {
+        return BotsReport::default();
+    }
+    // Each bot starts on a different node, if there are enough.
+    let nodes = |first| endpoints.iter().cycle().skip(first % endpoints.len());
+    let seed = |lane| protocol::random::Random::lane(options.seed, lane).number();
+    let made: Vec<_> = symbols.iter().filter(|symbol| !symbol.is_mirror).cloned().collect();
+    let mut maker = Maker::new(&made, options.levels.min(LEVELS_MAX), seed(0));
+    maker.deep_levels = options.deep_levels.min(DEEP_LEVELS_MAX);
+    let rates = options.rates;
+    let mut maker = Bot::new("maker", maker, options.maker.clone(), &made, rates.maker);
+    let mut noise =
+        Bot::new("noise", Noise::new(seed(1)), options.noise.clone(), &symbols, rates.noise);
+    let mut taker =
+        Bot::new("taker", Taker::new(seed(2)), options.taker.clone(), &symbols, rates.taker);
+    for slowdown in [&mut maker.slowdown, &mut noise.slowdown, &mut taker.slowdown] {
+        *slowdown = Arc::clone(&options.slowdown);
+    }
+    maker.opened = options.opened.clone();
+    noise.polls_touches = true;
+    taker.polls_touches = true;
+    tokio::join!(
+        run_bot(&mut maker, nodes(0), stop.clone(), &report),
+        run_bot(&mut noise, nodes(1), stop.clone(), &report),
+        run_bot(&mut taker, nodes(2), stop.clone(), &report),
+        futures::run(Role::Maker, &options, stop.clone(), &report),
+        futures::run(Role::Taker, &options, stop, &report),
+    );
+    BotsReport { maker: maker.tally, noise: noise.tally, taker: taker.tally }
+}
+
+/// Returns the symbols for which valid prices and quantities can be generated.
+fn usable(symbols: &[BotSymbol], report: &impl Fn(&str)) -> Vec<BotSymbol> {
+    let (good, bad): (Vec<_>, Vec<_>) = symbols.iter().cloned().partition(BotSymbol::is_usable);
+    for symbol in bad {
+        report(&format!("bots: {} has no usable price, tick, step or quantity", symbol.symbol));
+    }
+    good
+}
+
+/// Runs one bot, and reconnects to the next node whenever its connection is lost.
+async fn run_bot<'a, T: Trader>(
+    bot: &mut Bot<T>,
+    nodes: impl Iterator<Item = &'a Endpoint>,
+    mut stop: watch::Receiver<bool>,
+    report: &impl Fn(&str),
+) {
+    let mut pause = BACK_OFF_MIN;
+    // While the server is unreachable, only the first failure is reported.
+    let mut is_reported = false;
+    for endpoint in nodes {
+        let connections = bot.tally.connections;
+        let lost = tokio::select! {
+            biased;
+            () = stopped(&mut stop) => return,
+            lost = bot.trade(endpoint) => lost,
+        };
+        if bot.tally.connections > connections {
+            (pause, is_reported) = (BACK_OFF_MIN, false);
+        }
+        if !is_reported {
+            report(&format!("{}: {lost}; trying again", bot.name));
+            is_reported = true;
+        }
+        tokio::select! {
+            biased;
+            () = stopped(&mut stop) => return,
+            () = tokio::time::sleep(pause) => {}
+        }
+        pause = (pause * 2).min(BACK_OFF_MAX);
+    }
+}

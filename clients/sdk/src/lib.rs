@@ -9,6 +9,7 @@ mod outcome;
 mod port;
 mod process;
 mod rest;
+pub mod scan;
 mod socket;
 mod transport;
 
@@ -20,5 +21,5 @@ pub use port::ReservedPort;
 pub use process::{Process, StartError};
 pub use rest::{Response, Rest, encoded};
 pub use rustix::process::Signal;
-pub use socket::{Socket, SocketError, is_timeout, shown};
+pub use socket::{API_PATH, Socket, SocketError, is_timeout, shown, symbol_json};
 pub use tungstenite::{self, Message};

@@ -15,6 +15,9 @@ use tungstenite::{HandshakeError, Message, WebSocket};
 use crate::credentials::{Credentials, unix_ms};
 use crate::endpoint::{Endpoint, UrlError};
 
+/// The path of the WebSocket API, with the option that omits rate limits from responses.
+pub const API_PATH: &str = "/ws-api/v3?returnRateLimits=false";
+
 /// tungstenite clears this many bytes before each read, so a larger buffer adds latency.
 const READ_BUFFER_BYTES: usize = 8 << 10;
 /// The maximum length of a response that an error quotes.
@@ -193,6 +196,11 @@ pub fn is_timeout(error: &io::Error) -> bool {
 /// The beginning of a response, for an error message.
 pub fn shown(response: &[u8]) -> String {
     String::from_utf8_lossy(response.get(..RESPONSE_SHOWN_MAX).unwrap_or(response)).into_owned()
+}
+
+/// A symbol as JSON text with its quotes.
+pub fn symbol_json(symbol: &str) -> String {
+    serde_json::Value::from(symbol).to_string()
 }
 
 #[cfg(test)]

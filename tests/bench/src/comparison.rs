@@ -7,10 +7,10 @@ use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::Duration;
 
+use crate::subscribers::{self, FanoutOptions};
 use clap::{Args, ValueEnum};
-use clients::fanout::{self, FanoutOptions};
-use clients::load::{LoadOptions, LoadReport, Mix, run as run_load};
-use clients::probe::{self, ProbeOptions};
+use load::probe::{self, ProbeOptions};
+use load::{LoadOptions, LoadReport, Mix, run as run_load};
 
 use crate::gateway_bench::Server;
 use crate::{Result, contest, machine, mirror_bench};
@@ -190,7 +190,7 @@ fn beside_subscribers(subject: Subject<'_>) -> Result<f64> {
     };
     let (_stop, stopped) = tokio::sync::watch::channel(false);
     let trading = thread::spawn(move || checked(load));
-    fanout::run(&subscribers, stopped)?;
+    subscribers::run(&subscribers, stopped)?;
     Ok(micros(trading.join().map_err(|_| "the load generator panicked")??.latency.p99_ns))
 }
 

@@ -23,6 +23,7 @@ pub mod readers;
 pub mod report_bench;
 pub mod restart_bench;
 mod sandbox;
+pub mod subscribers;
 pub mod tape;
 pub mod wires;
 pub mod workload;

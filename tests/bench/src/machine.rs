@@ -5,7 +5,7 @@ use std::process::Command;
 use std::thread::available_parallelism;
 use std::time::Duration;
 
-use clients::CpuTime;
+use load::CpuTime;
 use serde_json::{Value, json};
 
 /// `2 cores, normal priority`.

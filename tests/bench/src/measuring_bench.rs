@@ -4,8 +4,8 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use clap::Args;
-use clients::Credentials;
-use clients::load::{LoadOptions, LoadSymbol, run as run_load};
+use load::{LoadOptions, LoadSymbol, run as run_load};
+use sdk::Credentials;
 
 use crate::gateway_bench::Server;
 use crate::{Result, machine};

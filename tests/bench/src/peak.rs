@@ -10,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use clients::load::{Executed, LoadOptions, LoadReport, run as run_load};
+use load::{Executed, LoadOptions, LoadReport, run as run_load};
 use protocol::text::grouped;
 use sdk::Rest;
 

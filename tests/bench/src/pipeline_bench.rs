@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use bus::{EventReader, Readers, Slot, Waker};
-use clients::CpuTime;
+use load::CpuTime;
 use node::{Node, NodeOptions, RunningNode, Threads, WaitStrategy};
 use protocol::{Command, Event, Stamp};
 use random_market::Shape;

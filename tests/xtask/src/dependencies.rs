@@ -80,13 +80,15 @@ const ROWS: &[Row] = &[
     ),
     row("gateway/fanout", "fanout", "protocol bus marketdata gateway-binance"),
     row("clients/sdk", "sdk", "protocol platform tls"),
-    row("clients/bots", "clients", "protocol platform tls websocket fix sdk"),
+    row("clients/bots", "bots", "protocol tls sdk"),
+    row("tools/load", "load", "protocol platform tls websocket fix sdk"),
+    row("tools/top", "top", "protocol sdk"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("reporting/pnl", "pnl", "protocol"),
     row("reporting/history", "history", "protocol cli-support store bus marketdata accounts pnl"),
     row("reporting/inspect", "inspect", "protocol cli-support store story engine node marketdata"),
     row("tools/random-market", "random-market", "protocol story engine"),
-    row("tools/workload", "workload", "protocol cli-support engine clients"),
+    row("tools/workload", "workload", "protocol cli-support engine load"),
     row("tools/simulation", "simulation", ANY_ABOVE),
     row("clients/certify", "certify", "protocol platform cli-support fix sbe sdk"),
     row("clients/backtest", "backtest", "protocol platform cli-support pnl certify"),
@@ -97,7 +99,7 @@ const ROWS: &[Row] = &[
     row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
     row("tests/fuzz", "fuzz", ANY_ABOVE),
     row("tests/bench", "bench", ANY_ABOVE),
-    row("tests/soak", "soak", "protocol platform fix sdk clients drill test-support"),
+    row("tests/soak", "soak", "protocol platform fix sdk drill test-support"),
     row("tests/xtask", "xtask", ""),
 ];
 
@@ -137,7 +139,7 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed history sdk clients bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan",
+        "outcry config gateway-core gateway-binance gateway-futures gateway-faults gateway feed history sdk bots load top test-support bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan",
     ),
     (
         "anyhow",

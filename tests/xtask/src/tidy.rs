@@ -25,7 +25,7 @@ const SYSTEM_STRINGS: [&str; 4] = ["\"/proc", "\"/sys", "\"/dev/shm", "\"LD_PREL
 const FLOATS_ALLOWED: &[&str] = &[
     "tests/xtask/",
     "tests/bench/",
-    "clients/bots/src/latency.rs",
+    "tools/load/src/latency.rs",
     "common/sbe/src/float.rs",
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",

@@ -62,7 +62,7 @@ fn is_violated(what: Violation, name: OrderKey, request: &Request, ledger: &Ledg
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clients::audited::{AuditEntry, AuditEvent};
+    use crate::audited::{AuditEntry, AuditEvent};
 
     /// Three nodes, and a trader that sent five orders.
     fn kept() -> (Requests, [Ledger; 3]) {

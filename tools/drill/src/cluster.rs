@@ -4,11 +4,11 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use clients::Credentials;
-use clients::fix_client::FixAddress;
-use clients::load::LoadSymbol;
 use itch::receiver::Addresses;
+use load::LoadSymbol;
+use load::fix_client::FixAddress;
 use replication::Encryption;
+use sdk::Credentials;
 
 use crate::cluster_client::ClusterClient;
 use crate::links::{Links, Rule};

@@ -28,9 +28,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open;
-use clients::fix_client::FixAddress;
-use clients::load::LoadSymbol;
 use itch::receiver::Addresses;
+use load::LoadSymbol;
+use load::fix_client::FixAddress;
 use sdk::{Credentials, Rest};
 use toml::{Table, Value};
 

@@ -11,6 +11,7 @@
 //! a FIX trader its session, and a futures trader its positions.
 
 mod audit;
+mod audited;
 mod bot;
 mod bot_verdict;
 mod check;

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::Read;
 use std::path::PathBuf;
 
+use crate::audited::{AuditEntry, AuditEvent};
 use anyhow::{Context, Result, bail};
-use clients::audited::{AuditEntry, AuditEvent};
 
 /// The outcome of an order as its trader knows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

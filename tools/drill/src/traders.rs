@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use crate::audited::{AuditedTraderError, AuditedTraderOptions, trade};
 use anyhow::{Context, Result, anyhow, ensure};
-use clients::Credentials;
-use clients::audited::{AuditedTraderError, AuditedTraderOptions, trade};
-use clients::load::LoadSymbol;
+use load::LoadSymbol;
+use sdk::Credentials;
 
 use crate::requests::{FileTail, Requests};
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use clients::Latencies;
+use load::Latencies;
 
 use cli_support::progress::per_second;
 

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use clients::load::{LoadOptions, run as run_load};
+use load::{LoadOptions, run as run_load};
 use protocol::text::grouped;
 
 use super::compare::{interleaved, median_ratio, verdict};
@@ -44,7 +44,7 @@ fn tls_url(server: &Server, folder: &Path) -> Result<String> {
     // The clients read every trusted file again, also those of earlier servers.
     let copy = folder.join(format!("{}.pem", fs::read_dir(folder)?.count()));
     fs::copy(server.path("data/tls/ca.pem"), &copy)?;
-    clients::trust(&copy);
+    tls::client::trust(&copy);
     Ok(server.ws().replacen("ws://", "wss://", 1))
 }
 

@@ -27,7 +27,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use clients::fix_client::FixKey;
+use load::fix_client::FixKey;
 use protocol::text::grouped;
 
 use super::compare::{interleaved, median_ratio, microseconds, percentile, verdict};

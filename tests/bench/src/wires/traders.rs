@@ -3,10 +3,10 @@
 use std::io::Write;
 use std::time::Instant;
 
-use clients::fix_client::{self, FixKey, FixSession};
-use clients::load::LoadSymbol;
 use fix::time::Precision;
 use fix::{Message, msg_type, tag};
+use load::LoadSymbol;
+use load::fix_client::{self, FixKey, FixSession};
 use protocol::Side;
 use sbe::template;
 

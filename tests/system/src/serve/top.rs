@@ -1,6 +1,6 @@
 //! Tests `outcry top` without a terminal, where it prints one page of plain text about a running exchange.
 
-use clients::top::{self, ExchangeAddress};
+use top::ExchangeAddress;
 
 use super::child::{Server, Setting};
 

@@ -4,7 +4,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use clients::load::LoadSymbol;
+use load::LoadSymbol;
 use protocol::{Amount, Price, Side};
 use sdk::{Credentials, Rest};
 use serde_json::Value;

@@ -15,9 +15,9 @@ mod tests;
 use std::time::Duration;
 
 use anyhow::Result;
-use clients::Credentials;
-use clients::load::LoadSymbol;
 use itch::receiver::Addresses;
+use load::LoadSymbol;
+use sdk::Credentials;
 
 use crate::cluster::InterruptCheck;
 use crate::verdict::{Check, Verdict};

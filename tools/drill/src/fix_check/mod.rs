@@ -20,9 +20,9 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
-use clients::Credentials;
-use clients::load::LoadSymbol;
+use load::LoadSymbol;
 use protocol::rules::RULES_FIX;
+use sdk::Credentials;
 
 use crate::cluster::{DrillCluster, FixPorts, InterruptCheck};
 use crate::verdict::{Check, Verdict};

@@ -7,13 +7,14 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use clients::fix_client::{FixConnection, FixSession, now};
-use clients::load::LoadSymbol;
-use clients::{Credentials, SessionError};
 use fix::time::Precision;
 use fix::{Message, msg_type, tag};
+use load::LoadSymbol;
+use load::SessionError;
+use load::fix_client::{FixConnection, FixSession, now};
 use protocol::random::Random;
 use protocol::{OrderId, Price, Quantity};
+use sdk::Credentials;
 
 use super::record::{Received, Record, Request};
 use super::reports::{self, Report, exec_type};

@@ -1,6 +1,6 @@
 //! Tests of every report format on one small outcome.
 
-use clients::audited::{AuditEntry, AuditEvent};
+use crate::audited::{AuditEntry, AuditEvent};
 
 use super::super::check::{Finding, Violation};
 use super::super::failover::{Outcome, Run};

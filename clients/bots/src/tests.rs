@@ -17,8 +17,8 @@ use super::state::{Balance, BotState, Intent, NewOrder};
 use super::taker::Taker;
 use super::trading::PENDING_MAX;
 use super::{BotOptions, LEVELS, Rates, Trader, run};
-use crate::fake::{FakeVenue, closed_port, runtime, until};
 use protocol::random::Random;
+use test_support::fake_venue::{FakeVenue, closed_port, runtime, until};
 
 /// A mock venue for one bot. It responds to each request some steps later, and fills and rejects at random.
 struct Venue {

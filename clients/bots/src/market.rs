@@ -82,7 +82,7 @@ pub(super) mod tests {
     use protocol::notional;
     use protocol::random::Random;
 
-    pub(in crate::bots) fn symbol(name: &str, price: &str, tick: &str, step: &str) -> BotSymbol {
+    pub(crate) fn symbol(name: &str, price: &str, tick: &str, step: &str) -> BotSymbol {
         let (base, quote) = name.split_at(name.len() - 4);
         BotSymbol {
             symbol: name.to_owned(),
@@ -98,7 +98,7 @@ pub(super) mod tests {
         }
     }
 
-    pub(in crate::bots) fn symbols() -> Vec<BotSymbol> {
+    pub(crate) fn symbols() -> Vec<BotSymbol> {
         vec![
             symbol("BTCUSDT", "61234.56", "0.01", "0.00001"),
             symbol("PEPEUSDT", "0.00001234", "0.00000001", "1"),

@@ -4,13 +4,13 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-use sdk::{Credentials, Message, Socket, SocketError, is_timeout, shown, unix_ms};
+use sdk::{Credentials, Message, Socket, SocketError, is_timeout, shown, symbol_json, unix_ms};
 
+use crate::flow::LoadSymbol;
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
-use crate::load::LoadSymbol;
-use crate::scan::{self, response_head};
-use crate::session::{SETUP_TIMEOUT, cancel_all, log_on, symbol_json};
+use crate::session::{SETUP_TIMEOUT, cancel_all, log_on};
 use crate::usage::CpuTime;
+use sdk::scan::{self, response_head};
 
 /// Ticks below the middle at which the probe's order rests.
 const TICKS_AWAY: u64 = 100;
@@ -157,8 +157,8 @@ impl Probe {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fake::FakeVenue;
     use protocol::{Price, Quantity};
+    use test_support::fake_venue::FakeVenue;
 
     #[test]
     fn each_round_places_and_cancels_one_order() {

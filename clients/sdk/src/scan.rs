@@ -3,28 +3,28 @@
 
 /// The id and status of a WebSocket API response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct ResponseHead {
-    pub(crate) id: u64,
-    pub(crate) status: u64,
+pub struct ResponseHead {
+    pub id: u64,
+    pub status: u64,
 }
 
 /// Returns the head of a response. `None` for an event, or for a response whose id is not an integer.
 #[inline]
-pub(crate) fn response_head(message: &[u8]) -> Option<ResponseHead> {
+pub fn response_head(message: &[u8]) -> Option<ResponseHead> {
     let id = number_after(message, b"\"id\":")?;
     Some(ResponseHead { id, status: number_after(message, b"\"status\":")? })
 }
 
 /// Whether this is an event of a user data stream, or any other message that is not a response.
 #[inline]
-pub(crate) fn is_event(message: &[u8]) -> bool {
+pub fn is_event(message: &[u8]) -> bool {
     message.starts_with(b"{\"subscriptionId\":") || message.starts_with(b"{\"event\":")
 }
 
 /// Returns the order's id if this execution report shows that it left the book without a cancel: filled, or
 /// expired by self-trade prevention.
 #[inline]
-pub(crate) fn closed_order(event: &[u8]) -> Option<u64> {
+pub fn closed_order(event: &[u8]) -> Option<u64> {
     let status = text_after(event, b"\"X\":")?;
     let is_closed = status == b"FILLED" || status == b"EXPIRED_IN_MATCH";
     if is_closed { number_after(event, b"\"i\":") } else { None }
@@ -33,7 +33,7 @@ pub(crate) fn closed_order(event: &[u8]) -> Option<u64> {
 /// Returns the first integer after `key` (which includes its quotes and colon). Occurrences of the key with
 /// another kind of value are skipped.
 #[inline]
-pub(crate) fn number_after(message: &[u8], key: &[u8]) -> Option<u64> {
+pub fn number_after(message: &[u8], key: &[u8]) -> Option<u64> {
     let mut rest = message;
     loop {
         rest = after(rest, key)?;
@@ -45,7 +45,7 @@ pub(crate) fn number_after(message: &[u8], key: &[u8]) -> Option<u64> {
 
 /// Returns the first string after `key`, up to the next quote. For enums and ids, which have no escapes.
 #[inline]
-pub(crate) fn text_after<'a>(message: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
+pub fn text_after<'a>(message: &'a [u8], key: &[u8]) -> Option<&'a [u8]> {
     let mut rest = message;
     loop {
         rest = after(rest, key)?;

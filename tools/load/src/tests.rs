@@ -8,8 +8,8 @@ use protocol::{Price, Quantity};
 use sdk::Credentials;
 
 use super::{LoadError, LoadOptions, LoadSymbol, run};
-use crate::fake::FakeVenue;
 use crate::latency::Percentiles;
+use test_support::fake_venue::FakeVenue;
 
 fn options(venue: &FakeVenue) -> LoadOptions {
     let symbol = |symbol: &str| LoadSymbol {

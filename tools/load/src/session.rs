@@ -3,15 +3,12 @@
 use std::io::{self, Read};
 use std::time::Duration;
 
-use sdk::{Credentials, Socket, SocketError, shown, unix_ms};
+use sdk::{API_PATH, Credentials, Socket, SocketError, shown, unix_ms};
 use serde_json::json;
 use tls::client::BlockingStream;
 use websocket::{Decoder, InvalidFrame, Message, ReadBuffer, Role};
 
-use crate::scan::response_head;
-
-/// The path of the WebSocket API, with the option that omits rate limits from responses.
-pub(crate) const API_PATH: &str = "/ws-api/v3?returnRateLimits=false";
+use sdk::scan::response_head;
 
 /// The timeout for one response during setup.
 pub(crate) const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -20,7 +17,7 @@ pub(crate) const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const RECEIVE_CAPACITY: usize = 256 << 10;
 
 /// A longer message from the server ends the session.
-pub(crate) const MESSAGE_BYTES_MAX: usize = 16 << 20;
+pub const MESSAGE_BYTES_MAX: usize = 16 << 20;
 
 /// The reason why a session could not be used.
 #[derive(Debug, thiserror::Error)]
@@ -52,11 +49,7 @@ impl From<io::Error> for SessionError {
 }
 
 /// Connects to the WebSocket API and logs on.
-pub(crate) fn log_on(
-    ws: &str,
-    key: &Credentials,
-    timeout: Duration,
-) -> Result<Socket, SocketError> {
+pub fn log_on(ws: &str, key: &Credentials, timeout: Duration) -> Result<Socket, SocketError> {
     let mut socket = Socket::open(ws, API_PATH, timeout)?;
     socket.logon(key)?;
     Ok(socket)
@@ -108,9 +101,4 @@ pub(crate) fn subscribe(mut socket: Socket) -> Result<RawConnection, SessionErro
             count => input.advance(count?),
         }
     }
-}
-
-/// A symbol as JSON text with its quotes.
-pub(crate) fn symbol_json(symbol: &str) -> String {
-    serde_json::Value::from(symbol).to_string()
 }

@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     fn a_missing_server_is_reported_and_is_no_failure_of_ours() {
-        let closed = crate::fake::closed_port();
+        let closed = test_support::fake_venue::closed_port();
         let free = closed.local_addr().unwrap();
         let address = ExchangeAddress { base: format!("http://{free}"), token: None };
         let mut page = Vec::new();

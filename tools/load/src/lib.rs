@@ -1,14 +1,21 @@
 //! An open-loop load generator. Orders are sent when they are due, regardless of the responses to earlier
 //! ones, and their latency counts from the time at which they were due. It uses one thread and plain sockets,
 //! and spends a few hundred nanoseconds per order.
+//!
+//! [`probe`] measures single round trips instead, and [`fix_client`] is the FIX client that the drills use too.
 
 mod drive;
 mod error;
+pub mod fix_client;
 mod fix_link;
 mod flow;
+mod latency;
 mod options;
+pub mod probe;
 mod report;
 mod schedule;
+mod session;
+mod usage;
 
 #[cfg(test)]
 mod tests;
@@ -18,8 +25,11 @@ use std::sync::atomic::AtomicBool;
 pub use error::LoadError;
 pub use fix_link::FixOptions;
 pub use flow::{LoadSymbol, Mix};
+pub use latency::{Latencies, Percentiles, PercentilesHeading};
 pub use options::{IN_FLIGHT_MAX, LoadOptions, OPEN_ORDERS_MAX, POLL};
 pub use report::{Executed, LoadReport, Progress};
+pub use session::{MESSAGE_BYTES_MAX, SessionError, log_on};
+pub use usage::CpuTime;
 
 /// Connects, logs on, cancels old orders, sends the flow, and waits for the last responses.
 ///

@@ -11,8 +11,8 @@ use protocol::{Price, Quantity};
 use sdk::Credentials;
 
 use super::{AuditEntry, AuditEvent, AuditedTraderOptions, trade};
-use crate::fake::{FakeVenue, QUERIED_ORDER};
-use crate::load::LoadSymbol;
+use load::LoadSymbol;
+use test_support::fake_venue::{FakeVenue, QUERIED_ORDER};
 
 fn options(nodes: &[&FakeVenue], file: &Path) -> AuditedTraderOptions {
     let symbol = "BTCUSDT".to_owned();

@@ -17,7 +17,7 @@ use super::message::{self, ErrorBody, Incoming};
 use super::state::{BotState, Intent, Phase};
 use super::trader::Trader;
 use crate::connection::{Connection, ConnectionError};
-use crate::session::symbol_json;
+use sdk::symbol_json;
 
 /// The interval of the trading loop.
 const TICK: Duration = Duration::from_millis(50);

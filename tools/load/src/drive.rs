@@ -22,11 +22,11 @@ use super::options::LoadOptions;
 use super::report::{Counts, LoadReport, Progress};
 use super::schedule::Schedule;
 use crate::fix_client::{self, FixConnection};
-use crate::scan::{self, response_head};
 use crate::session::{
     MESSAGE_BYTES_MAX, RawConnection, SETUP_TIMEOUT, SessionError, cancel_all, log_on, subscribe,
 };
 use crate::usage::CpuTime;
+use sdk::scan::{self, response_head};
 
 /// A connection with more unwritten bytes than this gets no further orders.
 const UNWRITTEN_MAX: usize = 1 << 20;

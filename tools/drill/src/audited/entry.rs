@@ -10,17 +10,17 @@ use std::fmt;
 
 /// An event of the order `number` of one trader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AuditEntry {
+pub(crate) struct AuditEntry {
     /// On the clock that all traders of a run share.
     at_us: u64,
     /// Counted from 0, in the order of the addresses.
-    pub node: usize,
-    pub number: u32,
-    pub event: AuditEvent,
+    pub(crate) node: usize,
+    pub(crate) number: u32,
+    pub(crate) event: AuditEvent,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum AuditEvent {
+pub(crate) enum AuditEvent {
     /// The order is about to be sent.
     Sent,
     /// The venue has the order, according to its response or to a later query.
@@ -34,16 +34,16 @@ pub enum AuditEvent {
 }
 
 impl AuditEntry {
-    pub const fn new(at_us: u64, node: usize, number: u32, event: AuditEvent) -> AuditEntry {
+    pub(crate) const fn new(at_us: u64, node: usize, number: u32, event: AuditEvent) -> AuditEntry {
         AuditEntry { at_us, node, number, event }
     }
 
-    pub const fn at_us(&self) -> u64 {
+    pub(crate) const fn at_us(&self) -> u64 {
         self.at_us
     }
 
     /// `None` if this is not a complete line of an audit log.
-    pub fn parse(line: &str) -> Option<AuditEntry> {
+    pub(crate) fn parse(line: &str) -> Option<AuditEntry> {
         let mut words = line.split(' ');
         let at_us = words.next()?.parse().ok()?;
         let node = words.next()?.parse().ok()?;

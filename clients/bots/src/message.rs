@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::state::{Balance, BotState, Intent, NewOrder};
-use crate::session::symbol_json;
+use sdk::symbol_json;
 
 /// Any message from the server. A response has an id and a status, and an event has `event`.
 #[derive(Deserialize)]

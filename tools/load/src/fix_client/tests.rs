@@ -7,7 +7,7 @@ use protocol::{SECOND_NS, Stamp};
 use ring::signature::{ED25519, UnparsedPublicKey};
 
 use super::*;
-use crate::Credentials;
+use sdk::Credentials;
 
 const FIRST: Stamp = Stamp(SECOND_NS);
 const LATER: Stamp = Stamp(2 * SECOND_NS);

@@ -144,7 +144,7 @@ fn error_code(message: &Message<'_>) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Credentials;
+    use sdk::Credentials;
 
     #[test]
     fn each_request_gets_one_response() {

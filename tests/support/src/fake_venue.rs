@@ -1,5 +1,6 @@
 //! A fake venue for tests: a minimal WebSocket API and minimal streams on a local socket, with one thread per
 //! connection.
+#![allow(clippy::unwrap_used, reason = "a failure fails the calling test")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{TcpListener, TcpStream};
@@ -7,24 +8,24 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use sdk::tungstenite::handshake::server::{Request, Response};
+use sdk::tungstenite::{Message, WebSocket, accept_hdr};
 use sdk::unix_us;
 use serde_json::{Value, json};
 use tokio::net::TcpSocket;
-use tokio_tungstenite::tungstenite::handshake::server::{Request, Response};
-use tokio_tungstenite::tungstenite::{Message, WebSocket, accept_hdr};
 
 /// Trades sent to each subscriber of a stream; the last but one is left out when
 /// [`FakeVenue::loses_a_trade`].
-pub(crate) const TRADES: u64 = 20;
+pub const TRADES: u64 = 20;
 
 /// The order id that every order query returns.
-pub(crate) const QUERIED_ORDER: u64 = 4711;
+pub const QUERIED_ORDER: u64 = 4711;
 
 /// The time within which anything that a test waits for must happen.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Lets the other tasks and threads run until the condition is true.
-pub(crate) async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
+pub async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     let (began, mut checks) = (Instant::now(), tokio::time::interval(Duration::from_millis(2)));
     while !is_so() {
         assert!(began.elapsed() < TIMEOUT, "waited in vain until {what}");
@@ -32,12 +33,12 @@ pub(crate) async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     }
 }
 
-pub(crate) fn runtime() -> tokio::runtime::Runtime {
+pub fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap()
 }
 
 /// A socket that is bound and does not listen. Its port rejects connections, and no other test can get it.
-pub(crate) fn closed_port() -> TcpSocket {
+pub fn closed_port() -> TcpSocket {
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
     socket
@@ -58,21 +59,21 @@ struct State {
     loses_a_trade: bool,
 }
 
-pub(crate) struct FakeVenue {
-    pub(crate) ws: String,
+pub struct FakeVenue {
+    pub ws: String,
     state: Arc<State>,
 }
 
 impl FakeVenue {
-    pub(crate) fn start() -> FakeVenue {
+    pub fn start() -> FakeVenue {
         FakeVenue::with(State::default())
     }
 
-    pub(crate) fn closes_after(orders_max: u64) -> FakeVenue {
+    pub fn closes_after(orders_max: u64) -> FakeVenue {
         FakeVenue::with(State { orders_max, ..State::default() })
     }
 
-    pub(crate) fn loses_a_trade() -> FakeVenue {
+    pub fn loses_a_trade() -> FakeVenue {
         FakeVenue::with(State { loses_a_trade: true, ..State::default() })
     }
 
@@ -90,19 +91,19 @@ impl FakeVenue {
         FakeVenue { ws, state }
     }
 
-    pub(crate) fn request_count(&self, method: &str) -> usize {
+    pub fn request_count(&self, method: &str) -> usize {
         self.state.requested.lock().unwrap().iter().filter(|requested| *requested == method).count()
     }
 
-    pub(crate) fn order_requests_of(&self, key: &str) -> u64 {
+    pub fn order_requests_of(&self, key: &str) -> u64 {
         self.state.orders_by_key.lock().unwrap().get(key).copied().unwrap_or(0)
     }
 
-    pub(crate) fn finished_subscribers(&self) -> u64 {
+    pub fn finished_subscribers(&self) -> u64 {
         self.state.finished_subscribers.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn open_orders(&self) -> usize {
+    pub fn open_orders(&self) -> usize {
         self.state.open.lock().unwrap().len()
     }
 }

@@ -8,8 +8,8 @@ use std::io::Write;
 use fix::{Fields, tag};
 use protocol::{Price, Quantity, Side, TimeInForce};
 
-use crate::session::symbol_json;
 use protocol::random::Random;
+use sdk::symbol_json;
 
 /// Price levels on each side of the middle on which orders rest, one tick apart.
 pub(super) const LEVELS: u64 = 20;

@@ -58,7 +58,7 @@ impl FixSession {
 
     /// Creates a standard session that keeps its numbers and messages from one connection to the next. Its
     /// SenderCompID must be new to the account.
-    pub fn resumable(credentials: crate::Credentials, sender_comp_id: &str) -> FixSession {
+    pub fn resumable(credentials: sdk::Credentials, sender_comp_id: &str) -> FixSession {
         FixSession {
             is_resumable: true,
             ..FixSession::new(FixKey::Hmac(credentials), sender_comp_id)

@@ -21,10 +21,10 @@ use protocol::Side;
 use sdk::{Credentials, Endpoint, Outcome, Socket, SocketError, UrlError, unix_ms};
 use serde_json::{Value, json};
 
-pub use entry::{AuditEntry, AuditEvent};
+pub(crate) use entry::{AuditEntry, AuditEvent};
 
-use crate::load::LoadSymbol;
-use crate::session::log_on;
+use load::LoadSymbol;
+use load::log_on;
 
 /// The time to wait for a response before the outcome counts as unknown.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -43,7 +43,7 @@ const QUERY_INTERVAL_MS: u64 = 100;
 /// After every this many orders, the open ones are canceled.
 const ORDERS_PER_ROUND: u32 = 50;
 /// The interval between orders during a timing measurement.
-pub const FAST_INTERVAL: Duration = Duration::from_millis(1);
+pub(crate) const FAST_INTERVAL: Duration = Duration::from_millis(1);
 /// The longest sleep, which limits how late a switch to the fast interval is noticed.
 const SLEEP: Duration = Duration::from_millis(10);
 /// The maximum number of orders that are sent late, after a period in which nothing could be sent.
@@ -55,29 +55,29 @@ const CODE_BUSY: i64 = -1008;
 const CODE_NO_SUCH_ORDER: i64 = -2013;
 
 #[derive(Debug, Clone)]
-pub struct AuditedTraderOptions {
+pub(crate) struct AuditedTraderOptions {
     /// `ws://host:port` of each node.
-    pub nodes: Vec<String>,
+    pub(crate) nodes: Vec<String>,
     /// The node that it trades on whenever it can.
-    pub home: usize,
-    pub credentials: Credentials,
-    pub symbol: LoadSymbol,
+    pub(crate) home: usize,
+    pub(crate) credentials: Credentials,
+    pub(crate) symbol: LoadSymbol,
     /// Client order ids are `NAME-NUMBER`.
-    pub name: String,
+    pub(crate) name: String,
     /// The audit log, which gets a line for each [`AuditEntry`].
-    pub file: PathBuf,
+    pub(crate) file: PathBuf,
     /// The interval between orders.
-    pub interval: Duration,
+    pub(crate) interval: Duration,
     /// The zero point of the audit log's clock.
-    pub epoch: Instant,
+    pub(crate) epoch: Instant,
     /// Until this time on that clock, in microseconds, orders are sent at [`FAST_INTERVAL`], to measure
     /// exactly when an outage ends.
-    pub fast_until_us: Arc<AtomicU64>,
+    pub(crate) fast_until_us: Arc<AtomicU64>,
 }
 
 /// A fatal error of the trader. An unreachable node is not one.
 #[derive(Debug, thiserror::Error)]
-pub enum AuditedTraderError {
+pub(crate) enum AuditedTraderError {
     #[error("{0}")]
     Url(UrlError),
     #[error("recorder: {0}")]
@@ -88,7 +88,10 @@ pub enum AuditedTraderError {
 }
 
 /// Trades until `stop` is true, then resolves the outcomes that are still unknown.
-pub fn trade(options: AuditedTraderOptions, stop: &AtomicBool) -> Result<(), AuditedTraderError> {
+pub(crate) fn trade(
+    options: AuditedTraderOptions,
+    stop: &AtomicBool,
+) -> Result<(), AuditedTraderError> {
     let file = File::options().create(true).append(true).open(&options.file);
     let file = file.map_err(AuditedTraderError::File)?;
     for ws in &options.nodes {

@@ -18,11 +18,11 @@ use tokio::task::{JoinHandle, LocalSet};
 use websocket::frame::write_client_text;
 use websocket::{Codec, Message, Role};
 
-use crate::connection::open_socket;
-use crate::latency::{Latencies, Percentiles, PercentilesHeading};
-use crate::scan::{number_after, text_after};
-use crate::session::{MESSAGE_BYTES_MAX, SessionError};
-use crate::usage::CpuTime;
+use bots::open_socket;
+use load::CpuTime;
+use load::{Latencies, Percentiles, PercentilesHeading};
+use load::{MESSAGE_BYTES_MAX, SessionError};
+use sdk::scan::{number_after, text_after};
 
 /// The initial size of a subscriber's receive buffer.
 const RECEIVE_CAPACITY: usize = 8 << 10;
@@ -142,7 +142,7 @@ async fn listen(
     shared.borrow_mut().is_measuring = true;
     tokio::select! {
         () = tokio::time::sleep(options.duration) => {}
-        () = crate::connection::stopped(&mut stop) => {}
+        _ = stop.wait_for(|&is_stopped| is_stopped) => {}
     }
     tasks.iter().for_each(|task| task.abort());
     let mut shared = shared.borrow_mut();
@@ -372,7 +372,7 @@ impl Shared {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fake::{FakeVenue, runtime, until};
+    use test_support::fake_venue::{FakeVenue, runtime, until};
 
     fn shared() -> Shared {
         Shared { is_measuring: true, ..Shared::new() }
