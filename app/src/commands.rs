@@ -6,6 +6,7 @@ use std::thread::available_parallelism;
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::Signals;
+use cli_support::escape::escaped;
 use config::import::{import, write_tables};
 use config::local::ClusterSettings;
 use config::{Changes, Config, Fused, Local, plan};
@@ -18,7 +19,6 @@ use node::{ClusterConfig, NodeFile, NodeOptions, Threads, WaitStrategy};
 use random_market::Shape;
 use replication::{Clock, Durability, SystemClock};
 use simulation::{Lockstep, Planner, ResponseWriter, Simulation, Summary, run};
-use story::plain::escaped;
 
 use crate::cli;
 

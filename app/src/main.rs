@@ -11,6 +11,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Parser;
 use cli_support::Signals;
+use cli_support::escape::{EscapingWriter, escaped};
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
 use inspect::{diff, state, verify};
@@ -21,7 +22,6 @@ use outcry::{
     admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, load, logging, markets,
     repair, report, report_query, serve, top,
 };
-use story::plain::{EscapingWriter, escaped};
 use tracing::warn;
 
 #[global_allocator]

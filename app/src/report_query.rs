@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use cli_support::Signals;
+use cli_support::escape::EscapingWriter;
 use cli_support::open::path_parser;
 use cli_support::progress::Progress;
 use history::read::export::{Format, of_day};
@@ -16,7 +17,6 @@ use history::{Target, read};
 use node::offline::Folder;
 use pnl::{Summary, default_quote};
 use protocol::date::days;
-use story::plain::EscapingWriter;
 use tracing::warn;
 
 use crate::data_folder;

@@ -1,6 +1,7 @@
-//! Helpers for command-line tools: opening input files, replacing files, progress output and signals.
+//! Helpers for command-line tools: opening input files, replacing files, escaping for terminals, progress output and signals.
 
 pub mod atomic_file;
+pub mod escape;
 pub mod open;
 pub mod progress;
 pub mod progress_line;

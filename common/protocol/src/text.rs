@@ -57,6 +57,15 @@ pub fn write_escaped(text: &str, kept: &[char], out: &mut impl fmt::Write) -> fm
     out.write_str(rest)
 }
 
+/// A writer that escapes hidden characters and newlines, so that the output stays on one line whatever the names contain.
+pub struct OneLine<'a, W>(pub &'a mut W);
+
+impl<W: fmt::Write> fmt::Write for OneLine<'_, W> {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        write_escaped(text, &[], self.0)
+    }
+}
+
 /// An unsigned integer, or its digits, with thousands separators: `1,234,567`.
 pub fn grouped(number: impl fmt::Display) -> String {
     let digits = number.to_string();
@@ -279,5 +288,20 @@ where
             fail!(NotCanonical);
         }
         Ok(Bytes { bytes: self.bytes, length })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core::fmt::Write as _;
+
+    use super::*;
+
+    #[test]
+    fn a_name_cannot_end_its_line() {
+        let mut line = String::new();
+        let name = "a\nbalance a 1000000 USDT";
+        write!(OneLine(&mut line), "account {name}").unwrap();
+        assert_eq!(line, "account a\\u000abalance a 1000000 USDT");
     }
 }

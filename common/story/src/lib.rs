@@ -5,7 +5,6 @@
 //! A [`StoryRecorder`] writes a log as a story that can be replayed command by command.
 
 mod outcome;
-pub mod plain;
 mod read;
 mod slots;
 mod step;

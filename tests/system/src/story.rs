@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use cli_support::Signals;
+use cli_support::escape::EscapingWriter;
 use engine::{Engine, RULES_VERSION};
 use inspect::replay::{Outcome, outcome_of, replay_as_story};
 use node::NodeOptions;
@@ -17,7 +18,6 @@ use random_market::{RandomLog, Shape, slots};
 use replication::Durability;
 use rule_tests::{Model, golden};
 use simulation::Lockstep;
-use story::plain::EscapingWriter;
 use story::{SlotTracker, Step, Story, StoryParser, StoryRecorder};
 
 use crate::format::ReleasedFolder;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use certify::report_file::escaped;
 use certify::text::count;
+use html_page::escaped;
 use pnl::text::{exact, time};
 use pnl::{Candle, History, Ratio, mul_div};
 use protocol::{Amount, InstrumentId, SCALE, Side, Stamp};

@@ -5,7 +5,7 @@ mod plot;
 mod tables;
 mod zoom;
 
-use certify::report_file::{escaped, html_page};
+use html_page::{escaped, html_page};
 
 use crate::outcome::Outcome;
 

@@ -1,6 +1,6 @@
 //! The tables of symbols, trades, fills and rejections. A long table shows its first and its last rows.
 
-use certify::report_file::escaped;
+use html_page::escaped;
 use pnl::text::{exact, rounded, signed, time};
 use pnl::{FillRow, RejectedOrders, RoundTrip, SymbolSummary, mul_div};
 use protocol::futures::{MarginType, PositionSide};

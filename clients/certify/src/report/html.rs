@@ -2,10 +2,10 @@
 
 use super::summary::{OUTCOMES, Report};
 use crate::judge::Outcome;
-use crate::report_file::{escaped, html_page};
 use crate::text::{Millis, duration};
 use crate::timeline::Row;
 use crate::verdict::{Status, Verdict};
+use html_page::{escaped, html_page};
 
 const STYLE: &str = include_str!("page.css");
 

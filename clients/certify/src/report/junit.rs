@@ -2,9 +2,9 @@
 
 use super::summary::Report;
 use crate::judge::Outcome;
-use crate::report_file::escaped;
 use crate::text::Millis;
 use crate::verdict::{Status, Verdict};
+use html_page::escaped;
 
 pub(super) fn suite(report: &Report) -> String {
     let mut cases: Vec<String> = report.verdicts.iter().map(|it| case(report, it)).collect();

@@ -8,8 +8,8 @@ use std::fmt::{self, Write};
 use super::settings::*;
 use super::values::{rate, short, word};
 use super::wording::{CommandFormatter, Form};
-use crate::plain::OneLine;
 use crate::words::*;
+use protocol::text::OneLine;
 
 impl CommandFormatter<'_> {
     pub(super) fn write_command(&self, command: &Command, out: &mut impl Write) -> fmt::Result {

@@ -20,10 +20,10 @@ use protocol::event::*;
 use protocol::*;
 use std::fmt::{self, Write};
 
-use crate::plain::OneLine;
 use crate::words::*;
 use commands::*;
 use names::Names;
+use protocol::text::OneLine;
 use settings::*;
 use values::{rate, short, word};
 use wording::{CommandFormatter, Form};

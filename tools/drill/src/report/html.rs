@@ -1,7 +1,7 @@
 //! The report as one self-contained page in the web UI's design: verdict, table, and a timeline for each
 //! fault.
 
-use certify::report_file::{escaped, html_page};
+use html_page::{escaped, html_page};
 
 use super::summary::{Report, Row, Timeline, milliseconds};
 use crate::fault::FailoverTarget;

@@ -1,6 +1,6 @@
 //! The report as JUnit XML: a test case for each kind of fault, one for the logs, and one for each other check.
 
-use certify::report_file::escaped;
+use html_page::escaped;
 
 use super::summary::{Report, milliseconds};
 use crate::verdict::{Check, Verdict};

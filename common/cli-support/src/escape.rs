@@ -3,10 +3,8 @@
 //!
 //! Unprintable characters are written like `\u001b`, which JSON reads as the same character.
 
-use std::fmt;
 use std::io::{self, Write};
 
-pub use protocol::text::is_hidden;
 use protocol::text::write_escaped;
 
 /// Escapes text for a terminal. Newlines and tabs are kept.
@@ -15,15 +13,6 @@ pub fn escaped(text: &str) -> String {
     // Writing to a `String` cannot fail.
     let _ = write_escaped(text, &['\n', '\t'], &mut shown);
     shown
-}
-
-/// A writer that also escapes newlines, so that the output stays on one line whatever the names contain.
-pub struct OneLine<'a, W>(pub &'a mut W);
-
-impl<W: fmt::Write> fmt::Write for OneLine<'_, W> {
-    fn write_str(&mut self, text: &str) -> fmt::Result {
-        write_escaped(text, &[], self.0)
-    }
 }
 
 /// A writer that escapes its output as [`escaped`] does.
@@ -49,7 +38,6 @@ impl<W: Write> Write for EscapingWriter<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fmt::Write as _;
 
     #[test]
     fn what_moves_or_hides_is_escaped_and_the_rest_stays() {
@@ -64,13 +52,5 @@ mod tests {
         check("\x1b[31mred\r\x07", "\\u001b[31mred\\u000d\\u0007");
         check("a\u{202e}b\u{200b}c\u{9b}d", "a\\u202eb\\u200bc\\u009bd");
         check("\u{e0041}", "\\udb40\\udc41");
-    }
-
-    #[test]
-    fn a_name_cannot_end_its_line() {
-        let mut line = String::new();
-        let name = "a\nbalance a 1000000 USDT";
-        write!(OneLine(&mut line), "account {name}").unwrap();
-        assert_eq!(line, "account a\\u000abalance a 1000000 USDT");
     }
 }
