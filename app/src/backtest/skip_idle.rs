@@ -331,7 +331,12 @@ impl ClockFollower for Follower {
 
     fn next_message(&self, next_update: Stamp) -> Option<Stamp> {
         let gateway = self.gateway.upgrade().filter(|it| it.scheduler.pacer.has_queues())?;
-        gateway.views().apis.each().map(|api| api.next_message(next_update)).min()
+        let views = gateway.views();
+        views
+            .market_data_publishers
+            .each()
+            .map(|publisher| publisher.next_message(next_update))
+            .min()
     }
 
     fn has_message(&self) -> bool {

@@ -10,6 +10,7 @@ use super::expect::Expect;
 use super::history_query::HistoryResponse;
 use super::params::Params;
 use super::rows::Rows;
+use crate::streams::ListenKeyAction;
 
 /// The sender of a request: an API key and its account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,14 +85,6 @@ pub enum Actions {
     One(Box<Action>),
     /// The response is a list with the result or the error of each item. It must not be empty.
     Batch(Vec<Result<Action, ApiError>>),
-}
-
-/// What a request does with a listen key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ListenKeyAction {
-    Start,
-    Keep,
-    Close,
 }
 
 /// The handler of an endpoint. Those that take the views run on the view thread.

@@ -464,10 +464,3 @@ pub(crate) fn stream_terminated(json: &mut Json, stamp: Stamp) {
     json.text_field("e", "eventStreamTerminated");
     json.time_field("E", stamp);
 }
-
-/// `serverShutdown`. `T` is when the connection ends, which is when the event is sent.
-pub(crate) fn server_shutdown(json: &mut Json, stamp: Stamp) {
-    json.text_field("e", "serverShutdown");
-    json.time_field("E", stamp);
-    json.time_field("T", stamp);
-}

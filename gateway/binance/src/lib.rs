@@ -23,10 +23,10 @@ mod expect;
 pub mod feeds;
 pub mod history_query;
 mod ids;
+mod listen_keys;
 mod market;
 mod query;
 mod sessions;
-mod spot_streams;
 
 pub mod params;
 pub mod payload;
@@ -59,8 +59,15 @@ pub use binary::Sbe;
 pub use credentials::session_key;
 pub use executions::ResponseKind;
 pub use expect::Expect;
+pub use listen_keys::generate_listen_key;
 pub use market::parts as market_parts;
 pub use rate_limit_key::over_the_limit;
 pub use reply::{ApiResponse, socket_response};
-pub use spot_streams::{SpotStreams, generate_listen_key};
 pub use trading::readers;
+
+/// Adds the spot API to a gateway.
+pub fn register(gateway: &std::sync::Arc<gateway_core::Gateway>) -> std::sync::Arc<Api> {
+    let users = listen_keys::ListenKeyStreams::default();
+    let streams = streams::StreamServer::register(gateway, &streams::SPOT_DIALECT, users);
+    Api::register(&request::SPOT, streams)
+}

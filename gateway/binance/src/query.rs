@@ -17,12 +17,12 @@ use protocol::{ApiKey, Stamp};
 use crate::api::Api;
 use crate::console;
 use crate::credentials::{Credentials, session_key};
-use crate::endpoint::{Blocking, Call, Caller, Endpoint, Handler, ListenKeyAction};
+use crate::endpoint::{Blocking, Call, Caller, Endpoint, Handler};
 use crate::history_query::{HistoryResponse, Older};
 use crate::params::Params;
 use crate::reply::{ApiResponse, Reply};
 use crate::rows::Rows;
-use crate::streams::ListenKeyRequest;
+use crate::streams::{ListenKeyAction, ListenKeyRequest};
 
 /// The most queries that wait for the view thread. Further ones get -1008.
 const QUERIES_MAX: usize = 65_536;
@@ -234,7 +234,7 @@ pub(crate) fn submit_listen_key(
 ) -> Result<(), ApiError> {
     prepare(core)?;
     let request = listen_key_request(&core.state, action, credentials, params)?;
-    let (streams, mut reply) = (Arc::clone(&api.streams), reply());
+    let (streams, mut reply) = (Arc::clone(&api.streams.users), reply());
     if let Some(socket) = reply.on_socket() {
         socket.pause_reading(true);
         socket.reserve_place();

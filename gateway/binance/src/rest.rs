@@ -25,7 +25,6 @@ use super::api::Api;
 pub use super::api_response::to_http;
 use super::binary::{Sbe, accepts_json};
 use super::credentials::Credentials;
-use super::endpoint::ListenKeyAction;
 use super::endpoint::Security;
 use super::market::other_apis;
 use super::params::Params;
@@ -34,6 +33,7 @@ use super::query;
 use super::rate_limit_key::over_the_limit;
 use super::reply::{ApiResponse, Reply, RestResponse};
 use super::request::{Dispatch, Request};
+use super::streams::ListenKeyAction;
 
 pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";

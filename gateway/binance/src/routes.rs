@@ -306,7 +306,8 @@ fn serve_streams(
     );
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
-        streams::socket::serve(api, socket, start, route, &peer.fairness, admitted).await;
+        let server = Arc::clone(&api.streams);
+        streams::socket::serve(server, socket, start, route, &peer.fairness, admitted).await;
     })
 }
 
@@ -328,6 +329,7 @@ pub async fn sse_route(
     let names = stream_names_of("/stream", query);
     let header = headers.get("last-event-id").and_then(|it| it.to_str().ok()).map(str::to_owned);
     let last = header.or_else(|| query_value(query, "lastEventId"));
-    let response = streams::events::handle(api, names, last, unit, peer.fairness).await;
+    let response =
+        streams::events::handle(Arc::clone(&api.streams), names, last, unit, peer.fairness).await;
     with_cors(response.into_response())
 }

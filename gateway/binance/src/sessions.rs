@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use gateway_core::latency::{LatencyReport, LatencySelection};
+use gateway_core::state::publishers::LatencyPublisher;
 use gateway_core::state::{ClientApi, OrderState};
 use gateway_core::wire::outbox::Outbox;
 use protocol::event::CommandBegan;
@@ -33,6 +34,16 @@ impl ClientApi<OrderState> for Sessions {
         self.users.settle(state.stamp, &state.accounts, &state.market);
     }
 
+    fn end_user_streams(&mut self, now: Stamp) {
+        self.users.close_all(now);
+    }
+
+    fn shut_down(&mut self, now: Stamp) {
+        self.connections.values().for_each(|(outbox, sbe)| shutdown::shut_down(outbox, *sbe, now));
+    }
+}
+
+impl LatencyPublisher for Sessions {
     fn wants_latency(&self) -> LatencySelection {
         LatencySelection { all: false, accounts: self.users.want_latency() }
     }
@@ -41,13 +52,5 @@ impl ClientApi<OrderState> for Sessions {
         for (account, stats) in &latencies.accounts {
             self.users.publish_latency(*account, stats, now);
         }
-    }
-
-    fn end_user_streams(&mut self, now: Stamp) {
-        self.users.close_all(now);
-    }
-
-    fn shut_down(&mut self, now: Stamp) {
-        self.connections.values().for_each(|(outbox, sbe)| shutdown::shut_down(outbox, *sbe, now));
     }
 }

@@ -33,13 +33,14 @@ use websocket::{Codec, InvalidFrame, Message};
 use super::api::Api;
 use super::binary::Sbe;
 use super::credentials::{Credentials, may_listen, session_key};
-use super::endpoint::{Caller, ListenKeyAction};
+use super::endpoint::Caller;
 use super::params::Params;
 use super::payload::payload_of_ws;
 use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
 use super::request::{Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, sign_in};
 use super::sessions::Sessions;
+use super::streams::ListenKeyAction;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrapper};
 use super::{clock, console, query};
 

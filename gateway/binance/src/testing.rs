@@ -16,8 +16,8 @@ use protocol::instrument::{AssetName, Symbol};
 use protocol::*;
 use serde_json::Value;
 
-use crate::SpotStreams;
 use crate::expect::Expect;
+use crate::listen_keys::ListenKeyStreams;
 use crate::responses::ResponseBuilder;
 use crate::users::{Filter, Listener, Wrapper};
 
@@ -56,7 +56,7 @@ impl Venue {
             result_events: Vec::new(),
             outbox: Arc::new(Outbox::new(outbox)),
         };
-        let spot = venue.apis.register(SpotStreams::new(&options), &venue.views);
+        let spot = venue.apis.register(ListenKeyStreams::default(), &venue.views);
         let (base, quote) = (AssetName::new("LTC").unwrap(), AssetName::new("BTC").unwrap());
         let definition = InstrumentDefinition::open(Symbol::new("LTCBTC").unwrap(), base, quote);
         let (instrument, name) = (INSTRUMENT, AccountName::new("alice").unwrap());

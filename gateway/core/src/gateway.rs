@@ -274,7 +274,7 @@ impl DerefMut for ViewGuard<'_> {
 
 impl Drop for ViewGuard<'_> {
     fn drop(&mut self) {
-        self.apis.each().for_each(|mut api| api.wake_subscribers());
+        self.market_data_publishers.each().for_each(|mut publisher| publisher.wake_subscribers());
     }
 }
 

@@ -194,7 +194,7 @@ impl Connection {
         for name in names {
             let State { gateway, spot, futures, .. } = &*self.state;
             let api = if self.client.is_of_futures() { futures } else { spot };
-            let owner = api.streams.lock().owner_of_listen_key(&name);
+            let owner = api.streams.users.lock().owner_of_listen_key(&name);
             owner
                 .into_iter()
                 .for_each(|key| self.identify(&gateway.orders(0).state.accounts, key, Some(None)));
@@ -267,7 +267,7 @@ impl Connection {
     pub(crate) fn apply_expire_rule(&self, id: u64, at: LogPosition) -> Vec<String> {
         let mut keys = self.inner().listen_keys.clone();
         keys.retain(|key| {
-            let api_key = self.state.futures.streams.lock().owner_of_listen_key(key);
+            let api_key = self.state.futures.streams.users.lock().owner_of_listen_key(key);
             let owner = Owner::of(&self.state.gateway.orders(0).state.accounts, api_key);
             let Owner { account: Some(account), is_exempt: false } = owner else { return false };
             let plan = self.decide_for(&[account], Kind::OpenSocket, Some(id), at, "listen key");
@@ -468,7 +468,7 @@ fn effect(plan: &Plan) -> &'static str {
 pub(crate) fn without_listen_key<'a>(state: &State, name: &'a str) -> &'a str {
     match [&state.spot, &state.futures]
         .iter()
-        .find_map(|api| api.streams.lock().owner_of_listen_key(name))
+        .find_map(|api| api.streams.users.lock().owner_of_listen_key(name))
     {
         Some(_) => USER,
         None if is_like_listen_key(name) => EXPIRED_KEY,

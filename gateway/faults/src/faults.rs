@@ -196,8 +196,9 @@ impl Faults {
         let connections = self.open_connections();
         let keys: Vec<String> =
             connections.iter().flat_map(|it| it.apply_expire_rule(id, at)).collect();
-        keys.iter()
-            .for_each(|key| self.state.futures.streams.lock().expire_listen_key(key, at.time));
+        keys.iter().for_each(|key| {
+            self.state.futures.streams.users.lock().expire_listen_key(key, at.time)
+        });
         let mut rules = self.state.rules();
         rules.entries.iter_mut().filter(|it| it.id == id).for_each(|it| it.is_spent = true);
     }

@@ -1,8 +1,9 @@
 //! The table of all futures endpoints.
 
 use axum::http::Method;
-use gateway_binance::endpoint::{Endpoint, Handler, ListenKeyAction, Security, weight};
+use gateway_binance::endpoint::{Endpoint, Handler, Security, weight};
 use gateway_binance::params::Params;
+use gateway_binance::streams::ListenKeyAction;
 use gateway_binance::table::EndpointTable;
 use gateway_core::state::limits::LimitScope;
 

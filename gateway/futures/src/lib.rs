@@ -21,5 +21,17 @@ mod routes;
 mod statistics;
 pub mod streams;
 
+use std::sync::Arc;
+
+use gateway_binance::Api;
+use gateway_binance::streams::StreamServer;
+use gateway_core::Gateway;
+
 pub use endpoints::FUTURES;
 pub use routes::{routes, table_of};
+
+/// Adds the futures API to a gateway.
+pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {
+    let users = streams::FuturesUserStreams::default();
+    Api::register(&FUTURES, StreamServer::register(gateway, &streams::DIALECT, users))
+}

@@ -2,12 +2,9 @@
 
 use std::sync::Arc;
 
-use gateway_binance::request::SPOT;
-use gateway_binance::{Api, SpotStreams};
+use gateway_binance::Api;
 use gateway_core::Gateway;
 use gateway_fix::{Fix, SessionStore};
-use gateway_futures::FUTURES;
-use gateway_futures::streams::FuturesStreams;
 
 #[derive(Clone)]
 pub struct Apis {
@@ -23,8 +20,8 @@ impl Apis {
     /// Errors: there is no randomness.
     pub fn register(gateway: Arc<Gateway>, fix_sessions: SessionStore) -> Result<Apis, String> {
         Ok(Apis {
-            spot: Api::register(&gateway, &SPOT, SpotStreams::new(&gateway.options)),
-            futures: Api::register(&gateway, &FUTURES, FuturesStreams::new(&gateway.options)),
+            spot: gateway_binance::register(&gateway),
+            futures: gateway_futures::register(&gateway),
             fix: Fix::register(&gateway, fix_sessions)?,
             gateway,
         })

@@ -52,12 +52,10 @@ pub(crate) async fn exchange_announcements(Apis { gateway, spot, futures, .. }: 
         // A stream must begin between two commands.
         let core = others.first().and_then(|_| gateway.current_views().ok());
         for api in [&spot, &futures] {
-            let mut streams = api.streams.lock();
-            streams.market_streams().write_announcement(&mut own);
+            let mut streams = api.streams.market.lock();
+            streams.write_announcement(&mut own);
             if let Some(core) = &core {
-                others
-                    .iter()
-                    .for_each(|it| streams.market_streams().keep_announced(it, &core.views.market));
+                others.iter().for_each(|it| streams.keep_announced(it, &core.views.market));
             }
         }
         own.truncate(own.floor_char_boundary(ANNOUNCEMENT_BYTES_MAX));

@@ -105,7 +105,7 @@ fn batch_interval(gateway: &Gateway) -> Option<Duration> {
 /// Reads the feed's log as it grows.
 pub(crate) async fn pump_feed(gateway: Arc<Gateway>) {
     loop {
-        let is_urgent = gateway.views().apis.each().any(|api| api.wants_each_update());
+        let is_urgent = gateway.views().feed_publishers.each().any(|feed| feed.wants_each_update());
         let wait = match gateway.views().views.venues.log {
             LogState::Live if is_urgent => EACH_UPDATE_INTERVAL,
             LogState::Absent => ABSENT_FEED_INTERVAL,
@@ -134,17 +134,18 @@ pub(crate) async fn publish_latency(gateway: Arc<Gateway>) {
     loop {
         let latency = Arc::clone(&gateway.shared.latency);
         sleep(Duration::from_nanos(SECOND_NS - latency.now() % SECOND_NS)).await;
-        let of_streams = gateway.views().apis.wants_latency();
-        let of_users = gateway.order_threads.iter().map(|it| it.lock().apis.wants_latency());
+        let of_streams = gateway.views().latency_publishers.wants_latency();
+        let of_users =
+            gateway.order_threads.iter().map(|it| it.lock().latency_publishers.wants_latency());
         let wanted = of_users.fold(of_streams, LatencySelection::merge);
         if wanted.is_empty() {
             continue;
         }
         let now = (gateway.views().now(), latency.now());
         let Ok(report) = spawn_blocking(move || latency.report(&wanted)).await else { continue };
-        gateway.views().apis.each().for_each(|mut api| api.publish_latency(&report, now));
+        gateway.views().latency_publishers.publish_latency(&report, now);
         for thread in &gateway.order_threads {
-            thread.lock().apis.each().for_each(|mut api| api.publish_latency(&report, now));
+            thread.lock().latency_publishers.publish_latency(&report, now);
         }
     }
 }

@@ -1,11 +1,13 @@
 //! The differences between the market streams of spot and those of futures.
 
 use gateway_core::json::Json;
+use gateway_core::state::Views;
 use marketdata::{AggregateTrade, Depth, DepthDiff, Instrument, Market};
 use protocol::event::Trade;
-use protocol::{InstrumentId, Stamp, UpdateId};
+use protocol::{Event, InstrumentId, Stamp, UpdateId};
 
-use super::name::{Name, Stream};
+use super::elapsed::Elapsed;
+use super::name::{MarketTopic, Name, Stream, Topic};
 use super::payload::{self, Top};
 
 /// The instruments that streams show, and the payloads that differ. Each function gets the symbol, and writes the
@@ -24,6 +26,25 @@ pub struct Dialect {
     pub partial_depth: fn(&mut Json, &str, &Depth, usize, BookHistory, Stamp),
     /// Adds to the fields of a ticker.
     pub ticker_tail: fn(&mut Json, &str),
+    pub extra_streams: Option<ExtraStreams>,
+}
+
+/// Publishes the streams that only one dialect has, such as mark prices.
+#[derive(Debug)]
+pub struct ExtraStreams {
+    /// Called when a command begins, after the periodic messages of the other streams.
+    pub time_passed: fn(&mut dyn Publish, Elapsed, &Views),
+    /// Called when the views and the other streams have applied an event.
+    pub event_applied: fn(&mut dyn Publish, &Event, Stamp, &Views),
+}
+
+/// Sends a message to the subscribers of a stream. `write` is called only if there are any.
+pub trait Publish {
+    /// To a stream of one instrument.
+    fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json));
+
+    /// To a stream of all instruments.
+    fn publish_to_market(&mut self, topic: MarketTopic, write: &dyn Fn(&mut Json));
 }
 
 /// What a depth stream remembers between its messages.
@@ -35,7 +56,7 @@ pub struct BookHistory {
     pub changed: Option<Stamp>,
 }
 
-pub(super) static SPOT: Dialect = Dialect {
+pub static SPOT: Dialect = Dialect {
     is_futures: false,
     stream_of: |name| name.stream.clone(),
     trade: payload::trade,
@@ -44,6 +65,7 @@ pub(super) static SPOT: Dialect = Dialect {
     depth: |json, symbol, diff, _, time| payload::depth(json, symbol, diff, time),
     partial_depth: |json, _, depth, count, _, _| payload::partial_depth(json, depth, count),
     ticker_tail: |_, _| {},
+    extra_streams: None,
 };
 
 impl Dialect {

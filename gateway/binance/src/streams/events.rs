@@ -40,8 +40,8 @@ use super::missed::{Backlog, SubscriptionStart};
 use super::name::{Name, Stream, VenueTopic};
 use super::other_nodes::{SeenBooks, remove_seen};
 use super::position::{ClusterPosition, EventWriter};
+use super::server::StreamServer;
 use super::subscribers::combined;
-use crate::api::Api;
 
 /// After this long without a message a comment is sent, so that proxies keep the connection open.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -54,13 +54,13 @@ const STREAMS_RANGE: &str = "^<symbol>@<stream>(/<symbol>@<stream>)*$";
 
 /// Handles a request for a stream of events.
 pub async fn handle(
-    api: Arc<Api>,
+    server: Arc<StreamServer>,
     streams: Vec<String>,
     last_event_id: Option<String>,
     unit: TimeUnit,
     fairness: Arc<Fairness>,
 ) -> Response {
-    match open(&api, &streams, last_event_id.as_deref(), unit, fairness).await {
+    match open(&server, &streams, last_event_id.as_deref(), unit, fairness).await {
         Ok(reader) => {
             let chunks = stream::unfold(reader, |mut reader| async move {
                 reader.next().await.map(|chunk| (chunk, reader))
@@ -82,14 +82,14 @@ pub async fn handle(
 }
 
 async fn open(
-    api: &Arc<Api>,
+    server: &Arc<StreamServer>,
     streams: &[String],
     last_event_id: Option<&str>,
     unit: TimeUnit,
     fairness: Arc<Fairness>,
 ) -> Result<Reader, ApiError> {
-    let gateway = &api.gateway;
-    let stream_of = api.streams.lock().market_streams().publisher.dialect.stream_of;
+    let gateway = &server.gateway;
+    let stream_of = server.market.lock().publisher.dialect.stream_of;
     let names = parse_names(streams, gateway.options.streams_max, stream_of)?;
     let _admitted = gateway.admit().ok_or_else(ApiError::busy)?;
     // An invalid id is treated like one that is no longer kept.
@@ -97,7 +97,7 @@ async fn open(
     let (mut resume, position) = (last_event_id.map(|_| id), position.flatten());
     let node = gateway.host.cluster_state().map(|it| it.node);
     let _announced = match node {
-        Some(_) => join_cluster(api, (&names, unit), id.map(|it| it.sequence)).await,
+        Some(_) => join_cluster(server, (&names, unit), id.map(|it| it.sequence)).await,
         None => Vec::new(),
     };
     let moved = position.as_ref().filter(|it| Some(it.node) != node);
@@ -107,20 +107,18 @@ async fn open(
     let (id, mut start) = {
         let views = &gateway.current_views().map_err(|_| ApiError::shutting_down())?.views;
         check_depths(&names, &views.venues)?;
-        let mut streams = api.streams.lock();
+        let mut streams = server.market.lock();
         if let Some(position) = moved {
-            let (id, books) =
-                streams.market_streams().locate(position, (&names, unit), &views.market).unzip();
+            let (id, books) = streams.locate(position, (&names, unit), &views.market).unzip();
             (resume, seen) = (Some(id), books.unwrap_or_default());
         }
-        let streams = streams.market_streams();
         let listening = streams.listen(&names, unit, resume, Arc::clone(&queue), &views.market)?;
         streams.feeds_began(&views.market, &views.venues);
         listening
     };
-    let _connected = ConnectionGuard { api: Arc::clone(api), id };
+    let _connected = ConnectionGuard { server: Arc::clone(server), id };
     let unsent = gateway.unsent.share();
-    while !api.streams.lock().market_streams().gather(id, &mut start, TIME_SLICE) {
+    while !server.market.lock().gather(id, &mut start, TIME_SLICE) {
         fairness.yield_now().await;
     }
     let length = start.missed.as_ref().map_or(0, |missed| missed.backlog.len());
@@ -146,16 +144,16 @@ async fn open(
 /// Announces the streams to the other nodes. A new subscriber then waits for those, and one that resumes waits until
 /// this node has reached its sequence.
 async fn join_cluster(
-    api: &Api,
+    server: &StreamServer,
     (names, unit): (&[Name], TimeUnit),
     resumes_at: Option<Sequence>,
 ) -> Vec<Arc<str>> {
-    let (announced, is_new) = api.streams.lock().market_streams().announce(names, unit);
+    let (announced, is_new) = server.market.lock().announce(names, unit);
     if is_new && resumes_at.is_none() {
         sleep(ANNOUNCE_TIME).await;
     }
     let began = Instant::now();
-    while resumes_at > Some(api.gateway.views().views.sequence)
+    while resumes_at > Some(server.gateway.views().views.sequence)
         && began.elapsed() < CATCH_UP_TIMEOUT
     {
         sleep(Duration::from_millis(10)).await;

@@ -256,3 +256,10 @@ pub(super) fn auction(
     json.text_field("st", status.as_str());
     json.flag_field("x", !auction.is_collecting);
 }
+
+/// `serverShutdown`. `T` is when the connection ends, which is when the event is sent.
+pub fn server_shutdown(json: &mut Json, stamp: Stamp) {
+    json.text_field("e", "serverShutdown");
+    json.time_field("E", stamp);
+    json.time_field("T", stamp);
+}

@@ -13,12 +13,13 @@ use protocol::event::InstrumentDefined;
 use protocol::{ApiKey, Event, InstrumentId, MILLISECOND_NS, SECOND_NS, Sequence, Stamp};
 
 use super::control::{self, Control, Request};
-use super::dialect::{Dialect, SPOT, shown_symbol};
+use super::dialect::{Dialect, ExtraStreams, Publish, SPOT, shown_symbol};
 use super::elapsed::{Elapsed, next_boundary};
 use super::event_queue::End;
 use super::history::{MessageKind, REPLAY_BYTES_MAX, ReplayBudget};
 use super::market_stream::MarketStream;
 use super::name::{MarketTopic, Name, Stream, Topic, VenueTopic};
+use super::payload;
 use super::sbe_stream::{DEPTH_INTERVAL_NS, SNAPSHOT_INTERVAL_NS};
 use super::source::{Source, id_of, index_of, source_of, streams_mut, subscribers_mut};
 use super::subscribers::{
@@ -26,7 +27,6 @@ use super::subscribers::{
 };
 use super::symbol_stream::SymbolStream;
 use super::venue_stream::VenueStream;
-use crate::executions;
 use crate::feeds::VenueBooks;
 
 /// The interval of each periodic stream is a multiple of this.
@@ -97,6 +97,23 @@ pub struct Streams {
     pub(super) new_order_streams: BTreeSet<InstrumentId>,
     pub(super) changed_order_streams: BTreeSet<InstrumentId>,
     pub(super) stopped: Option<Stamp>,
+}
+
+impl Publish for Streams {
+    fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json)) {
+        let mut streams = streams_mut(&mut self.symbol_streams, id).into_iter().flatten();
+        if let Some(stream) = streams.find(|it| it.topic == topic) {
+            self.publisher.publish(&mut stream.subscribers, write);
+        }
+    }
+
+    fn publish_to_market(&mut self, topic: MarketTopic, write: &dyn Fn(&mut Json)) {
+        if let Some(stream) = self.market_streams.iter_mut().find(|it| it.topic == topic) {
+            let kind =
+                if topic == MarketTopic::State { MessageKind::Local } else { MessageKind::Log };
+            self.publisher.publish_as(kind, &mut stream.subscribers, write);
+        }
+    }
 }
 
 impl Streams {
@@ -312,23 +329,6 @@ impl Streams {
         }
     }
 
-    /// Sends a message to the subscribers of an instrument's stream. `write` is called only if it has some.
-    pub fn publish(&mut self, id: InstrumentId, topic: Topic, write: &dyn Fn(&mut Json)) {
-        let mut streams = streams_mut(&mut self.symbol_streams, id).into_iter().flatten();
-        if let Some(stream) = streams.find(|it| it.topic == topic) {
-            self.publisher.publish(&mut stream.subscribers, write);
-        }
-    }
-
-    /// Like [`Streams::publish`], for a stream of all instruments.
-    pub fn publish_to_market(&mut self, topic: MarketTopic, write: &dyn Fn(&mut Json)) {
-        if let Some(stream) = self.market_streams.iter_mut().find(|it| it.topic == topic) {
-            let kind =
-                if topic == MarketTopic::State { MessageKind::Local } else { MessageKind::Log };
-            self.publisher.publish_as(kind, &mut stream.subscribers, write);
-        }
-    }
-
     /// Publishes the exchange's status to `!state`. This follows the system clock, so it also works without a
     /// leader.
     pub fn publish_state(&mut self, write: impl Fn(&mut Json)) {
@@ -364,12 +364,6 @@ impl Streams {
         }
     }
 
-    /// Wakes the connections that got a message since the last call. Until then they write nothing of it.
-    #[inline]
-    pub fn wake_subscribers(&mut self) {
-        self.publisher.wake_list.wake_all();
-    }
-
     /// Notifies every connection that the exchange stops, and closes it.
     pub fn shut_down(&mut self, now: Stamp) {
         self.stopped = Some(now);
@@ -397,6 +391,11 @@ impl Streams {
     /// Whether it needs no events: it has no streams, and no connection that could wait for a symbol.
     pub fn is_unused(&self) -> bool {
         self.connections.is_empty() && self.is_idle()
+    }
+
+    /// Returns the dialect's further streams, if any stream has a subscriber.
+    pub(super) fn extra_streams(&self) -> Option<&'static ExtraStreams> {
+        self.publisher.dialect.extra_streams.as_ref().filter(|_| !self.is_idle())
     }
 
     fn touch(&mut self, id: InstrumentId) {
@@ -744,7 +743,7 @@ fn is_wanted(subscribers: &mut Subscribers, publisher: &mut Publisher, now: Stam
 
 /// Sends `serverShutdown` and closes the connection.
 fn send_shutdown(connection: &Connection, now: Stamp) {
-    let payload = Json::of(connection.unit, |json| executions::server_shutdown(json, now));
+    let payload = Json::of(connection.unit, |json| payload::server_shutdown(json, now));
     let message = match connection.is_combined && connection.encoding == Encoding::Json {
         true => combined("!serverShutdown", &payload),
         false => payload.into(),

@@ -10,8 +10,6 @@ use protocol::{AccountId, ApiKey, Stamp};
 
 use super::control::Request;
 use super::name::{Name, Stream};
-use super::registry::Streams;
-use crate::endpoint::ListenKeyAction;
 
 /// The streams of a path.
 pub struct Route {
@@ -26,6 +24,14 @@ pub struct Route {
 /// Listen keys, each with the only event types that a connection wants of it.
 pub type EventFilters = Vec<(String, Vec<String>)>;
 
+/// What a request does with a listen key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ListenKeyAction {
+    Start,
+    Keep,
+    Close,
+}
+
 /// A request about a listen key, from an API key that may read user data.
 #[derive(Debug)]
 pub struct ListenKeyRequest {
@@ -38,10 +44,8 @@ pub struct ListenKeyRequest {
     pub listen_key: Option<String>,
 }
 
-/// The market streams of spot or of futures, and its user data by listen key. One connection may have both.
-pub trait StreamApi: ClientApi {
-    fn market_streams(&mut self) -> &mut Streams;
-
+/// The user data of spot or of futures by listen key. One connection may have both that and market streams.
+pub trait UserStreams: ClientApi {
     fn handle_listen_key(
         &mut self,
         core: &ViewCore,

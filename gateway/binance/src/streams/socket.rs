@@ -19,9 +19,9 @@ use super::ccxt_symbols::CcxtSymbols;
 use super::connected::ConnectionGuard;
 use super::control::{Rejection, Request, parse_control};
 use super::route::{Route, Subscriber};
+use super::server::StreamServer;
 use super::subscribers::Sink;
 use super::{Name, TooManyStreams};
-use crate::api::Api;
 
 /// The parameters from a connection's URL.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -36,14 +36,14 @@ pub struct Start {
 
 /// Serves one connection to its end.
 pub async fn serve(
-    api: Arc<Api>,
+    server: Arc<StreamServer>,
     mut socket: ClientSocket,
     start: Start,
     route: Route,
     fairness: &Fairness,
     admitted: ConnectionPermit,
 ) {
-    let gateway = &api.gateway;
+    let gateway = &server.gateway;
     let outbox = Arc::new(gateway.outbox());
     let subscriber = route.user_data.clone().map(|events| Subscriber {
         events: Arc::new(events),
@@ -51,7 +51,7 @@ pub async fn serve(
         connection: gateway.next_connection(),
         unit: start.unit,
     });
-    let Some(connected) = connect(&api, &outbox, &start, &route, subscriber.as_ref()) else {
+    let Some(connected) = connect(&server, &outbox, &start, &route, subscriber.as_ref()) else {
         return;
     };
     let control = |text: &str| {
@@ -65,7 +65,7 @@ pub async fn serve(
     // Unsubscribe, so that nothing more is sent to it.
     drop(connected);
     if let Some(subscriber) = subscriber {
-        api.streams.lock().disconnect(&subscriber);
+        server.users.lock().disconnect(&subscriber);
     }
     close_handshake(&mut socket, &outbox, ended).await;
     drop(admitted);
@@ -74,16 +74,16 @@ pub async fn serve(
 /// Subscribes to the streams in the URL. A malformed name, as in `/ws/0`, gets no messages. Returns `None`
 /// if the gateway has failed.
 fn connect(
-    api: &Arc<Api>,
+    server: &Arc<StreamServer>,
     outbox: &Arc<Outbox>,
     start: &Start,
     route: &Route,
     subscriber: Option<&Subscriber>,
 ) -> Option<ConnectionGuard> {
     let names: Vec<Name> = start.names.iter().filter_map(|name| Name::parse(name).ok()).collect();
-    let core = api.gateway.current_views().ok()?;
-    let (views, mut all) = (&core.views, api.streams.lock());
-    let streams = all.market_streams();
+    let core = server.gateway.current_views().ok()?;
+    let views = &core.views;
+    let mut streams = server.market.lock();
     let id = match start.sbe_key {
         None => {
             let sink = match CcxtSymbols::of(&start.names, streams.publisher.dialect, &views.market)
@@ -105,9 +105,14 @@ fn connect(
         close_for_too_many_streams(outbox, None);
     }
     if let Some(subscriber) = subscriber {
-        all.follow(&core, subscriber, &Request::Subscribe(names), start.is_combined);
+        server.users.lock().follow(
+            &core,
+            subscriber,
+            &Request::Subscribe(names),
+            start.is_combined,
+        );
     }
-    Some(ConnectionGuard { api: Arc::clone(api), id })
+    Some(ConnectionGuard { server: Arc::clone(server), id })
 }
 
 fn close_for_too_many_streams(outbox: &Outbox, id: Option<&str>) {
@@ -124,9 +129,9 @@ fn handle_control(
 ) {
     let response = match parse_control(text) {
         Ok(control) => {
-            let Ok(core) = connected.api.gateway.current_views() else { return };
-            let (views, mut all) = (&core.views, connected.api.streams.lock());
-            let streams = all.market_streams();
+            let Ok(core) = connected.server.gateway.current_views() else { return };
+            let views = &core.views;
+            let mut streams = connected.server.market.lock();
             let Ok(response) = streams.control(connected.id, &control, &views.market) else {
                 return close_for_too_many_streams(outbox, Some(control.id));
             };
@@ -134,7 +139,12 @@ fn handle_control(
             outbox.push(&[response.as_bytes()]);
             if let Some(subscriber) = subscriber {
                 let is_combined = streams.is_combined(connected.id);
-                all.follow(&core, subscriber, &control.request, is_combined);
+                connected.server.users.lock().follow(
+                    &core,
+                    subscriber,
+                    &control.request,
+                    is_combined,
+                );
             }
             return;
         }

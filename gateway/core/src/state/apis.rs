@@ -2,16 +2,14 @@
 
 use std::sync::Arc;
 
-use marketdata::FeedSource;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::event::CommandBegan;
 use protocol::{Event, Stamp};
 
 use super::views::Views;
-use crate::latency::{LatencyReport, LatencySelection};
 
 /// The subscribers of a client-facing API. It is notified of each event after its thread's state `S` has applied it:
-/// the views, or the state of an order thread.
+/// the views, or the state of an order thread. The traits of [`publishers`](super::publishers) add further duties.
 pub trait ClientApi<S = Views>: Send {
     /// Whether it needs no events at present.
     fn is_idle(&self) -> bool {
@@ -21,10 +19,6 @@ pub trait ClientApi<S = Views>: Send {
     /// Whether a client waits for what it publishes. If none does, the views are updated in larger batches.
     fn has_subscribers(&self) -> bool {
         !self.is_idle()
-    }
-
-    fn uses_order_books(&mut self) -> bool {
-        false
     }
 
     /// Called when the views have advanced without notifications: at registration, and while it is idle.
@@ -52,39 +46,8 @@ pub trait ClientApi<S = Views>: Send {
     /// result. It may be called again for the same command.
     fn ended(&mut self, _state: &S) {}
 
-    /// Called before the new records of a feed are applied.
-    fn feeds_began(&mut self, _state: &S) {}
-
-    /// Called when a source of a feed has changed or is removed. `is_live`: a process writes the feed.
-    fn source_changed(&mut self, _source: &FeedSource, _is_live: bool) {}
-
-    /// Whether a client wants each update of a feed as soon as possible.
-    fn wants_each_update(&self) -> bool {
-        false
-    }
-
-    /// Called when everything that a feed has published up to `now` is in the views.
-    fn feeds_settled(&mut self, _now: Stamp, _state: &S) {}
-
-    /// Returns the earliest time at which a stream of market data may have a message, if the market does not change
-    /// before `next_update`.
-    fn next_message(&self, _next_update: Stamp) -> Stamp {
-        Stamp::NEVER
-    }
-
-    /// Called before the views are unlocked. It wakes the connections to which it has published.
-    fn wake_subscribers(&mut self) {}
-
     /// Called about once a second, with the system time.
     fn sweep(&mut self, _now: Stamp, _state: &S) {}
-
-    /// Returns the latency statistics that it publishes to clients, once a second.
-    fn wants_latency(&self) -> LatencySelection {
-        LatencySelection::default()
-    }
-
-    /// Delivers those statistics. `now` is the current time, as a stamp and as nanoseconds since the start.
-    fn publish_latency(&mut self, _latencies: &LatencyReport, _now: (Stamp, u64)) {}
 
     /// Closes its user data streams. Other nodes may be trading without this one, so the streams would miss
     /// fills.
@@ -126,13 +89,6 @@ impl<S: 'static> Apis<S> {
     /// Brings the APIs that were left out of a batch up to this state.
     pub fn skip_idle(&self, state: &S) {
         self.each().filter(|api| api.is_idle()).for_each(|mut api| api.start(state));
-    }
-
-    /// Returns the latency statistics that any API wants, with each account once.
-    pub fn wants_latency(&self) -> LatencySelection {
-        self.each()
-            .map(|api| api.wants_latency())
-            .fold(LatencySelection::default(), LatencySelection::merge)
     }
 }
 

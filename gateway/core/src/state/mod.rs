@@ -24,6 +24,7 @@ pub mod link;
 mod order_core;
 mod order_state;
 pub mod pending;
+pub mod publishers;
 mod reads;
 pub mod rejections;
 pub mod request_ids;

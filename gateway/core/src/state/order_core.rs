@@ -20,6 +20,7 @@ use super::order_state::OrderState;
 use super::pending::{
     CommandSender, ExecutedCommand, NO_REQUEST, PendingEntry, PendingRequest, PendingRequests,
 };
+use super::publishers::{LatencyPublisher, Publishers};
 use super::reads::{Reader, Reads};
 use super::request_ids::RequestId;
 use super::shared::SharedState;
@@ -39,6 +40,7 @@ pub struct OrderCore {
     pub link: Box<dyn Link>,
     pub state: OrderState,
     pub apis: Apis<OrderState>,
+    pub latency_publishers: Publishers<dyn LatencyPublisher>,
     pub pending: PendingRequests,
     /// When a request last sent a command.
     pub last_sent: Option<Instant>,
@@ -73,6 +75,7 @@ impl OrderCore {
                 Arc::clone(&views.queue),
             ),
             apis: Apis::default(),
+            latency_publishers: Publishers::default(),
             pending: PendingRequests::default(),
             last_sent: None,
             request_faults: RequestFaults::default(),

@@ -12,6 +12,7 @@ use protocol::{CommandPart, ExecutionId, RateLimitInterval, RateLimitKind};
 
 use super::limits::{ClientId, LimitScope};
 use super::order_core::placed;
+use super::publishers::LatencyPublisher;
 use super::*;
 use crate::latency::LatencySelection;
 use crate::testing::{ALICE, FakeLink, INSTRUMENT, NOW, gateway};
@@ -66,21 +67,27 @@ impl<const N: u32> ClientApi for Recorder<N> {
         self.0.lock().unwrap().push((N, Notice::Event(event.clone())));
     }
 
+    fn shut_down(&mut self, _: Stamp) {
+        self.0.lock().unwrap().push((N, Notice::Shutdown));
+    }
+}
+
+impl<const N: u32> LatencyPublisher for Recorder<N> {
     fn wants_latency(&self) -> LatencySelection {
         LatencySelection { all: N == 2, accounts: vec![ALICE, AccountId(10 + N)] }
     }
 
-    fn shut_down(&mut self, _: Stamp) {
-        self.0.lock().unwrap().push((N, Notice::Shutdown));
-    }
+    fn publish_latency(&mut self, _: &crate::latency::LatencyReport, _: (Stamp, u64)) {}
 }
 
 fn gateway_with_two_apis() -> (Arc<Gateway>, FakeLink, Notices) {
     let (link, notices) = (FakeLink::default(), Notices::default());
     let gateway =
         gateway(&Options { rate_limits: true, order_threads: 2, ..Options::default() }, &link);
-    gateway.views().register(Recorder::<1>(Arc::clone(&notices)));
-    gateway.views().register(Recorder::<2>(Arc::clone(&notices)));
+    let first = gateway.views().register(Recorder::<1>(Arc::clone(&notices)));
+    let second = gateway.views().register(Recorder::<2>(Arc::clone(&notices)));
+    gateway.views().latency_publishers.add(first);
+    gateway.views().latency_publishers.add(second);
     (gateway, link, notices)
 }
 
@@ -172,7 +179,8 @@ fn futures_have_rate_limits_of_their_own() {
 
 #[test]
 fn the_latencies_that_two_apis_want_are_merged() {
-    let LatencySelection { all, accounts } = gateway_with_two_apis().0.views().apis.wants_latency();
+    let LatencySelection { all, accounts } =
+        gateway_with_two_apis().0.views().latency_publishers.wants_latency();
     assert_eq!((all, accounts), (true, vec![ALICE, AccountId(11), AccountId(12)]));
 }
 

@@ -15,6 +15,7 @@ use super::job_queue::{Job, JobQueue};
 use super::link::{
     EventLink, EventLogError, FeedLink, FeedPollResult, OrderBookSource, with_commands,
 };
+use super::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher, Publishers};
 use super::shared::SharedState;
 use super::stale::StaleViews;
 use super::sweep::Sweep;
@@ -38,6 +39,9 @@ pub struct ViewCore {
     pub queue: Arc<ViewQueue>,
     pub views: Views,
     pub apis: Apis,
+    pub market_data_publishers: Publishers<dyn MarketDataPublisher>,
+    pub feed_publishers: Publishers<dyn FeedPublisher>,
+    pub latency_publishers: Publishers<dyn LatencyPublisher>,
     /// The copies of the views for fault rules.
     pub stale_views: Arc<Mutex<StaleViews>>,
     /// Checkpoints by name. They are not in the log.
@@ -70,6 +74,9 @@ impl ViewCore {
         ViewCore {
             queue: Arc::new(JobQueue::new(shared.options.order_threads, position, views.sequence)),
             stale_views: apis.register(StaleViews::default(), &views),
+            market_data_publishers: Publishers::default(),
+            feed_publishers: Publishers::default(),
+            latency_publishers: Publishers::default(),
             checkpoints: BTreeMap::new(),
             feed_link: None,
             order_book_source: None,
@@ -166,17 +173,19 @@ impl ViewCore {
     /// Applies a batch of feed records. Returns `true` if more remain.
     pub fn pump_feed(&mut self) -> bool {
         let now = self.shared.system_time();
-        let ViewCore { feed_link: Some(link), views, apis, .. } = self else { return false };
-        let mut apis = apis.lock();
-        apis.each().for_each(|api| api.feeds_began(views));
+        let ViewCore { feed_link: Some(link), views, feed_publishers, .. } = self else {
+            return false;
+        };
+        let mut publishers = Vec::from_iter(feed_publishers.each());
+        publishers.iter_mut().for_each(|publisher| publisher.feeds_began(views));
         let polled = link.poll(now, RECORDS_PER_POLL, &mut |event: &FeedEvent, stamp| {
             // The timers of a recording must not depend on when its log is read.
             if views.venues.recorded_time.is_some_and(|it| it != stamp) {
                 views.venues.recorded_time = Some(stamp);
-                apis.each().for_each(|api| api.feeds_settled(stamp, views));
+                publishers.iter_mut().for_each(|publisher| publisher.feeds_settled(stamp, views));
             }
             views.venues.feeds.apply(event, stamp, |source| {
-                apis.each().for_each(|api| api.source_changed(source, true))
+                publishers.iter_mut().for_each(|publisher| publisher.source_changed(source, true))
             });
         });
         let log = match polled {
@@ -192,13 +201,15 @@ impl ViewCore {
             views.venues.log = log;
             // The state of every source depends on the state of the log.
             views.venues.feeds.sources().for_each(|source| {
-                apis.each().for_each(|api| api.source_changed(source, polled.is_live))
+                publishers
+                    .iter_mut()
+                    .for_each(|publisher| publisher.source_changed(source, polled.is_live))
             });
         }
         if !polled.has_more || polled.recorded_time.is_none() {
             views.venues.recorded_time = polled.recorded_time;
             let now = polled.recorded_time.unwrap_or(now);
-            apis.each().for_each(|api| api.feeds_settled(now, views));
+            publishers.iter_mut().for_each(|publisher| publisher.feeds_settled(now, views));
         }
         polled.has_more
     }
@@ -210,7 +221,7 @@ impl ViewCore {
             return;
         }
         self.log_wrong_order_books();
-        if self.apis.each().any(|mut api| api.uses_order_books()) {
+        if self.market_data_publishers.each().any(|mut publisher| publisher.uses_order_books()) {
             self.with_order_books(Box::new(|_| {}));
         } else if self.order_book_source.is_some()
             && self.views.sequence.0 > self.order_books_used.0 + ORDER_BOOKS_UNUSED_MAX

@@ -35,10 +35,10 @@ pub(crate) struct Service {
 
 impl Service {
     pub(crate) fn register(gateway: &Arc<Gateway>) -> Service {
-        Service {
-            gateway: Arc::clone(gateway),
-            subscriptions: gateway.views().register(MarketData::default()),
-        }
+        let mut views = gateway.views();
+        let subscriptions = views.register(MarketData::default());
+        views.market_data_publishers.add(subscriptions.clone());
+        Service { gateway: Arc::clone(gateway), subscriptions }
     }
 
     /// Responds to a MarketDataRequest (V) or a SecurityListRequest (x).

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fix::{Message, Reject, msg_type};
+use gateway_core::state::publishers::MarketDataPublisher;
 use gateway_core::state::{ClientApi, Views};
 use gateway_core::wire::fan_out::WakeList;
 use marketdata::{Instrument, Market};
@@ -241,6 +242,12 @@ impl ClientApi for MarketData {
 
     fn settle(&mut self, views: &Views) {
         self.end_command(&views.market);
+    }
+}
+
+impl MarketDataPublisher for MarketData {
+    fn uses_order_books(&mut self) -> bool {
+        false
     }
 
     fn next_message(&self, next_update: Stamp) -> Stamp {

@@ -1,8 +1,8 @@
 //! The payloads of market streams that differ from spot's.
 
 use accounts::Order;
+use gateway_binance::streams::BookHistory;
 use gateway_binance::streams::payload::{Top, head, level, top_fields};
-use gateway_binance::streams::{BookHistory, Dialect};
 use gateway_core::json::Json;
 use marketdata::{AggregateTrade, Contract, Depth, DepthDiff};
 use protocol::event::{OrderFilled, Trade};
@@ -12,17 +12,6 @@ use crate::fields::Fields;
 use crate::read::Listed;
 use crate::{exchange_info, names};
 
-pub(super) static DIALECT: Dialect = Dialect {
-    is_futures: true,
-    stream_of: super::address::any_stream,
-    trade,
-    aggregate_trade,
-    book_ticker,
-    depth,
-    partial_depth,
-    ticker_tail: pair_fields,
-};
-
 /// The value of `st` for USD-M contracts.
 const SYMBOL_TYPE: u8 = 1;
 
@@ -31,7 +20,7 @@ pub(super) fn pair_fields(json: &mut Json, symbol: &str) {
     json.count("st", SYMBOL_TYPE);
 }
 
-fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
+pub(super) fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
     head(json, "trade", stamp, symbol);
     json.stamp("T", stamp);
     json.count("t", trade.trade.0);
@@ -41,7 +30,7 @@ fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
     json.flag("m", trade.taker_side == Side::Sell);
 }
 
-fn aggregate_trade(json: &mut Json, symbol: &str, run: &AggregateTrade) {
+pub(super) fn aggregate_trade(json: &mut Json, symbol: &str, run: &AggregateTrade) {
     head(json, "aggTrade", run.stamp, symbol);
     json.count("a", run.id.0);
     json.amount("p", run.price);
@@ -54,7 +43,7 @@ fn aggregate_trade(json: &mut Json, symbol: &str, run: &AggregateTrade) {
     json.count("st", SYMBOL_TYPE);
 }
 
-fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: &Top, time: Stamp) {
+pub(super) fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: &Top, time: Stamp) {
     head(json, "bookTicker", time, symbol);
     json.stamp("T", time);
     json.count("u", update.0);
@@ -73,14 +62,20 @@ fn depth_head(json: &mut Json, symbol: &str, last: UpdateId, history: BookHistor
     pair_fields(json, symbol);
 }
 
-fn depth(json: &mut Json, symbol: &str, diff: &DepthDiff, history: BookHistory, time: Stamp) {
+pub(super) fn depth(
+    json: &mut Json,
+    symbol: &str,
+    diff: &DepthDiff,
+    history: BookHistory,
+    time: Stamp,
+) {
     depth_head(json, symbol, diff.last_update(), history, time);
     for (name, levels) in [("b", diff.bids()), ("a", diff.asks())] {
         json.array_field(name, |json| levels.into_iter().for_each(|it| level(json, it)));
     }
 }
 
-fn partial_depth(
+pub(super) fn partial_depth(
     json: &mut Json,
     symbol: &str,
     depth: &Depth,

@@ -5,18 +5,19 @@
 //! time, like spot's. Listen keys belong to one gateway.
 
 mod address;
-mod api;
-mod key_requests;
+mod contract_streams;
 mod listen_keys;
 mod margin_calls;
 mod market_payload;
 mod routes;
 mod user_data;
 mod user_payload;
+mod user_streams;
 
 pub use address::any_stream;
 pub use address::{Address, Category};
-pub use api::FuturesStreams;
-pub use key_requests::is_like_listen_key;
+pub(crate) use contract_streams::DIALECT;
 pub use routes::by_host;
 pub use routes::routes;
+pub(crate) use user_streams::FuturesUserStreams;
+pub use user_streams::is_like_listen_key;

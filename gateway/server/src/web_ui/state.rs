@@ -119,13 +119,13 @@ impl Watch {
         let has_changed =
             has_changed || (&clock, active_faults) != (&self.clock, self.active_faults);
         (self.clock, self.active_faults) = (clock, active_faults);
-        let made = spot.streams.lock().market_streams().connections_made();
+        let made = spot.streams.market.lock().connections_made();
         let is_new = std::mem::replace(&mut self.connections, made) != made;
         self.samples += 1;
         if has_changed || is_new || self.samples >= QUIET_SAMPLES {
             self.samples = 0;
             let sequence = core.views.sequence.0;
-            spot.streams.lock().market_streams().publish_state(|json| {
+            spot.streams.market.lock().publish_state(|json| {
                 json.object(|json| self.write(json, sequence, cluster.as_ref(), options));
             });
         }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use engine::Engine;
-use gateway_binance::SpotStreams;
 use gateway_binance::endpoint::{Call, Handler};
 use gateway_binance::params::Params;
 use gateway_binance::request::of_method;
 use gateway_binance::streams::Name;
+use gateway_binance::streams::Streams;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::{Apis, SharedState, publish_event};
@@ -28,7 +28,7 @@ pub(super) struct Gateway {
     pub(super) shared: SharedState,
     pub(super) views: Views,
     apis: Apis,
-    spot: Arc<parking_lot::Mutex<SpotStreams>>,
+    spot: Arc<parking_lot::Mutex<Streams>>,
     command: Option<CommandBegan>,
 }
 
@@ -36,7 +36,7 @@ impl Gateway {
     pub(super) fn new() -> Gateway {
         let options = Options::default();
         let (views, mut apis) = (Views::new(&options, host()), Apis::default());
-        let spot = apis.register(SpotStreams::new(&options), &views);
+        let spot = apis.register(Streams::new(&options), &views);
         Gateway { shared: shared(&options), views, apis, spot, command: None }
     }
 
@@ -55,7 +55,7 @@ impl Gateway {
 
     pub(super) fn subscribe(&mut self, symbol: &str) -> Arc<Outbox> {
         let outbox = Arc::new(Outbox::new(self.shared.options.outbox));
-        let streams = &mut self.spot.lock().streams;
+        let streams = &mut *self.spot.lock();
         let connection = streams.connect(Arc::clone(&outbox), TimeUnit::Millisecond, false);
         let name = Name::parse(&format!("{}@orders", symbol.to_lowercase())).unwrap();
         streams.subscribe(connection, &[name], &self.views.market).unwrap();

@@ -16,10 +16,8 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use websocket::Codec;
 
 use super::*;
-use crate::request::SPOT;
 use crate::streams::event_queue::EventQueue;
 use crate::streams::events::Reader;
-use crate::{Api, SpotStreams};
 
 const SOCKETS: usize = 6;
 const SUBSCRIBERS: usize = 8;
@@ -59,10 +57,15 @@ impl AsyncWrite for Recorder {
 
 /// Starts the task of a subscriber. They differ in transport, format and time unit. The first one also has the
 /// trades, which are published before the best prices.
-fn spawn_subscriber(api: &Api, number: usize, writes: UnboundedSender<usize>) {
-    let (gateway, options) = (&api.gateway, &api.gateway.options);
-    let (views, mut streams) = (&gateway.views().views, api.streams.lock());
-    let streams = streams.market_streams();
+fn spawn_subscriber(
+    gateway: &gateway_core::Gateway,
+    streams: &parking_lot::Mutex<Streams>,
+    number: usize,
+    writes: UnboundedSender<usize>,
+) {
+    let options = &gateway.options;
+    let views = &gateway.views().views;
+    let mut streams = streams.lock();
     let names = [named("btcusdt@bookTicker"), named("btcusdt@trade")];
     let names = if number == 0 { &names[..] } else { &names[..1] };
     let unit = if number == 1 { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
@@ -97,14 +100,16 @@ fn spawn_subscriber(api: &Api, number: usize, writes: UnboundedSender<usize>) {
 async fn of_any_two_subscribers_each_is_written_first_equally_often() {
     let (link, options) = (FakeLink::default(), Options::default());
     let gateway = gateway(&options, &link);
-    let api = Api::register(&gateway, &SPOT, SpotStreams::new(&options));
+    let streams = gateway.views().register(Streams::new(&options));
+    gateway.views().market_data_publishers.add(streams.clone());
     let publish = |events: &[Event]| {
         link.publish(&Tick { envelope: Envelope::INTERNAL }.into(), events);
         gateway.current_views().unwrap();
     };
     publish(&[defined(1, "BTCUSDT")]);
     let (sender, mut writes) = unbounded_channel();
-    (0..SUBSCRIBERS).for_each(|number| spawn_subscriber(&api, number, sender.clone()));
+    (0..SUBSCRIBERS)
+        .for_each(|number| spawn_subscriber(&gateway, &streams, number, sender.clone()));
     let mut next_order = async || {
         let mut order = Vec::new();
         while order.len() < SUBSCRIBERS {

@@ -6,14 +6,13 @@ use serde_json::json;
 
 use super::super::sbe_stream::ENTRIES_MAX;
 use super::*;
-use crate::SpotStreams;
 
-fn market() -> TestMarket<SpotStreams> {
-    TestMarket::new(SpotStreams::new(&Options::default()))
+fn market() -> TestMarket<Streams> {
+    TestMarket::new(Streams::new(&Options::default()))
 }
 
-fn subscribe(market: &mut TestMarket<SpotStreams>, encoding: Encoding, name: &str) -> Client {
-    let streams = &mut market.api.lock().streams;
+fn subscribe(market: &mut TestMarket<Streams>, encoding: Encoding, name: &str) -> Client {
+    let streams = &mut *market.api.lock();
     let outbox = Arc::new(Outbox::new(Options::default().outbox));
     let id = match encoding {
         Encoding::Json => streams.connect(Arc::clone(&outbox), TimeUnit::Microsecond, false),
@@ -52,7 +51,7 @@ impl Client {
 /// The levels of each side, by the text of their prices.
 type Book = [BTreeMap<String, String>; 2];
 
-fn book(market: &TestMarket<SpotStreams>, levels: usize) -> Book {
+fn book(market: &TestMarket<Streams>, levels: usize) -> Book {
     [Side::Buy, Side::Sell].map(|side| {
         let levels = market.depth().levels(side).take(levels);
         levels.map(|it| (it.price.to_string(), it.quantity.to_string())).collect()
@@ -197,7 +196,7 @@ fn each_encoding_has_only_its_own_streams() {
 fn the_shutdown_notice_is_json_without_a_wrapper() {
     let mut market = market();
     let client = subscribe(&mut market, Encoding::Sbe, "btcusdt@trade");
-    market.api.lock().streams.shut_down(Stamp(BEGIN));
+    market.api.lock().shut_down(Stamp(BEGIN));
     assert_eq!(client.one(), json!({"e": "serverShutdown", "E": BEGIN / MS, "T": BEGIN / MS}));
 }
 
@@ -208,7 +207,8 @@ fn only_a_connection_with_sbe_ends_with_its_key() {
         [Encoding::Sbe, Encoding::Json].map(|it| subscribe(&mut market, it, "btcusdt@trade"));
     let removed =
         protocol::event::KeyRemoved { account: Default::default(), key: Default::default() };
-    market.api.lock().streams.apply(
+    Streams::apply(
+        &mut market.api.lock(),
         &removed.into(),
         Stamp(BEGIN),
         Default::default(),

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use gateway_binance::SpotStreams;
-use gateway_binance::request::SPOT;
 use gateway_core::Options;
 use gateway_core::testing::FakeLink;
 use gateway_core::testing::wire::fairness;
@@ -54,8 +52,7 @@ impl Wire {
             is_lockstep: false,
             latency: None,
         };
-        let spot =
-            gateway_binance::Api::register(&gateway, &SPOT, SpotStreams::new(&gateway.options));
+        let spot = gateway_binance::register(&gateway);
         let faults = Faults::new(Arc::clone(&spot), spot, settings).unwrap();
         let address = "127.0.0.1:1".parse().unwrap();
         let peer = Peer {

@@ -1,21 +1,17 @@
-//! The streams of spot: market data, and user data by listen key. Binance retired listen keys on 2026-02-20, so
-//! they are off by default; a setting enables them for old clients.
+//! The user data of spot by listen key. Binance retired listen keys on 2026-02-20, so they are off by default;
+//! a setting enables them for old clients.
 
 use std::sync::Arc;
 
-use gateway_core::Options;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::latency::{LatencyReport, LatencySelection};
 use gateway_core::state::{ClientApi, Host, SharedState, ViewCore, Views};
 use gateway_core::wire::outbox::Close;
-use marketdata::FeedSource;
 use protocol::event::CommandBegan;
 use protocol::ids::MINUTE_NS;
 use protocol::{ApiKey, Event, Stamp};
 
-use crate::endpoint::ListenKeyAction;
-use crate::streams::{ListenKeyRequest, Name, Request, StreamApi, Streams, Subscriber};
+use crate::streams::{ListenKeyAction, ListenKeyRequest, Name, Request, Subscriber, UserStreams};
 use crate::users::{Filter, Listener, Users, Wrapper};
 
 /// A key expires this long after it was created or last kept alive.
@@ -28,16 +24,12 @@ fn unknown() -> ApiError {
     ApiError::new(-1125, "This listenKey does not exist.")
 }
 
-pub struct SpotStreams {
-    pub streams: Streams,
+#[derive(Default)]
+pub(crate) struct ListenKeyStreams {
     pub(crate) users: Users,
 }
 
-impl SpotStreams {
-    pub fn new(options: &Options) -> SpotStreams {
-        SpotStreams { streams: Streams::new(options), users: Users::default() }
-    }
-
+impl ListenKeyStreams {
     /// Subscribes to the accounts whose listen keys are among the names.
     fn join(
         &mut self,
@@ -71,102 +63,29 @@ impl SpotStreams {
     }
 }
 
-impl ClientApi for SpotStreams {
+impl ClientApi for ListenKeyStreams {
     fn is_idle(&self) -> bool {
-        self.streams.is_unused() && self.users.is_idle()
-    }
-
-    fn uses_order_books(&mut self) -> bool {
-        self.streams.has_order_streams()
-    }
-
-    fn start(&mut self, views: &Views) {
-        self.streams.begin(views.stamp, views.sequence);
-    }
-
-    fn began(&mut self, command: &CommandBegan, views: &Views) {
-        self.streams.advance(command.stamp, command.sequence, &views.market, views);
-        views.order_books.iter().for_each(|books| self.streams.start_orders(books));
-    }
-
-    fn trade_began(
-        &mut self,
-        instrument: protocol::InstrumentId,
-        command: &CommandBegan,
-        views: &Views,
-    ) {
-        self.streams.advance_instrument(instrument, command.stamp, &views.market);
+        self.users.is_idle()
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
-        let (sequence, stamp) = (command.sequence, command.stamp);
-        self.streams.apply(event, stamp, sequence, &views.market);
-        views.order_books.iter().for_each(|books| self.streams.collect_orders(books, stamp));
-        self.users.apply(event, (sequence, stamp), &views.accounts, &views.market);
+        self.users.apply(event, (command.sequence, command.stamp), &views.accounts, &views.market);
     }
 
     fn settle(&mut self, views: &Views) {
-        self.streams.settle(views.stamp, views.sequence, &views.market);
         self.users.settle(views.stamp, &views.accounts, &views.market);
     }
 
-    fn ended(&mut self, views: &Views) {
-        views.order_books.iter().for_each(|books| self.streams.send_orders(books, &views.market));
-    }
-
-    fn feeds_began(&mut self, views: &Views) {
-        self.streams.feeds_began(&views.market, &views.venues);
-    }
-
-    fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
-        self.streams.source_changed(source, is_live);
-    }
-
-    fn feeds_settled(&mut self, now: Stamp, views: &Views) {
-        self.streams.advance_feeds(now, &views.market, views);
-    }
-
-    fn wants_each_update(&self) -> bool {
-        self.streams.wants_each_update()
-    }
-
-    fn next_message(&self, next_update: Stamp) -> Stamp {
-        self.streams.next_message(next_update)
-    }
-
-    fn wake_subscribers(&mut self) {
-        self.streams.wake_subscribers();
-    }
-
-    fn sweep(&mut self, now: Stamp, views: &Views) {
+    fn sweep(&mut self, now: Stamp, _: &Views) {
         self.users.end_listen_keys(now);
-        self.streams.publish_mirrors(|| views.host.fidelity());
-    }
-
-    fn wants_latency(&self) -> LatencySelection {
-        LatencySelection { all: self.streams.wants_latency(), accounts: Vec::new() }
-    }
-
-    fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64)) {
-        if let Some(stats) = &latencies.all {
-            self.streams.publish_latency(stats, now);
-        }
     }
 
     fn end_user_streams(&mut self, now: Stamp) {
         self.users.close_all(now);
     }
-
-    fn shut_down(&mut self, now: Stamp) {
-        self.streams.shut_down(now);
-    }
 }
 
-impl StreamApi for SpotStreams {
-    fn market_streams(&mut self) -> &mut Streams {
-        &mut self.streams
-    }
-
+impl UserStreams for ListenKeyStreams {
     fn handle_listen_key(
         &mut self,
         core: &ViewCore,

@@ -1,18 +1,21 @@
-//! The requests that create, extend and close a listen key, and the subscriptions to one.
+//! User data by listen key: the requests that create, extend and close a key, and the subscriptions to one.
 
 use std::sync::Arc;
 
-use gateway_binance::endpoint::ListenKeyAction;
 use gateway_binance::generate_listen_key;
-use gateway_binance::streams::{ListenKeyRequest, Name, Request, StreamApi, Streams, Subscriber};
+use gateway_binance::streams::{
+    ListenKeyAction, ListenKeyRequest, Name, Request, Subscriber, UserStreams,
+};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::ViewCore;
+use gateway_core::state::{ClientApi, ViewCore, Views};
 use gateway_core::wire::outbox::Close;
-use protocol::{ApiKey, Stamp};
+use protocol::event::CommandBegan;
+use protocol::{ApiKey, Event, Stamp};
 
-use super::api::FuturesStreams;
-use super::listen_keys::{KEY_LENGTH, Listener, Owner};
+use super::listen_keys::{KEY_LENGTH, ListenKeys, Listener, Owner};
+use super::margin_calls::MarginCalls;
+use super::user_data::UserEvents;
 
 /// The most open listen keys of a gateway.
 const KEYS_MAX: usize = 16_384;
@@ -22,11 +25,44 @@ pub fn is_like_listen_key(name: &str) -> bool {
     name.len() == KEY_LENGTH && name.bytes().all(|it| it.is_ascii_alphanumeric())
 }
 
-impl StreamApi for FuturesStreams {
-    fn market_streams(&mut self) -> &mut Streams {
-        &mut self.streams
+#[derive(Default)]
+pub(crate) struct FuturesUserStreams {
+    keys: ListenKeys,
+    user_events: UserEvents,
+    margin_calls: MarginCalls,
+}
+
+impl ClientApi for FuturesUserStreams {
+    fn is_idle(&self) -> bool {
+        self.keys.is_empty()
     }
 
+    fn began(&mut self, _: &CommandBegan, views: &Views) {
+        self.margin_calls.send_due(views, &self.keys);
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        // An earlier event of this batch may have ended the last key.
+        if !self.keys.is_empty() {
+            self.margin_calls.note(event);
+            self.user_events.apply(event, command.stamp, views, &mut self.keys);
+        }
+    }
+
+    fn settle(&mut self, views: &Views) {
+        self.margin_calls.send_due(views, &self.keys);
+    }
+
+    fn sweep(&mut self, now: Stamp, views: &Views) {
+        self.keys.end_expired(now, views.stamp);
+    }
+
+    fn end_user_streams(&mut self, _: Stamp) {
+        self.keys.close_connections();
+    }
+}
+
+impl UserStreams for FuturesUserStreams {
     /// A caller has one listen key at a time. Starting or keeping it makes it valid for another 60 minutes.
     fn handle_listen_key(
         &mut self,
@@ -83,7 +119,7 @@ impl StreamApi for FuturesStreams {
     }
 }
 
-impl FuturesStreams {
+impl FuturesUserStreams {
     fn subscribe(&mut self, core: &ViewCore, to: &Subscriber, names: &[Name], is_combined: bool) {
         let time = core.now();
         self.keys.end_expired(core.shared.system_time(), time);

@@ -1,0 +1,110 @@
+//! The stream publisher as the gateway's core sees it.
+
+use gateway_core::latency::{LatencyReport, LatencySelection};
+use gateway_core::state::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher};
+use gateway_core::state::{ClientApi, Views};
+use marketdata::FeedSource;
+use protocol::event::CommandBegan;
+use protocol::{Event, InstrumentId, Stamp};
+
+use super::elapsed::Elapsed;
+use super::registry::Streams;
+
+impl ClientApi for Streams {
+    fn is_idle(&self) -> bool {
+        self.is_unused()
+    }
+
+    fn start(&mut self, views: &Views) {
+        self.begin(views.stamp, views.sequence);
+    }
+
+    fn began(&mut self, command: &CommandBegan, views: &Views) {
+        self.advance(command.stamp, command.sequence, &views.market, views);
+        if let Some(books) = &views.order_books {
+            self.start_orders(books);
+        }
+        if let Some(extras) = self.extra_streams() {
+            let elapsed = Elapsed { before: views.stamp, now: command.stamp };
+            (extras.time_passed)(self, elapsed, views);
+        }
+    }
+
+    fn trade_began(&mut self, instrument: InstrumentId, command: &CommandBegan, views: &Views) {
+        self.advance_instrument(instrument, command.stamp, &views.market);
+    }
+
+    fn apply(&mut self, event: &Event, command: &CommandBegan, views: &Views) {
+        Streams::apply(self, event, command.stamp, command.sequence, &views.market);
+        if let Some(books) = &views.order_books {
+            self.collect_orders(books, command.stamp);
+        }
+        if let Some(extras) = self.extra_streams() {
+            (extras.event_applied)(self, event, command.stamp, views);
+        }
+    }
+
+    fn settle(&mut self, views: &Views) {
+        Streams::settle(self, views.stamp, views.sequence, &views.market);
+    }
+
+    fn ended(&mut self, views: &Views) {
+        if let Some(books) = &views.order_books {
+            self.send_orders(books, &views.market);
+        }
+    }
+
+    fn sweep(&mut self, _: Stamp, views: &Views) {
+        self.publish_mirrors(|| views.host.fidelity());
+    }
+
+    fn shut_down(&mut self, now: Stamp) {
+        Streams::shut_down(self, now);
+    }
+}
+
+impl MarketDataPublisher for Streams {
+    fn wake_subscribers(&mut self) {
+        self.publisher.wake_list.wake_all();
+    }
+
+    fn next_message(&self, next_update: Stamp) -> Stamp {
+        Streams::next_message(self, next_update)
+    }
+
+    fn uses_order_books(&mut self) -> bool {
+        self.has_order_streams()
+    }
+}
+
+impl FeedPublisher for Streams {
+    fn wants_each_update(&self) -> bool {
+        Streams::wants_each_update(self)
+    }
+
+    fn feeds_began(&mut self, views: &Views) {
+        Streams::feeds_began(self, &views.market, &views.venues);
+    }
+
+    fn source_changed(&mut self, source: &FeedSource, is_live: bool) {
+        Streams::source_changed(self, source, is_live);
+    }
+
+    fn feeds_settled(&mut self, now: Stamp, views: &Views) {
+        if !self.is_unused() {
+            self.advance_feeds(now, &views.market, views);
+        }
+    }
+}
+
+impl LatencyPublisher for Streams {
+    fn wants_latency(&self) -> LatencySelection {
+        LatencySelection { all: Streams::wants_latency(self), accounts: Vec::new() }
+    }
+
+    fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64)) {
+        if let Some(stats) = &latencies.all {
+            Streams::publish_latency(self, stats, now);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! The duties that only some APIs have. An API takes one on by implementing its trait, and by joining the list of
+//! its thread's core.
+
+use std::sync::Arc;
+
+use marketdata::FeedSource;
+use parking_lot::{Mutex, MutexGuard};
+use protocol::Stamp;
+
+use super::views::Views;
+use crate::latency::{LatencyReport, LatencySelection};
+
+/// Sends market data from the view thread.
+pub trait MarketDataPublisher: Send {
+    /// Called before the views are unlocked. It wakes the connections to which it has published.
+    fn wake_subscribers(&mut self);
+
+    /// Returns the earliest time at which it may have a message, if the market does not change before
+    /// `next_update`.
+    fn next_message(&self, next_update: Stamp) -> Stamp;
+
+    /// Whether a client subscribes to an order-by-order book.
+    fn uses_order_books(&mut self) -> bool;
+}
+
+/// Sends the books of other venues from the view thread.
+pub trait FeedPublisher: Send {
+    /// Whether a client wants each update of a feed as soon as possible.
+    fn wants_each_update(&self) -> bool;
+
+    /// Called before the new records of a feed are applied.
+    fn feeds_began(&mut self, views: &Views);
+
+    /// Called when a source of a feed has changed or is removed. `is_live`: a process writes the feed.
+    fn source_changed(&mut self, source: &FeedSource, is_live: bool);
+
+    /// Called when everything that a feed has published up to `now` is in the views.
+    fn feeds_settled(&mut self, now: Stamp, views: &Views);
+}
+
+/// Sends latency statistics, once a second.
+pub trait LatencyPublisher: Send {
+    /// Returns the statistics that its clients subscribe to.
+    fn wants_latency(&self) -> LatencySelection;
+
+    /// Delivers those statistics. `now` is the current time, as a stamp and as nanoseconds since the start.
+    fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64));
+}
+
+/// The APIs of one thread that have the duty `P`, in the order in which they were added.
+pub struct Publishers<P: ?Sized>(Vec<Arc<Mutex<P>>>);
+
+impl<P: ?Sized> Default for Publishers<P> {
+    fn default() -> Publishers<P> {
+        Publishers(Vec::new())
+    }
+}
+
+impl<P: ?Sized> Publishers<P> {
+    pub fn add(&mut self, publisher: Arc<Mutex<P>>) {
+        self.0.push(publisher);
+    }
+
+    /// Locks one after the other.
+    pub fn each(&self) -> impl Iterator<Item = MutexGuard<'_, P>> {
+        self.0.iter().map(|publisher| publisher.lock())
+    }
+}
+
+impl Publishers<dyn LatencyPublisher> {
+    /// Returns the statistics that any of them wants, with each account once.
+    pub fn wants_latency(&self) -> LatencySelection {
+        let selections = self.each().map(|publisher| publisher.wants_latency());
+        selections.fold(LatencySelection::default(), LatencySelection::merge)
+    }
+
+    pub fn publish_latency(&self, latencies: &LatencyReport, now: (Stamp, u64)) {
+        for mut publisher in self.each() {
+            publisher.publish_latency(latencies, now);
+        }
+    }
+}
