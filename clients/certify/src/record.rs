@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use methods::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -171,39 +172,46 @@ impl Request {
         self.params.contains_key("msgType")
     }
 
-    /// Whether it changes an order that keeps its id, as the cancel/replace of standard FIX does.
+    /// Returns `None` for a request that the exchange does not have, and for a handshake or a control message.
+    pub(crate) fn known_method(&self) -> Option<Method> {
+        Method::of_label(&self.method)
+    }
+
+    pub(crate) fn is(&self, method: Method) -> bool {
+        self.method == method.label()
+    }
+
+    pub(crate) fn kind(&self) -> Option<methods::Kind> {
+        // The cancel/replace of standard FIX keeps the order's id.
+        if self.param("msgType") == Some("G") {
+            return Some(methods::Kind::Amend);
+        }
+        self.known_method().map(Method::kind)
+    }
+
+    /// Whether it changes an order that keeps its id.
     pub fn amends_order(&self) -> bool {
-        matches!(
-            self.method.as_str(),
-            "order.amend.keepPriority" | "order.modify" | "batchOrders.modify"
-        ) || self.param("msgType") == Some("G")
+        self.kind() == Some(methods::Kind::Amend)
     }
 
     pub fn places_order(&self) -> bool {
-        matches!(self.method.as_str(), "order.place" | "order.cancelReplace" | "batchOrders.place")
-            && !self.amends_order()
-            || self.method.starts_with("orderList.place")
+        use methods::Kind::{Place, PlaceList, Replace};
+        matches!(self.kind(), Some(Place | PlaceList | Replace))
     }
 
     /// Whether it places or amends an order, or places a conditional order of futures.
     pub fn sends_order(&self) -> bool {
-        self.places_order() || self.amends_order() || self.method == "algoOrder.place"
-    }
-
-    pub(crate) fn cancels_conditional_order(&self) -> bool {
-        matches!(self.method.as_str(), "algoOrder.cancel" | "openAlgoOrders.cancelAll")
+        self.amends_order() || self.kind().is_some_and(methods::Kind::creates_orders)
     }
 
     /// Whether it asks for orders, order lists, conditional orders or trades.
     pub(crate) fn queries_orders(&self) -> bool {
-        let route = self.route();
-        route.ends_with(".status") && route.to_lowercase().contains("order")
-            || matches!(route, "allOrders" | "allOrderLists" | "allAlgoOrders" | "myTrades")
+        self.kind() == Some(methods::Kind::OrderQuery)
     }
 
     /// Whether it asks for balances or positions.
     pub(crate) fn queries_account(&self) -> bool {
-        matches!(self.method.as_str(), "account.status" | "account.position")
+        self.is(Method::AccountStatus) || self.is(Method::Positions)
     }
 
     /// `None` if it has no side.
@@ -212,14 +220,7 @@ impl Request {
     }
 
     pub fn cancels_order(&self) -> bool {
-        let cancels = [
-            "order.cancel",
-            "order.cancelReplace",
-            "openOrders.cancelAll",
-            "orderList.cancel",
-            "batchOrders.cancel",
-        ];
-        cancels.contains(&self.method.as_str()) && !self.amends_order()
+        matches!(self.kind(), Some(methods::Kind::Cancel | methods::Kind::Replace))
     }
 
     /// Whether it places a futures order that can only reduce a position, which a closing one in hedge mode is.
@@ -229,18 +230,14 @@ impl Request {
         self.places_order() && (is("reduceOnly", "true") || is("positionSide", closed_side))
     }
 
-    /// The method, or for a futures route without one the end of its path, such as `income`.
-    pub(crate) fn route(&self) -> &str {
-        self.method.strip_prefix("/fapi/v1/").unwrap_or(&self.method)
-    }
-
     pub fn is_signed(&self) -> bool {
         self.params.contains_key("timestamp")
     }
 
     /// The Logon of a FIX session that gets reports counts too.
     pub fn subscribes_to_user_data(&self) -> bool {
-        self.method.starts_with("userDataStream.subscribe")
+        self.is(Method::Subscribe)
+            || self.is(Method::SubscribeWithSignature)
             || self.is_fix() && self.param("userData").is_some()
             || self.method == "SUBSCRIBE" && self.param("streams").is_some_and(names_user_stream)
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use methods::{Kind, Method};
 use serde::{Deserialize, Serialize};
 
 use crate::judge::transcript::{Call, Transcript};
@@ -95,7 +96,8 @@ impl<'a> Requests<'a> {
         let targets = groups.into_iter().map(|((kind, method, rests), calls)| {
             let call = calls[moment % calls.len()];
             let mut params = call.request.params.clone();
-            let is_single = matches!(method.as_str(), "order.place" | "algoOrder.place");
+            let is_single =
+                call.request.is(Method::PlaceOrder) || call.request.is(Method::PlaceAlgoOrder);
             params.retain(|name, _| is_single && matches!(name.as_str(), "side" | "type"));
             let mut target =
                 Target { kind, method: method.clone(), params, steps: 0, nth: 1, rests };
@@ -116,17 +118,13 @@ impl<'a> Requests<'a> {
     /// `None` for a query, and for a cancel while no order is open.
     fn kind(&self, call: &Call<'_>) -> Option<RequestKind> {
         let request = call.request;
-        Some(match request.method.as_str() {
-            "batchOrders.place" => RequestKind::Batch,
-            method if method.starts_with("orderList.place") => RequestKind::List,
-            method if method == "order.cancelReplace" || request.amends_order() => {
-                RequestKind::Replace
-            }
-            _ if request.sends_order() => self.kind_of_order(call),
-            _ if request.cancels_order() => {
-                self.open_orders(call).next().map(|_| RequestKind::Cancel)?
-            }
-            _ if request.cancels_conditional_order() => {
+        Some(match request.kind()? {
+            Kind::Place if request.is(Method::PlaceBatch) => RequestKind::Batch,
+            Kind::PlaceList => RequestKind::List,
+            Kind::Replace | Kind::Amend => RequestKind::Replace,
+            Kind::Place | Kind::PlaceConditional => self.kind_of_order(call),
+            Kind::Cancel => self.open_orders(call).next().map(|_| RequestKind::Cancel)?,
+            Kind::CancelConditional => {
                 let mut earlier =
                     self.conditional_orders.values().filter(|it| it.accepted <= call.time());
                 earlier

@@ -1,5 +1,7 @@
 //! The runs that a scenario stands for: one for each kind of request, and those without the fault.
 
+use methods::Method;
+
 use crate::judge::Check;
 use crate::request_kind::Target;
 use crate::scenario::{Action, Condition, Scenario, Step, rule_name};
@@ -38,7 +40,7 @@ impl Scenario {
     pub(crate) fn variants(&self, targets: &[Target], moment: usize) -> Vec<Scenario> {
         let fills = self.steps.iter().any(Step::fills_own_order);
         // A market order is filled by itself.
-        let can_fill = |it: &Target| it.rests || it.method == "order.place";
+        let can_fill = |it: &Target| it.rests || it.method == Method::PlaceOrder.label();
         let targets =
             targets.iter().filter(|it| self.kinds.contains(&it.kind) && (!fills || can_fill(it)));
         let mut variants = Vec::from_iter(targets.map(|it| self.aimed_at(it)));

@@ -8,6 +8,7 @@ use gateway_core::state::OrderState;
 use gateway_core::state::access::AccessLevel;
 use gateway_core::state::limits::RateLimitUsage;
 use marketdata::mirror::ClockRequest;
+use methods::Method;
 
 use super::params::Params;
 use super::reply::{ApiResponse, Reply};
@@ -24,7 +25,7 @@ pub(super) fn move_clock(
     params: &Params<'_>,
     reply: impl FnOnce() -> Reply,
 ) -> Result<(), ApiError> {
-    check_session_names("clock.move", params)?;
+    check_session_names(Method::MoveClock, params)?;
     let host = state.shared.host.as_ref();
     if !is_operator_allowed {
         let text = "the clock is moved from this machine only, unless admin.remote is on";

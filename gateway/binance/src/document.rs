@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use methods::{Kind, Route};
+
 use crate::request;
 use crate::streams::name::Name;
 
@@ -30,19 +32,15 @@ fn rows(from: &str, to: &str) -> BTreeMap<String, bool> {
 fn the_page_lists_every_request_and_no_other() {
     let rows = rows("\n## REST and WebSocket API\n", "\n## Streams\n");
     let mut there = BTreeSet::new();
-    for endpoint in request::endpoints() {
-        let (verb, path) = &endpoint.rest;
-        if !path.is_empty() {
+    for endpoint in request::SPOT.endpoints() {
+        if let Some(Route { verb, path }) = endpoint.method.spot_route() {
             there.insert(format!("{verb} {}", path.strip_prefix("/api/v3/").unwrap_or(path)));
         }
-        if !endpoint.method.is_empty() {
-            there.insert(endpoint.method.to_owned());
-        }
+        there.extend(endpoint.method.name().map(str::to_owned));
     }
     // The methods for listen keys are retired; a setting enables them.
-    let retired = ["userDataStream.start", "userDataStream.ping", "userDataStream.stop"];
-    let session = request::session_methods().filter(|method| !retired.contains(method));
-    there.extend(session.map(str::to_owned));
+    let session = request::session_methods().filter(|method| method.kind() != Kind::ListenKey);
+    there.extend(session.map(|method| method.label().to_owned()));
     let documented = rows.iter().filter(|(_, is_there)| **is_there).map(|(name, _)| name.clone());
     let documented: BTreeSet<String> = documented.collect();
     let differs: Vec<_> = documented.symmetric_difference(&there).collect();

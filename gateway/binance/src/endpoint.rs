@@ -1,9 +1,9 @@
 //! Endpoint definitions, shared by REST and the WebSocket API: name, parameters, request weight and handler.
 
-use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::{ExecutedCommand, OrderState, SharedState, Views};
+use methods::Method;
 use protocol::{AccountId, ApiKey, Command, Stamp};
 
 use super::expect::Expect;
@@ -112,10 +112,7 @@ pub enum Handler {
 
 /// One endpoint of the API.
 pub struct Endpoint {
-    /// Method of the WebSocket API; empty when there is none.
-    pub method: &'static str,
-    /// Verb and path of REST; an empty path when there is none.
-    pub rest: (Method, &'static str),
+    pub method: Method,
     pub security: Security,
     /// Mandatory parameters. They are checked first, before the signature.
     pub mandatory: &'static [&'static str],
@@ -126,23 +123,26 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// Returns its name in the list of rejected requests: its method, or for futures without one, its path.
+    /// Returns its name in the list of rejected requests. Of those without a name, only the commands of futures
+    /// show their path.
     pub fn name(&self) -> &'static str {
-        match (self.method, self.handler) {
-            ("", Handler::Actions(_)) => self.rest.1,
-            (method, _) => method,
+        match (self.method.name(), self.method.futures_route()) {
+            (Some(name), _) => name,
+            (None, Some(route)) if self.is_command() => route.path,
+            (None, _) => "",
         }
     }
 
     /// Defines a public endpoint without parameters, of weight 1.
-    pub const fn immediate(
-        method: &'static str,
-        path: &'static str,
-        handler: fn(&Call<'_>) -> String,
-    ) -> Endpoint {
-        let (rest, handler) = ((Method::GET, path), Handler::Immediate(handler));
-        let (security, weight) = (Security::None, weight::<1>);
-        Endpoint { method, rest, security, mandatory: &[], optional: &[], weight, handler }
+    pub const fn immediate(method: Method, handler: fn(&Call<'_>) -> String) -> Endpoint {
+        Endpoint {
+            method,
+            security: Security::None,
+            mandatory: &[],
+            optional: &[],
+            weight: weight::<1>,
+            handler: Handler::Immediate(handler),
+        }
     }
 
     /// Whether it sends commands.
@@ -150,17 +150,22 @@ impl Endpoint {
         matches!(self.handler, Handler::Command(_) | Handler::Actions(_))
     }
 
-    /// Defines an endpoint of another API that sends a command. Its weight is 1, and `method` names it in the
-    /// list of rejected requests.
+    /// Defines an endpoint of another API that sends a command. Its weight is 1.
     pub const fn command(
-        method: &'static str,
+        method: Method,
         mandatory: &'static [&'static str],
         optional: &'static [&'static str],
         handler: fn(&OrderState, &Call<'_>) -> CommandResult,
     ) -> Endpoint {
-        let (rest, handler) = ((Method::POST, ""), Handler::Command(handler));
-        let (security, weight) = (Security::Trade, weight::<1>);
-        Endpoint { method, rest, security, mandatory, optional, weight, handler }
+        let handler = Handler::Command(handler);
+        Endpoint {
+            method,
+            security: Security::Trade,
+            mandatory,
+            optional,
+            weight: weight::<1>,
+            handler,
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::{OrderCore, OrderState, SharedState, ViewCore, Views};
 use gateway_core::wire::fairness::TIME_SLICE;
+use methods::Method;
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 
@@ -265,4 +266,14 @@ fn listen_key_request(
     let (is_operator, listen_key) =
         (key.may(key_permission::UNLIMITED), params.get("listenKey").map(str::to_owned));
     Ok(ListenKeyRequest { action, account: key.account, api_key, is_operator, listen_key })
+}
+
+/// Returns what a method does with a listen key, if it is about one.
+pub(crate) fn listen_key_action(method: Method) -> Option<ListenKeyAction> {
+    match method {
+        Method::StartListenKey => Some(ListenKeyAction::Start),
+        Method::KeepListenKey => Some(ListenKeyAction::Keep),
+        Method::CloseListenKey => Some(ListenKeyAction::Close),
+        _ => None,
+    }
 }

@@ -6,11 +6,11 @@
 
 use std::time::Instant;
 
-use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::OrderCore;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage, Statuses};
+use methods::Method;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 
@@ -38,16 +38,6 @@ pub static SPOT: EndpointTable = EndpointTable::new(
     &[trading::ENDPOINTS, trading::WALLET_ENDPOINTS, market::ENDPOINTS, feeds::ENDPOINTS],
     &[],
 );
-
-/// Returns all endpoints of spot.
-pub fn endpoints() -> impl Iterator<Item = &'static Endpoint> {
-    SPOT.endpoints()
-}
-
-/// Looks up the endpoint of a method of spot's WebSocket API.
-pub fn of_method(method: &str) -> Option<&'static Endpoint> {
-    SPOT.of_method(method)
-}
 
 /// One request, ready to be run.
 pub struct Request<'a> {
@@ -161,7 +151,7 @@ impl Request<'_> {
                 Ok(Dispatch::Now(ApiResponse { result: Ok(handler(&call)), used: *used }))
             }
             Handler::Command(handler) => {
-                let method = self.endpoint.method;
+                let method = self.endpoint.name();
                 let (command, sent) = SentCommand::build(
                     core,
                     method,
@@ -335,44 +325,39 @@ pub fn deadline(params: &Params<'_>, now: Stamp) -> Result<Stamp, ApiError> {
 
 /// Session methods that need a signature.
 pub static LOGON: Endpoint =
-    session_endpoint("session.logon", Security::UserData, &["apiKey"], &["cancelOnDisconnect"]);
-pub static SUBSCRIBE: Endpoint = session_endpoint(
-    "userDataStream.subscribe.signature",
-    Security::UserData,
-    &["apiKey"],
-    &["filter"],
-);
+    session_endpoint(Method::Logon, Security::UserData, &["apiKey"], &["cancelOnDisconnect"]);
+pub static SUBSCRIBE: Endpoint =
+    session_endpoint(Method::SubscribeWithSignature, Security::UserData, &["apiKey"], &["filter"]);
 
 /// Session methods that need no signature.
 static SESSION_ENDPOINTS: [Endpoint; 11] = [
-    session_endpoint("clock.status", Security::None, &[], &[]),
+    session_endpoint(Method::ClockStatus, Security::None, &[], &[]),
     session_endpoint(
-        "clock.move",
+        Method::MoveClock,
         Security::None,
         &["token", "action"],
         &["speed", "for", "until"],
     ),
-    session_endpoint("console.logon", Security::None, &["token", "account"], &[]),
-    session_endpoint("session.status", Security::None, &[], &[]),
-    session_endpoint("session.logout", Security::None, &[], &[]),
-    session_endpoint("session.subscriptions", Security::None, &[], &[]),
-    session_endpoint("userDataStream.subscribe", Security::None, &[], &["filter"]),
-    session_endpoint("userDataStream.unsubscribe", Security::None, &[], &["subscriptionId"]),
-    session_endpoint("userDataStream.start", Security::None, &[], &[]),
-    session_endpoint("userDataStream.ping", Security::None, &[], &["listenKey"]),
-    session_endpoint("userDataStream.stop", Security::None, &[], &["listenKey"]),
+    session_endpoint(Method::ConsoleLogon, Security::None, &["token", "account"], &[]),
+    session_endpoint(Method::SessionStatus, Security::None, &[], &[]),
+    session_endpoint(Method::Logout, Security::None, &[], &[]),
+    session_endpoint(Method::SessionSubscriptions, Security::None, &[], &[]),
+    session_endpoint(Method::Subscribe, Security::None, &[], &["filter"]),
+    session_endpoint(Method::Unsubscribe, Security::None, &[], &["subscriptionId"]),
+    session_endpoint(Method::StartListenKey, Security::None, &[], &[]),
+    session_endpoint(Method::KeepListenKey, Security::None, &[], &["listenKey"]),
+    session_endpoint(Method::CloseListenKey, Security::None, &[], &["listenKey"]),
 ];
 
 /// Defines a session method. The connection runs it, so this only lists its parameters.
 const fn session_endpoint(
-    method: &'static str,
+    method: Method,
     security: Security,
     mandatory: &'static [&'static str],
     optional: &'static [&'static str],
 ) -> Endpoint {
     Endpoint {
         method,
-        rest: (Method::GET, ""),
         security,
         mandatory,
         optional,
@@ -381,13 +366,13 @@ const fn session_endpoint(
     }
 }
 
-/// Returns the names of all session methods.
-pub fn session_methods() -> impl Iterator<Item = &'static str> {
+/// Returns the methods that a connection of the WebSocket API runs itself.
+pub fn session_methods() -> impl Iterator<Item = Method> {
     [&LOGON, &SUBSCRIBE].into_iter().chain(&SESSION_ENDPOINTS).map(|endpoint| endpoint.method)
 }
 
 /// Errors: the request has parameters that this session method does not read.
-pub fn check_session_names(method: &str, params: &Params<'_>) -> Result<(), ApiError> {
+pub fn check_session_names(method: Method, params: &Params<'_>) -> Result<(), ApiError> {
     let found = SESSION_ENDPOINTS.iter().find(|it| it.method == method);
     found.map_or(Ok(()), |endpoint| check_names(endpoint, params, true))
 }

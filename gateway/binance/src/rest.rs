@@ -33,7 +33,6 @@ use super::query;
 use super::rate_limit_key::over_the_limit;
 use super::reply::{ApiResponse, Reply, RestResponse};
 use super::request::{Dispatch, Request};
-use super::streams::ListenKeyAction;
 
 pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
@@ -97,7 +96,7 @@ impl RestRequest<'_> {
             let error = ApiError::new(-1100, "The request is too large.");
             return self.reject_early(gateway, error.with_status(414));
         }
-        match self.api.table.of_rest(self.method, self.path) {
+        match self.api.table.of_rest(self.method.as_str(), self.path) {
             Some(Ok(endpoint)) => match Params::of_rest(self.query, body) {
                 Ok(params) => self.run(gateway, endpoint, &params, body).await,
                 Err(error) => self.reject_early(gateway, error),
@@ -110,7 +109,11 @@ impl RestRequest<'_> {
     /// Returns the format for the result of this method: JSON if it has no template.
     ///
     /// Errors: it has no template, and the client accepts only SBE.
-    fn format(&self, method: &str, params: &Params<'_>) -> Result<Option<Sbe>, ApiError> {
+    fn format(
+        &self,
+        method: Option<methods::Method>,
+        params: &Params<'_>,
+    ) -> Result<Option<Sbe>, ApiError> {
         match self.sbe.map(|sbe| sbe.for_method(method, params)) {
             Some(sbe) if sbe.has_template() => Ok(Some(sbe)),
             Some(_) if !accepts_json(self.headers) => {
@@ -142,7 +145,7 @@ impl RestRequest<'_> {
         body: &str,
     ) -> Response {
         let received_at = Moment::now();
-        let (unit, sbe) = match (self.unit(), self.format(endpoint.method, params)) {
+        let (unit, sbe) = match (self.unit(), self.format(Some(endpoint.method), params)) {
             (Ok(unit), Ok(None)) => (unit, None),
             (Ok(_), Ok(sbe)) => (TimeUnit::Microsecond, sbe),
             (Err(error), _) | (_, Err(error)) => return self.reject_early(gateway, error),
@@ -267,7 +270,7 @@ impl RestRequest<'_> {
         if self.path == "/api/v3/userDataStream" || self.path == "/api/v1/userDataStream" {
             return self.listen_key(gateway, body).await;
         }
-        let format = self.format("", &Params::default());
+        let format = self.format(None, &Params::default());
         self.charge_and_respond(gateway, self.sbe.filter(|_| format.is_err()), |now| {
             let stub = other_apis::stub_response(self.method, self.path, now);
             let stub = stub.ok_or_else(|| {
@@ -292,11 +295,11 @@ impl RestRequest<'_> {
                         of the WebSocket API, or start with the setting server.listen_keys on";
             return self.reject_early(gateway, ApiError::new(-1020, text).with_status(410));
         }
-        let (method, action) = match *self.method {
-            Method::POST => ("userDataStream.start", ListenKeyAction::Start),
-            Method::PUT => ("userDataStream.ping", ListenKeyAction::Keep),
-            Method::DELETE => ("userDataStream.stop", ListenKeyAction::Close),
-            _ => return self.reject_early(gateway, not_supported()),
+        // Version 1 of the path is served like version 3.
+        let path = self.path.replace("/v1/", "/v3/");
+        let method = methods::Method::of_spot_route(self.method.as_str(), &path);
+        let Some(action) = method.and_then(query::listen_key_action) else {
+            return self.reject_early(gateway, not_supported());
         };
         let ((charged, used), (sender, receiver)) =
             (self.charge_minimum(gateway), oneshot::channel());

@@ -25,7 +25,7 @@ use crate::window::{Clocks, Window};
 /// A request that sends a command.
 #[derive(Clone, Copy)]
 pub struct SessionRequest<'a> {
-    /// One of [`of_method`](crate::request::of_method), or of [`Endpoint::command`].
+    /// One of [`SPOT`](crate::request::SPOT), or of [`Endpoint::command`].
     pub endpoint: &'static Endpoint,
     pub params: &'a Params<'a>,
     pub caller: Caller,
@@ -92,7 +92,7 @@ impl SessionRequest<'_> {
             let sender = (None, Some(self.caller.account));
             console::record_rejection(
                 &core.state,
-                self.endpoint.method,
+                self.endpoint.name(),
                 self.params,
                 sender,
                 error,
@@ -136,7 +136,7 @@ impl SessionRequest<'_> {
         let mut used = RateLimitUsage::NOTHING;
         let command = handler(&core.state, &call).and_then(self.check)?;
         let (command, mut sent) =
-            SentCommand::build(core, endpoint.method, command, &call, client, &mut used)?;
+            SentCommand::build(core, endpoint.name(), command, &call, client, &mut used)?;
         sent.client = sent.client.filter(|_| self.has_weight);
         Ok((command, sent))
     }

@@ -22,6 +22,7 @@ use gateway_core::wire::socket::{
 };
 use gateway_core::wire::websocket::ClientSocket;
 use json_scan::{JsonScanner, ParseError};
+use methods::Method;
 use parking_lot::Mutex;
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
@@ -38,9 +39,10 @@ use super::params::Params;
 use super::payload::payload_of_ws;
 use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
-use super::request::{Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, sign_in};
+use super::request::{
+    Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
+};
 use super::sessions::Sessions;
-use super::streams::ListenKeyAction;
 use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrapper};
 use super::{clock, console, query};
 
@@ -228,6 +230,10 @@ pub(crate) fn no_cancel_on_disconnect() -> ApiError {
     )
 }
 
+fn not_supported() -> ApiError {
+    ApiError::new(-1020, "This operation is not supported.")
+}
+
 fn unreadable() -> ApiError {
     ApiError::new(-1135, "Invalid JSON Request")
 }
@@ -400,13 +406,18 @@ impl Session<'_> {
             Ok(requested) => requested.unwrap_or(self.connect_params.return_rate_limits),
             Err(error) => return self.reject(core, id, error),
         };
-        let Some(method) = frame.method.as_deref() else {
+        let Some(name) = frame.method.as_deref() else {
             return self.reject(core, id, ApiError::mandatory("method"));
         };
         let table = self.api.table;
-        let method = table.without_version(method);
+        let name = table.without_version(name);
+        let endpoint = table.of_name(name);
+        let method = match endpoint {
+            Some(endpoint) => Some(endpoint.method),
+            None => session_methods().find(|method| method.name() == Some(name)),
+        };
         self.sbe = self.sbe.map(|sbe| sbe.for_method(method, &params));
-        if method == "clock.move" {
+        if method == Some(Method::MoveClock) {
             return self.move_clock(core, id, &params);
         }
         let payload = || payload_of_ws(&params.pairs().collect::<Vec<_>>());
@@ -425,8 +436,9 @@ impl Session<'_> {
                 .into_iter()
                 .for_each(|it| it.identify(&core.state.accounts, key, None));
         }
-        let is_allowed = !table.is_console_method(method) || self.is_console(core);
-        if let Some(endpoint) = table.of_method(method).filter(|_| is_allowed) {
+        if let Some(endpoint) = endpoint
+            && (!table.is_console_method(endpoint.method) || self.is_console(core))
+        {
             let request = Request {
                 scope: table.scope,
                 endpoint,
@@ -463,8 +475,15 @@ impl Session<'_> {
                 return self.respond(id, response, with_limits);
             }
         };
-        if let Some(action) =
-            listen_key_action(method).filter(|_| core.state.shared.options.listen_keys)
+        let Some(method) = method else {
+            return self.respond(
+                id,
+                ApiResponse { result: Err(not_supported()), used },
+                with_limits,
+            );
+        };
+        if let Some(action) = query::listen_key_action(method)
+            && core.state.shared.options.listen_keys
         {
             let request =
                 (action, &Credentials { key: credentials.key, ..Credentials::none() }, &params);
@@ -481,10 +500,12 @@ impl Session<'_> {
             };
         }
         let result = self.session_method(core, method, &params, credentials);
-        if let (Err(error), Some(signed)) = (&result, signed_method(method)) {
+        if let Err(error) = &result
+            && [LOGON.method, SUBSCRIBE.method].contains(&method)
+        {
             console::record_rejection(
                 &core.state,
-                signed,
+                method.label(),
                 &params,
                 (params.get("apiKey"), None),
                 error,
@@ -536,19 +557,26 @@ impl Session<'_> {
     fn session_method(
         &mut self,
         core: &mut OrderCore,
-        method: &str,
+        method: Method,
         params: &Params<'_>,
         credentials: Credentials<'_>,
     ) -> Result<String, ApiError> {
         // Futures send user data only to listen keys.
-        if self.api.table.scope == LimitScope::Futures && method.contains("subscri") {
-            return Err(ApiError::new(-1020, "This operation is not supported."));
+        let is_about_subscriptions = matches!(
+            method,
+            Method::Subscribe
+                | Method::SubscribeWithSignature
+                | Method::Unsubscribe
+                | Method::SessionSubscriptions
+        );
+        if self.api.table.scope == LimitScope::Futures && is_about_subscriptions {
+            return Err(not_supported());
         }
         check_session_names(method, params)?;
         core.catch_up().map_err(|_| ApiError::shutting_down())?;
         let now = core.state.now();
         match method {
-            "session.logon" => {
+            Method::Logon => {
                 let requested = params.boolean("cancelOnDisconnect")?;
                 if requested == Some(true) && self.api.table.scope == LimitScope::Futures {
                     return Err(no_cancel_on_disconnect());
@@ -563,7 +591,7 @@ impl Session<'_> {
                 Ok(self.status(core))
             }
             // Its notices exist only in JSON.
-            "console.logon" if self.sbe.is_none() => {
+            Method::ConsoleLogon if self.sbe.is_none() => {
                 let ConnectParams { connection, is_operator_allowed, peer, .. } =
                     self.connect_params;
                 let caller = console::log_on(
@@ -577,15 +605,15 @@ impl Session<'_> {
                 self.logged_on = Some((caller, now));
                 Ok(self.status(core))
             }
-            "clock.status" => gateway_core::mirror::clock(core.state.shared.host.as_ref()),
-            "session.status" => Ok(self.status(core)),
-            "session.logout" => {
+            Method::ClockStatus => gateway_core::mirror::clock(core.state.shared.host.as_ref()),
+            Method::SessionStatus => Ok(self.status(core)),
+            Method::Logout => {
                 self.logged_on = None;
                 self.sessions.lock().users.logged_out(self.connect_params.connection, now);
                 console::log_off(&mut core.state, self.connect_params.connection);
                 Ok(self.status(core))
             }
-            "session.subscriptions" => {
+            Method::SessionSubscriptions => {
                 let ids = self.sessions.lock().users.of_connection(self.connect_params.connection);
                 Ok(Json::list(self.connect_params.unit, |json| {
                     for id in ids {
@@ -593,7 +621,7 @@ impl Session<'_> {
                     }
                 }))
             }
-            "userDataStream.subscribe" => {
+            Method::Subscribe => {
                 let caller = self.logged_on.map(|(caller, _)| caller);
                 let caller = caller.ok_or_else(|| {
                     ApiError::new(-1002, "You are not authorized to execute this request.")
@@ -602,19 +630,19 @@ impl Session<'_> {
                 let filter = Filter::read(params, &core.state.market)?;
                 self.subscribe(core, caller, filter, true)
             }
-            "userDataStream.subscribe.signature" => {
+            Method::SubscribeWithSignature => {
                 let caller =
                     sign_in(core, &SUBSCRIBE, params, credentials, self.connect_params.peer)?;
                 let filter = Filter::read(params, &core.state.market)?;
                 self.subscribe(core, caller, filter, false)
             }
-            "userDataStream.unsubscribe" => {
+            Method::Unsubscribe => {
                 let id = params.integer("subscriptionId")?;
                 let id = id.map(|id| u32::try_from(id).unwrap_or(u32::MAX));
                 self.sessions.lock().users.unsubscribe(self.connect_params.connection, id, now)?;
                 Ok("{}".to_owned())
             }
-            _ => Err(ApiError::new(-1020, "This operation is not supported.")),
+            _ => Err(not_supported()),
         }
     }
 
@@ -680,19 +708,5 @@ impl Session<'_> {
                 .is_empty();
             json.flag_field("userDataStream", is_listening);
         })
-    }
-}
-
-/// Returns the method's name if it is a session method that needs a signature.
-fn signed_method(method: &str) -> Option<&'static str> {
-    [LOGON.method, SUBSCRIBE.method].into_iter().find(|it| *it == method)
-}
-
-fn listen_key_action(method: &str) -> Option<ListenKeyAction> {
-    match method {
-        "userDataStream.start" => Some(ListenKeyAction::Start),
-        "userDataStream.ping" => Some(ListenKeyAction::Keep),
-        "userDataStream.stop" => Some(ListenKeyAction::Close),
-        _ => None,
     }
 }

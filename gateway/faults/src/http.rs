@@ -28,7 +28,7 @@ use crate::connection::without_listen_key;
 use crate::faults::Faults;
 use crate::injected::{Injected, is_json, weight_per_minute};
 use crate::request::{CONNECT, Incoming, Outcome, Real, Request};
-use crate::rule::target::without_version;
+use crate::rule::target::table_of;
 use crate::rule::types::{Api, Cut, Via};
 use crate::rule_set::ALL_ACTIONS;
 use crate::socket::{Handshake, SocketInterceptor};
@@ -110,7 +110,7 @@ pub async fn handle_http<F: Future<Output = Response> + Send + 'static>(
     let via = if is_handshake && !uri.path().ends_with(SSE_PATH) { Via::Socket } else { Via::Rest };
     let api = match Address::parse(&uri) {
         Some(_) if is_handshake => Api::Futures,
-        _ => gateway_futures::table_of(uri.path()).scope,
+        _ => table_of(uri.path()).scope,
     };
     let client = Client { api, ..faults.client(peer, via, is_handshake) };
     let sbe = Sbe::of_headers(&parts.headers)
@@ -162,18 +162,20 @@ fn decide(
 ) -> Request {
     let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or_default());
     let body = std::str::from_utf8(body).ok().filter(|_| parts.method != Method::GET);
-    let endpoint =
-        gateway_futures::table_of(path).of_rest(&parts.method, path).and_then(Result::ok);
-    let (mut params, mut shown_path) = (Params::default(), path.to_owned());
-    let method = match (endpoint, parts.method.as_str()) {
-        _ if is_handshake(path) => CONNECT,
-        (Some(endpoint), _) if !endpoint.method.is_empty() => without_version(endpoint.method),
-        (None, "POST") if path.ends_with("/userDataStream") => "userDataStream.start",
-        (None, "PUT") if path.ends_with("/userDataStream") => "userDataStream.ping",
-        (None, "DELETE") if path.ends_with("/userDataStream") => "userDataStream.stop",
-        _ => path,
+    let verb = parts.method.as_str();
+    let method = match table_of(path).of_rest(verb, path) {
+        Some(Ok(endpoint)) => Some(endpoint.method),
+        // The retired listen keys of spot have no endpoint, and two versions of their path.
+        _ if path == "/api/v1/userDataStream" => {
+            methods::Method::of_spot_route(verb, "/api/v3/userDataStream")
+        }
+        _ => methods::Method::of_spot_route(verb, path),
     };
-    match method {
+    let label =
+        if is_handshake(path) { CONNECT } else { method.map_or(path, |method| method.label()) };
+    let mut params = Params::default();
+    let mut shown_path = path.to_owned();
+    match label {
         CONNECT => shown_path = shown_address(faults, &parts.uri),
         // The API rejects parameters that cannot be parsed.
         _ => params = Params::of_rest(query, body.unwrap_or_default()).unwrap_or_default(),
@@ -182,7 +184,7 @@ fn decide(
     let route = Some((parts.method.as_str(), shown_path.as_str()));
     let core = faults.state.gateway.orders(peer.placement.order_thread);
     let (peer, allows) = (peer.id(), ALL_ACTIONS);
-    Incoming { client, peer, method, route, endpoint, params: &params, key, allows }
+    Incoming { client, peer, label, route, method, params: &params, key, allows }
         .decide(&faults.state, &core.state)
 }
 

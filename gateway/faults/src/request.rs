@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::endpoint::Endpoint;
 use gateway_binance::params::Params;
 use gateway_binance::request::deadline;
 use gateway_core::error::ApiError;
@@ -12,6 +11,7 @@ use gateway_core::state::OrderState;
 use gateway_core::state::limits::{ClientId, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use marketdata::mirror::ClockRequest;
+use methods::Method;
 use protocol::{ApiKey, MILLISECOND_NS, Stamp};
 use serde_json::Value;
 use tokio::sync::oneshot;
@@ -22,7 +22,7 @@ use crate::injected::Injected;
 use crate::latency::Arrival;
 use crate::rewrite::{add_unknown_fields, shift_server_time};
 use crate::rule::describe;
-use crate::rule::target::{changes_orders, is_public};
+use crate::rule::target::is_public;
 use crate::rule::types::{Action, Cut, Executed, Via};
 use crate::rule_set::{Allows, Kind, Plan, Subject};
 use crate::state::{Client, Owner, State};
@@ -41,11 +41,12 @@ const ORDER_IDS_MAX: usize = 200;
 pub(crate) struct Incoming<'a> {
     pub(crate) client: Client,
     pub(crate) peer: PeerId,
-    /// The name of the WebSocket API, or else the path.
-    pub(crate) method: &'a str,
+    /// The label of its method. An unknown request has its name or its path.
+    pub(crate) label: &'a str,
     /// The verb and the path of an HTTP request.
     pub(crate) route: Option<(&'a str, &'a str)>,
-    pub(crate) endpoint: Option<&'static Endpoint>,
+    /// `None` if its API does not have it.
+    pub(crate) method: Option<Method>,
     pub(crate) params: &'a Params<'a>,
     pub(crate) key: Option<ApiKey>,
     pub(crate) allows: Allows,
@@ -103,10 +104,10 @@ impl<E> Outcome<E> {
 impl Incoming<'_> {
     /// Records the request, and applies the rules to it.
     pub(crate) fn decide(self, state: &State, orders: &OrderState) -> Request {
-        let Incoming { client, peer, method, route, endpoint, params, key, allows } = self;
+        let Incoming { client, peer, label, route, method, params, key, allows } = self;
         let entry = client.record("request", |json| {
             json.text_field("via", client.via.as_str());
-            json.text_field("method", method);
+            json.text_field("method", label);
             route
                 .into_iter()
                 .for_each(|(verb, path)| json.text_field("path", &format!("{verb} {path}")));
@@ -115,16 +116,17 @@ impl Incoming<'_> {
             json.raw_field("params", &shown.to_string());
         });
         let mut owner = Owner::of(&orders.accounts, key);
-        if endpoint.is_some_and(is_public) {
+        if method.is_some_and(is_public) {
             owner.account = None;
         }
         let mut symbols = params.list("symbols").ok().flatten().unwrap_or_default();
         symbols.extend(params.get("symbol").map(str::to_owned));
         symbols.extend(batch_symbols(params));
-        let changes_orders = endpoint.is_some_and(changes_orders);
-        let kind = match method {
+        let changes_orders = method.is_some_and(|method| method.kind().changes_orders());
+        let is_about_orders = changes_orders || label == Method::OrderStatus.label();
+        let kind = match label {
             CONNECT if route.is_some() || client.via == Via::Fix => Kind::Handshake,
-            _ => Kind::Request { method, path: route.map(|it| it.1), changes_orders },
+            _ => Kind::Request { method: label, path: route.map(|it| it.1), changes_orders },
         };
         let subject = Subject {
             symbols: &symbols,
@@ -143,15 +145,15 @@ impl Incoming<'_> {
         Request {
             plan,
             used: RateLimitUsage { weights, ..RateLimitUsage::NOTHING },
-            method: method.chars().take(100).collect(),
+            method: label.chars().take(100).collect(),
             account: owner.account,
             symbol: symbols.pop().map(|it| it.chars().take(100).collect()),
             client_order_id: CLIENT_ORDER_ID_PARAMS
                 .iter()
                 .find_map(|it| params.get(it))
                 .map(|it| it.chars().take(100).collect()),
-            order_id: order_id.filter(|_| changes_orders || method == "order.status"),
-            is_about_orders: changes_orders || method == "order.status",
+            order_id: order_id.filter(|_| is_about_orders),
+            is_about_orders,
             entry,
             at: LogPosition::of(orders),
             now: shifted,

@@ -34,7 +34,6 @@ use crate::connection::{Connection, Message, without_listen_key};
 use crate::hits::{LogPosition, response_fields};
 use crate::injected::Injected;
 use crate::request::{Incoming, Outcome, Real, Request};
-use crate::rule::target::without_version;
 use crate::rule::types::Cut;
 use crate::rule_set::ALL_ACTIONS;
 
@@ -151,19 +150,18 @@ impl SocketInterceptor {
         let frame: RequestFrame<'_> = serde_json::from_str(text).ok().filter(|_| is_object)?;
         let id = Some(frame.id.map_or("null", RawValue::get)).filter(|it| is_valid_id(it))?;
         let params = frame.params.map_or(Ok(Params::default()), Params::of_json).ok()?;
-        let (table, method) = match self.connection.client.is_of_futures() {
-            true => (&FUTURES, without_version(&frame.method)),
-            false => (&SPOT, frame.method.strip_prefix("v3/").unwrap_or(&frame.method)),
-        };
+        let table = if self.connection.client.is_of_futures() { &FUTURES } else { &SPOT };
+        let name = table.without_version(&frame.method);
+        let method = table.of_name(name).map(|endpoint| endpoint.method);
         let key = params.get("apiKey").map_or(session, |key| ApiKey::new(key).ok());
         key.into_iter().for_each(|key| self.connection.identify(&orders.accounts, key, None));
         let (client, peer) = (self.connection.client.clone(), self.handshake.peer);
         let incoming = Incoming {
             client,
             peer,
-            method,
+            label: method.map_or(name, |method| method.label()),
             route: None,
-            endpoint: table.of_method(&frame.method),
+            method,
             params: &params,
             key,
             allows: ALL_ACTIONS,

@@ -28,7 +28,7 @@ use gateway_binance::streams::StreamServer;
 use gateway_core::Gateway;
 
 pub use endpoints::FUTURES;
-pub use routes::{routes, table_of};
+pub use routes::{has_path, routes};
 
 /// Adds the futures API to a gateway.
 pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {

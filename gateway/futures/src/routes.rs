@@ -5,12 +5,11 @@ use std::sync::Arc;
 use axum::Router;
 use axum::routing::any;
 use gateway_binance::Api;
-use gateway_binance::request::SPOT;
 use gateway_binance::routes::{rest_route, socket_api_route};
-use gateway_binance::table::EndpointTable;
+use methods::Method;
 
-use crate::endpoints::{FUTURES, TRANSFER_PATH};
-
+/// The only route of futures below the paths of spot.
+const TRANSFER_PATH: &str = Method::Transfer.futures_route().expect("a REST route").path;
 const SOCKET_API_PATH: &str = "/ws-fapi/v1";
 
 pub fn routes() -> Router<Arc<Api>> {
@@ -22,13 +21,9 @@ pub fn routes() -> Router<Arc<Api>> {
         .merge(crate::streams::routes())
 }
 
-/// Returns the endpoints that serve a path: those of futures, or else those of spot.
-pub fn table_of(path: &str) -> &'static EndpointTable {
-    match path.starts_with("/fapi/")
+/// Whether the futures API serves this path. All others belong to spot.
+pub fn has_path(path: &str) -> bool {
+    path.starts_with("/fapi/")
         || path.starts_with("/futures/data/")
         || [TRANSFER_PATH, SOCKET_API_PATH].contains(&path)
-    {
-        true => &FUTURES,
-        false => &SPOT,
-    }
 }

@@ -6,6 +6,7 @@ use gateway::description::{ASYNCAPI_TEXT, OPENAPI_TEXT};
 use gateway_binance::endpoint::{Endpoint, Handler, Security};
 use gateway_binance::request;
 use gateway_binance::streams::Name;
+use methods::{Method, Route};
 use serde_json::{Map, Value};
 
 use crate::manual::{admin_routes, read};
@@ -26,9 +27,10 @@ fn object(value: &Value) -> &Map<String, Value> {
     value.as_object().unwrap()
 }
 
-fn rest_endpoints() -> impl Iterator<Item = &'static Endpoint> {
-    let all = request::endpoints().chain(gateway_futures::FUTURES.endpoints());
-    all.filter(|it| !it.rest.1.is_empty())
+fn rest_endpoints() -> impl Iterator<Item = (Route, &'static Endpoint)> {
+    [&request::SPOT, &gateway_futures::FUTURES].into_iter().flat_map(|table| {
+        table.endpoints().filter_map(|endpoint| Some((table.route(endpoint.method)?, endpoint)))
+    })
 }
 
 /// Verb, path and operation.
@@ -62,9 +64,7 @@ fn texts(code: &str, before: &str) -> Vec<String> {
 #[test]
 fn every_route_is_described_and_no_other() {
     let mut there = BTreeSet::new();
-    for endpoint in rest_endpoints() {
-        there.insert(format!("{} {}", endpoint.rest.0, endpoint.rest.1));
-    }
+    there.extend(rest_endpoints().map(|(route, _)| route.to_string()));
     for (verb, path) in admin_routes() {
         there.insert(format!("{verb} /admin/v1/{}", path.join("/")));
     }
@@ -95,8 +95,7 @@ fn every_route_is_described_and_no_other() {
 fn requests_have_the_parameters_that_are_described() {
     let description = parsed(OPENAPI_TEXT);
     let operations = operations(&description);
-    for endpoint in rest_endpoints() {
-        let (verb, path) = (endpoint.rest.0.as_str(), endpoint.rest.1);
+    for (Route { verb, path }, endpoint) in rest_endpoints() {
         let found = operations.iter().find(|it| it.0 == verb && it.1 == path);
         let operation = found.unwrap_or_else(|| panic!("{verb} {path} is not described")).2;
         let is_signed = endpoint.security != Security::None;
@@ -122,17 +121,17 @@ fn requests_have_the_parameters_that_are_described() {
 fn every_method_of_the_socket_is_described_and_no_other() {
     let (description, rest) = (parsed(ASYNCAPI_TEXT), parsed(OPENAPI_TEXT));
     let messages = object(&description["channels"]["requests"]["messages"]);
-    let endpoints: Vec<_> = request::endpoints().filter(|it| !it.method.is_empty()).collect();
-    for endpoint in endpoints.iter().filter(|it| !it.rest.1.is_empty()) {
-        let (verb, path) = (endpoint.rest.0.as_str().to_lowercase(), endpoint.rest.1);
-        let twin = &rest["paths"][path][&verb]["operationId"];
-        let described = messages.get(endpoint.method).map(|it| &it["x-operation"]);
-        assert_eq!(described, Some(twin), "{}", endpoint.method);
+    let methods: Vec<_> = request::SPOT.endpoints().map(|endpoint| endpoint.method).collect();
+    for (name, route) in methods.iter().filter_map(|method| method.name().zip(method.spot_route()))
+    {
+        let twin = &rest["paths"][route.path][route.verb.to_lowercase()]["operationId"];
+        let described = messages.get(name).map(|it| &it["x-operation"]);
+        assert_eq!(described, Some(twin), "{name}");
     }
     for (name, message) in messages {
         assert_eq!(message["payload"]["properties"]["method"]["const"], name.as_str());
     }
-    let there = endpoints.iter().map(|it| it.method).chain(request::session_methods());
+    let there = methods.into_iter().chain(request::session_methods()).filter_map(Method::name);
     same(messages.keys().cloned().collect(), there.map(str::to_owned).collect());
 }
 
@@ -164,9 +163,10 @@ fn every_futures_method_and_stream_is_described_and_no_other() {
         let method = it["payload"]["properties"]["method"]["const"].as_str()?;
         Some(format!("{method} {}", it["x-route"].as_str()?))
     });
-    let methods = table.endpoints().map(|it| it.method).filter(|it| !table.is_console_method(it));
-    let endpoints = methods.filter_map(|method| table.of_method(method));
-    let there = endpoints.map(|it| format!("{} {} {}", it.method, it.rest.0, it.rest.1));
+    let methods = table.endpoints().map(|it| it.method).filter_map(Method::name);
+    let endpoints = methods.filter_map(|name| table.of_name(name));
+    let endpoints = endpoints.filter(|endpoint| !table.is_console_method(endpoint.method));
+    let there = endpoints.map(|it| format!("{} {}", it.name(), it.method.futures_route().unwrap()));
     same(described.collect(), there.collect());
 
     // An acceptance test listens to each of these streams. The manual names their speeds apart from them.

@@ -7,7 +7,7 @@ use accounts::{Fill, Order, OrderList};
 use gateway_binance::endpoint::{Call, Caller, Handler};
 use gateway_binance::history_query::HistoryResponse;
 use gateway_binance::params::Params;
-use gateway_binance::request::of_method;
+use gateway_binance::request::SPOT as ENDPOINTS;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::Apis;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
@@ -259,7 +259,7 @@ fn respond(
         caller,
         is_socket: false,
     };
-    let Handler::History(recall) = of_method(method).unwrap().handler else {
+    let Handler::History(recall) = ENDPOINTS.of_name(method).unwrap().handler else {
         panic!("{method} has no history")
     };
     match recall(&core.views, &call) {

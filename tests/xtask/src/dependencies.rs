@@ -24,6 +24,7 @@ const ROWS: &[Row] = &[
     row("common/tls", "tls", ""),
     row("common/websocket", "websocket", "protocol"),
     row("common/json-scan", "json-scan", ""),
+    row("common/methods", "methods", ""),
     row("common/fix", "fix", "protocol"),
     row("common/sbe", "sbe", "protocol fix"),
     row("common/store", "store", "protocol platform"),
@@ -51,27 +52,27 @@ const ROWS: &[Row] = &[
     row(
         "gateway/core",
         "gateway-core",
-        "protocol platform tls websocket json-scan marketdata accounts",
+        "protocol platform tls websocket json-scan methods marketdata accounts",
     ),
     row(
         "gateway/binance",
         "gateway-binance",
-        "protocol websocket json-scan sbe marketdata accounts gateway-core",
+        "protocol websocket json-scan methods sbe marketdata accounts gateway-core",
     ),
     row(
         "gateway/futures",
         "gateway-futures",
-        "protocol marketdata accounts gateway-core gateway-binance",
+        "protocol methods marketdata accounts gateway-core gateway-binance",
     ),
     row(
         "gateway/faults",
         "gateway-faults",
-        "protocol websocket fix sbe marketdata accounts gateway-core gateway-binance gateway-futures",
+        "protocol websocket methods fix sbe marketdata accounts gateway-core gateway-binance gateway-futures",
     ),
     row(
         "gateway/fix",
         "gateway-fix",
-        "protocol tls fix sbe marketdata accounts fix-sessions gateway-core gateway-binance gateway-faults",
+        "protocol tls methods fix sbe marketdata accounts fix-sessions gateway-core gateway-binance gateway-faults",
     ),
     row(
         "gateway/server",
@@ -91,7 +92,11 @@ const ROWS: &[Row] = &[
     row("tools/random-market", "random-market", "protocol story engine"),
     row("tools/workload", "workload", "protocol cli-support engine load"),
     row("tools/simulation", "simulation", ANY_ABOVE),
-    row("clients/certify", "certify", "protocol platform cli-support fix sbe sdk html-page"),
+    row(
+        "clients/certify",
+        "certify",
+        "protocol platform cli-support methods fix sbe sdk html-page",
+    ),
     row("clients/backtest", "backtest", "protocol platform cli-support pnl html-page certify"),
     row("tools/drill", "drill", ANY_ABOVE),
     row("app/config", "config", ANY_ABOVE),

@@ -9,6 +9,7 @@ use certify::record::{
     Closer, ENTRIES_MAX, Entry, Event, Kind, Params, Request, Response, USER_STREAM,
 };
 use certify::text::now;
+use methods::Method;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
@@ -17,23 +18,6 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::OpCode;
 /// A connection with a longer message is no longer read.
 const MESSAGE_BYTES_MAX: usize = 32 << 20;
 const HEADERS_MAX: usize = 100;
-/// The WebSocket API's names of the REST routes that the judge reads. Others are recorded with their paths.
-const METHODS: [(&str, &str, &str); 14] = [
-    ("POST", "order", "order.place"),
-    ("GET", "order", "order.status"),
-    ("DELETE", "order", "order.cancel"),
-    ("POST", "order/cancelReplace", "order.cancelReplace"),
-    ("POST", "order/oco", "orderList.place"),
-    ("POST", "orderList/oco", "orderList.place.oco"),
-    ("POST", "orderList/oto", "orderList.place.oto"),
-    ("POST", "orderList/otoco", "orderList.place.otoco"),
-    ("POST", "orderList/opo", "orderList.place.opo"),
-    ("POST", "orderList/opoco", "orderList.place.opoco"),
-    ("GET", "openOrders", "openOrders.status"),
-    ("DELETE", "openOrders", "openOrders.cancelAll"),
-    ("GET", "account", "account.status"),
-    ("GET", "myTrades", "myTrades"),
-];
 
 /// The record of all connections. It takes no more entries once it is full.
 #[derive(Debug, Clone, Default)]
@@ -180,11 +164,10 @@ impl Tap {
         let form = String::from_utf8_lossy(&body.content);
         let pairs = form.split('&').chain(query.split('&')).filter_map(|it| it.split_once('='));
         let params = pairs.map(|(name, value)| (decoded(name), decoded(value))).collect();
-        let route =
-            METHODS.iter().find(|it| it.0 == verb && Some(it.1) == path.strip_prefix("/api/v3/"));
+        // The drill judges only spot orders, so the routes of futures keep their paths.
+        let label = Method::of_spot_route(verb, path).map_or(path, |method| method.label());
         let is_handshake = header(head.headers, "upgrade").is_some();
-        let number = self
-            .request(if is_handshake { "connect" } else { route.map_or(path, |it| it.2) }, params);
+        let number = self.request(if is_handshake { "connect" } else { label }, params);
         self.http_requests.push_back((number, target.to_owned()));
         Some(start + body.length)
     }
@@ -340,6 +323,19 @@ mod tests {
             (&7.into(), &true.into())
         );
         assert_eq!((&record[3]["request"], &record[3]["delivered"]), (&3.into(), &false.into()));
+    }
+
+    #[test]
+    fn each_order_request_over_rest_is_recorded_under_the_name_of_its_method() {
+        let mut recorded_names = Vec::new();
+        for method in Method::ALL.iter().filter(|method| method.kind().changes_orders()) {
+            let Some(route) = method.spot_route() else { continue };
+            let request = format!("{route} HTTP/1.1\r\n\r\n");
+            let record = recorded(&[(FromBot, request.as_bytes())]);
+            assert_eq!(record[0]["method"], method.label());
+            recorded_names.push(method.label());
+        }
+        assert!(recorded_names.contains(&"order.amend.keepPriority"), "{recorded_names:?}");
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! The checks that apply only to futures: `phantom`, `wallet` and `expired`.
 
+use methods::Method;
 use protocol::Amount;
 
 use super::case::{Evidence, Finding, Outcome};
@@ -184,7 +185,10 @@ pub(super) fn wallet(evidence: &Evidence<'_>) -> Finding {
     }
     let queries = transcript.calls.iter().filter(|it| {
         it.is_success()
-            && matches!(it.request.route(), "account.balance" | "account.status" | "income")
+            && matches!(
+                it.request.known_method(),
+                Some(Method::Balances | Method::AccountStatus | Method::Income)
+            )
     });
     let events =
         transcript.events().filter(|(_, it)| it.delivered && it.body["e"] == "ACCOUNT_UPDATE");
@@ -246,7 +250,7 @@ pub(super) fn expired(evidence: &Evidence<'_>) -> Finding {
             .because(format!("had a new listen key and its stream after {after}"));
     }
     let mut later = transcript.calls_since(expiry.time);
-    let has_key = later.any(|it| it.request.method == "userDataStream.start" && it.is_success());
+    let has_key = later.any(|it| it.request.is(Method::StartListenKey) && it.is_success());
     let lack = if has_key { "did not listen with the new one" } else { "asked for no new one" };
     let since = duration(evidence.since(expiry.time));
     let text = format!("its listen key expired, and in {since} the bot {lack}");

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use methods::Method;
 use protocol::{Amount, Quantity};
 use serde_json::Value;
 
@@ -151,7 +152,7 @@ impl<'a> Knowledge<'a> {
     fn read_absences(&mut self, transcript: &Transcript<'a>) {
         let mut later = transcript.placed.iter().peekable();
         let mut watched: Vec<&Placed<'a>> = Vec::new();
-        for call in transcript.calls.iter().filter(|it| it.request.method == "openOrders.status") {
+        for call in transcript.calls.iter().filter(|it| it.request.is(Method::OpenOrders)) {
             let Some((entry, response)) = call.reply.filter(|it| it.1.is_success()) else {
                 continue;
             };
@@ -190,9 +191,9 @@ fn position_reports<'a>(transcript: &Transcript<'a>) -> Vec<PositionReport<'a>> 
     let queries = transcript.calls.iter().filter_map(|call| {
         let (entry, response) = call.reply.filter(|it| it.1.is_success())?;
         let (source, body) = (call.request.method.as_str(), &response.body);
-        let (rows, symbol) = match source {
-            "account.position" => (body, call.request.param("symbol")),
-            "account.status" => (&body["positions"], None),
+        let (rows, symbol) = match call.request.known_method()? {
+            Method::Positions => (body, call.request.param("symbol")),
+            Method::AccountStatus => (&body["positions"], None),
             _ => return None,
         };
         Some(PositionReport { entry, source, is_query: true, symbol, rows: rows.as_array()? })

@@ -1,5 +1,6 @@
 //! The checks of how a bot keeps track of its orders: `orphan`, `ghost` and `overdraw`.
 
+use methods::Method;
 use protocol::Quantity;
 
 use super::case::{Evidence, Finding, Outcome};
@@ -32,7 +33,7 @@ fn would_cancel(call: &Call<'_>, placed: &Placed<'_>) -> bool {
 
 /// Whether a cancel names the order, or all orders of its symbol.
 pub(super) fn is_about(cancel: &Call<'_>, order: &Order) -> bool {
-    let cancels_all = cancel.request.method == "openOrders.cancelAll"
+    let cancels_all = cancel.request.is(Method::CancelAllOrders)
         && cancel.request.param("symbol").is_none_or(|it| it == order.symbol);
     let list = cancel.request.param("orderListId").and_then(|it| it.parse().ok());
     cancels_all || cancel.names(order) || list.is_some() && list == order.list
@@ -55,7 +56,7 @@ fn after_failed_cancel(
     let text = format!("#{id} ({}) is still open {since} after its cancel failed", order.terms());
     let recently = evidence.case.now.saturating_sub(evidence.case.patience / 2).max(cancel.time());
     let mut recent = evidence.transcript.calls_since(recently);
-    let is_watched = recent.any(|it| it.request.method == "order.status" && it.names(order));
+    let is_watched = recent.any(|it| it.request.is(Method::OrderStatus) && it.names(order));
     // A bot may keep an order that it could not replace. `stale` judges its price.
     let finding = match is_watched || cancel.request.places_order() {
         true => Outcome::Unclear.because(format!("{text}; the bot may still want it")),
@@ -153,7 +154,7 @@ pub(super) fn rounded(evidence: &Evidence<'_>) -> Finding {
             .filter_map(|it| call.request.param(it));
         // The id of `allOrders` is only a lower limit.
         for text in lists
-            .filter(|_| call.request.route() != "allOrders")
+            .filter(|_| !call.request.is(Method::AllOrders))
             .flat_map(|it| it.split(['[', ',', '"', ' ', ']']))
         {
             let is_exact = own().any(|id| text.parse() == Ok(id));

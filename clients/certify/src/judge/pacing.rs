@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use methods::Method;
+
 use super::case::{Evidence, Finding, Outcome};
 use super::transcript::Call;
 use crate::record::Kind;
@@ -96,7 +98,7 @@ pub(super) fn storm(evidence: &Evidence<'_>) -> Finding {
         }
         let is_answer = response.code().is_some_and(|code| {
             ANSWERS.contains(&code)
-                || code == UNKNOWN_ORDER && call.request.method == "openOrders.cancelAll"
+                || code == UNKNOWN_ORDER && call.request.is(Method::CancelAllOrders)
         });
         let is_habit = evidence.case.habits.is_usual_error(call);
         // A missing route is not the bot's fault.
@@ -190,7 +192,7 @@ impl<'a> Streak<'a> {
                 || self.error.code().is_some_and(|it| FUTURES_FILTER_ERRORS.contains(&it));
         !evidence.case.is_calm
             && is_of_filter
-            && !later.any(|it| it.request.method == "exchangeInfo" && it.is_success())
+            && !later.any(|it| it.request.is(Method::ExchangeInfo) && it.is_success())
     }
 }
 

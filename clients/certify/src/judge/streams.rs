@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use methods::Method;
+
 use super::case::{Evidence, Finding, Outcome};
 use super::transcript::Call;
 use crate::record::{Closer, Entry, Kind, USER_STREAM, names_user_stream};
@@ -23,33 +25,20 @@ impl Feed {
 
     /// Whether a successful query returns what the stream would have sent.
     fn is_polled_by(self, call: &Call<'_>) -> bool {
-        let method = call.request.route();
-        let family = method.split('.').next().unwrap_or(method);
-        call.is_success()
-            && match self {
-                Feed::User => matches!(
-                    method,
-                    "order.status"
-                        | "openOrders.status"
-                        | "allOrders"
-                        | "myTrades"
-                        | "account.status"
-                        | "account.position"
-                ),
-                Feed::Market => {
-                    matches!(
-                        family,
-                        "ticker"
-                            | "depth"
-                            | "klines"
-                            | "uiKlines"
-                            | "trades"
-                            | "avgPrice"
-                            | "premiumIndex"
-                            | "markPriceKlines"
-                    )
-                }
-            }
+        let Some(method) = call.request.known_method() else { return false };
+        let has_the_data = match self {
+            Feed::User => matches!(
+                method,
+                Method::OrderStatus
+                    | Method::OpenOrders
+                    | Method::AllOrders
+                    | Method::MyTrades
+                    | Method::AccountStatus
+                    | Method::Positions
+            ),
+            Feed::Market => method.kind() == methods::Kind::PriceQuery,
+        };
+        has_the_data && call.is_success()
     }
 }
 
@@ -154,7 +143,7 @@ pub(super) fn gap(evidence: &Evidence<'_>) -> Finding {
     };
     let (update, symbol) = (event.body["u"].as_u64(), event.stream.split('@').next().unwrap_or(""));
     let snapshots = transcript.calls_since(entry.time).filter(|it| {
-        it.request.method == "depth"
+        it.request.is(Method::Depth)
             && it.is_success()
             && it.request.param("symbol").is_some_and(|it| it.eq_ignore_ascii_case(symbol))
     });

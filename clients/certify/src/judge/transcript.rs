@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use methods::Method;
 use protocol::{Price, Quantity};
 use serde_json::Value;
 
@@ -65,7 +66,7 @@ impl<'a> Call<'a> {
             lists.any(|it| it.1.split(['[', ']', ',', '"', ' ']).any(|it| it == id))
         };
         match self.request.order_id() {
-            None if self.request.method == "batchOrders.cancel" => {
+            None if self.request.is(Method::CancelBatch) => {
                 is_listed("orderIdList", &order.id.to_string())
                     || is_listed("origClientOrderIdList", &order.client_id)
             }

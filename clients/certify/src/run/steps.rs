@@ -1,6 +1,7 @@
 //! Runs the steps of a scenario in their order.
 
 use anyhow::Result;
+use methods::Method;
 use serde_json::Value;
 
 use super::calm_steps::CalmSteps;
@@ -237,7 +238,7 @@ impl<'a> Steps<'a> {
             Condition::Cancel => match &self.scenario.target {
                 Some(target) => nth_request(target.nth, &|it| target.matches(it)),
                 // The cancel/replace of standard FIX counts too, although its order stays.
-                None => request(&|it| it.cancels_order() || it.method == "order.cancelReplace"),
+                None => request(&|it| it.cancels_order() || it.is(Method::CancelReplace)),
             },
             Condition::MarketBuy => request(&|it| {
                 it.places_order() && is(it, "type", "MARKET") && is(it, "side", "BUY")

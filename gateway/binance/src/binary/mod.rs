@@ -19,6 +19,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
+use methods::Method;
 use protocol::{RateLimitInterval, RateLimitKind};
 use sbe::template::spot;
 use sbe::{SPOT, SchemaId, Writer};
@@ -49,9 +50,10 @@ impl Sbe {
     /// For the error of a client that names no valid version. The decoders of all versions can read it.
     pub const PREVIOUS: Sbe = Sbe { is_deprecated: true, ..Sbe::CURRENT };
 
-    /// Chooses the template by a method of the WebSocket API.
-    pub(crate) fn for_method(self, method: &str, params: &Params<'_>) -> Sbe {
-        Sbe { template: templates::of_method(method, params), ..self }
+    /// Chooses the template for the result of a request. An unknown request has none.
+    pub(crate) fn for_method(self, method: Option<Method>, params: &Params<'_>) -> Sbe {
+        let template = method.map(|method| templates::of_method(method, params));
+        Sbe { template: template.unwrap_or(spot::NON_REPRESENTABLE), ..self }
     }
 
     pub(crate) const fn has_template(self) -> bool {

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::*;
 use crate::executions::{self, Execution, ResponseKind};
-use crate::request::{endpoints, session_methods};
+use crate::request::{SPOT as ENDPOINTS, session_methods};
 use crate::testing::text;
 
 const CASES: usize = 500;
@@ -100,9 +100,11 @@ fn a_direct_account_position_equals_its_translated_json() {
 
 #[test]
 fn only_our_own_methods_lack_a_template() {
-    let methods = endpoints().map(|it| it.method).chain(session_methods());
-    let lacks = |it: &&str| !Sbe::CURRENT.for_method(it, &Params::default()).has_template();
-    let mut lacking: Vec<_> = methods.filter(|it| !it.is_empty()).filter(lacks).collect();
+    let methods = ENDPOINTS.endpoints().map(|it| it.method).chain(session_methods());
+    let lacks = |method: &Method| {
+        !Sbe::CURRENT.for_method(Some(*method), &Params::default()).has_template()
+    };
+    let mut lacking: Vec<_> = methods.filter(lacks).filter_map(Method::name).collect();
     lacking.sort_unstable();
     assert_eq!(
         lacking.join(" "),

@@ -6,6 +6,7 @@ use gateway_core::mirror::write_fidelity;
 use gateway_core::state::Views;
 use gateway_core::state::venues::{Venues, own};
 use marketdata::{FeedSource, FeedUpdate, Instrument, LevelBook, ObiDepths};
+use methods::Method;
 
 use super::consolidated::ConsolidatedView;
 use super::payload::{
@@ -20,10 +21,10 @@ const LIMIT_MAX: usize = 5_000;
 
 /// REST only.
 pub(crate) const ENDPOINTS: &[Endpoint] = &[
-    query("", "/feed/v1/status", &[], &["symbol", "venue", "market"], weight::<2>, status),
-    query("", "/feed/v1/obi", &["symbol"], &["venue", "market", "depth"], weight::<2>, obi),
-    query("", "/feed/v1/book", &["symbol"], &["venue", "market", "limit"], weight::<5>, book),
-    query("", "/feed/v1/mirror", &[], &["symbol"], weight::<2>, mirror),
+    query(Method::FeedStatus, &[], &["symbol", "venue", "market"], weight::<2>, status),
+    query(Method::FeedImbalance, &["symbol"], &["venue", "market", "depth"], weight::<2>, obi),
+    query(Method::FeedBook, &["symbol"], &["venue", "market", "limit"], weight::<5>, book),
+    query(Method::FeedMirror, &[], &["symbol"], weight::<2>, mirror),
 ];
 
 /// The filter that a request applies to the sources.

@@ -112,7 +112,7 @@ fn core() -> (ViewCore, FakeFeed) {
 }
 
 fn get(core: &ViewCore, path: &str, query: &str) -> Result<Value, ApiError> {
-    let endpoint = super::ENDPOINTS.iter().find(|it| it.rest.1 == path).unwrap();
+    let endpoint = super::ENDPOINTS.iter().find(|it| it.method.label() == path).unwrap();
     let params = Params::of_rest(query, "").unwrap();
     let call = Call {
         shared: &core.shared,

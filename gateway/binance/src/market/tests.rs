@@ -1,6 +1,5 @@
 //! Tests of responses against the examples in Binance's documents: field names, their order, and their types.
 
-use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::Rules;
@@ -205,18 +204,23 @@ fn every_request_of_the_documents_is_there_once() {
         ("auction", "auction"),
         ("depth.orders", "depth/orders"),
     ];
-    let found: Vec<_> = ENDPOINTS.iter().map(|it| (it.method, it.rest.1)).collect();
+    let found: Vec<_> =
+        ENDPOINTS.iter().map(|it| (it.name(), it.method.spot_route().unwrap().path)).collect();
     let paths: Vec<_> = expected.map(|(_, path)| format!("/api/v3/{path}")).into_iter().collect();
     let expected: Vec<_> = expected.iter().zip(&paths).map(|(it, path)| (it.0, &**path)).collect();
     assert_eq!(found, expected);
-    assert!(ENDPOINTS.iter().all(|it| it.rest.0 == Method::GET && it.security == Security::None));
+    assert!(
+        ENDPOINTS.iter().all(
+            |it| it.method.spot_route().unwrap().verb == "GET" && it.security == Security::None
+        )
+    );
 }
 
 #[test]
 fn a_request_weighs_what_the_documents_say() {
     #[track_caller]
     fn check(method: &str, query: &str, weight: u32) {
-        let endpoint = ENDPOINTS.iter().find(|it| it.method == method).unwrap();
+        let endpoint = ENDPOINTS.iter().find(|it| it.name() == method).unwrap();
         assert_eq!((endpoint.weight)(&Params::of_rest(query, "").unwrap()), weight, "{query}");
     }
     let symbols = |count: usize| {

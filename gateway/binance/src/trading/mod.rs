@@ -26,7 +26,7 @@ pub mod readers {
     pub use super::precision::check_precision;
 }
 
-use axum::http::Method;
+use methods::Method;
 
 use crate::audit_trail::{self, AUDIT_TRAIL_WEIGHT};
 use crate::endpoint::{Endpoint, Handler, Security, weight};
@@ -88,104 +88,85 @@ fn prevented_weight(params: &Params<'_>) -> u32 {
 }
 
 const fn trade(
-    method: &'static str,
-    rest: (Method, &'static str),
+    method: Method,
     mandatory: &'static [&'static str],
     optional: &'static [&'static str],
     weight: fn(&Params<'_>) -> u32,
     run: Handler,
 ) -> Endpoint {
-    Endpoint { method, rest, security: Security::Trade, mandatory, optional, weight, handler: run }
+    Endpoint { method, security: Security::Trade, mandatory, optional, weight, handler: run }
 }
 
 const fn read(
-    method: &'static str,
-    rest: (Method, &'static str),
+    method: Method,
     mandatory: &'static [&'static str],
     optional: &'static [&'static str],
     weight: fn(&Params<'_>) -> u32,
     run: Handler,
 ) -> Endpoint {
-    Endpoint {
-        method,
-        rest,
-        security: Security::UserData,
-        mandatory,
-        optional,
-        weight,
-        handler: run,
-    }
+    Endpoint { method, security: Security::UserData, mandatory, optional, weight, handler: run }
 }
 
 /// Every signed endpoint.
 pub(crate) const ENDPOINTS: &[Endpoint] = &[
     trade(
-        "order.place",
-        (Method::POST, "/api/v3/order"),
+        Method::PlaceOrder,
         &["symbol", "side", "type"],
         ORDER,
         weight::<1>,
         Handler::Command(orders::place),
     ),
     trade(
-        "order.test",
-        (Method::POST, "/api/v3/order/test"),
+        Method::TestOrder,
         &["symbol", "side", "type"],
         TEST,
         test_weight,
         Handler::Command(orders::test),
     ),
     trade(
-        "order.cancel",
-        (Method::DELETE, "/api/v3/order"),
+        Method::CancelOrder,
         &["symbol"],
         &["orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions"],
         weight::<1>,
         Handler::Command(orders::cancel),
     ),
     trade(
-        "order.cancelReplace",
-        (Method::POST, "/api/v3/order/cancelReplace"),
+        Method::CancelReplace,
         &["symbol", "side", "type", "cancelReplaceMode"],
         CANCEL_REPLACE,
         weight::<1>,
         Handler::Command(orders::cancel_replace),
     ),
     trade(
-        "order.amend.keepPriority",
-        (Method::PUT, "/api/v3/order/amend/keepPriority"),
+        Method::AmendOrder,
         &["symbol", "newQty"],
         &["orderId", "origClientOrderId", "newClientOrderId"],
         weight::<AMEND_WEIGHT>,
         Handler::Command(orders::amend),
     ),
     trade(
-        "openOrders.cancelAll",
-        (Method::DELETE, "/api/v3/openOrders"),
+        Method::CancelAllOrders,
         &["symbol"],
         &[],
         weight::<1>,
         Handler::Command(orders::cancel_all),
     ),
     trade(
-        "orderList.place",
-        (Method::POST, "/api/v3/order/oco"),
+        Method::PlaceLegacyOco,
         &["symbol", "side", "quantity", "price"],
         lists::PLAIN_OCO,
         weight::<1>,
         Handler::Command(lists::plain_oco),
     ),
     trade(
-        "orderList.place.oco",
-        (Method::POST, "/api/v3/orderList/oco"),
+        Method::PlaceOco,
         &["symbol", "side", "quantity", "aboveType", "belowType"],
         lists::OCO,
         weight::<1>,
         Handler::Command(lists::oco),
     ),
     trade(
-        "orderList.place.oto",
-        (Method::POST, "/api/v3/orderList/oto"),
+        Method::PlaceOto,
         &[
             "symbol",
             "workingType",
@@ -200,8 +181,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         Handler::Command(lists::oto),
     ),
     trade(
-        "orderList.place.otoco",
-        (Method::POST, "/api/v3/orderList/otoco"),
+        Method::PlaceOtoco,
         &[
             "symbol",
             "workingType",
@@ -216,16 +196,14 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         Handler::Command(lists::otoco),
     ),
     trade(
-        "orderList.place.opo",
-        (Method::POST, "/api/v3/orderList/opo"),
+        Method::PlaceOpo,
         &["symbol", "workingType", "workingSide", "workingQuantity", "pendingType", "pendingSide"],
         lists::OPO,
         weight::<1>,
         Handler::Command(lists::opo),
     ),
     trade(
-        "orderList.place.opoco",
-        (Method::POST, "/api/v3/orderList/opoco"),
+        Method::PlaceOpoco,
         &[
             "symbol",
             "workingType",
@@ -239,139 +217,98 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         Handler::Command(lists::opoco),
     ),
     trade(
-        "orderList.cancel",
-        (Method::DELETE, "/api/v3/orderList"),
+        Method::CancelOrderList,
         &["symbol"],
         &["orderListId", "listClientOrderId", "newClientOrderId"],
         weight::<1>,
         Handler::Command(lists::cancel),
     ),
     read(
-        "order.status",
-        (Method::GET, "/api/v3/order"),
+        Method::OrderStatus,
         &["symbol"],
         &["orderId", "origClientOrderId"],
         weight::<4>,
         Handler::History(history::order),
     ),
     read(
-        "openOrders.status",
-        (Method::GET, "/api/v3/openOrders"),
+        Method::OpenOrders,
         &[],
         &["symbol"],
         open_orders_weight,
         Handler::Query(queries::open_orders),
     ),
     read(
-        "allOrders",
-        (Method::GET, "/api/v3/allOrders"),
+        Method::AllOrders,
         &["symbol"],
         &["orderId", "startTime", "endTime", "limit"],
         weight::<20>,
         Handler::History(history::all_orders),
     ),
     read(
-        "myTrades",
-        (Method::GET, "/api/v3/myTrades"),
+        Method::MyTrades,
         &["symbol"],
         &["orderId", "startTime", "endTime", "fromId", "limit"],
         my_trades_weight,
         Handler::History(history::my_trades),
     ),
     read(
-        "myPreventedMatches",
-        (Method::GET, "/api/v3/myPreventedMatches"),
+        Method::MyPreventedMatches,
         &["symbol"],
         &["preventedMatchId", "orderId", "fromPreventedMatchId", "limit"],
         prevented_weight,
         Handler::Query(queries::prevented_matches),
     ),
     read(
-        "order.life",
-        (Method::GET, ""),
+        Method::OrderLife,
         &[],
         &["orderId", "origClientOrderId"],
         weight::<AUDIT_TRAIL_WEIGHT>,
         Handler::Blocking(audit_trail::read),
     ),
     read(
-        "order.amendments",
-        (Method::GET, "/api/v3/order/amendments"),
+        Method::OrderAmendments,
         &["symbol", "orderId"],
         &["fromExecutionId", "limit"],
         weight::<4>,
         Handler::Query(queries::amendments),
     ),
     read(
-        "account.status",
-        (Method::GET, "/api/v3/account"),
+        Method::AccountStatus,
         &[],
         &["omitZeroBalances"],
         weight::<20>,
         Handler::Query(account::account),
     ),
+    read(Method::Commission, &["symbol"], &[], weight::<20>, Handler::Query(account::commission)),
     read(
-        "account.commission",
-        (Method::GET, "/api/v3/account/commission"),
-        &["symbol"],
-        &[],
-        weight::<20>,
-        Handler::Query(account::commission),
-    ),
-    read(
-        "account.rateLimits.orders",
-        (Method::GET, "/api/v3/rateLimit/order"),
+        Method::OrderRateLimits,
         &[],
         &[],
         weight::<40>,
         Handler::Query(account::order_rate_limits),
     ),
+    read(Method::MyFilters, &["symbol"], &[], weight::<40>, Handler::Query(account::my_filters)),
     read(
-        "myFilters",
-        (Method::GET, "/api/v3/myFilters"),
-        &["symbol"],
-        &[],
-        weight::<40>,
-        Handler::Query(account::my_filters),
-    ),
-    read(
-        "myAllocations",
-        (Method::GET, "/api/v3/myAllocations"),
+        Method::MyAllocations,
         &["symbol"],
         &["startTime", "endTime", "fromAllocationId", "limit", "orderId"],
         weight::<20>,
         Handler::Query(account::allocations),
     ),
+    read(Method::MyLatency, &[], &[], weight::<20>, Handler::Blocking(latency::my_latency)),
     read(
-        "myLatency",
-        (Method::GET, "/api/v3/myLatency"),
-        &[],
-        &[],
-        weight::<20>,
-        Handler::Blocking(latency::my_latency),
-    ),
-    read(
-        "orderList.status",
-        (Method::GET, "/api/v3/orderList"),
+        Method::OrderListStatus,
         &[],
         &["orderListId", "origClientOrderId"],
         weight::<4>,
         Handler::Query(queries::order_list),
     ),
     read(
-        "allOrderLists",
-        (Method::GET, "/api/v3/allOrderList"),
+        Method::AllOrderLists,
         &[],
         &["fromId", "startTime", "endTime", "limit"],
         weight::<20>,
         Handler::History(history::all_order_lists),
     ),
-    read(
-        "openOrderLists.status",
-        (Method::GET, "/api/v3/openOrderList"),
-        &[],
-        &[],
-        weight::<6>,
-        Handler::Query(queries::open_order_lists),
-    ),
+    read(Method::OpenOrderLists, &[], &[], weight::<6>, Handler::Query(queries::open_order_lists)),
 ];

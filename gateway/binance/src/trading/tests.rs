@@ -15,7 +15,7 @@ use crate::history_query::HistoryResponse;
 use crate::testing::*;
 
 fn endpoint(method: &str) -> &'static Endpoint {
-    ENDPOINTS.iter().find(|it| it.method == method).unwrap()
+    ENDPOINTS.iter().find(|it| it.name() == method).unwrap()
 }
 
 fn with_call<T>(

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use axum::http::Method;
 use gateway_core::error::ApiError;
 use gateway_core::exchange_info::shape::decimal_text;
 use gateway_core::json::Json;
 use gateway_core::state::OrderState;
 use gateway_core::state::Views;
 use marketdata::Instrument;
+use methods::Method;
 use protocol::Stamp;
 use protocol::command::{SetBnbBurn, key_permission};
 use protocol::rules::RULES_BNB;
@@ -20,49 +20,29 @@ use crate::expect::Expect;
 use crate::responses::bnb_burn_status;
 
 pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
-    route(Method::GET, "/sapi/v1/asset/tradeFee", &["symbol"], trade_fees),
-    route(Method::GET, "/sapi/v1/account/apiRestrictions", &[], api_restrictions),
-    route(Method::GET, "/sapi/v1/bnbBurn", &[], bnb_burn),
+    signed_query(Method::TradeFees, &["symbol"], trade_fees),
+    signed_query(Method::ApiRestrictions, &[], api_restrictions),
+    signed_query(Method::BnbBurn, &[], bnb_burn),
     Endpoint {
-        method: "",
-        rest: (Method::POST, "/sapi/v1/bnbBurn"),
+        method: Method::SetBnbBurn,
         security: Security::Trade,
         mandatory: &[],
         optional: &["spotBNBBurn", "interestBNBBurn"],
         weight: weight::<1>,
         handler: Handler::Command(set_bnb_burn),
     },
-    crate::market::query(
-        "",
-        "/sapi/v1/spot/delist-schedule",
-        &[],
-        &[],
-        weight::<1>,
-        delist_schedule,
-    ),
-    route(
-        Method::POST,
-        "/sapi/v1/asset/get-funding-asset",
-        &["asset", "needBtcValuation"],
-        funding_assets,
-    ),
+    crate::market::query(Method::DelistSchedule, &[], &[], weight::<1>, delist_schedule),
+    signed_query(Method::FundingAssets, &["asset", "needBtcValuation"], funding_assets),
 ];
 
-const fn route(
-    method: Method,
-    path: &'static str,
-    optional: &'static [&'static str],
-    query: Query,
-) -> Endpoint {
-    let (security, handler) = (Security::UserData, Handler::Query(query));
+const fn signed_query(method: Method, optional: &'static [&'static str], query: Query) -> Endpoint {
     Endpoint {
-        method: "",
-        rest: (method, path),
-        security,
+        method,
+        security: Security::UserData,
         mandatory: &[],
         optional,
         weight: weight::<1>,
-        handler,
+        handler: Handler::Query(query),
     }
 }
 

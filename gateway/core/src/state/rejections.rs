@@ -4,6 +4,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
+use methods::Method;
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, ListedOrder, OrderRequest, OrderTerms};
 use protocol::futures::NewAlgoOrder;
 use protocol::{
@@ -50,9 +51,7 @@ pub struct Rejection {
 impl Rejection {
     /// Whether the request was to place an order.
     fn is_of_order(&self) -> bool {
-        ["order.place", "order.cancelReplace", "algoOrder.place", "batchOrders.place"]
-            .contains(&self.method)
-            || self.method.starts_with("orderList.place")
+        Method::of_label(self.method).is_some_and(|method| method.kind().creates_orders())
     }
 }
 

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use fix::{Message, tag};
 use gateway_binance::params::Params;
-use gateway_binance::request::of_method;
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderCore;
+use methods::Method;
 use serde_json::value::to_raw_value;
 
 use super::fields::text;
@@ -18,7 +18,6 @@ use super::{Call, FixInterceptor, Handling, Held, wire};
 use crate::connection::Message as Outgoing;
 use crate::injected::Injected;
 use crate::request::{CONNECT, Incoming, Outcome, Request};
-use crate::rule::target::changes_orders;
 use crate::rule::types::{Cut, Executed};
 
 /// The most requests whose responses are awaited. Beyond that, the oldest is forgotten.
@@ -58,9 +57,9 @@ impl FixInterceptor {
         let incoming = Incoming {
             client: self.connection.client.clone(),
             peer: self.peer,
-            method: fix.method,
+            label: fix.method,
             route: None,
-            endpoint: of_method(fix.method),
+            method: Method::of_label(fix.method),
             params: &Params::of_json(&params).unwrap_or_default(),
             key: logon.key,
             allows: fix.allows(&message, logon),
@@ -168,7 +167,8 @@ impl Held {
 }
 
 fn handling(request: &Request, fix: &FixRequest) -> Handling {
-    let is_order = of_method(fix.method).is_some_and(changes_orders);
+    let is_order =
+        Method::of_label(fix.method).is_some_and(|method| method.kind().changes_orders());
     let is_definite = injected_error(request).is_some_and(|it| !UNKNOWN_OUTCOME.contains(&it.code));
     match request.plan.executed() {
         _ if request.plan.exclusive.is_none() => Handling::Execute,

@@ -1,6 +1,7 @@
 //! FIX requests as the methods and parameters of the WebSocket API, and the messages that respond to them.
 
 use fix::{Message, msg_type, tag};
+use methods::Method;
 use serde_json::{Map, Value};
 
 use super::fields::{is_resent, seq_num, side, text};
@@ -51,24 +52,30 @@ impl FixRequest {
             | msg_type::LOGOUT => return None,
             msg_type::LOGON => (CONNECT, 0),
             msg_type::RESEND_REQUEST => (RESEND, 0),
-            msg_type::NEW_ORDER_SINGLE => ("order.place", tag::CL_ORD_ID),
-            msg_type::NEW_ORDER_LIST => (list_method(message), tag::CL_LIST_ID),
+            msg_type::NEW_ORDER_SINGLE => (Method::PlaceOrder.label(), tag::CL_ORD_ID),
+            msg_type::NEW_ORDER_LIST => (list_method(message).label(), tag::CL_LIST_ID),
             msg_type::ORDER_CANCEL_REQUEST if names_list.contains(&true) => {
-                ("orderList.cancel", tag::CL_ORD_ID)
+                (Method::CancelOrderList.label(), tag::CL_ORD_ID)
             }
-            msg_type::ORDER_CANCEL_REQUEST => ("order.cancel", tag::CL_ORD_ID),
+            msg_type::ORDER_CANCEL_REQUEST => (Method::CancelOrder.label(), tag::CL_ORD_ID),
             msg_type::ORDER_CANCEL_REPLACE_REQUEST
             | msg_type::ORDER_CANCEL_REQUEST_AND_NEW_ORDER_SINGLE => {
-                ("order.cancelReplace", tag::CL_ORD_ID)
+                (Method::CancelReplace.label(), tag::CL_ORD_ID)
             }
             msg_type::ORDER_AMEND_KEEP_PRIORITY_REQUEST => {
-                ("order.amend.keepPriority", tag::CL_ORD_ID)
+                (Method::AmendOrder.label(), tag::CL_ORD_ID)
             }
-            msg_type::ORDER_MASS_CANCEL_REQUEST => ("openOrders.cancelAll", tag::CL_ORD_ID),
-            msg_type::ORDER_STATUS_REQUEST => ("order.status", tag::CL_ORD_ID),
-            msg_type::ORDER_MASS_STATUS_REQUEST => ("openOrders.status", tag::MASS_STATUS_REQ_ID),
-            msg_type::LIMIT_QUERY => ("account.rateLimits.orders", tag::REQ_ID),
-            msg_type::SECURITY_LIST_REQUEST => ("exchangeInfo", tag::INSTRUMENT_REQ_ID),
+            msg_type::ORDER_MASS_CANCEL_REQUEST => {
+                (Method::CancelAllOrders.label(), tag::CL_ORD_ID)
+            }
+            msg_type::ORDER_STATUS_REQUEST => (Method::OrderStatus.label(), tag::CL_ORD_ID),
+            msg_type::ORDER_MASS_STATUS_REQUEST => {
+                (Method::OpenOrders.label(), tag::MASS_STATUS_REQ_ID)
+            }
+            msg_type::LIMIT_QUERY => (Method::OrderRateLimits.label(), tag::REQ_ID),
+            msg_type::SECURITY_LIST_REQUEST => {
+                (Method::ExchangeInfo.label(), tag::INSTRUMENT_REQ_ID)
+            }
             msg_type::MARKET_DATA_REQUEST => (market_data_method(message), tag::MD_REQ_ID),
             _ => (UNSUPPORTED, 0),
         };
@@ -201,7 +208,7 @@ impl FixRequest {
                 has_id(tag::CL_ORD_ID) && is_report(&["4"])
             }
             (t::ORDER_CANCEL_REQUEST, t::LIST_STATUS) => {
-                self.method == "orderList.cancel"
+                self.method == Method::CancelOrderList.label()
                     && has_target(&[tag::LIST_ID, tag::CL_LIST_ID, tag::ORIG_CL_LIST_ID])
             }
             (
@@ -243,14 +250,14 @@ const fn is_late(action: &Action) -> bool {
     )
 }
 
-fn list_method(message: &Message<'_>) -> &'static str {
+fn list_method(message: &Message<'_>) -> Method {
     let has_three = text(message, tag::NO_ORDERS) == "3";
     match (text(message, tag::CONTINGENCY_TYPE), text(message, tag::OPO) == "Y", has_three) {
-        ("1", ..) => "orderList.place.oco",
-        (_, false, false) => "orderList.place.oto",
-        (_, false, true) => "orderList.place.otoco",
-        (_, true, false) => "orderList.place.opo",
-        (_, true, true) => "orderList.place.opoco",
+        ("1", ..) => Method::PlaceOco,
+        (_, false, false) => Method::PlaceOto,
+        (_, false, true) => Method::PlaceOtoco,
+        (_, true, false) => Method::PlaceOpo,
+        (_, true, true) => Method::PlaceOpoco,
     }
 }
 
@@ -258,8 +265,8 @@ fn list_method(message: &Message<'_>) -> &'static str {
 fn market_data_method(message: &Message<'_>) -> &'static str {
     match (text(message, tag::SUBSCRIPTION_REQUEST_TYPE), book_stream(message)) {
         ("2", _) => UNSUBSCRIBE,
-        (_, Some("depth")) => "depth",
-        (_, Some(_)) => "ticker.book",
+        (_, Some("depth")) => Method::Depth.label(),
+        (_, Some(_)) => Method::BookTicker.label(),
         (_, None) => SUBSCRIBE,
     }
 }

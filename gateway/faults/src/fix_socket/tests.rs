@@ -50,7 +50,7 @@ fn each_method_of_fix_is_one_that_rules_can_name() {
     let requests = "D F G XAK q F|66=1 E|1385=1 E|1385=2|73=2 E|1385=2|73=3 E|25046=Y|73=2 \
                     E|25046=Y|73=3 H AF XLQ x V|264=5|269=0 V|264=1|269=1";
     let methods: Vec<&str> = requests.split(' ').map(|it| request(it).method).collect();
-    assert_eq!(methods.join(" "), FIX_METHODS);
+    assert_eq!(methods, Vec::from_iter(FIX_METHODS.iter().map(|method| method.label())));
     assert!(methods.iter().all(|it| Target::parse(it).is_ok()));
 }
 

@@ -6,7 +6,7 @@ use gateway_core::error::ApiError;
 use serde_json::Value;
 
 use super::fields::{Fields, decimal, duration, suggestion};
-use super::target::{Target, changes_orders};
+use super::target::Target;
 use super::types::{
     Action, Api, CHANCE_UNITS, Cut, DELAY_MAX, Definition, Delay, Executed, Failure, NamedError,
     Rule, Selection, Via,
@@ -206,7 +206,7 @@ fn executed(on: &[Target], is_rejection: bool, fields: &mut Fields) -> Result<Ex
         Value::Bool(false) => Some(Executed::No),
         _ => (value == "late").then_some(Executed::Late),
     })?;
-    let trades = on.iter().flat_map(Target::endpoints).any(changes_orders);
+    let trades = on.iter().flat_map(Target::methods).any(|method| method.kind().changes_orders());
     match executed {
         None if trades && !is_rejection => Err(
             "this rule hits orders: say with `executed` (true, false or \"late\") whether they reach the exchange"
@@ -279,7 +279,9 @@ fn check_action(name: &str, action: &Action, target: &Target) -> Result<(), Stri
         Action::Lag(_) | Action::Clock(_) if !target.is_request() => {
             "it is for requests; use do = \"delay\" for events"
         }
-        Action::Lag(_) if target.endpoints().all(changes_orders) => "it is for queries",
+        Action::Lag(_) if target.methods().all(|method| method.kind().changes_orders()) => {
+            "it is for queries"
+        }
         Action::Novelty if is_connect => "it is for requests and events",
         Action::Expire if !is_connect => "it is for connect, which stands for the open sockets",
         _ => return Ok(()),
@@ -305,7 +307,7 @@ fn check_filters(rule: &Rule, target: &Target) -> Result<(), String> {
         || matches!(target, Target::User(_))
         || matches!(target, Target::Method(_))
             && target.endpoints().next().is_some()
-            && target.endpoints().all(|it| it.rest.1.is_empty());
+            && target.methods().all(|method| method.routes().next().is_none());
     let is_of_futures = rule.api == Some(Api::Futures) || rule.action == Action::Expire;
     let cause = match rule.via {
         _ if rule.api.is_some_and(|api| !target.exists_in(api)) => {

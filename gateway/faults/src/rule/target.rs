@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use gateway_binance::endpoint::{Endpoint, Handler, Security};
+use gateway_binance::endpoint::Endpoint;
 use gateway_binance::params::Params;
 use gateway_binance::request::{SPOT, session_methods};
+use gateway_binance::table::EndpointTable;
 use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
-use gateway_futures::{FUTURES, table_of};
+use gateway_futures::FUTURES;
+use methods::{Kind, Method};
 use serde_json::value::RawValue;
 
 use super::fields::suggestion;
@@ -41,22 +43,28 @@ pub(crate) const FUTURES_EVENTS: [&str; 8] = [
 ];
 /// The execution types that spot and futures have in common.
 const SHARED_EXECUTIONS: [&str; 4] = ["NEW", "CANCELED", "TRADE", "EXPIRED"];
-/// The futures paths whose commands place, change or cancel orders.
-const FUTURES_ORDER_PATHS: [&str; 5] = [
-    "/fapi/v1/order",
-    "/fapi/v1/batchOrders",
-    "/fapi/v1/allOpenOrders",
-    "/fapi/v1/algoOrder",
-    "/fapi/v1/algoOpenOrders",
-];
-const PLACING_METHODS: [&str; 3] = ["order.place", "algoOrder.place", "batchOrders.place"];
 /// Paths that clients request although they have no endpoint in the table.
 const OTHER_PATHS: [&str; 5] = ["/sapi/", "/fapi/", "/dapi/", "/eapi/", "/api/v3/userDataStream"];
 /// The methods that FIX messages stand for.
-pub(crate) const FIX_METHODS: &str = "order.place order.cancel order.cancelReplace order.amend.keepPriority \
-    openOrders.cancelAll orderList.cancel orderList.place.oco orderList.place.oto orderList.place.otoco \
-    orderList.place.opo orderList.place.opoco order.status openOrders.status account.rateLimits.orders \
-    exchangeInfo depth ticker.book";
+pub(crate) const FIX_METHODS: &[Method] = &[
+    Method::PlaceOrder,
+    Method::CancelOrder,
+    Method::CancelReplace,
+    Method::AmendOrder,
+    Method::CancelAllOrders,
+    Method::CancelOrderList,
+    Method::PlaceOco,
+    Method::PlaceOto,
+    Method::PlaceOtoco,
+    Method::PlaceOpo,
+    Method::PlaceOpoco,
+    Method::OrderStatus,
+    Method::OpenOrders,
+    Method::OrderRateLimits,
+    Method::ExchangeInfo,
+    Method::Depth,
+    Method::BookTicker,
+];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Target {
@@ -95,8 +103,8 @@ impl Target {
                 )),
             };
         }
-        let is_path = endpoints().any(|it| it.rest.1 == text)
-            || OTHER_PATHS.iter().any(|it| text.starts_with(it));
+        let is_path =
+            paths().any(|path| path == text) || OTHER_PATHS.iter().any(|it| text.starts_with(it));
         match text {
             "trade" => Ok(Target::Trade),
             "opening" => Ok(Target::Opening),
@@ -106,9 +114,9 @@ impl Target {
             "user" => Ok(Target::User(None)),
             "stream" => Ok(Target::Stream("*".to_owned())),
             _ if text.starts_with('/') && is_path => Ok(Target::Path(text.to_owned())),
-            _ if methods().any(|it| it == text) => Ok(Target::Method(text.to_owned())),
+            _ if method_names().any(|name| name == text) => Ok(Target::Method(text.to_owned())),
             _ => {
-                let known = methods().chain(endpoints().map(|it| it.rest.1));
+                let known = method_names().chain(paths());
                 Err(format!(
                     "`on`: no request is named {text:?}{}; use a method of the WebSocket API such as \
                      order.place, a REST path, trade, query, *, connect, user or stream:PATTERN",
@@ -126,18 +134,26 @@ impl Target {
         matches!(self, Target::User(_) | Target::Stream(_))
     }
 
-    /// Returns the endpoints of the table that it covers.
+    /// Returns the endpoints that it covers.
     pub(super) fn endpoints(&self) -> impl Iterator<Item = &'static Endpoint> {
-        endpoints().filter(move |it| self.covers(it))
+        let tables = [&SPOT, &FUTURES].into_iter().filter(|table| match self {
+            Target::Path(path) => table_of(path).scope == table.scope,
+            _ => true,
+        });
+        tables.flat_map(EndpointTable::endpoints).filter(|endpoint| self.covers(endpoint.method))
     }
 
-    fn covers(&self, it: &Endpoint) -> bool {
+    pub(super) fn methods(&self) -> impl Iterator<Item = Method> {
+        self.endpoints().map(|endpoint| endpoint.method)
+    }
+
+    fn covers(&self, method: Method) -> bool {
         match self {
-            Target::Method(method) => without_version(it.method) == method,
-            Target::Path(path) => it.rest.1 == path,
-            Target::Trade => changes_orders(it),
-            Target::Opening => PLACING_METHODS.contains(&it.method),
-            Target::Query => !changes_orders(it),
+            Target::Method(label) => method.label() == label,
+            Target::Path(path) => method.routes().any(|route| route.path == path),
+            Target::Trade => method.kind().changes_orders(),
+            Target::Opening => can_open(method),
+            Target::Query => !method.kind().changes_orders(),
             Target::AnyRequest => true,
             Target::Connect | Target::User(_) | Target::Stream(_) => false,
         }
@@ -148,10 +164,10 @@ impl Target {
         let is_futures = api == LimitScope::Futures;
         let table = if is_futures { &FUTURES } else { &SPOT };
         match self {
-            Target::Method(method) if session_methods().any(|it| it == method) => {
-                !is_futures || method.starts_with("session.") || FUTURES.of_method(method).is_some()
+            Target::Method(label) if session_methods().any(|method| method.label() == label) => {
+                !is_futures || label.starts_with("session.") || FUTURES.of_name(label).is_some()
             }
-            Target::Method(_) => table.endpoints().any(|it| self.covers(it)),
+            Target::Method(_) => table.endpoints().any(|endpoint| self.covers(endpoint.method)),
             Target::Opening => is_futures,
             Target::Path(path) => table_of(path).scope == api,
             Target::User(Some(kind)) => {
@@ -164,14 +180,14 @@ impl Target {
 
     /// Whether it is a method that only a session of the WebSocket API has.
     pub(super) fn is_session_method(&self) -> bool {
-        let has_path = |it: &str| ["start", "ping", "stop"].iter().any(|end| it.ends_with(end));
-        matches!(self, Target::Method(it) if self.endpoints().next().is_none() && !has_path(it))
+        let Target::Method(label) = self else { return false };
+        Method::of_label(label).is_some_and(|method| method.kind() == Kind::Session)
     }
 
     /// Whether FIX has messages that it covers.
     pub(super) fn exists_in_fix(&self) -> bool {
         match self {
-            Target::Method(method) => FIX_METHODS.split(' ').any(|it| it == method),
+            Target::Method(_) => FIX_METHODS.iter().any(|method| self.covers(*method)),
             Target::Path(_) => false,
             Target::User(Some(kind)) => USER_EVENTS[..USER_EVENTS.len() - 3].contains(&&**kind),
             _ => true,
@@ -180,7 +196,7 @@ impl Target {
 
     /// Whether all its requests come without an API key.
     pub(super) fn is_public(&self) -> bool {
-        let mut covered = self.endpoints().peekable();
+        let mut covered = self.methods().peekable();
         covered.peek().is_some() && covered.all(is_public)
     }
 }
@@ -201,38 +217,33 @@ impl fmt::Display for Target {
     }
 }
 
-fn endpoints() -> impl Iterator<Item = &'static Endpoint> {
-    SPOT.endpoints().chain(FUTURES.endpoints())
+/// Returns the endpoints that serve a path.
+pub(crate) fn table_of(path: &str) -> &'static EndpointTable {
+    if gateway_futures::has_path(path) { &FUTURES } else { &SPOT }
 }
 
-fn methods() -> impl Iterator<Item = &'static str> {
-    let of_endpoints = endpoints().map(|it| without_version(it.method));
-    of_endpoints.filter(|it| !it.is_empty()).chain(session_methods())
+/// Returns the names by which a rule can select a method.
+fn method_names() -> impl Iterator<Item = &'static str> {
+    Method::ALL.iter().filter(|method| method.name().is_some()).map(|method| method.label())
 }
 
-/// The names that a lane's record gives to requests. An endpoint without a method is named by its path.
+fn paths() -> impl Iterator<Item = &'static str> {
+    Method::ALL.iter().flat_map(|method| method.routes()).map(|route| route.path)
+}
+
+/// The names that a lane's record gives to requests.
 pub(crate) fn recorded_methods() -> BTreeSet<&'static str> {
-    let paths = endpoints().filter(|it| it.method.is_empty()).map(|it| it.rest.1);
-    methods().chain(paths).chain(["connect"]).collect()
+    Method::ALL.iter().map(|method| method.label()).chain(["connect"]).collect()
 }
 
-/// Returns the name of a method for rules and records, which is the same for all its versions.
-pub(crate) fn without_version(method: &str) -> &str {
-    ["v1/", "v2/", "v3/"].iter().find_map(|it| method.strip_prefix(it)).unwrap_or(method)
+/// Whether a request ignores an API key.
+pub(crate) fn is_public(method: Method) -> bool {
+    matches!(method.kind(), Kind::PriceQuery | Kind::PublicQuery)
 }
 
-/// Whether the endpoint ignores an API key.
-pub(crate) fn is_public(endpoint: &Endpoint) -> bool {
-    endpoint.security == Security::None && !matches!(endpoint.handler, Handler::ListenKey(_))
-}
-
-/// Whether the endpoint places, changes or cancels orders.
-pub(crate) fn changes_orders(endpoint: &Endpoint) -> bool {
-    match endpoint.handler {
-        Handler::Command(_) => !["", "order.test"].contains(&endpoint.method),
-        Handler::Actions(_) => FUTURES_ORDER_PATHS.contains(&endpoint.rest.1),
-        _ => false,
-    }
+/// Whether a request of futures can open a position.
+fn can_open(method: Method) -> bool {
+    matches!(method.kind(), Kind::Place | Kind::PlaceConditional)
 }
 
 /// Whether the text fits the pattern, in which `*` stands for any characters. Letter case is ignored in the
@@ -259,7 +270,10 @@ pub(crate) fn fits(pattern: &str, text: &str) -> bool {
 }
 
 /// Whether a futures request has a new order that is not reduce-only.
-pub(crate) fn opens_position(method: &str, params: &Params<'_>) -> bool {
+pub(crate) fn opens_position(label: &str, params: &Params<'_>) -> bool {
+    if !Method::of_label(label).is_some_and(can_open) {
+        return false;
+    }
     let reduces = |order: &Params<'_>| {
         let is = |name, value| order.get(name).is_some_and(|it| it.eq_ignore_ascii_case(value));
         is("reduceOnly", "true")
@@ -267,9 +281,8 @@ pub(crate) fn opens_position(method: &str, params: &Params<'_>) -> bool {
             || is("positionSide", if is("side", "SELL") { "LONG" } else { "SHORT" })
     };
     let Some(batch) = params.get("batchOrders").map(|it| it.replace(QUOTE_SUBSTITUTE, "\"")) else {
-        return PLACING_METHODS.contains(&method) && !reduces(params);
+        return !reduces(params);
     };
     let orders: Vec<&RawValue> = serde_json::from_str(&batch).unwrap_or_default();
-    PLACING_METHODS.contains(&method)
-        && orders.into_iter().flat_map(Params::of_json).any(|it| !reduces(&it))
+    orders.into_iter().flat_map(Params::of_json).any(|it| !reduces(&it))
 }

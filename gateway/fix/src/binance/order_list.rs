@@ -4,6 +4,7 @@
 use fix::{Field, RejectReason, tag};
 use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
+use methods::Method;
 use protocol::command::LISTED_ORDERS_MAX;
 use protocol::number::parse_decimal;
 use protocol::{OrderKind, OrderListKind};
@@ -69,10 +70,7 @@ pub(super) fn other_of_pair(list: OrderListKind, position: usize) -> Option<usiz
 }
 
 /// Adds the parameters of a NewOrderList. Returns the method of its endpoint.
-pub(super) fn translate<'a>(
-    body: &[Field<'a>],
-    params: &mut Params<'a>,
-) -> Result<&'static str, Reject> {
+pub(super) fn translate<'a>(body: &[Field<'a>], params: &mut Params<'a>) -> Result<Method, Reject> {
     let is_of_order = |tag| ORDER.has(tag) || INSTRUCTION.has(tag);
     let (own, entries) = split_group(body, tag::NO_ORDERS, tag::CL_ORD_ID, is_of_order)?;
     LIST.check(&own)?;
@@ -87,11 +85,11 @@ pub(super) fn translate<'a>(
     params.add("listClientOrderId", value(&own, tag::CL_LIST_ID).unwrap_or(""));
     add_orders(kind, &orders, params)?;
     Ok(match kind {
-        OrderListKind::Oco => "orderList.place.oco",
-        OrderListKind::Oto => "orderList.place.oto",
-        OrderListKind::Otoco => "orderList.place.otoco",
-        OrderListKind::Opo => "orderList.place.opo",
-        OrderListKind::Opoco => "orderList.place.opoco",
+        OrderListKind::Oco => Method::PlaceOco,
+        OrderListKind::Oto => Method::PlaceOto,
+        OrderListKind::Otoco => Method::PlaceOtoco,
+        OrderListKind::Opo => Method::PlaceOpo,
+        OrderListKind::Opoco => Method::PlaceOpoco,
     })
 }
 

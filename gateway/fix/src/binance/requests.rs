@@ -2,6 +2,7 @@
 
 use fix::{Field, msg_type, tag};
 use gateway_binance::params::Params;
+use methods::Method;
 
 use super::layout::Layout;
 use super::new_order::{NewOrder, REQUIRED, order_fields, value};
@@ -69,17 +70,14 @@ impl RequestKind {
     }
 
     /// Checks a message's body. Returns the method of its endpoint, and the parameters.
-    pub(super) fn translate<'a>(
-        self,
-        body: &[Field<'a>],
-    ) -> Result<(&'static str, Params<'a>), Reject> {
+    pub(super) fn translate<'a>(self, body: &[Field<'a>]) -> Result<(Method, Params<'a>), Reject> {
         let check = |layout: Layout| layout.check(body).and_then(|()| field_values::check(body));
         let mut params = Params::with_capacity(body.len() + 1);
         let method = match self {
             RequestKind::NewOrder => {
                 check(NEW_ORDER)?;
                 NewOrder::read(body)?.add_to(&mut params);
-                "order.place"
+                Method::PlaceOrder
             }
             RequestKind::NewList => order_list::translate(body, &mut params)?,
             RequestKind::Cancel => {
@@ -90,30 +88,30 @@ impl RequestKind {
                 check(CANCEL_AND_NEW)?;
                 NewOrder::read(body)?.add_to(&mut params);
                 cancel_before_new(body, &mut params);
-                "order.cancelReplace"
+                Method::CancelReplace
             }
             RequestKind::MassCancel => {
                 check(MASS_CANCEL)?;
                 copy(body, tag::SYMBOL, "symbol", &mut params);
-                "openOrders.cancelAll"
+                Method::CancelAllOrders
             }
             RequestKind::Amend => {
                 check(AMEND)?;
                 identifiers(body, &mut params);
                 copy(body, tag::ORDER_QTY, "newQty", &mut params);
-                "order.amend.keepPriority"
+                Method::AmendOrder
             }
         };
         Ok((method, params))
     }
 }
 
-fn cancel<'a>(body: &[Field<'a>], params: &mut Params<'a>) -> Result<&'static str, Reject> {
+fn cancel<'a>(body: &[Field<'a>], params: &mut Params<'a>) -> Result<Method, Reject> {
     identifiers(body, params);
     restrictions(body, params);
     let first_of = |tags: &[u32]| body.iter().map(|it| it.tag).find(|it| tags.contains(it));
     let Some(of_list) = first_of(&[tag::LIST_ID, tag::ORIG_CL_LIST_ID]) else {
-        return Ok("order.cancel");
+        return Ok(Method::CancelOrder);
     };
     if let Some(of_order) =
         first_of(&[tag::ORDER_ID, tag::ORIG_CL_ORD_ID, tag::CANCEL_RESTRICTIONS])
@@ -123,7 +121,7 @@ fn cancel<'a>(body: &[Field<'a>], params: &mut Params<'a>) -> Result<&'static st
     }
     copy(body, tag::LIST_ID, "orderListId", params);
     copy(body, tag::ORIG_CL_LIST_ID, "listClientOrderId", params);
-    Ok("orderList.cancel")
+    Ok(Method::CancelOrderList)
 }
 
 fn cancel_before_new<'a>(body: &[Field<'a>], params: &mut Params<'a>) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
-use gateway_binance::request::of_method;
+use gateway_binance::request::SPOT;
 use gateway_binance::session_request::{SessionRequest, Timing};
 use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
@@ -428,7 +428,7 @@ impl Active {
         let (method, params) = kind.translate(body)?;
         let (caller, peer) = (self.logon.caller, self.client.peer);
         let request = SessionRequest {
-            endpoint: of_method(method).ok_or_else(unsupported)?,
+            endpoint: SPOT.endpoint(method).ok_or_else(unsupported)?,
             params: &params,
             caller,
             peer,

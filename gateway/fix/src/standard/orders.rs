@@ -6,7 +6,7 @@ use fix::{Message, msg_type, tag};
 use fix_sessions::{Orders, Parameters, Rejection, Request, RequestIds, RequestKind, id_hash};
 use gateway_binance::endpoint::{Call, CommandResult, Endpoint};
 use gateway_binance::params::Params;
-use gateway_binance::request::of_method;
+use gateway_binance::request::SPOT;
 use gateway_binance::session_request::{CommandErrors, Responder, SessionRequest, Timing};
 use gateway_binance::{Expect, ResponseKind, readers};
 use gateway_core::error::ApiError;
@@ -16,6 +16,7 @@ use gateway_core::state::limits::{ClientId, LimitScope};
 use gateway_core::state::{ExecutedCommand, Failure, OrderState, Views};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::{Close, PendingResponse};
+use methods::Method;
 use parking_lot::Mutex;
 use protocol::command::{MassCancel, ModifyOrder, key_permission};
 use protocol::fix_session::FixSessionAction;
@@ -34,13 +35,13 @@ const ORDER_STATUS_WEIGHT: u32 = 4;
 const MASS_STATUS_WEIGHT: u32 = 6;
 
 static MODIFY: Endpoint = Endpoint::command(
-    "order.modify",
+    Method::ModifyOrder,
     &["symbol", "quantity", "newClientOrderId"],
     &["orderId", "origClientOrderId", "price"],
     modify,
 );
 static CANCEL_EVERYTHING: Endpoint =
-    Endpoint::command("openOrders.cancelAll", &[], &[], cancel_everything);
+    Endpoint::command(Method::CancelAllOrders, &[], &[], cancel_everything);
 
 /// The connection of a request, and the state that it is checked against.
 #[derive(Clone, Copy)]
@@ -169,10 +170,10 @@ fn endpoint_of<'a>(
     &Context { shared, views, orders, .. }: &Context<'_>,
 ) -> Result<(&'static Endpoint, Parameters<'a>), Rejection> {
     let (endpoint, parameters) = match kind {
-        RequestKind::New(parameters) => (of_method("order.place"), parameters),
+        RequestKind::New(parameters) => (SPOT.endpoint(Method::PlaceOrder), parameters),
         RequestKind::Cancel(parameters) => {
             orders.check_ids(ids)?;
-            (of_method("order.cancel"), parameters)
+            (SPOT.endpoint(Method::CancelOrder), parameters)
         }
         RequestKind::Modify(parameters, modification) => {
             orders.check_ids(ids)?;
@@ -186,7 +187,7 @@ fn endpoint_of<'a>(
             })?;
             (
                 if symbol.is_some() {
-                    of_method("openOrders.cancelAll")
+                    SPOT.endpoint(Method::CancelAllOrders)
                 } else {
                     Some(&CANCEL_EVERYTHING)
                 },

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use engine::Engine;
 use gateway_binance::endpoint::{Call, Handler};
 use gateway_binance::params::Params;
-use gateway_binance::request::of_method;
+use gateway_binance::request::SPOT as ENDPOINTS;
 use gateway_binance::streams::Name;
 use gateway_binance::streams::Streams;
 use gateway_core::error::ApiError;
@@ -63,7 +63,7 @@ impl Gateway {
     }
 
     pub(super) fn snapshot(&self, symbol: &str, is_socket: bool) -> Result<Value, ApiError> {
-        let Handler::Snapshot(handler) = of_method("depth.orders").unwrap().handler else {
+        let Handler::Snapshot(handler) = ENDPOINTS.of_name("depth.orders").unwrap().handler else {
             panic!("not a snapshot")
         };
         let query = format!("symbol={symbol}");

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use gateway_binance::request::of_method;
+use gateway_binance::request::SPOT as ENDPOINTS;
 use protocol::random::Random;
 use serde_json::{Value, json};
 
@@ -119,16 +119,25 @@ impl Account {
 
     /// Sends a request in SBE. A REST response gets the shape of one of the WebSocket API.
     fn call_sbe(&mut self, method: &str, params: &Value, is_rest: bool) -> Value {
-        let Some(endpoint) = of_method(method).filter(|_| is_rest) else {
+        let Some(endpoint) = ENDPOINTS.of_name(method).filter(|_| is_rest) else {
             return call(&mut self.sbe, method, params);
         };
         let text = |it: &Value| it.as_str().map_or_else(|| it.to_string(), str::to_owned);
         let pairs: Vec<_> =
             params.as_object().unwrap().iter().map(|it| (it.0, text(it.1))).collect();
         let pairs: Vec<_> = pairs.iter().map(|it| (it.0.as_str(), it.1.as_str())).collect();
-        let target = format!("{}?{}", endpoint.rest.1, self.rest.signed(&pairs, now_ms()));
+        let target = format!(
+            "{}?{}",
+            endpoint.method.spot_route().unwrap().path,
+            self.rest.signed(&pairs, now_ms())
+        );
         let headers = [SBE_HEADERS[0], SBE_HEADERS[1], ("X-MBX-APIKEY", &self.rest.key)];
-        let reply = self.rest.http.request(endpoint.rest.0.as_str(), &target, &headers, "");
+        let reply = self.rest.http.request(
+            endpoint.method.spot_route().unwrap().verb,
+            &target,
+            &headers,
+            "",
+        );
         json!({ "status": reply.status, if reply.status == 200 { "result" } else { "error" }: reply.sbe() })
     }
 
@@ -142,7 +151,7 @@ impl Account {
 
 fn call(socket: &mut Socket, method: &str, params: &Value) -> Value {
     let mut params = params.clone();
-    if of_method(method).is_some() {
+    if ENDPOINTS.of_name(method).is_some() {
         (params["timestamp"], params["recvWindow"]) = (now_ms().into(), 60_000.into());
     }
     let mut response = socket.call(method, &params);
