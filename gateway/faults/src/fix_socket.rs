@@ -17,6 +17,8 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use fix::Message;
+use gateway_binance::params::Params;
 use gateway_core::state::limits::PeerId;
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::outbox::Outbox;
@@ -30,6 +32,9 @@ use crate::rule::types::{Cut, Executed, Via};
 use logon::Logon;
 use requests::FixRequest;
 
+/// The dialects' own translation of an order message to the parameters of REST. The flag is set for standard FIX.
+pub type TranslateOrder = for<'a> fn(&Message<'a>, bool) -> Params<'a>;
+
 /// Stands between one FIX connection and its session. The connection has one only if fault injection is enabled.
 ///
 /// It wakes the connection with [`Outbox::interrupt`] when it becomes engaged or has something to do.
@@ -37,6 +42,7 @@ pub struct FixInterceptor {
     connection: Arc<Connection>,
     peer: PeerId,
     port: FixPort,
+    translate_order: TranslateOrder,
     /// `None` before the first message.
     logon: Option<Logon>,
     /// A rule has rejected the Logon, so the session gets nothing.
@@ -95,6 +101,7 @@ impl FixInterceptor {
         peer: &Peer,
         port: FixPort,
         outbox: &Arc<Outbox>,
+        translate_order: TranslateOrder,
     ) -> FixInterceptor {
         let connection = faults.add_connection(faults.client(peer, Via::Fix, true));
         let woken = Arc::downgrade(outbox);
@@ -104,6 +111,7 @@ impl FixInterceptor {
             connection,
             peer: peer.id(),
             port,
+            translate_order,
             logon: None,
             is_rejected: false,
             subscriptions: HashMap::new(),

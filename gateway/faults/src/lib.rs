@@ -30,7 +30,7 @@ mod state;
 
 pub use admin::handle_admin;
 pub use faults::{Faults, LaneListeners, ServeLane, Settings};
-pub use fix_socket::FixInterceptor;
+pub use fix_socket::{FixInterceptor, TranslateOrder};
 pub use http::{Disconnect, handle_http, is_intercepted};
 pub use lane::FixPort;
 pub use latency::{OrderLatency, parse_latency};

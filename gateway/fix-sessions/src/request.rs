@@ -90,6 +90,23 @@ pub struct Modification {
 }
 
 impl Modification {
+    /// Returns the parameters of the same change as an `order.cancelReplace`, which is how fault rules see it.
+    pub fn as_cancel_replace<'a>(&self, mut parameters: Parameters<'a>) -> Parameters<'a> {
+        for (name, _) in &mut parameters {
+            *name = match *name {
+                "orderId" => "cancelOrderId",
+                "origClientOrderId" => "cancelOrigClientOrderId",
+                other => other,
+            };
+        }
+        parameters.push(("side", self.side.as_str().into()));
+        parameters.push(("type", self.kind.as_str().into()));
+        if self.kind.is_limit() && self.kind != OrderKind::LimitMaker {
+            parameters.push(("timeInForce", self.time_in_force.as_str().into()));
+        }
+        parameters
+    }
+
     /// Checks that only the price and the quantity differ from the order. That is `None` if it is unknown.
     pub fn check(&self, order: Option<&Order>) -> Result<(), Rejection> {
         let Some(order) = order else {

@@ -31,6 +31,7 @@ use crate::framing::FRAMING;
 use crate::input::Input;
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
+use crate::translation::order_params;
 use crate::{Role, dialect, session_log};
 
 /// The maximum number of reads while waiting for a client to close, in case it keeps sending.
@@ -121,7 +122,8 @@ impl<'a> Task<'a> {
             gateway,
             placement: &peer.placement,
             fairness,
-            interceptor: faults.map(|it| FixInterceptor::new(it, peer, role.port(), &outbox)),
+            interceptor: faults
+                .map(|it| FixInterceptor::new(it, peer, role.port(), &outbox, order_params)),
             held_until: None,
             client: Client {
                 role,

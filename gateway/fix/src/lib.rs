@@ -17,6 +17,7 @@ mod role;
 pub mod session;
 mod session_log;
 mod standard;
+mod translation;
 
 pub use connection::accept;
 pub use dialect::Fix;

@@ -53,7 +53,8 @@ impl FixInterceptor {
                 .for_each(|it| self.connection.identify(&core.state.accounts, it, Some(None)));
         }
         let fix = FixRequest::read(&message).filter(|it| is_first == (it.method == CONNECT))?;
-        let params = to_raw_value(&fix.params(&message, logon)).ok()?;
+        let of_order = (self.translate_order)(&message, logon.is_standard);
+        let params = to_raw_value(&fix.params(&message, logon, &of_order)).ok()?;
         let incoming = Incoming {
             client: self.connection.client.clone(),
             peer: self.peer,

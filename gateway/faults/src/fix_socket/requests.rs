@@ -1,10 +1,11 @@
 //! FIX requests as the methods and parameters of the WebSocket API, and the messages that respond to them.
 
 use fix::{Message, msg_type, tag};
-use methods::Method;
+use gateway_binance::params::Params;
+use methods::{Kind, Method};
 use serde_json::{Map, Value};
 
-use super::fields::{is_resent, seq_num, side, text};
+use super::fields::{is_resent, seq_num, text};
 use super::logon::Logon;
 use crate::request::CONNECT;
 use crate::rule::types::{Action, Executed};
@@ -118,8 +119,14 @@ impl FixRequest {
         }
     }
 
-    /// Returns its parameters as a JSON object. Keys, secrets and signatures are left out.
-    pub(super) fn params(&self, message: &Message<'_>, logon: &Logon) -> Value {
+    /// Returns its parameters as a JSON object. `of_order` are those that its dialect has translated. Keys, secrets
+    /// and signatures are left out.
+    pub(super) fn params(
+        &self,
+        message: &Message<'_>,
+        logon: &Logon,
+        of_order: &Params<'_>,
+    ) -> Value {
         let mut params = Map::new();
         let mut add = |name: &str, value: &str| {
             if !value.is_empty() {
@@ -128,15 +135,14 @@ impl FixRequest {
         };
         add("msgType", &self.msg_type);
         add("msgSeqNum", text(message, tag::MSG_SEQ_NUM));
-        for (tag, name) in self.param_names() {
+        for (tag, name) in self.identifying_tags() {
             add(name, text(message, *tag));
+        }
+        for (name, value) in of_order.pairs() {
+            add(name, value);
         }
         if self.method == CONNECT && logon.has_reports {
             add("userData", "true");
-        }
-        if matches!(self.method, "order.place" | "order.cancelReplace") {
-            add("side", side(message));
-            add("type", order_type(message));
         }
         if let Some(window) = window(message, logon) {
             let sent = message.time(tag::SENDING_TIME).ok().flatten().unwrap_or_default();
@@ -146,36 +152,33 @@ impl FixRequest {
         params.into()
     }
 
-    fn param_names(&self) -> impl Iterator<Item = &'static (u32, &'static str)> {
+    /// Returns the tags that identify it, with their names. A message has these even if its dialect rejects it.
+    fn identifying_tags(&self) -> impl Iterator<Item = &'static (u32, &'static str)> {
         const COMMON: &[(u32, &str)] = &[(tag::SYMBOL, "symbol"), (tag::POSS_DUP_FLAG, "possDup")];
-        const TERMS: &[(u32, &str)] = &[
-            (tag::CL_ORD_ID, "newClientOrderId"),
-            (tag::ORDER_QTY, "quantity"),
-            (tag::CASH_ORDER_QTY, "quoteOrderQty"),
-            (tag::PRICE, "price"),
-        ];
-        let (terms, own): (_, &[(u32, &str)]) = match self.method {
-            CONNECT => (&[][..], &[(tag::SENDER_COMP_ID, "senderCompId")]),
-            RESEND => (&[], &[(tag::BEGIN_SEQ_NO, "beginSeqNo"), (tag::END_SEQ_NO, "endSeqNo")]),
-            "order.cancelReplace" => (
-                TERMS,
-                &[
-                    (tag::ORDER_ID, "cancelOrderId"),
-                    (tag::ORIG_CL_ORD_ID, "cancelOrigClientOrderId"),
-                ],
-            ),
-            "order.status" => {
-                (&[], &[(tag::ORDER_ID, "orderId"), (tag::CL_ORD_ID, "origClientOrderId")])
+        let own: &[(u32, &str)] = match (self.method, Method::of_label(self.method)) {
+            (CONNECT, _) => &[(tag::SENDER_COMP_ID, "senderCompId")],
+            (RESEND, _) => &[(tag::BEGIN_SEQ_NO, "beginSeqNo"), (tag::END_SEQ_NO, "endSeqNo")],
+            (_, Some(Method::CancelReplace)) => &[
+                (tag::CL_ORD_ID, "newClientOrderId"),
+                (tag::ORDER_ID, "cancelOrderId"),
+                (tag::ORIG_CL_ORD_ID, "cancelOrigClientOrderId"),
+            ],
+            (_, Some(Method::OrderStatus)) => {
+                &[(tag::ORDER_ID, "orderId"), (tag::CL_ORD_ID, "origClientOrderId")]
             }
-            "orderList.cancel" => {
-                (&[], &[(tag::LIST_ID, "orderListId"), (tag::ORIG_CL_LIST_ID, "listClientOrderId")])
+            (_, Some(Method::CancelOrderList)) => {
+                &[(tag::LIST_ID, "orderListId"), (tag::ORIG_CL_LIST_ID, "listClientOrderId")]
             }
-            list if list.starts_with("orderList") => {
-                (&[], &[(tag::CL_LIST_ID, "listClientOrderId")])
+            (_, Some(method)) if method.kind() == Kind::PlaceList => {
+                &[(tag::CL_LIST_ID, "listClientOrderId")]
             }
-            _ => (TERMS, &[(tag::ORDER_ID, "orderId"), (tag::ORIG_CL_ORD_ID, "origClientOrderId")]),
+            _ => &[
+                (tag::CL_ORD_ID, "newClientOrderId"),
+                (tag::ORDER_ID, "orderId"),
+                (tag::ORIG_CL_ORD_ID, "origClientOrderId"),
+            ],
         };
-        COMMON.iter().chain(terms).chain(own)
+        COMMON.iter().chain(own)
     }
 
     /// Returns the part that a message of the server has in its response, if any.
@@ -276,14 +279,4 @@ pub(super) fn book_stream(message: &Message<'_>) -> Option<&'static str> {
     let is_for_book = message.all(tag::MD_ENTRY_TYPE).any(|it| it != b"2");
     is_for_book
         .then(|| if text(message, tag::MARKET_DEPTH) == "1" { "bookTicker" } else { "depth" })
-}
-
-/// Stop and pegged orders have none, because their JSON types depend on more than OrdType.
-fn order_type(message: &Message<'_>) -> &'static str {
-    match (text(message, tag::ORD_TYPE), text(message, tag::EXEC_INST)) {
-        ("1", _) => "MARKET",
-        ("2", "6") => "LIMIT_MAKER",
-        ("2", _) => "LIMIT",
-        _ => "",
-    }
 }

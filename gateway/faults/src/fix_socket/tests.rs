@@ -107,7 +107,7 @@ fn an_action_is_allowed_only_where_it_has_an_effect() {
 #[test]
 fn a_logon_is_recorded_without_its_secrets() {
     let bytes = message("A|553=key|554=secret|95=3|96=abc");
-    let params = request("A").params(&Message::parse(&bytes), &logon(true));
+    let params = request("A").params(&Message::parse(&bytes), &logon(true), &Default::default());
     let expected =
         json!({ "msgType": "A", "msgSeqNum": "7", "senderCompId": "A", "userData": "true" });
     assert_eq!(params, expected);

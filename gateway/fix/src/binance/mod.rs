@@ -23,6 +23,7 @@ pub mod testing;
 mod tests;
 
 pub(crate) use api::BinanceFix;
+pub(crate) use requests::order_params;
 pub use sender::Sender;
 pub use session::BinanceSession;
 

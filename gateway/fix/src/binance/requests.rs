@@ -1,10 +1,10 @@
 //! The translation of order entry messages to the endpoints and parameters of REST.
 
-use fix::{Field, msg_type, tag};
+use fix::{Field, Message, msg_type, tag};
 use gateway_binance::params::Params;
 use methods::Method;
 
-use super::layout::Layout;
+use super::layout::{self, Layout};
 use super::new_order::{NewOrder, REQUIRED, order_fields, value};
 use super::reject::Reject;
 use super::{field_values, order_list};
@@ -104,6 +104,13 @@ impl RequestKind {
         };
         Ok((method, params))
     }
+}
+
+/// Returns the parameters of an order message, or `None` if it is another message or is not valid.
+pub(crate) fn order_params<'a>(message: &Message<'a>) -> Option<Params<'a>> {
+    let kind = RequestKind::of(message.msg_type())?;
+    let (_, params) = kind.translate(layout::body(message).ok()?).ok()?;
+    Some(params)
 }
 
 fn cancel<'a>(body: &[Field<'a>], params: &mut Params<'a>) -> Result<Method, Reject> {

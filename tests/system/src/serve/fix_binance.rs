@@ -16,7 +16,7 @@ use super::markets::recorded::market;
 const SYMBOL: &str = "LTCUSDT";
 const TRIGGER: &str = "1100=4|1101=1|1107=2";
 
-fn demo(folder: &Path) -> Setting {
+pub(super) fn demo(folder: &Path) -> Setting {
     Setting::demo(folder).with(&["--no-bots"]).set("demo.extras", "fix")
 }
 

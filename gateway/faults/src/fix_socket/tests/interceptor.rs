@@ -66,7 +66,10 @@ impl Wire {
             security: Security::Plain,
             fairness: Arc::new(fairness()),
         };
-        let interceptor = FixInterceptor::new(&faults, &peer, FixPort::OrderEntry, &outbox);
+        let interceptor =
+            FixInterceptor::new(&faults, &peer, FixPort::OrderEntry, &outbox, |_, _| {
+                Default::default()
+            });
         let mut wire = Wire { dialect, faults, interceptor, number: 0, _folder: folder };
         wire.client_sends("A|25000=5000|553=key");
         assert_eq!(wire.session_sends(&["A|108=30|25037=id"]), "A:1");

@@ -2,6 +2,7 @@
 
 mod events;
 mod futures;
+mod protocols;
 mod requests;
 mod rules;
 mod support;
