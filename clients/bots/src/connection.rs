@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
-use sdk::{Credentials, Endpoint, shown, unix_ms};
+use sdk::{Credentials, Endpoint, Rejection, unix_ms};
 use tls::Stream;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -28,8 +28,8 @@ pub(crate) enum ConnectionError {
     #[error("no response in time")]
     Timeout,
     /// A setup request was rejected.
-    #[error("{method} rejected: {response}")]
-    Rejected { method: &'static str, response: String },
+    #[error(transparent)]
+    Rejected(Rejection),
     /// A status of 500 or more: the outcome of the request is unknown.
     #[error("status {status}: outcome unknown")]
     UnknownOutcome { status: u16 },
@@ -128,7 +128,7 @@ impl Connection {
             timeout(TIMEOUT, response).await.map_err(|_| ConnectionError::Timeout)??;
         match status {
             200 => Ok(response),
-            _ => Err(ConnectionError::Rejected { method, response: shown(response.as_bytes()) }),
+            _ => Err(ConnectionError::Rejected(Rejection::of(method, response.as_bytes()))),
         }
     }
 

@@ -125,9 +125,7 @@ impl FuturesBot<'_> {
                     Role::Taker => self.take(&mut connection, book).await,
                 };
                 match outcome {
-                    Err(ConnectionError::Rejected { .. }) => {
-                        tokio::time::sleep(REJECTION_PAUSE).await
-                    }
+                    Err(ConnectionError::Rejected(_)) => tokio::time::sleep(REJECTION_PAUSE).await,
                     outcome => outcome?,
                 }
             }
@@ -168,7 +166,7 @@ impl FuturesBot<'_> {
             book.quotes.retain(|it| it.id != id);
             match book.call(connection, "order.cancel", json!({ "orderId": id })).await {
                 // It was filled meanwhile.
-                Err(ConnectionError::Rejected { .. }) => {}
+                Err(ConnectionError::Rejected(_)) => {}
                 outcome => drop(outcome?),
             }
         }
@@ -226,9 +224,10 @@ impl FuturesBot<'_> {
                 let orders = it.json().unwrap_or_default();
                 Ok(orders.as_array().into_iter().flatten().filter_map(Quote::from_order).collect())
             }
-            Ok(Ok(it)) => {
-                Err(ConnectionError::Rejected { method: "openOrders", response: it.text() })
-            }
+            Ok(Ok(it)) => Err(ConnectionError::Rejected(sdk::Rejection::of(
+                "openOrders",
+                it.text().as_bytes(),
+            ))),
             _ => Err(ConnectionError::Closed),
         }
     }
@@ -269,9 +268,7 @@ impl<'a> Book<'a> {
                 Ok(response.get_mut("result").map(Value::take).unwrap_or_default())
             }
             // The order may exist, so the bot starts again.
-            Err(ConnectionError::Rejected { response, .. })
-                if response.contains("\"status\":5") =>
-            {
+            Err(ConnectionError::Rejected(rejection)) if rejection.status >= 500 => {
                 Err(ConnectionError::UnknownOutcome { status: 503 })
             }
             Err(error) => Err(error),
@@ -303,7 +300,7 @@ impl<'a> Book<'a> {
             while let Some(id) = self.best(side) {
                 let order =
                     match self.call(connection, "order.status", json!({ "orderId": id })).await {
-                        Err(ConnectionError::Rejected { .. }) => return Ok(false),
+                        Err(ConnectionError::Rejected(_)) => return Ok(false),
                         order => order?,
                     };
                 match order["status"].as_str() {

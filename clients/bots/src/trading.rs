@@ -401,7 +401,11 @@ async fn cancel(
     parameters: &Value,
 ) -> Result<(), ConnectionError> {
     match connection.call(method, &parameters.to_string()).await {
-        Err(ConnectionError::Rejected { response, .. }) if response.contains("-2011") => Ok(()),
+        Err(ConnectionError::Rejected(rejection))
+            if rejection.code == Some(sdk::Rejection::UNKNOWN_ORDER) =>
+        {
+            Ok(())
+        }
         result => result.map(drop),
     }
 }

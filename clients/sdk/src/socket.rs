@@ -14,15 +14,13 @@ use tungstenite::{HandshakeError, Message, WebSocket};
 
 use crate::credentials::{Credentials, unix_ms};
 use crate::endpoint::{Endpoint, UrlError};
+use crate::rejection::Rejection;
 
 /// The path of the WebSocket API, with the option that omits rate limits from responses.
 pub const API_PATH: &str = "/ws-api/v3?returnRateLimits=false";
 
 /// tungstenite clears this many bytes before each read, so a larger buffer adds latency.
 const READ_BUFFER_BYTES: usize = 8 << 10;
-/// The maximum length of a response that an error quotes.
-const RESPONSE_SHOWN_MAX: usize = 300;
-
 #[derive(Debug, thiserror::Error)]
 pub enum SocketError {
     #[error(transparent)]
@@ -38,8 +36,8 @@ pub enum SocketError {
     /// The server broke the WebSocket protocol, or sent a message that cannot be decoded.
     #[error("{0}")]
     Malformed(String),
-    #[error("{method} rejected: {response}")]
-    Rejected { method: String, response: String },
+    #[error(transparent)]
+    Rejected(Rejection),
 }
 
 impl From<Error> for SocketError {
@@ -101,10 +99,7 @@ impl Socket {
         let id = self.queue(method, params)?;
         match self.wait_for(id)? {
             (mut response, _) if response["status"] == 200 => Ok(response["result"].take()),
-            (_, sent) => Err(SocketError::Rejected {
-                method: method.to_owned(),
-                response: shown(&sent.into_data()),
-            }),
+            (_, sent) => Err(SocketError::Rejected(Rejection::of(method, &sent.into_data()))),
         }
     }
 
@@ -191,11 +186,6 @@ fn timed_out() -> SocketError {
 
 pub fn is_timeout(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut)
-}
-
-/// The beginning of a response, for an error message.
-pub fn shown(response: &[u8]) -> String {
-    String::from_utf8_lossy(response.get(..RESPONSE_SHOWN_MAX).unwrap_or(response)).into_owned()
 }
 
 /// A symbol as JSON text with its quotes.

@@ -106,12 +106,13 @@ impl<'a> Params<'a> {
 
     /// Parses the `params` object of a WebSocket API request.
     pub fn of_json(json: &'a RawValue) -> Result<Params<'a>, ApiError> {
-        let params: Result<Params<'a>, _> = serde_json::from_str(json.get());
-        let params = params.map_err(|error| {
-            let is_duplicate = error.to_string().starts_with(DUPLICATE);
-            ApiError::new(-1101, if is_duplicate { DUPLICATE } else { "Invalid 'params'." })
-        });
-        params?.bounded()
+        let mut has_duplicate = false;
+        let visitor = ParamsVisitor { has_duplicate: &mut has_duplicate };
+        match serde_json::Deserializer::from_str(json.get()).deserialize_map(visitor) {
+            Ok(params) => params.bounded(),
+            Err(_) if has_duplicate => Err(ApiError::new(-1101, DUPLICATE)),
+            Err(_) => Err(ApiError::new(-1101, "Invalid 'params'.")),
+        }
     }
 
     /// The fast path of `of_json` for an object of the usual shape. After an error, `serde_json` must parse it.
@@ -292,30 +293,31 @@ impl<'a> Params<'a> {
 
 const DUPLICATE: &str = "Duplicate values for a parameter detected.";
 
-impl<'de: 'a, 'a> Deserialize<'de> for Params<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Params<'a>, D::Error> {
-        struct Fields;
-        impl<'de> Visitor<'de> for Fields {
-            type Value = Params<'de>;
+/// Reads a JSON object of parameters.
+struct ParamsVisitor<'a> {
+    /// Set if the visitor fails because a name is repeated.
+    has_duplicate: &'a mut bool,
+}
 
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object of parameters")
-            }
+impl<'de> Visitor<'de> for ParamsVisitor<'_> {
+    type Value = Params<'de>;
 
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Params<'de>, A::Error> {
-                let mut params = Params { entries: Vec::with_capacity(16), ..Params::default() };
-                while let Some(Name(name)) = map.next_key()? {
-                    let raw: &'de RawValue = map.next_value()?;
-                    if params.entries.iter().any(|it| it.name == name) {
-                        return Err(serde::de::Error::custom(DUPLICATE));
-                    }
-                    let value = unquote(raw.get()).map_err(serde::de::Error::custom)?;
-                    params.push(name, value, raw.get() == "null");
-                }
-                Ok(params)
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object of parameters")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Params<'de>, A::Error> {
+        let mut params = Params::with_capacity(16);
+        while let Some(Name(name)) = map.next_key()? {
+            let raw: &'de RawValue = map.next_value()?;
+            if params.entries.iter().any(|entry| entry.name == name) {
+                *self.has_duplicate = true;
+                return Err(serde::de::Error::custom(DUPLICATE));
             }
+            let value = unquote(raw.get()).map_err(serde::de::Error::custom)?;
+            params.push(name, value, raw.get() == "null");
         }
-        deserializer.deserialize_map(Fields)
+        Ok(params)
     }
 }
 

@@ -22,6 +22,8 @@ pub struct ApiError {
     pub data: Option<String>,
     /// Seconds for the header `Retry-After`.
     pub retry_after: Option<u64>,
+    /// The parameter that it is about. FIX reports the tag of that parameter.
+    pub parameter: Option<Box<str>>,
 }
 
 impl ApiError {
@@ -33,11 +35,23 @@ impl ApiError {
             -1007 => 504,
             _ => 400,
         };
-        ApiError { status, code, message: message.into(), data: None, retry_after: None }
+        ApiError {
+            status,
+            code,
+            message: message.into(),
+            data: None,
+            retry_after: None,
+            parameter: None,
+        }
     }
 
     pub fn with_data(mut self, data: String) -> ApiError {
         self.data = Some(data);
+        self
+    }
+
+    pub fn with_parameter(mut self, name: &str) -> ApiError {
+        self.parameter = Some(name.into());
         self
     }
 
@@ -82,38 +96,41 @@ impl ApiError {
     pub fn mandatory(name: &str) -> ApiError {
         let text =
             format!("Mandatory parameter '{name}' was not sent, was empty/null, or malformed.");
-        ApiError::new(-1102, text)
+        ApiError::new(-1102, text).with_parameter(name)
     }
 
     pub fn either(first: &str, second: &str) -> ApiError {
         let text = format!("Param '{first}' or '{second}' must be sent, but both were empty/null!");
-        ApiError::new(-1102, text)
+        ApiError::new(-1102, text).with_parameter(first)
     }
 
     pub fn illegal(name: &str, range: &str) -> ApiError {
         let text =
             format!("Illegal characters found in parameter '{name}'; legal range is '{range}'.");
-        ApiError::new(-1100, text)
+        ApiError::new(-1100, text).with_parameter(name)
     }
 
     pub fn empty(name: &str) -> ApiError {
-        ApiError::new(-1105, format!("Parameter '{name}' was empty."))
+        ApiError::new(-1105, format!("Parameter '{name}' was empty.")).with_parameter(name)
     }
 
     pub fn not_required(name: &str) -> ApiError {
         ApiError::new(-1106, format!("Parameter '{name}' sent when not required."))
+            .with_parameter(name)
     }
 
     pub fn too_precise(name: &str) -> ApiError {
         ApiError::new(-1111, format!("Parameter '{name}' has too much precision."))
+            .with_parameter(name)
     }
 
     pub fn overflow(name: &str) -> ApiError {
-        ApiError::new(-1018, format!("Parameter '{name}' overflowed."))
+        ApiError::new(-1018, format!("Parameter '{name}' overflowed.")).with_parameter(name)
     }
 
     pub fn invalid(name: &str) -> ApiError {
         ApiError::new(-1130, format!("Data sent for parameter '{name}' is not valid."))
+            .with_parameter(name)
     }
 
     pub fn bad_combination() -> ApiError {
@@ -125,7 +142,7 @@ impl ApiError {
             "Combination of optional fields invalid. \
              Recommendation: '{first}' and '{second}' must both be sent."
         );
-        ApiError::new(-1128, text)
+        ApiError::new(-1128, text).with_parameter(first)
     }
 
     pub fn too_many(expected: usize, sent: usize) -> ApiError {

@@ -20,7 +20,7 @@ use async_nats::{Client, ConnectErrorKind, ConnectOptions, Event};
 
 use crate::Options;
 use crate::address::{Login, Server};
-use crate::error::FanoutError;
+use crate::error::{FanoutError, tls_advice, tls_cause};
 use crate::position::{Id, StoredPosition};
 use crate::window::Message;
 
@@ -93,11 +93,9 @@ impl Connection {
             ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => {
                 FanoutError::LoginRejected { server: server.to_string() }
             }
-            ConnectErrorKind::Tls => {
-                FanoutError::Tls { server: server.to_string(), why: error.to_string() }
-            }
-            _ if error.to_string().contains("certificate") => {
-                FanoutError::Tls { server: server.to_string(), why: error.to_string() }
+            kind if kind == ConnectErrorKind::Tls || tls_cause(&error).is_some() => {
+                let next = tls_advice(tls_cause(&error));
+                FanoutError::Tls { server: server.to_string(), why: error.to_string(), next }
             }
             _ => FanoutError::Unreachable { server: server.to_string(), why: error.to_string() },
         })?;

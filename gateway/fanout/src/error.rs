@@ -1,13 +1,18 @@
 //! Errors in publishing to JetStream. Each message names the cause and the next step.
 
+use std::error::Error;
+use std::io;
+
+use async_nats::rustls::{self, CertificateError};
+
 /// The reason why publishing is interrupted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum FanoutError {
     /// The connection failed or was lost.
     #[error("no connection to NATS at {server} ({why}): {}", connection_advice(.why))]
     Unreachable { server: String, why: String },
-    #[error("no TLS with NATS at {server} ({why}): {}", tls_advice(.why))]
-    Tls { server: String, why: String },
+    #[error("no TLS with NATS at {server} ({why}): {next}")]
+    Tls { server: String, why: String, next: &'static str },
     /// The server is reachable, but the stream has no leader or was deleted.
     #[error(
         "stream {stream} does not respond ({why}), as during a leader election: if this lasts, \
@@ -75,16 +80,30 @@ fn connection_advice(why: &str) -> &'static str {
     }
 }
 
-fn tls_advice(why: &str) -> &'static str {
-    match why.to_lowercase() {
-        why if why.contains("not valid for") => {
+/// Finds the failure of TLS among the causes of an error.
+pub(crate) fn tls_cause<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
+    if let Some(cause) = error.downcast_ref() {
+        return Some(cause);
+    }
+    // The `source` of an I/O error skips the error that it wraps.
+    match error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
+        Some(wrapped) => tls_cause(wrapped),
+        None => tls_cause(error.source()?),
+    }
+}
+
+pub(crate) fn tls_advice(cause: Option<&rustls::Error>) -> &'static str {
+    let Some(rustls::Error::InvalidCertificate(fault)) = cause else {
+        return "check the server's TLS settings, and the scheme in fanout.url";
+    };
+    match fault {
+        CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
             "put a host name that its certificate has in fanout.url"
         }
-        why if why.contains("expired") => "renew its certificate",
-        why if why.contains("peer certificate") => {
-            "name the certificate of its issuer in fanout.certificates"
+        CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
+            "renew its certificate"
         }
-        _ => "check the server's TLS settings, and the scheme in fanout.url",
+        _ => "name the certificate of its issuer in fanout.certificates",
     }
 }
 

@@ -10,6 +10,9 @@ pub enum Error {
     /// The database rejects the operation for a permanent reason.
     #[error("{database}: {cause}")]
     Rejected { database: String, cause: String },
+    /// A query of a user would write.
+    #[error("{database}: {cause}")]
+    ReadOnly { database: String, cause: String },
     /// The login or a permission is denied. At first that is a mistake, but after a success it is often
     /// transient.
     #[error("{database}: {cause}")]

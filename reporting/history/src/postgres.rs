@@ -133,7 +133,11 @@ impl Postgres {
     fn query_error(&self, error: &Cause) -> Error {
         let cause = error.as_db_error().map(|it| it.message().to_owned());
         let cause = cause.unwrap_or_else(|| error.to_string());
-        Error::Rejected { database: self.name.clone(), cause }
+        let database = self.name.clone();
+        if error.code() == Some(&tokio_postgres::error::SqlState::READ_ONLY_SQL_TRANSACTION) {
+            return Error::ReadOnly { database, cause };
+        }
+        Error::Rejected { database, cause }
     }
 
     fn read_version(&mut self) -> Result<u32, Error> {

@@ -17,7 +17,7 @@ use crate::requests::{FileTail, Requests};
 const TRADERS_PER_NODE: usize = 2;
 
 /// A node with a wrong clock rejects a logon with this code.
-const WRONG_TIMESTAMP: &str = "-1021";
+const WRONG_TIMESTAMP: i64 = -1021;
 /// A trader that was rejected for its timestamp starts again after this time.
 const RESTART_PAUSE: Duration = Duration::from_millis(250);
 
@@ -129,8 +129,8 @@ fn keep_trading(
     let mut options = enlist().map_err(AuditedTraderError::File)?;
     loop {
         match trade(options.clone(), stop) {
-            Err(AuditedTraderError::Rejected(error))
-                if error.to_string().contains(WRONG_TIMESTAMP) => {}
+            Err(AuditedTraderError::Rejected(sdk::SocketError::Rejected(rejection)))
+                if rejection.code == Some(WRONG_TIMESTAMP) => {}
             ended => return ended,
         }
         if options.file.metadata().map_err(AuditedTraderError::File)?.len() > 0 {

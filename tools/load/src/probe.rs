@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-use sdk::{Credentials, Message, Socket, SocketError, is_timeout, shown, symbol_json, unix_ms};
+use sdk::{Credentials, Message, Rejection, Socket, SocketError, is_timeout, symbol_json, unix_ms};
 
 use crate::flow::LoadSymbol;
 use crate::latency::{Latencies, Percentiles, PercentilesHeading};
@@ -144,10 +144,7 @@ impl Probe {
                 Some(head) if head.id != id => {}
                 None if scan::is_event(&message) => {}
                 _ => {
-                    return Err(SocketError::Rejected {
-                        method: method.to_owned(),
-                        response: shown(&message),
-                    });
+                    return Err(SocketError::Rejected(Rejection::of(method, &message)));
                 }
             }
         }

@@ -3,7 +3,7 @@
 use std::io::{self, Read};
 use std::time::Duration;
 
-use sdk::{API_PATH, Credentials, Socket, SocketError, shown, unix_ms};
+use sdk::{API_PATH, Credentials, Rejection, Socket, SocketError, shown, unix_ms};
 use serde_json::json;
 use tls::client::BlockingStream;
 use websocket::{Decoder, InvalidFrame, Message, ReadBuffer, Role};
@@ -59,7 +59,11 @@ pub fn log_on(ws: &str, key: &Credentials, timeout: Duration) -> Result<Socket, 
 pub(crate) fn cancel_all(socket: &mut Socket, symbol: &str) -> Result<(), SocketError> {
     match socket.call("openOrders.cancelAll", &json!({ "symbol": symbol, "timestamp": unix_ms() }))
     {
-        Err(SocketError::Rejected { response, .. }) if response.contains("-2011") => Ok(()),
+        Err(SocketError::Rejected(rejection))
+            if rejection.code == Some(Rejection::UNKNOWN_ORDER) =>
+        {
+            Ok(())
+        }
         result => result.map(drop),
     }
 }

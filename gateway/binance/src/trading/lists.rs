@@ -260,7 +260,7 @@ fn paid_side(reader: &Reader<'_>) -> Result<Side, ApiError> {
     match reader.params.has("pendingQuantity") {
         true => {
             let text = "Pending orders should not include the 'pendingQuantity' tag.";
-            Err(ApiError::new(-1225, text))
+            Err(ApiError::new(-1225, text).with_parameter("pendingQuantity"))
         }
         false => Ok(side),
     }
@@ -334,7 +334,7 @@ fn check_iceberg_is_gtc(order: &ListedOrder, names: &ParamNames) -> Result<(), A
     }
     let ParamNames { iceberg, time_in_force, .. } = names;
     let text = format!("Parameter '{iceberg}' is not supported if `{time_in_force}` is not GTC.");
-    Err(ApiError::new(-1160, text))
+    Err(ApiError::new(-1160, text).with_parameter(iceberg))
 }
 
 /// `DELETE /api/v3/orderList`

@@ -296,7 +296,8 @@ fn strategy(params: &Params<'_>, names: &ParamNames) -> Result<(i64, u32), ApiEr
     let id = params.signed(names.strategy_id)?.unwrap_or(0);
     let Some(kind) = params.integer(names.strategy_type)? else { return Ok((id, 0)) };
     if kind < STRATEGY_TYPE_MIN {
-        return Err(ApiError::new(-1134, "`strategyType` was less than 1000000."));
+        return Err(ApiError::new(-1134, "`strategyType` was less than 1000000.")
+            .with_parameter("strategyType"));
     }
     let kind = u32::try_from(kind).map_err(|_| ApiError::overflow(names.strategy_type))?;
     Ok((id, kind))

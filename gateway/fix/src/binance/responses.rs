@@ -221,14 +221,14 @@ fn write_error(fields: &mut Fields<'_>, error: &ApiError) {
     fields.number(tag::ERROR_CODE, error.code).text(tag::TEXT, &*error.message);
 }
 
-/// Makes a Reject of an error of REST. If its text names a parameter, the Reject names that field.
+/// Makes a Reject of an error of REST. If it is about a parameter, the Reject names that field.
 fn with_tag(error: &ApiError) -> Reject {
     let reject = Reject::from(error.clone());
     let reason = match error.code {
         -1102 => RejectReason::RequiredTagMissing,
         _ => RejectReason::ValueIsIncorrect,
     };
-    match error.message.split(['\'', '`']).nth(1).and_then(tag_of_parameter) {
+    match error.parameter.as_deref().and_then(tag_of_parameter) {
         Some(tag) => reject.at(tag, reason),
         None => reject,
     }

@@ -8,12 +8,9 @@ use super::error::Error;
 use super::output::{OutputFormat, rows};
 use crate::postgres::Postgres;
 
-/// Part of PostgreSQL's error for a statement that would write.
-const WRITES: &str = "read-only transaction";
-
 fn failure(error: crate::Error) -> Error {
     match error {
-        crate::Error::Rejected { cause, .. } if cause.contains(WRITES) => Error::Writes,
+        crate::Error::ReadOnly { .. } => Error::Writes,
         error => error.into(),
     }
 }

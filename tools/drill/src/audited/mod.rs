@@ -217,10 +217,8 @@ impl AuditedTrader {
                 Ok(Some(session))
             }
             // Only 4xx is fatal. A node that is starting, stopping or has no majority responds with 503.
-            Err(SocketError::Rejected { method, response })
-                if response.contains("\"status\":4") =>
-            {
-                Err(AuditedTraderError::Rejected(SocketError::Rejected { method, response }))
+            Err(SocketError::Rejected(rejection)) if (400..500).contains(&rejection.status) => {
+                Err(AuditedTraderError::Rejected(SocketError::Rejected(rejection)))
             }
             Err(_) => Ok(None),
         }
