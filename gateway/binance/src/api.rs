@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 
 use crate::sessions::Sessions;
 use crate::streams::StreamServer;
+use crate::subscriptions::UserSubscriptions;
 use crate::table::EndpointTable;
 
 pub struct Api {
@@ -15,19 +16,21 @@ pub struct Api {
     pub streams: Arc<StreamServer>,
     /// By order thread.
     pub(crate) sessions: Vec<Arc<Mutex<Sessions>>>,
+    /// By order thread; empty if user data goes only to listen keys.
+    pub(crate) subscriptions: Vec<Arc<Mutex<dyn UserSubscriptions>>>,
 }
 
 impl Api {
-    /// Adds a product with these endpoints and streams to a gateway.
-    pub fn register(table: &'static EndpointTable, streams: Arc<StreamServer>) -> Arc<Api> {
+    /// Adds a product with these endpoints and streams to their gateway. `subscriptions` has one entry for each
+    /// order thread, or none.
+    pub fn register(
+        table: &'static EndpointTable,
+        streams: Arc<StreamServer>,
+        subscriptions: Vec<Arc<Mutex<dyn UserSubscriptions>>>,
+    ) -> Arc<Api> {
         let gateway = Arc::clone(&streams.gateway);
-        let mut sessions = Vec::new();
-        for thread in &gateway.order_threads {
-            let mut core = thread.lock();
-            let of_thread = core.register(Sessions::default());
-            core.latency_publishers.add(of_thread.clone());
-            sessions.push(of_thread);
-        }
-        Arc::new(Api { gateway, table, streams, sessions })
+        let threads = gateway.order_threads.iter();
+        let sessions = threads.map(|thread| thread.lock().register(Sessions::default())).collect();
+        Arc::new(Api { gateway, table, streams, sessions, subscriptions })
     }
 }

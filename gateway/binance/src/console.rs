@@ -7,12 +7,12 @@ use std::sync::Arc;
 use accounts::{Accounts, Key};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::OrderState;
-use gateway_core::state::rejections::Rejection;
+use gateway_core::state::rejections::{Rejection, RequestSummary};
+use gateway_core::state::{ExecutedCommand, OrderState};
 use gateway_core::wire::outbox::Outbox;
 use protocol::Stamp;
 use protocol::command::key_permission;
-use protocol::{AccountId, ApiKey, Bytes, KeyKind};
+use protocol::{AccountId, ApiKey, Bytes, Event, KeyKind};
 
 use super::endpoint::Caller;
 use super::params::Params;
@@ -88,7 +88,7 @@ pub(crate) fn log_off(state: &mut OrderState, connection: u64) {
 }
 
 /// Records that a request was rejected before it became a command, and notifies the operators.
-pub(crate) fn record_rejection(
+pub fn record_rejection(
     state: &OrderState,
     method: &'static str,
     params: &Params<'_>,
@@ -107,6 +107,31 @@ pub(crate) fn record_rejection(
         error,
     ));
     state.shared.console.publish(&state.accounts);
+}
+
+/// Adds a request whose command was executed to the list of rejected requests.
+pub fn record_failed_command(
+    summary: &RequestSummary,
+    account: AccountId,
+    executed: &ExecutedCommand<'_>,
+    error: &ApiError,
+    state: &OrderState,
+) {
+    let symbol = state.market.any_instrument(summary.instrument()).map(|it| it.symbol());
+    let check = executed.events.iter().find_map(|event| match event {
+        Event::CommandRefused(it) => Some(it.reason),
+        _ => None,
+    });
+    state.shared.console.rejections.lock().record(Rejection {
+        number: 0,
+        stamp: executed.command.stamp,
+        account,
+        method: summary.method,
+        params: summary.parameters(symbol),
+        code: error.code,
+        text: error.message.to_string(),
+        check,
+    });
 }
 
 pub(crate) fn rejection(

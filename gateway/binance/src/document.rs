@@ -32,7 +32,7 @@ fn rows(from: &str, to: &str) -> BTreeMap<String, bool> {
 fn the_page_lists_every_request_and_no_other() {
     let rows = rows("\n## REST and WebSocket API\n", "\n## Streams\n");
     let mut there = BTreeSet::new();
-    for endpoint in request::SPOT.endpoints() {
+    for endpoint in crate::SPOT.endpoints() {
         if let Some(Route { verb, path }) = endpoint.method.spot_route() {
             there.insert(format!("{verb} {}", path.strip_prefix("/api/v3/").unwrap_or(path)));
         }

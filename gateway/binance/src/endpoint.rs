@@ -1,14 +1,18 @@
 //! Endpoint definitions, shared by REST and the WebSocket API: name, parameters, request weight and handler.
 
+use std::any::Any;
+use std::time::Instant;
+
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::{ExecutedCommand, OrderState, SharedState, Views};
+use gateway_core::state::limits::{ClientId, RateLimitUsage};
+use gateway_core::state::{OrderCore, SharedState, Views};
 use methods::Method;
-use protocol::{AccountId, ApiKey, Command, Stamp};
+use protocol::{AccountId, ApiKey, Envelope, Stamp};
 
-use super::expect::Expect;
 use super::history_query::HistoryResponse;
 use super::params::Params;
+use super::reply::Reply;
 use super::rows::Rows;
 use crate::streams::ListenKeyAction;
 
@@ -39,6 +43,11 @@ pub struct Call<'a> {
 }
 
 impl Call<'_> {
+    /// Returns an envelope with the call's deadline. The core fills in origin, session and request when it sends.
+    pub fn envelope(&self) -> Envelope {
+        Envelope { deadline: self.deadline, ..Envelope::INTERNAL }
+    }
+
     /// Returns the account that signed. An endpoint that requires a signature always has one.
     pub fn account(&self) -> Result<AccountId, ApiError> {
         self.caller.map(|caller| caller.account).ok_or_else(ApiError::key)
@@ -56,9 +65,6 @@ pub enum Security {
     Trade,
 }
 
-/// A command, and what the request expects of it.
-pub type CommandResult = Result<(Command, Expect), ApiError>;
-
 /// A handler that returns the JSON result from the views.
 pub type Query = fn(&Views, &Call<'_>) -> Result<String, ApiError>;
 
@@ -68,23 +74,25 @@ pub type HistoryQuery = fn(&Views, &Call<'_>) -> Result<HistoryResponse, ApiErro
 /// A job that builds a response on a thread that may block.
 pub type Blocking = Box<dyn FnOnce() -> Result<String, ApiError> + Send>;
 
-/// Builds the JSON result of a command from its events and the state, which has applied them.
-pub type BuildResult =
-    Box<dyn FnOnce(&ExecutedCommand<'_>, &OrderState, TimeUnit) -> Result<String, ApiError> + Send>;
-
-/// A command of a futures request.
-pub struct Action {
-    pub command: Command,
-    /// Whether it counts towards the account's order limits.
-    pub counts_as_order: bool,
-    pub build_result: BuildResult,
+/// A checked request that sends commands.
+pub struct CommandRequest<'a> {
+    pub call: &'a Call<'a>,
+    /// Its name in the list of rejected requests.
+    pub name: &'static str,
+    /// The rate-limit key that was charged; `None` for an unlimited key.
+    pub client: Option<ClientId>,
+    /// When it was completely received.
+    pub received_at: Instant,
+    /// The usage that its response shows.
+    pub used: &'a mut RateLimitUsage,
+    /// Returns the destination of the response. It may be called once.
+    pub reply: &'a mut dyn FnMut() -> Reply,
 }
 
-/// The commands of a futures request.
-pub enum Actions {
-    One(Box<Action>),
-    /// The response is a list with the result or the error of each item. It must not be empty.
-    Batch(Vec<Result<Action, ApiError>>),
+/// A product's way to build the commands of a request, send them, and respond from their events.
+pub trait CommandHandler: Any + Sync {
+    /// Errors: nothing was sent, and `reply` was not called.
+    fn send(&self, core: &mut OrderCore, request: CommandRequest<'_>) -> Result<(), ApiError>;
 }
 
 /// The handler of an endpoint. Those that take the views run on the view thread.
@@ -102,10 +110,8 @@ pub enum Handler {
     Blocking(fn(&Views, &Call<'_>) -> Result<Blocking, ApiError>),
     /// Copies from the order-by-order books, and encodes the copy on a blocking thread.
     Snapshot(fn(&Views, &Call<'_>) -> Result<Blocking, ApiError>),
-    /// Sends a command and responds from its events.
-    Command(fn(&OrderState, &Call<'_>) -> CommandResult),
-    /// Sends the commands of a futures request, and responds when all are executed.
-    Actions(fn(&OrderState, &Call<'_>) -> Result<Actions, ApiError>),
+    /// Sends commands, and responds from their events.
+    Command(&'static dyn CommandHandler),
     /// Needs an API key but no signature.
     ListenKey(ListenKeyAction),
 }
@@ -147,7 +153,7 @@ impl Endpoint {
 
     /// Whether it sends commands.
     pub const fn is_command(&self) -> bool {
-        matches!(self.handler, Handler::Command(_) | Handler::Actions(_))
+        matches!(self.handler, Handler::Command(_))
     }
 
     /// Defines an endpoint of another API that sends a command. Its weight is 1.
@@ -155,7 +161,7 @@ impl Endpoint {
         method: Method,
         mandatory: &'static [&'static str],
         optional: &'static [&'static str],
-        handler: fn(&OrderState, &Call<'_>) -> CommandResult,
+        handler: &'static dyn CommandHandler,
     ) -> Endpoint {
         let handler = Handler::Command(handler);
         Endpoint {

@@ -1,9 +1,12 @@
 //! The outcome that a request expects of its command, and its effect on the rate limits.
 
 use gateway_core::error::ApiError;
-use protocol::{AccountId, CommandPart, Event, InstrumentId, OrderKind};
+use protocol::{AccountId, Command, CommandPart, Event, InstrumentId, OrderKind};
 
 use crate::executions::ResponseKind;
+
+/// A command, and what the request expects of it.
+pub type CommandResult = Result<(Command, Expect), ApiError>;
 
 /// The outcome that a request expects of its command.
 #[derive(Debug, Clone)]

@@ -7,13 +7,12 @@
 //!                                                             └────→ streams, users → outbox
 //! ```
 
-mod actions;
 mod api;
 mod api_response;
 mod audit_trail;
 mod binary;
 mod clock;
-mod console;
+pub mod console;
 mod credentials;
 #[cfg(test)]
 mod document;
@@ -32,7 +31,7 @@ pub mod params;
 pub mod payload;
 mod rate_limit_key;
 pub mod rejection;
-mod reply;
+pub mod reply;
 pub mod reports;
 pub mod request;
 mod responses;
@@ -41,33 +40,48 @@ pub mod routes;
 mod rows;
 mod sent_command;
 pub mod session_request;
-mod shutdown;
 pub mod socket_api;
+mod socket_subscriptions;
+pub mod subscriptions;
 
+mod endpoints;
+pub mod market_data;
+pub mod not_found;
+mod order_handler;
+mod other_apis;
+mod router;
 pub mod streams;
 pub mod table;
 #[cfg(test)]
 mod testing;
 mod trading;
 mod users;
-mod waiting;
 pub mod window;
 
-pub use actions::too_many_futures_orders;
 pub use api::Api;
 pub use binary::Sbe;
 pub use credentials::session_key;
+pub use endpoints::SPOT;
 pub use executions::ResponseKind;
-pub use expect::Expect;
-pub use listen_keys::generate_listen_key;
-pub use market::parts as market_parts;
+pub use expect::{CommandResult, Expect};
+pub use order_handler::OrderHandler;
 pub use rate_limit_key::over_the_limit;
 pub use reply::{ApiResponse, socket_response};
+pub use router::routes;
 pub use trading::readers;
 
 /// Adds the spot API to a gateway.
 pub fn register(gateway: &std::sync::Arc<gateway_core::Gateway>) -> std::sync::Arc<Api> {
     let users = listen_keys::ListenKeyStreams::default();
     let streams = streams::StreamServer::register(gateway, &streams::SPOT_DIALECT, users);
-    Api::register(&request::SPOT, streams)
+    let mut subscriptions: Vec<
+        std::sync::Arc<parking_lot::Mutex<dyn subscriptions::UserSubscriptions>>,
+    > = Vec::new();
+    for thread in &gateway.order_threads {
+        let mut core = thread.lock();
+        let of_thread = core.register(socket_subscriptions::SocketSubscriptions::default());
+        core.latency_publishers.add(of_thread.clone());
+        subscriptions.push(of_thread);
+    }
+    Api::register(&SPOT, streams, subscriptions)
 }

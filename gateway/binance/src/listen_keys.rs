@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
-use gateway_core::state::{ClientApi, Host, SharedState, ViewCore, Views};
+use gateway_core::state::{ClientApi, SharedState, ViewCore, Views};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;
 use protocol::ids::MINUTE_NS;
 use protocol::{ApiKey, Event, Stamp};
 
-use crate::streams::{ListenKeyAction, ListenKeyRequest, Name, Request, Subscriber, UserStreams};
+use crate::streams::{
+    ListenKeyAction, ListenKeyRequest, Name, Request, Subscriber, UserStreams, generate_listen_key,
+};
 use crate::users::{Filter, Listener, Users, Wrapper};
 
 /// A key expires this long after it was created or last kept alive.
@@ -145,12 +147,4 @@ impl UserStreams for ListenKeyStreams {
 
 fn shown(listen_key: &str) -> String {
     Json::of(TimeUnit::Millisecond, |json| json.text_field("listenKey", listen_key))
-}
-
-/// Generates a listen key of letters and digits.
-pub fn generate_listen_key(host: &Host, length: usize) -> Result<String, ApiError> {
-    let mut bytes = vec![0u8; length];
-    host.secrets.random(&mut bytes).map_err(|_| ApiError::new(-1000, "no randomness"))?;
-    const ALPHABET: &[u8; 64] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyzXZ";
-    Ok(bytes.iter().map(|byte| char::from(ALPHABET[usize::from(byte & 63)])).collect())
 }

@@ -180,10 +180,7 @@ impl Query {
             Handler::Blocking(query) | Handler::Snapshot(query) => {
                 Outcome::Blocking(query(views, call)?)
             }
-            Handler::Immediate(_)
-            | Handler::Command(_)
-            | Handler::Actions(_)
-            | Handler::ListenKey(_) => {
+            Handler::Immediate(_) | Handler::Command(_) | Handler::ListenKey(_) => {
                 return Err(ApiError::new(-1020, "This operation is not supported."));
             }
         })

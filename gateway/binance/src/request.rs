@@ -14,30 +14,19 @@ use methods::Method;
 use protocol::Stamp;
 use protocol::command::{ApiKey, key_permission};
 
-use super::actions::ActionRequest;
 use super::api::Api;
 use super::console;
 use super::credentials::{Credentials, session_key};
-use super::endpoint::{COMMON, Call, Caller, Endpoint, Handler, SIGNED, Security};
+use super::endpoint::{COMMON, Call, Caller, CommandRequest, Endpoint, Handler, SIGNED, Security};
 use super::params::Params;
+use super::query;
 use super::rate_limit_key::{over_the_limit, rate_limit_key};
 use super::reply::{ApiResponse, Reply};
-use super::sent_command::SentCommand;
-use super::table::EndpointTable;
-use super::waiting::PendingOrderRequest;
 use super::window::{Clocks, Window};
-use super::{feeds, market, query, trading};
 use accounts::Key;
 
 /// The maximum length of an API key.
 const KEY_LENGTH_MAX: usize = 64;
-
-/// The endpoints of spot.
-pub static SPOT: EndpointTable = EndpointTable::new(
-    LimitScope::Spot,
-    &[trading::ENDPOINTS, trading::WALLET_ENDPOINTS, market::ENDPOINTS, feeds::ENDPOINTS],
-    &[],
-);
 
 /// One request, ready to be run.
 pub struct Request<'a> {
@@ -151,28 +140,16 @@ impl Request<'_> {
                 Ok(Dispatch::Now(ApiResponse { result: Ok(handler(&call)), used: *used }))
             }
             Handler::Command(handler) => {
-                let method = self.endpoint.name();
-                let (command, sent) = SentCommand::build(
-                    core,
-                    method,
-                    handler(&core.state, &call)?,
-                    &call,
+                let mut reply = Some(reply);
+                let request = CommandRequest {
+                    call: &call,
+                    name: self.endpoint.name(),
                     client,
+                    received_at: self.received_at,
                     used,
-                )?;
-                let sender = sent.sender(self.received_at);
-                let waiting = PendingOrderRequest { reply: reply(), unit, sent };
-                if let Err((why, waiting)) = core.send(command, sender, waiting) {
-                    waiting.reply.send(ApiResponse { result: Err(why.into()), used: *used });
-                }
-                Ok(Dispatch::AwaitsCommand)
-            }
-            Handler::Actions(handler) => {
-                let actions = handler(&core.state, &call)?;
-                let (method, received_at) = (self.endpoint.name(), self.received_at);
-                let is_limited = client.is_some();
-                let request = ActionRequest { call: &call, method, is_limited, received_at };
-                request.send(core, actions, used, reply).map(|()| Dispatch::AwaitsCommand)
+                    reply: &mut || reply.take().expect("a request has one response")(),
+                };
+                handler.send(core, request).map(|()| Dispatch::AwaitsCommand)
             }
             Handler::ListenKey(action) => query::submit_listen_key(
                 core,

@@ -26,7 +26,7 @@ pub use super::api_response::to_http;
 use super::binary::{Sbe, accepts_json};
 use super::credentials::Credentials;
 use super::endpoint::Security;
-use super::market::other_apis;
+use super::other_apis;
 use super::params::Params;
 use super::payload::payload_of_rest;
 use super::query;

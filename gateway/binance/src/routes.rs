@@ -1,14 +1,12 @@
-//! The routes of the Binance API, and admission of connections.
+//! The handlers of Binance's routes, and admission of connections.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::header::HOST;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
-use axum::routing::any;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::ConnectionPermit;
@@ -38,22 +36,6 @@ const SBE_HOST: &[u8] = b"stream-sbe.";
 
 type FromPeer = ConnectInfo<Peer>;
 type Shared = State<Arc<Api>>;
-
-/// Returns the WebSocket and stream routes. All other paths go to REST.
-pub fn routes() -> Router<Arc<Api>> {
-    Router::new()
-        .route("/ws-api/v3", any(socket_api_route))
-        .route("/ws", any(streams_route))
-        .route("/ws/{*names}", any(streams_route))
-        .route("/stream", any(streams_route))
-        // Some clients append a connection number to the path. It is ignored.
-        .route("/stream/{*number}", any(streams_route))
-        .route("/sbe/ws", any(streams_route))
-        .route("/sbe/ws/{*names}", any(streams_route))
-        .route("/sbe/stream", any(streams_route))
-        .route("/sbe/stream/{*number}", any(streams_route))
-        .fallback(rest_route)
-}
 
 pub async fn rest_route(
     State(api): Shared,
@@ -242,7 +224,8 @@ pub async fn socket_api_route(
     })
 }
 
-async fn streams_route(
+/// Accepts a connection to the streams of spot.
+pub async fn streams_route(
     State(api): Shared,
     ConnectInfo(peer): FromPeer,
     headers: HeaderMap,

@@ -5,14 +5,15 @@ use std::time::Instant;
 
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{ClientId, LimitScope, RateLimitUsage};
-use gateway_core::state::rejections::{Rejection, RequestSummary};
+use gateway_core::state::rejections::RequestSummary;
 use gateway_core::state::request_ids::RequestId;
 use gateway_core::state::{CommandSender, ExecutedCommand, OrderCore, OrderState};
-use protocol::{AccountId, Command, Event, Stamp};
+use protocol::command::CancelNamedOrder;
+use protocol::{AccountId, CancelReplaceMode, Command, Stamp};
 
+use crate::console::record_failed_command;
 use crate::endpoint::Call;
-use crate::expect::Expect;
-use crate::trading;
+use crate::expect::{CommandResult, Expect};
 
 /// The facts about a command that are needed when its result arrives.
 #[derive(Debug)]
@@ -45,7 +46,7 @@ impl SentCommand {
             (orders > 0 && client.is_some()).then(|| core.reserve_orders(account, orders, since));
         if let Some(Err(rejected)) = reserved {
             used.orders = core.state.shared.limits().order_counts(LimitScope::Spot, account, since);
-            (command, expect) = trading::over_the_limit(&command, &expect, rejected.into())?;
+            (command, expect) = over_the_limit(&command, &expect, rejected.into())?;
         }
         let summary = RequestSummary::of(method, &command);
         let reservation = reserved.and_then(Result::ok);
@@ -82,27 +83,23 @@ impl SentCommand {
     }
 }
 
-/// Adds a request whose command was executed to the list of rejected requests.
-pub(crate) fn record_failed_command(
-    summary: &RequestSummary,
-    account: AccountId,
-    executed: &ExecutedCommand<'_>,
-    error: &ApiError,
-    state: &OrderState,
-) {
-    let symbol = state.market.any_instrument(summary.instrument()).map(|it| it.symbol());
-    let check = executed.events.iter().find_map(|event| match event {
-        Event::CommandRefused(it) => Some(it.reason),
-        _ => None,
-    });
-    state.shared.console.rejections.lock().record(Rejection {
-        number: 0,
-        stamp: executed.command.stamp,
-        account,
-        method: summary.method,
-        params: summary.parameters(symbol),
-        code: error.code,
-        text: error.message.to_string(),
-        check,
-    });
+/// Handles a request whose new order exceeds the account's limit. A cancel-replace with CANCEL_ONLY becomes a
+/// cancel; any other request is rejected.
+fn over_the_limit(command: &Command, expect: &Expect, rejected: ApiError) -> CommandResult {
+    match (command, expect) {
+        (Command::CancelReplace(it), Expect::CancelReplace { cancels_anyway: true, .. }) => {
+            let cancel = CancelNamedOrder {
+                envelope: it.envelope,
+                account: it.request.account,
+                instrument: it.request.instrument,
+                order: it.cancel_order,
+                client_order_id: it.cancel_original_client_order_id,
+                cancel_client_order_id: it.cancel_client_order_id,
+                restrictions: it.restrictions,
+            };
+            let stops = it.mode == CancelReplaceMode::StopOnFailure;
+            Ok((cancel.into(), Expect::CancelInstead { rejected: Box::new(rejected), stops }))
+        }
+        _ => Err(rejected),
+    }
 }

@@ -13,9 +13,10 @@ use protocol::{Command, CommandPart, Event, Stamp};
 
 use crate::console;
 use crate::credentials::session_key;
-use crate::endpoint::CommandResult;
-use crate::endpoint::{Call, Caller, Endpoint, Handler};
+use crate::endpoint::{Call, Caller, Endpoint};
+use crate::expect::CommandResult;
 use crate::expect::Expect;
+use crate::order_handler::OrderHandler;
 use crate::params::Params;
 use crate::rejection::{RequestKind, rejection};
 use crate::request::{check_names, permitted};
@@ -25,7 +26,7 @@ use crate::window::{Clocks, Window};
 /// A request that sends a command.
 #[derive(Clone, Copy)]
 pub struct SessionRequest<'a> {
-    /// One of [`SPOT`](crate::request::SPOT), or of [`Endpoint::command`].
+    /// One of [`SPOT`](crate::SPOT), or of [`Endpoint::command`].
     pub endpoint: &'static Endpoint,
     pub params: &'a Params<'a>,
     pub caller: Caller,
@@ -103,7 +104,7 @@ impl SessionRequest<'_> {
     fn check_and_build(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
         core.request_faults.rejection.take().map_or(Ok(()), |injected| Err(*injected))?;
         let SessionRequest { endpoint, params, caller, .. } = *self;
-        let Handler::Command(handler) = endpoint.handler else {
+        let Some(handler) = OrderHandler::of(endpoint) else {
             return Err(ApiError::new(-1020, "This operation is not supported."));
         };
         let (now, key) = (core.state.now(), session_key(&core.state, caller)?);
@@ -134,7 +135,7 @@ impl SessionRequest<'_> {
             is_socket: false,
         };
         let mut used = RateLimitUsage::NOTHING;
-        let command = handler(&core.state, &call).and_then(self.check)?;
+        let command = handler.build(&core.state, &call).and_then(self.check)?;
         let (command, mut sent) =
             SentCommand::build(core, endpoint.name(), command, &call, client, &mut used)?;
         sent.client = sent.client.filter(|_| self.has_weight);

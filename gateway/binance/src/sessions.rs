@@ -1,56 +1,43 @@
-//! The connections of the WebSocket API on one order thread, and their subscriptions to user data.
+//! The connections of the WebSocket API on one order thread, and the notice that they get when the exchange stops.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use gateway_core::latency::{LatencyReport, LatencySelection};
-use gateway_core::state::publishers::LatencyPublisher;
+use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::{ClientApi, OrderState};
-use gateway_core::wire::outbox::Outbox;
-use protocol::event::CommandBegan;
-use protocol::{Event, Stamp};
+use gateway_core::wire::outbox::{Close, Outbox};
+use protocol::Stamp;
 
 use crate::binary::Sbe;
-use crate::shutdown;
-use crate::users::Users;
+use crate::streams::payload::server_shutdown;
 
 #[derive(Default)]
 pub(crate) struct Sessions {
-    pub(crate) users: Users,
     /// By number, each with its choice of SBE.
     pub(crate) connections: HashMap<u64, (Arc<Outbox>, Option<Sbe>)>,
 }
 
 impl ClientApi<OrderState> for Sessions {
     fn is_idle(&self) -> bool {
-        self.users.is_idle()
-    }
-
-    fn apply(&mut self, event: &Event, command: &CommandBegan, state: &OrderState) {
-        self.users.apply(event, (command.sequence, command.stamp), &state.accounts, &state.market);
-    }
-
-    fn settle(&mut self, state: &OrderState) {
-        self.users.settle(state.stamp, &state.accounts, &state.market);
-    }
-
-    fn end_user_streams(&mut self, now: Stamp) {
-        self.users.close_all(now);
+        true
     }
 
     fn shut_down(&mut self, now: Stamp) {
-        self.connections.values().for_each(|(outbox, sbe)| shutdown::shut_down(outbox, *sbe, now));
+        for (outbox, sbe) in self.connections.values() {
+            shut_down(outbox, *sbe, now);
+        }
     }
 }
 
-impl LatencyPublisher for Sessions {
-    fn wants_latency(&self) -> LatencySelection {
-        LatencySelection { all: false, accounts: self.users.want_latency() }
-    }
-
-    fn publish_latency(&mut self, latencies: &LatencyReport, now: (Stamp, u64)) {
-        for (account, stats) in &latencies.accounts {
-            self.users.publish_latency(*account, stats, now);
+/// Notifies a connection that the exchange stops, and closes it.
+fn shut_down(outbox: &Outbox, sbe: Option<Sbe>, stamp: Stamp) {
+    let unit = if sbe.is_some() { TimeUnit::Microsecond } else { TimeUnit::Millisecond };
+    let event = Json::of(unit, |json| server_shutdown(json, stamp));
+    match sbe {
+        Some(sbe) => {
+            outbox.push_framed(true, None, |out| sbe.push_event(out, event.as_bytes(), None))
         }
+        None => outbox.push(&[b"{\"event\":", event.as_bytes(), b"}"]),
     }
+    outbox.close(Close::ShuttingDown);
 }

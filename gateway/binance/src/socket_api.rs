@@ -23,7 +23,7 @@ use gateway_core::wire::socket::{
 use gateway_core::wire::websocket::ClientSocket;
 use json_scan::{JsonScanner, ParseError};
 use methods::Method;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 use serde::Deserialize;
@@ -33,7 +33,7 @@ use websocket::{Codec, InvalidFrame, Message};
 
 use super::api::Api;
 use super::binary::Sbe;
-use super::credentials::{Credentials, may_listen, session_key};
+use super::credentials::{Credentials, session_key};
 use super::endpoint::Caller;
 use super::params::Params;
 use super::payload::payload_of_ws;
@@ -42,8 +42,7 @@ use super::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
 use super::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
 };
-use super::sessions::Sessions;
-use super::users::{Filter, Listener, SUBSCRIPTION_ID_MAX, Wrapper};
+use super::subscriptions::{Subscription, UserSubscriptions};
 use super::{clock, console, query};
 
 /// The request weight of opening a connection (web-socket-api.md).
@@ -86,7 +85,7 @@ pub async fn serve(
     let connected = gateway.orders(thread).state.now();
     let mut session = Session {
         api,
-        sessions,
+        subscriptions: api.subscriptions.get(thread).map(Arc::as_ref),
         connect_params,
         outbox: Arc::clone(&outbox),
         fairness,
@@ -110,7 +109,9 @@ pub async fn serve(
         let mut core = gateway.orders(thread);
         core.cancel_on_disconnect(&mut session.protection);
         console::log_off(&mut core.state, connection);
-        sessions.lock().users.disconnected(connection);
+        if let Some(subscriptions) = session.subscriptions {
+            subscriptions.lock().disconnected(connection);
+        }
         sessions.lock().connections.remove(&connection);
     }
     close_handshake(&mut socket, &outbox, ended).await;
@@ -316,7 +317,8 @@ fn charge(
 /// One connection's state.
 struct Session<'a> {
     api: &'a Api,
-    sessions: &'a Mutex<Sessions>,
+    /// `None` if user data goes only to listen keys.
+    subscriptions: Option<&'a Mutex<dyn UserSubscriptions>>,
     connect_params: ConnectParams,
     outbox: Arc<Outbox>,
     fairness: &'a Fairness,
@@ -561,7 +563,6 @@ impl Session<'_> {
         params: &Params<'_>,
         credentials: Credentials<'_>,
     ) -> Result<String, ApiError> {
-        // Futures send user data only to listen keys.
         let is_about_subscriptions = matches!(
             method,
             Method::Subscribe
@@ -569,7 +570,7 @@ impl Session<'_> {
                 | Method::Unsubscribe
                 | Method::SessionSubscriptions
         );
-        if self.api.table.scope == LimitScope::Futures && is_about_subscriptions {
+        if self.subscriptions.is_none() && is_about_subscriptions {
             return Err(not_supported());
         }
         check_session_names(method, params)?;
@@ -609,12 +610,14 @@ impl Session<'_> {
             Method::SessionStatus => Ok(self.status(core)),
             Method::Logout => {
                 self.logged_on = None;
-                self.sessions.lock().users.logged_out(self.connect_params.connection, now);
+                if let Some(subscriptions) = self.subscriptions {
+                    subscriptions.lock().logged_out(self.connect_params.connection, now);
+                }
                 console::log_off(&mut core.state, self.connect_params.connection);
                 Ok(self.status(core))
             }
             Method::SessionSubscriptions => {
-                let ids = self.sessions.lock().users.of_connection(self.connect_params.connection);
+                let ids = self.subscription_ids();
                 Ok(Json::list(self.connect_params.unit, |json| {
                     for id in ids {
                         json.object(|json| json.number_field("subscriptionId", id));
@@ -627,19 +630,17 @@ impl Session<'_> {
                     ApiError::new(-1002, "You are not authorized to execute this request.")
                         .with_status(401)
                 })?;
-                let filter = Filter::read(params, &core.state.market)?;
-                self.subscribe(core, caller, filter, true)
+                self.subscribe(core, caller, params, true)
             }
             Method::SubscribeWithSignature => {
                 let caller =
                     sign_in(core, &SUBSCRIBE, params, credentials, self.connect_params.peer)?;
-                let filter = Filter::read(params, &core.state.market)?;
-                self.subscribe(core, caller, filter, false)
+                self.subscribe(core, caller, params, false)
             }
             Method::Unsubscribe => {
                 let id = params.integer("subscriptionId")?;
                 let id = id.map(|id| u32::try_from(id).unwrap_or(u32::MAX));
-                self.sessions.lock().users.unsubscribe(self.connect_params.connection, id, now)?;
+                self.subscriptions()?.unsubscribe(self.connect_params.connection, id, now)?;
                 Ok("{}".to_owned())
             }
             _ => Err(not_supported()),
@@ -650,34 +651,35 @@ impl Session<'_> {
         &mut self,
         core: &mut OrderCore,
         caller: Caller,
-        filter: Filter,
+        params: &Params<'_>,
         is_of_logon: bool,
     ) -> Result<String, ApiError> {
-        let account = may_listen(&core.state, caller)?;
-        if core.state.shared.is_cut_off() {
-            return Err(ApiError::cut_off());
-        }
-        if self.next_subscription >= SUBSCRIPTION_ID_MAX {
-            let text = "Maximum subscription ID reached for this connection.";
-            return Err(ApiError::new(-2042, text));
-        }
         let id = self.next_subscription;
-        let listener = Listener {
+        let subscription = Subscription {
             outbox: Arc::clone(&self.outbox),
             connection: self.connect_params.connection,
-            wrap: Wrapper::Subscription(id),
+            id,
             unit: self.connect_params.unit,
             sbe: self.sbe,
-            key: caller.key,
+            caller,
             is_of_logon,
-            filter,
         };
-        self.sessions.lock().users.subscribe(account, listener)?;
+        self.subscriptions()?.subscribe(subscription, params, &core.state)?;
         self.next_subscription += 1;
         if let Some(interceptor) = self.fairness.interceptor() {
             interceptor.identify(&core.state.accounts, caller.key, Some(id));
         }
         Ok(Json::of(self.connect_params.unit, |json| json.number_field("subscriptionId", id)))
+    }
+
+    fn subscriptions(&self) -> Result<MutexGuard<'_, dyn UserSubscriptions + 'static>, ApiError> {
+        self.subscriptions.map(Mutex::lock).ok_or_else(not_supported)
+    }
+
+    fn subscription_ids(&self) -> Vec<u32> {
+        let connection = self.connect_params.connection;
+        self.subscriptions
+            .map_or_else(Vec::new, |subscriptions| subscriptions.lock().ids(connection))
     }
 
     fn status(&self, core: &OrderCore) -> String {
@@ -700,13 +702,7 @@ impl Session<'_> {
                 json.flag_field("cancelOnDisconnect", true);
             }
             json.time_field("serverTime", core.state.now());
-            let is_listening = !self
-                .sessions
-                .lock()
-                .users
-                .of_connection(self.connect_params.connection)
-                .is_empty();
-            json.flag_field("userDataStream", is_listening);
+            json.flag_field("userDataStream", !self.subscription_ids().is_empty());
         })
     }
 }

@@ -32,9 +32,8 @@ use crate::binary::Sbe;
 use accounts::{Accounts, Key, OrderList};
 use filter::EventAttributes;
 
-/// The limits on a connection's open subscriptions, and on those over its lifetime.
+/// The limit on a connection's open subscriptions.
 pub(crate) const SUBSCRIPTIONS_MAX: usize = 1_000;
-pub(crate) const SUBSCRIPTION_ID_MAX: u32 = 65_535;
 
 /// Writes an event in SBE for the subscription with this id.
 type WriteSbe<'a> = &'a dyn Fn(&mut Writer<'_>, u32);

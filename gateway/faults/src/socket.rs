@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 use accounts::Accounts;
 use futures_util::FutureExt;
+use gateway_binance::SPOT;
 use gateway_binance::params::Params;
-use gateway_binance::request::SPOT;
 use gateway_binance::socket_api::is_valid_id;
 use gateway_binance::{ApiResponse, Sbe, socket_response};
 use gateway_core::error::ApiError;

@@ -3,7 +3,7 @@
 use accounts::{Account, IncomeKind, MarginSummary, PositionFigures};
 use gateway_binance::endpoint::Call;
 use gateway_binance::history_query::bounded;
-use gateway_binance::market_parts::rate_limit;
+use gateway_binance::market_data::rate_limit;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;

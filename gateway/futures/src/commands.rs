@@ -1,8 +1,7 @@
 //! Requests that become commands: orders, algo orders, settings and transfers.
 
-use gateway_binance::endpoint::{Action, Actions, Call};
+use gateway_binance::endpoint::Call;
 use gateway_binance::params::Params;
-use gateway_binance::readers::envelope;
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderState;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
@@ -12,6 +11,7 @@ use protocol::rules::RULES_STRICT_FUTURES;
 use protocol::{AlgoId, Amount, CancelRestrictions, Command, OrderId};
 use serde_json::value::RawValue;
 
+use crate::actions::{Action, Actions};
 use crate::order_params::OrderParams;
 use crate::{read, results};
 
@@ -71,7 +71,7 @@ fn new_order(
 ) -> Result<Action, ApiError> {
     let order = OrderParams::new(state, params, call.account()?)?;
     let (request, (position_side, is_reduce_only)) = (order.order()?, order.position()?);
-    let envelope = envelope(call);
+    let envelope = call.envelope();
     let plain = NewContractOrder { envelope, request, position_side, is_reduce_only, dry_run };
     let extended = ContractOrderWithOptions { options: order.options(call.now)?, ..plain.into() };
     Ok(action(shortest(state, plain, extended)?, order.wants_ack()?))
@@ -86,7 +86,7 @@ fn modification(
     let changes = OrderParams::new(state, params, account)?;
     let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
     let plain = ModifyContractOrder {
-        envelope: envelope(call),
+        envelope: call.envelope(),
         account,
         instrument: changes.instrument.id,
         order: OrderId(order),
@@ -114,7 +114,7 @@ fn cancellation(
     let instrument = read::contract(&state.market, call.params)?.0.id;
     let (order, client_order_id) = read::identifiers(params, "orderId", "origClientOrderId")?;
     let command = CancelNamedOrder {
-        envelope: envelope(call),
+        envelope: call.envelope(),
         account: call.account()?,
         instrument,
         order: OrderId(order),
@@ -143,7 +143,7 @@ pub(crate) fn cancel(state: &OrderState, call: &Call<'_>) -> ActionsResult {
 
 pub(crate) fn cancel_all(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
-    one(CancelAllOrders { envelope: envelope(call), account, instrument })
+    one(CancelAllOrders { envelope: call.envelope(), account, instrument })
 }
 
 /// Parses a parameter that is a JSON list, and passes each item to `build`.
@@ -201,12 +201,12 @@ pub(crate) fn cancel_batch(state: &OrderState, call: &Call<'_>) -> ActionsResult
 pub(crate) fn set_countdown(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
     let duration_ms = call.params.integer("countdownTime")?.unwrap_or(0);
-    one(SetCountdown { envelope: envelope(call), account, instrument, duration_ms })
+    one(SetCountdown { envelope: call.envelope(), account, instrument, duration_ms })
 }
 
 pub(crate) fn place_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let order = OrderParams::new(state, call.params, call.account()?)?;
-    let plain = NewAlgoOrder { envelope: envelope(call), request: order.algo_order()? };
+    let plain = NewAlgoOrder { envelope: call.envelope(), request: order.algo_order()? };
     one(shortest(
         state,
         plain,
@@ -220,13 +220,13 @@ pub(crate) fn cancel_algo(state: &OrderState, call: &Call<'_>) -> ActionsResult 
     if state.market.contracts().next().is_none() {
         return Err(ApiError::new(-2011, "Unknown order sent."));
     }
-    let (envelope, account) = (envelope(call), call.account()?);
+    let (envelope, account) = (call.envelope(), call.account()?);
     one(CancelAlgoOrder { envelope, account, algo: AlgoId(algo), client_algo_id })
 }
 
 pub(crate) fn cancel_all_algos(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (account, instrument) = (call.account()?, read::contract(&state.market, call.params)?.0.id);
-    one(CancelAllAlgoOrders { envelope: envelope(call), account, instrument })
+    one(CancelAllAlgoOrders { envelope: call.envelope(), account, instrument })
 }
 
 pub(crate) fn set_leverage(state: &OrderState, call: &Call<'_>) -> ActionsResult {
@@ -236,7 +236,7 @@ pub(crate) fn set_leverage(state: &OrderState, call: &Call<'_>) -> ActionsResult
     let whole = units.map_err(|_| ApiError::mandatory("leverage"))?.unwrap_or(0) / protocol::SCALE;
     let leverage = u16::try_from(whole)
         .map_err(|_| ApiError::new(-4028, format!("Leverage {whole} is not valid")))?;
-    one(SetLeverage { envelope: envelope(call), account, instrument, leverage })
+    one(SetLeverage { envelope: call.envelope(), account, instrument, leverage })
 }
 
 pub(crate) fn set_margin_type(state: &OrderState, call: &Call<'_>) -> ActionsResult {
@@ -244,7 +244,7 @@ pub(crate) fn set_margin_type(state: &OrderState, call: &Call<'_>) -> ActionsRes
     let error = (-4044, "The margin type must be ISOLATED or CROSSED.");
     let sent = read::word(call.params, "marginType", (MarginType::ALL, MarginType::as_str), error)?;
     let margin_type = sent.ok_or_else(|| ApiError::mandatory("marginType"))?;
-    one(SetMarginType { envelope: envelope(call), account, instrument, margin_type })
+    one(SetMarginType { envelope: call.envelope(), account, instrument, margin_type })
 }
 
 pub(crate) fn set_position_mode(state: &OrderState, call: &Call<'_>) -> ActionsResult {
@@ -253,7 +253,7 @@ pub(crate) fn set_position_mode(state: &OrderState, call: &Call<'_>) -> ActionsR
         return Err(ApiError::new(-1020, "This exchange has no futures contract."));
     }
     let is_hedged = call.params.boolean("dualSidePosition")?.unwrap_or(false);
-    one(SetPositionMode { envelope: envelope(call), account: call.account()?, is_hedged })
+    one(SetPositionMode { envelope: call.envelope(), account: call.account()?, is_hedged })
 }
 
 /// Multi-assets mode is always off.
@@ -275,7 +275,7 @@ pub(crate) fn move_margin(state: &OrderState, call: &Call<'_>) -> ActionsResult 
         "2" => Amount(-amount.0),
         _ => return Err(ApiError::invalid("type")),
     };
-    one(MoveMargin { envelope: envelope(call), account, instrument, position_side, amount })
+    one(MoveMargin { envelope: call.envelope(), account, instrument, position_side, amount })
 }
 
 pub(crate) fn transfer(state: &OrderState, call: &Call<'_>) -> ActionsResult {
@@ -292,5 +292,5 @@ pub(crate) fn transfer(state: &OrderState, call: &Call<'_>) -> ActionsResult {
     let (spot, wallet) = spot.zip(market.wallet_by_name(name)).ok_or_else(ApiError::asset)?;
     let (from, to) = if is_to_futures { (spot, wallet) } else { (wallet, spot) };
     let (account, amount) = (call.account()?, read::amount(call.params)?);
-    one(MoveFunds { envelope: envelope(call), account, from, to, amount })
+    one(MoveFunds { envelope: call.envelope(), account, from, to, amount })
 }

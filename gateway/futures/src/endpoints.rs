@@ -7,8 +7,9 @@ use gateway_binance::table::EndpointTable;
 use gateway_core::state::limits::LimitScope;
 use methods::Method;
 
+use crate::actions::ActionHandler;
 use crate::{account, commands, exchange_info, market, orders, statistics};
-use Handler::{Actions, History, Query};
+use Handler::{Command, History, Query};
 
 pub static FUTURES: EndpointTable =
     EndpointTable::new(LimitScope::Futures, &[MARKET, ORDERS, ACCOUNT], CONSOLE_METHODS);
@@ -105,7 +106,7 @@ const fn signed(
     weight: Weight,
     handler: Handler,
 ) -> Endpoint {
-    let security = if matches!(handler, Actions(_)) { Security::Trade } else { Security::UserData };
+    let security = if matches!(handler, Command(_)) { Security::Trade } else { Security::UserData };
     Endpoint { method, security, mandatory, optional, weight, handler }
 }
 
@@ -150,10 +151,10 @@ const MARKET: &[Endpoint] = &[
 
 #[rustfmt::skip]
 const ORDERS: &[Endpoint] = &[
-    signed(Method::PlaceOrder, NEW_ORDER, weight::<0>, Actions(commands::place)),
-    signed(Method::TestOrder, NEW_ORDER, weight::<0>, Actions(commands::test)),
-    signed(Method::ModifyOrder, MODIFICATION, weight::<0>, Actions(commands::modify)),
-    signed(Method::CancelOrder, (SYMBOL, ORDER_IDS), weight::<1>, Actions(commands::cancel)),
+    signed(Method::PlaceOrder, NEW_ORDER, weight::<0>, Command(&ActionHandler(commands::place))),
+    signed(Method::TestOrder, NEW_ORDER, weight::<0>, Command(&ActionHandler(commands::test))),
+    signed(Method::ModifyOrder, MODIFICATION, weight::<0>, Command(&ActionHandler(commands::modify))),
+    signed(Method::CancelOrder, (SYMBOL, ORDER_IDS), weight::<1>, Command(&ActionHandler(commands::cancel))),
     signed(Method::OrderStatus, (SYMBOL, ORDER_IDS), weight::<1>, Query(orders::order)),
     signed(Method::OpenOrderStatus, (SYMBOL, ORDER_IDS), weight::<1>, Query(orders::open_order)),
     signed(Method::OpenOrders, (NONE, SYMBOL), one_or_all::<1, 40>, Query(orders::open_orders)),
@@ -162,21 +163,22 @@ const ORDERS: &[Endpoint] = &[
     signed(Method::LiquidationOrders,
         (NONE, &["symbol", "autoCloseType", "startTime", "endTime", "limit"]), one_or_all::<20, 50>,
         Query(orders::liquidation_orders)),
-    signed(Method::CancelAllOrders, (SYMBOL, NONE), weight::<1>, Actions(commands::cancel_all)),
-    signed(Method::PlaceBatch, (&["batchOrders"], NONE), weight::<5>, Actions(commands::place_batch)),
-    signed(Method::ModifyBatch, (&["batchOrders"], NONE), weight::<5>, Actions(commands::modify_batch)),
+    signed(Method::CancelAllOrders, (SYMBOL, NONE), weight::<1>, Command(&ActionHandler(commands::cancel_all))),
+    signed(Method::PlaceBatch, (&["batchOrders"], NONE), weight::<5>, Command(&ActionHandler(commands::place_batch))),
+    signed(Method::ModifyBatch, (&["batchOrders"], NONE), weight::<5>, Command(&ActionHandler(commands::modify_batch))),
     signed(Method::CancelBatch,
-        (SYMBOL, &["orderIdList", "origClientOrderIdList"]), weight::<1>, Actions(commands::cancel_batch)),
+        (SYMBOL, &["orderIdList", "origClientOrderIdList"]), weight::<1>, Command(&ActionHandler(commands::cancel_batch))),
     signed(Method::SetCountdown, (&["symbol", "countdownTime"], NONE), weight::<10>,
-        Actions(commands::set_countdown)),
-    signed(Method::PlaceAlgoOrder, NEW_ALGO_ORDER, weight::<0>, Actions(commands::place_algo)),
-    signed(Method::CancelAlgoOrder, (NONE, ALGO_IDS), weight::<1>, Actions(commands::cancel_algo)),
+        Command(&ActionHandler(commands::set_countdown))),
+    signed(Method::PlaceAlgoOrder, NEW_ALGO_ORDER, weight::<0>, Command(&ActionHandler(commands::place_algo))),
+    signed(Method::CancelAlgoOrder, (NONE, ALGO_IDS), weight::<1>, Command(&ActionHandler(commands::cancel_algo))),
     signed(Method::AlgoOrderStatus, (NONE, ALGO_IDS), weight::<1>, Query(orders::algo_order)),
     signed(Method::OpenAlgoOrders, (NONE, &["symbol", "algoId", "algoType"]),
         one_or_all::<1, 40>, Query(orders::open_algo_orders)),
     signed(Method::AllAlgoOrders, (SYMBOL, &["algoId", "startTime", "endTime", "limit"]),
         weight::<5>, Query(orders::all_algo_orders)),
-    signed(Method::CancelAllAlgoOrders, (SYMBOL, NONE), weight::<1>, Actions(commands::cancel_all_algos)),
+    signed(Method::CancelAllAlgoOrders, (SYMBOL, NONE), weight::<1>,
+        Command(&ActionHandler(commands::cancel_all_algos))),
     signed(Method::MyTrades,
         (SYMBOL, &["orderId", "fromId", "startTime", "endTime", "limit"]), weight::<5>, Query(orders::trades)),
 ];
@@ -192,16 +194,19 @@ const ACCOUNT: &[Endpoint] = &[
     signed(Method::SymbolConfig, (NONE, SYMBOL), weight::<5>, Query(account::symbol_config)),
     signed(Method::AccountConfig, (NONE, NONE), weight::<5>, Query(account::account_config)),
     signed(Method::PositionMode, (NONE, NONE), weight::<30>, Query(account::position_mode)),
-    signed(Method::SetPositionMode, (&["dualSidePosition"], NONE), weight::<1>, Actions(commands::set_position_mode)),
+    signed(Method::SetPositionMode, (&["dualSidePosition"], NONE), weight::<1>,
+        Command(&ActionHandler(commands::set_position_mode))),
     signed(Method::MultiAssetsMode, (NONE, NONE), weight::<30>,
         Query(|_, _| Ok("{\"multiAssetsMargin\":false}".to_owned()))),
     signed(Method::SetMultiAssetsMode, (&["multiAssetsMargin"], NONE), weight::<1>,
-        Actions(commands::set_multi_assets_mode)),
+        Command(&ActionHandler(commands::set_multi_assets_mode))),
     signed(Method::FeeBurn, (NONE, NONE), weight::<30>, Query(|_, _| Ok("{\"feeBurn\":false}".to_owned()))),
-    signed(Method::SetLeverage, (&["symbol", "leverage"], NONE), weight::<1>, Actions(commands::set_leverage)),
-    signed(Method::SetMarginType, (&["symbol", "marginType"], NONE), weight::<1>, Actions(commands::set_margin_type)),
+    signed(Method::SetLeverage, (&["symbol", "leverage"], NONE), weight::<1>,
+        Command(&ActionHandler(commands::set_leverage))),
+    signed(Method::SetMarginType, (&["symbol", "marginType"], NONE), weight::<1>,
+        Command(&ActionHandler(commands::set_margin_type))),
     signed(Method::MoveMargin, (&["symbol", "amount", "type"], &["positionSide"]),
-        weight::<1>, Actions(commands::move_margin)),
+        weight::<1>, Command(&ActionHandler(commands::move_margin))),
     signed(Method::MarginChanges,
         (SYMBOL, &["type", "startTime", "endTime", "limit"]), weight::<1>, Query(account::margin_changes)),
     signed(Method::AdlQuantiles, (NONE, SYMBOL), weight::<5>, Query(statistics::adl_quantiles)),
@@ -210,7 +215,8 @@ const ACCOUNT: &[Endpoint] = &[
     signed(Method::Income, (NONE, &["symbol", "incomeType", "startTime", "endTime", "page", "limit"]), weight::<30>,
         Query(account::income)),
     signed(Method::FuturesOrderLimits, (NONE, NONE), weight::<1>, Query(account::order_limits)),
-    signed(Method::Transfer, (&["type", "asset", "amount"], NONE), weight::<1>, Actions(commands::transfer)),
+    signed(Method::Transfer, (&["type", "asset", "amount"], NONE), weight::<1>,
+        Command(&ActionHandler(commands::transfer))),
     listen_key(Method::StartListenKey, ListenKeyAction::Start),
     listen_key(Method::KeepListenKey, ListenKeyAction::Keep),
     listen_key(Method::CloseListenKey, ListenKeyAction::Close),

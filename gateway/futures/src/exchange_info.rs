@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use gateway_binance::endpoint::Call;
-use gateway_binance::market_parts::rate_limit;
+use gateway_binance::market_data::rate_limit;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;

@@ -5,6 +5,7 @@
 //! under which they are stored.
 
 mod account;
+mod actions;
 mod commands;
 mod endpoints;
 mod exchange_info;
@@ -27,11 +28,13 @@ use gateway_binance::Api;
 use gateway_binance::streams::StreamServer;
 use gateway_core::Gateway;
 
+pub use actions::too_many_futures_orders;
 pub use endpoints::FUTURES;
 pub use routes::{has_path, routes};
 
 /// Adds the futures API to a gateway.
 pub fn register(gateway: &Arc<Gateway>) -> Arc<Api> {
     let users = streams::FuturesUserStreams::default();
-    Api::register(&FUTURES, StreamServer::register(gateway, &streams::DIALECT, users))
+    let streams = StreamServer::register(gateway, &streams::DIALECT, users);
+    Api::register(&FUTURES, streams, Vec::new())
 }

@@ -2,7 +2,7 @@
 
 use gateway_binance::endpoint::Call;
 use gateway_binance::history_query::{HistoryResponse, bounded};
-use gateway_binance::market_parts as spot;
+use gateway_binance::market_data;
 use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
@@ -45,24 +45,36 @@ pub(crate) fn depth(views: &Views, call: &Call<'_>) -> QueryResult {
         json.count("lastUpdateId", depth.last_update().0);
         json.stamp("E", call.now);
         json.stamp("T", views.stamp);
-        json.array_field("bids", |json| spot::levels(json, depth, Side::Buy, limit));
-        json.array_field("asks", |json| spot::levels(json, depth, Side::Sell, limit));
+        json.array_field("bids", |json| market_data::levels(json, depth, Side::Buy, limit));
+        json.array_field("asks", |json| market_data::levels(json, depth, Side::Sell, limit));
     }))
 }
 
 pub(crate) fn recent_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let limit = read::limit(call.params, LIMIT_DEFAULT, LIMIT_MAX)?;
-    Ok(spot::trades_of(views, call, read::contract(&views.market, call.params)?.0, None, limit))
+    Ok(market_data::trades_of(
+        views,
+        call,
+        read::contract(&views.market, call.params)?.0,
+        None,
+        limit,
+    ))
 }
 
 pub(crate) fn historical_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     let (from, limit) = (call.params.integer("fromId")?, read::limit(call.params, 100, 500)?);
-    Ok(spot::trades_of(views, call, read::contract(&views.market, call.params)?.0, from, limit))
+    Ok(market_data::trades_of(
+        views,
+        call,
+        read::contract(&views.market, call.params)?.0,
+        from,
+        limit,
+    ))
 }
 
 pub(crate) fn aggregate_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
     read::limit(call.params, LIMIT_DEFAULT, LIMIT_MAX)?;
-    spot::aggregates_of(
+    market_data::aggregates_of(
         views,
         call,
         read::contract(&views.market, call.params).map(|listed| listed.0),
@@ -89,9 +101,9 @@ struct CandleRequest {
 impl CandleRequest {
     fn read(params: &Params<'_>) -> Result<CandleRequest, ApiError> {
         Ok(CandleRequest {
-            interval: spot::interval(params.required("interval")?)?,
-            start: spot::from(params, "startTime")?,
-            end: spot::until(params, "endTime")?,
+            interval: market_data::interval(params.required("interval")?)?,
+            start: market_data::from(params, "startTime")?,
+            end: market_data::until(params, "endTime")?,
             limit: read::limit(params, LIMIT_DEFAULT, CANDLES_MAX)?,
         })
     }
@@ -99,7 +111,7 @@ impl CandleRequest {
 
 fn candles_of(views: &Views, call: &Call<'_>, instrument: &Instrument) -> HistoryResult {
     let CandleRequest { interval, start, end, limit } = CandleRequest::read(call.params)?;
-    spot::candles_of(views, call, instrument, (interval, 0), (start, end), limit)
+    market_data::candles_of(views, call, instrument, (interval, 0), (start, end), limit)
 }
 
 pub(crate) fn candles(views: &Views, call: &Call<'_>) -> HistoryResult {
@@ -124,7 +136,7 @@ fn price_candles(call: &Call<'_>, instrument: &Instrument, series: PriceSeries) 
     let candles = instrument.price_candles(series, interval, (start, end), limit, call.now);
     // The premium is the ratio less 1.
     let offset = if series == PriceSeries::Ratio { SCALE.into() } else { 0 };
-    Ok(spot::candle_rows(call.unit, &candles, Amount(offset)))
+    Ok(market_data::candle_rows(call.unit, &candles, Amount(offset)))
 }
 
 pub(crate) fn mark_candles(views: &Views, call: &Call<'_>) -> QueryResult {
@@ -192,10 +204,10 @@ pub(crate) fn day_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
         let rolling = instrument.rolling(DAY_NS, call.now);
         let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
         let ticker = Ticker { open_stamp, ..rolling };
-        spot::change(json, &ticker);
+        market_data::change(json, &ticker);
         json.amount("lastQty", ticker.last_quantity);
-        spot::prices(json, &ticker);
-        spot::volumes(json, &ticker);
+        market_data::prices(json, &ticker);
+        market_data::volumes(json, &ticker);
     })
 }
 
@@ -208,7 +220,7 @@ pub(crate) fn price_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
 
 pub(crate) fn book_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
-        spot::best(json, instrument);
+        market_data::best(json, instrument);
         json.stamp("time", views.stamp);
         json.count("lastUpdateId", instrument.depth.last_update().0);
     })

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use accounts::{Account, Order};
 use gateway_binance::endpoint::Call;
 use gateway_binance::history_query::bounded;
-use gateway_binance::readers::not_found;
+use gateway_binance::not_found::not_found;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Views;

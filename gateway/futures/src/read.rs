@@ -2,7 +2,7 @@
 
 use accounts::Account;
 use gateway_binance::endpoint::Call;
-use gateway_binance::market_parts::{from, until};
+use gateway_binance::market_data::{from, until};
 use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::state::Views;

@@ -169,7 +169,7 @@ fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
         .merge(sse::routes(apis))
         .merge(gateway_futures::routes().with_state(Arc::clone(&apis.futures)))
         .merge(
-            gateway_binance::routes::routes()
+            gateway_binance::routes()
                 .route_layer(from_fn_with_state(
                     Arc::clone(&apis.futures),
                     gateway_futures::streams::by_host,

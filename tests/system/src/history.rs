@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use accounts::{Fill, Order, OrderList};
+use gateway_binance::SPOT as ENDPOINTS;
 use gateway_binance::endpoint::{Call, Caller, Handler};
 use gateway_binance::history_query::HistoryResponse;
 use gateway_binance::params::Params;
-use gateway_binance::request::SPOT as ENDPOINTS;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::Apis;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};

@@ -10,7 +10,6 @@ use serde_json::json;
 
 use super::*;
 use crate::executions::{self, Execution, ResponseKind};
-use crate::request::{SPOT as ENDPOINTS, session_methods};
 use crate::testing::text;
 
 const CASES: usize = 500;
@@ -100,7 +99,9 @@ fn a_direct_account_position_equals_its_translated_json() {
 
 #[test]
 fn only_our_own_methods_lack_a_template() {
-    let methods = ENDPOINTS.endpoints().map(|it| it.method).chain(session_methods());
+    let is_of_spot =
+        |method: &Method| method.spot_route().is_some() || method.futures_route().is_none();
+    let methods = Method::ALL.iter().copied().filter(is_of_spot);
     let lacks = |method: &Method| {
         !Sbe::CURRENT.for_method(Some(*method), &Params::default()).has_template()
     };

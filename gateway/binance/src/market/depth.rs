@@ -2,11 +2,12 @@
 
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
-use marketdata::{Depth, Market};
+use marketdata::Market;
 use protocol::Side;
 
 use super::read;
 use crate::endpoint::Call;
+use crate::market_data::levels;
 use crate::params::Params;
 
 const LIMIT_DEFAULT: usize = 100;
@@ -34,14 +35,4 @@ pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<String, ApiError>
         json.array_field("bids", |json| levels(json, depth, Side::Buy, limit));
         json.array_field("asks", |json| levels(json, depth, Side::Sell, limit));
     }))
-}
-
-/// The best levels of one side as `["price","quantity"]`.
-pub fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
-    for level in depth.levels(side).take(limit) {
-        json.array(|json| {
-            json.decimal(level.price);
-            json.decimal(level.quantity);
-        });
-    }
 }

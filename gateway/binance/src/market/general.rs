@@ -13,6 +13,7 @@ use protocol::instrument::flag;
 
 use super::read;
 use crate::endpoint::Call;
+use crate::market_data::rate_limit;
 use crate::params::Params;
 use crate::rows::Rows;
 
@@ -61,14 +62,6 @@ impl Venue {
             json.object(|json| rate_limit(json, "CONNECTIONS", "MINUTE", 5, self.connects_max));
         }
     }
-}
-
-/// Writes the fields of one entry of `rateLimits`.
-pub fn rate_limit(json: &mut Json, kind: &str, interval: &str, interval_count: u32, limit: u32) {
-    json.text_field("rateLimitType", kind);
-    json.text_field("interval", interval);
-    json.number_field("intervalNum", interval_count);
-    json.number_field("limit", limit);
 }
 
 /// `exchangeInfo`.

@@ -5,7 +5,6 @@ mod depth;
 mod general;
 mod klines;
 mod order_book;
-pub(crate) mod other_apis;
 mod read;
 mod rules;
 mod tickers;
@@ -13,16 +12,6 @@ mod trades;
 
 #[cfg(test)]
 mod tests;
-
-/// The parts of market data responses that futures share with spot.
-pub mod parts {
-    pub use super::depth::levels;
-    pub use super::general::rate_limit;
-    pub use super::klines::{candle_rows, candles_of, interval};
-    pub use super::read::{from, until};
-    pub use super::tickers::{best, change, prices, volumes};
-    pub use super::trades::{aggregates_of, trades_of};
-}
 
 use gateway_core::error::ApiError;
 use gateway_core::state::Views;

@@ -6,7 +6,7 @@ use gateway_core::error::ApiError;
 use gateway_core::exchange_info::{STATUS_WORDS, status_word};
 use gateway_core::json::Json;
 use marketdata::{Instrument, Market};
-use protocol::{InstrumentId, Stamp};
+use protocol::InstrumentId;
 
 use crate::endpoint::Call;
 use crate::params::{Params, SYMBOL_RANGE};
@@ -17,9 +17,6 @@ const SYMBOLS_RANGE: &str =
     "^\\[(\"[\\w\\-._&&[^a-z]]{1,50}\"(,\"[\\w\\-._&&[^a-z]]{1,50}\"){0,}){0,1}\\]$";
 /// The maximum number of characters of a symbol.
 const SYMBOL_LENGTH_MAX: usize = 50;
-
-/// A time from this value on is in microseconds: as milliseconds it would be in the year 5138.
-const MICROSECONDS_FROM: u64 = 100_000_000_000_000;
 
 /// Returns the instrument of a request for one symbol.
 pub(super) fn instrument<'a>(
@@ -182,24 +179,6 @@ pub(super) fn symbols_count(params: &Params<'_>) -> Option<u32> {
     }
 }
 
-/// Returns the first nanosecond of a time that is given in milliseconds or microseconds.
-pub fn from(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
-    Ok(span(params, name)?.map(|(first, _)| first))
-}
-
-/// Returns the last nanosecond of a time that is given in milliseconds or microseconds, so that the range
-/// includes everything that is displayed with that time.
-pub fn until(params: &Params<'_>, name: &str) -> Result<Option<Stamp>, ApiError> {
-    Ok(span(params, name)?.map(|(_, last)| last))
-}
-
-fn span(params: &Params<'_>, name: &str) -> Result<Option<(Stamp, Stamp)>, ApiError> {
-    let Some(time) = params.integer(name)? else { return Ok(None) };
-    let unit_ns = if time >= MICROSECONDS_FROM { 1_000 } else { 1_000_000 };
-    let first = time.saturating_mul(unit_ns);
-    Ok(Some((Stamp(first), Stamp(first.saturating_add(unit_ns - 1)))))
-}
-
 /// `timeZone` as minutes east of UTC: `8`, `-1:00`, `05:45`, from -12:00 to +14:00; 0 when absent.
 pub(super) fn time_zone(params: &Params<'_>) -> Result<i32, ApiError> {
     let Some(text) = params.get("timeZone") else { return Ok(0) };
@@ -246,23 +225,5 @@ mod tests {
         {
             assert_eq!(offset_minutes(text), None, "{text}");
         }
-    }
-
-    #[test]
-    fn a_time_is_milliseconds_or_microseconds_and_its_end_is_included() {
-        #[track_caller]
-        fn check(text: &str, first: u64, last: u64) {
-            let query = format!("t={text}");
-            let params = Params::of_rest(&query, "").unwrap();
-            assert_eq!(from(&params, "t").unwrap(), Some(Stamp(first)));
-            assert_eq!(until(&params, "t").unwrap(), Some(Stamp(last)));
-        }
-        check("1499827319559", 1_499_827_319_559_000_000, 1_499_827_319_559_999_999);
-        check("1499827319559123", 1_499_827_319_559_123_000, 1_499_827_319_559_123_999);
-        check("0", 0, 999_999);
-        check("18446744073709551615", u64::MAX, u64::MAX);
-        let params = Params::of_rest("t=-1", "").unwrap();
-        assert_eq!(from(&params, "t").unwrap_err().code, -1100);
-        assert_eq!(from(&Params::default(), "t").unwrap(), None);
     }
 }

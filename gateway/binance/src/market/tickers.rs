@@ -1,12 +1,12 @@
 //! Statistics of a day or a window, last prices, best bids and asks.
 
 use gateway_core::error::ApiError;
-use gateway_core::json::Json;
-use marketdata::{Instrument, Level, Market, Ticker};
-use protocol::{Amount, MINUTE_NS, Price, Side, Stamp};
+use marketdata::{Instrument, Market, Ticker};
+use protocol::{MINUTE_NS, Price, Stamp};
 
 use super::read::{self, SymbolSelection};
 use crate::endpoint::Call;
+use crate::market_data::{best, change, prices, volumes};
 use crate::params::Params;
 use crate::rows::Rows;
 
@@ -123,31 +123,6 @@ fn parse_window(text: &str) -> Option<u64> {
     Some(count * unit_ns)
 }
 
-pub fn change(json: &mut Json, ticker: &Ticker) {
-    json.decimal_field("priceChange", ticker.change);
-    json.fixed_field("priceChangePercent", ticker.change_percent_thousandths, 3);
-    json.decimal_field("weightedAvgPrice", ticker.weighted_average);
-}
-
-pub fn prices(json: &mut Json, ticker: &Ticker) {
-    json.decimal_field("openPrice", ticker.open);
-    json.decimal_field("highPrice", ticker.high);
-    json.decimal_field("lowPrice", ticker.low);
-    json.decimal_field("lastPrice", ticker.last);
-}
-
-pub fn volumes(json: &mut Json, ticker: &Ticker) {
-    json.decimal_field("volume", ticker.volume);
-    json.decimal_field("quoteVolume", ticker.quote);
-    json.time_field("openTime", ticker.open_stamp);
-    json.time_field("closeTime", ticker.close_stamp);
-    // Without a trade there is no id.
-    let id = |id: u64| if id == 0 { -1 } else { i128::from(id) };
-    json.number_field("firstId", id(ticker.first_trade.0));
-    json.number_field("lastId", id(ticker.last_trade.0));
-    json.number_field("count", ticker.trades);
-}
-
 /// `ticker/price`; 0 if there is no price yet, and after a delisting.
 pub(super) fn price(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
     let selection = SymbolSelection::of(market, call.params)?;
@@ -164,17 +139,6 @@ pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
         json.text_field("symbol", instrument.symbol());
         best(json, instrument);
     }))
-}
-
-/// Best bid and ask; an empty side is all zeros.
-pub fn best(json: &mut Json, instrument: &Instrument) {
-    let none = Level { price: Price::ZERO, quantity: Amount::ZERO, orders: 0 };
-    let best = |side| instrument.depth.best(side).unwrap_or(none);
-    let (bid, ask) = (best(Side::Buy), best(Side::Sell));
-    json.decimal_field("bidPrice", bid.price);
-    json.decimal_field("bidQty", bid.quantity);
-    json.decimal_field("askPrice", ask.price);
-    json.decimal_field("askQty", ask.quantity);
 }
 
 #[cfg(test)]

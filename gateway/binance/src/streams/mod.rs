@@ -45,7 +45,10 @@ pub use message_buffer::StreamPayload;
 pub use name::{MalformedName, Name, Stream};
 pub use registry::{Streams, TooManyStreams};
 pub use relay::Relay;
-pub use route::{EventFilters, ListenKeyAction, ListenKeyRequest, Route, Subscriber, UserStreams};
+pub use route::{
+    EventFilters, ListenKeyAction, ListenKeyRequest, Route, Subscriber, UserStreams,
+    generate_listen_key,
+};
 pub use server::StreamServer;
 pub use socket::Start;
 pub use subscribers::{ConnectionId, Encoding};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
-use gateway_core::state::{ClientApi, ViewCore};
+use gateway_core::state::{ClientApi, Host, ViewCore};
 use gateway_core::wire::outbox::Outbox;
 use protocol::{AccountId, ApiKey, Stamp};
 
@@ -73,4 +73,12 @@ pub struct Subscriber {
     pub connection: u64,
     pub unit: TimeUnit,
     pub events: Arc<EventFilters>,
+}
+
+/// Generates a listen key of letters and digits.
+pub fn generate_listen_key(host: &Host, length: usize) -> Result<String, ApiError> {
+    let mut bytes = vec![0u8; length];
+    host.secrets.random(&mut bytes).map_err(|_| ApiError::new(-1000, "no randomness"))?;
+    const ALPHABET: &[u8; 64] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyzXZ";
+    Ok(bytes.iter().map(|byte| char::from(ALPHABET[usize::from(byte & 63)])).collect())
 }

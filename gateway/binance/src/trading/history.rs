@@ -14,11 +14,11 @@ use protocol::rules::DISCOUNT_ASSET;
 use protocol::{AssetId, MILLISECOND_NS, OrderId, OrderListId, SECOND_NS, Stamp, TradeId};
 
 use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
-use super::not_found::not_found;
 use super::queries::{LIMIT_DEFAULT, LIMIT_MAX, stamp};
 use crate::endpoint::Call;
 use crate::executions;
 use crate::history_query::{HistoryResponse, bounded, merge, point_after};
+use crate::not_found::not_found;
 use crate::params::Params;
 
 type HistoryResult = Result<HistoryResponse, ApiError>;

@@ -8,9 +8,9 @@ use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Si
 
 use super::identifiers::{client_order_id, instrument, new_client_order_id, order_list_id};
 use super::order_params::{OrderBasics, ParamNames, Reader, response_kind_or};
-use super::orders::envelope;
-use crate::endpoint::{Call, CommandResult};
+use crate::endpoint::Call;
 use crate::executions::ResponseKind;
+use crate::expect::CommandResult;
 use crate::expect::Expect;
 
 /// Builds the optional parameters of a list request from the name prefixes of working orders, the name
@@ -211,7 +211,7 @@ fn place(
         *entry = *order;
     }
     let command = NewOrderList {
-        envelope: envelope(call),
+        envelope: call.envelope(),
         account: reader.account,
         instrument: reader.instrument.id,
         kind,
@@ -350,7 +350,7 @@ pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
     };
     let cancel = new_client_order_id(call.params, "newClientOrderId")?;
     let command = CancelOrderList {
-        envelope: envelope(call),
+        envelope: call.envelope(),
         account,
         instrument,
         list,

@@ -5,7 +5,6 @@ mod history;
 mod identifiers;
 mod latency;
 mod lists;
-mod not_found;
 mod order_params;
 mod orders;
 mod precision;
@@ -15,14 +14,12 @@ mod tests;
 mod wallet;
 
 pub(crate) use identifiers::client_order_id;
-pub(crate) use orders::over_the_limit;
 pub(crate) use wallet::WALLET_ENDPOINTS;
 
 /// The parameter readers of the order endpoints, for the command endpoints of other APIs.
 pub mod readers {
     pub use super::identifiers::{client_order_id, instrument, new_client_order_id};
-    pub use super::not_found::not_found;
-    pub use super::orders::{envelope, order_identifiers};
+    pub use super::orders::order_identifiers;
     pub use super::precision::check_precision;
 }
 
@@ -31,6 +28,7 @@ use methods::Method;
 use crate::audit_trail::{self, AUDIT_TRAIL_WEIGHT};
 use crate::endpoint::{Endpoint, Handler, Security, weight};
 use crate::expect::AMEND_WEIGHT;
+use crate::order_handler::OrderHandler;
 use crate::params::Params;
 
 /// The optional parameters of a new order, plus the extra ones of a specific request.
@@ -114,56 +112,56 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         &["symbol", "side", "type"],
         ORDER,
         weight::<1>,
-        Handler::Command(orders::place),
+        Handler::Command(&OrderHandler(orders::place)),
     ),
     trade(
         Method::TestOrder,
         &["symbol", "side", "type"],
         TEST,
         test_weight,
-        Handler::Command(orders::test),
+        Handler::Command(&OrderHandler(orders::test)),
     ),
     trade(
         Method::CancelOrder,
         &["symbol"],
         &["orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions"],
         weight::<1>,
-        Handler::Command(orders::cancel),
+        Handler::Command(&OrderHandler(orders::cancel)),
     ),
     trade(
         Method::CancelReplace,
         &["symbol", "side", "type", "cancelReplaceMode"],
         CANCEL_REPLACE,
         weight::<1>,
-        Handler::Command(orders::cancel_replace),
+        Handler::Command(&OrderHandler(orders::cancel_replace)),
     ),
     trade(
         Method::AmendOrder,
         &["symbol", "newQty"],
         &["orderId", "origClientOrderId", "newClientOrderId"],
         weight::<AMEND_WEIGHT>,
-        Handler::Command(orders::amend),
+        Handler::Command(&OrderHandler(orders::amend)),
     ),
     trade(
         Method::CancelAllOrders,
         &["symbol"],
         &[],
         weight::<1>,
-        Handler::Command(orders::cancel_all),
+        Handler::Command(&OrderHandler(orders::cancel_all)),
     ),
     trade(
         Method::PlaceLegacyOco,
         &["symbol", "side", "quantity", "price"],
         lists::PLAIN_OCO,
         weight::<1>,
-        Handler::Command(lists::plain_oco),
+        Handler::Command(&OrderHandler(lists::plain_oco)),
     ),
     trade(
         Method::PlaceOco,
         &["symbol", "side", "quantity", "aboveType", "belowType"],
         lists::OCO,
         weight::<1>,
-        Handler::Command(lists::oco),
+        Handler::Command(&OrderHandler(lists::oco)),
     ),
     trade(
         Method::PlaceOto,
@@ -178,7 +176,7 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         ],
         lists::OTO,
         weight::<1>,
-        Handler::Command(lists::oto),
+        Handler::Command(&OrderHandler(lists::oto)),
     ),
     trade(
         Method::PlaceOtoco,
@@ -193,14 +191,14 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         ],
         lists::OTOCO,
         weight::<1>,
-        Handler::Command(lists::otoco),
+        Handler::Command(&OrderHandler(lists::otoco)),
     ),
     trade(
         Method::PlaceOpo,
         &["symbol", "workingType", "workingSide", "workingQuantity", "pendingType", "pendingSide"],
         lists::OPO,
         weight::<1>,
-        Handler::Command(lists::opo),
+        Handler::Command(&OrderHandler(lists::opo)),
     ),
     trade(
         Method::PlaceOpoco,
@@ -214,14 +212,14 @@ pub(crate) const ENDPOINTS: &[Endpoint] = &[
         ],
         lists::OPOCO,
         weight::<1>,
-        Handler::Command(lists::opoco),
+        Handler::Command(&OrderHandler(lists::opoco)),
     ),
     trade(
         Method::CancelOrderList,
         &["symbol"],
         &["orderListId", "listClientOrderId", "newClientOrderId"],
         weight::<1>,
-        Handler::Command(lists::cancel),
+        Handler::Command(&OrderHandler(lists::cancel)),
     ),
     read(
         Method::OrderStatus,

@@ -3,18 +3,14 @@
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderState;
 use protocol::command::*;
-use protocol::{CancelReplaceMode, CancelRestrictions, Command, Envelope, OrderId, Quantity};
+use protocol::{CancelReplaceMode, CancelRestrictions, Command, OrderId, Quantity};
 
 use super::identifiers::{self, client_order_id, instrument, order_id};
 use super::order_params::{self, Reader};
-use crate::endpoint::{Call, CommandResult};
+use crate::endpoint::Call;
+use crate::expect::CommandResult;
 use crate::expect::Expect;
 use crate::params::Params;
-
-/// Returns an envelope with the call's deadline. The core fills in origin, session and request when it sends.
-pub fn envelope(call: &Call<'_>) -> Envelope {
-    Envelope { deadline: call.deadline, ..Envelope::INTERNAL }
-}
 
 /// `POST /api/v3/order`
 pub(super) fn place(state: &OrderState, call: &Call<'_>) -> CommandResult {
@@ -36,7 +32,7 @@ pub(super) fn test(state: &OrderState, call: &Call<'_>) -> CommandResult {
 
 /// Most orders have no order options, and use a smaller command.
 fn new_order(call: &Call<'_>, order: ListedOrder, dry_run: bool) -> Command {
-    let (envelope, ListedOrder { request, terms }) = (envelope(call), order);
+    let (envelope, ListedOrder { request, terms }) = (call.envelope(), order);
     match terms == OrderTerms::NONE {
         true => NewOrder { envelope, request, dry_run }.into(),
         false => NewOrderWithTerms { envelope, request, terms, dry_run }.into(),
@@ -78,11 +74,11 @@ pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let cancel_client_order_id = identifiers::new_client_order_id(call.params, "newClientOrderId")?;
     let command = match (client_order_id.is_empty(), cancel_client_order_id) {
         (true, None) => {
-            CancelOrder { envelope: envelope(call), account, instrument, order, restrictions }
+            CancelOrder { envelope: call.envelope(), account, instrument, order, restrictions }
                 .into()
         }
         (_, id) => CancelNamedOrder {
-            envelope: envelope(call),
+            envelope: call.envelope(),
             account,
             instrument,
             order,
@@ -98,7 +94,7 @@ pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
 /// `DELETE /api/v3/openOrders`
 pub(super) fn cancel_all(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let (account, instrument) = (call.account()?, instrument(&state.market, call.params)?.id);
-    let command = CancelAllOrders { envelope: envelope(call), account, instrument };
+    let command = CancelAllOrders { envelope: call.envelope(), account, instrument };
     Ok((command.into(), Expect::CancelAll))
 }
 
@@ -121,7 +117,7 @@ pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResu
     let cancel_client_order_id =
         identifiers::new_client_order_id(params, "cancelNewClientOrderId")?;
     let command = CancelReplace {
-        envelope: envelope(call),
+        envelope: call.envelope(),
         mode,
         restrictions: restrictions(params)?,
         cancel_order,
@@ -134,31 +130,6 @@ pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResu
     Ok((command.into(), Expect::CancelReplace { kind: request.kind, response, cancels_anyway }))
 }
 
-/// Handles a request whose new order exceeds the account's limit. A cancel-replace with CANCEL_ONLY becomes a
-/// cancel; any other request is rejected.
-pub(crate) fn over_the_limit(
-    command: &Command,
-    expect: &Expect,
-    rejected: ApiError,
-) -> CommandResult {
-    match (command, expect) {
-        (Command::CancelReplace(it), Expect::CancelReplace { cancels_anyway: true, .. }) => {
-            let cancel = CancelNamedOrder {
-                envelope: it.envelope,
-                account: it.request.account,
-                instrument: it.request.instrument,
-                order: it.cancel_order,
-                client_order_id: it.cancel_original_client_order_id,
-                cancel_client_order_id: it.cancel_client_order_id,
-                restrictions: it.restrictions,
-            };
-            let stops = it.mode == CancelReplaceMode::StopOnFailure;
-            Ok((cancel.into(), Expect::CancelInstead { rejected: Box::new(rejected), stops }))
-        }
-        _ => Err(rejected),
-    }
-}
-
 /// `PUT /api/v3/order/amend/keepPriority`
 pub(super) fn amend(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let Reader { account, instrument, .. } = Reader::new(state, call)?;
@@ -166,7 +137,7 @@ pub(super) fn amend(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let quantity = call.params.quantity("newQty")?.unwrap_or(Quantity::ZERO);
     let named = identifiers::new_client_order_id(call.params, "newClientOrderId")?;
     let command = AmendOrder {
-        envelope: envelope(call),
+        envelope: call.envelope(),
         account,
         instrument: instrument.id,
         order,

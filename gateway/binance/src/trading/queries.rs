@@ -6,9 +6,9 @@ use gateway_core::state::Views;
 use protocol::{ExecutionId, MILLISECOND_NS, OrderId, PreventedMatchId, Stamp};
 
 use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
-use super::not_found::not_found;
 use crate::endpoint::Call;
 use crate::executions;
+use crate::not_found::not_found;
 use crate::params::Params;
 use accounts::{Activity, Order, OrderList};
 

@@ -33,15 +33,15 @@ fn with_call<T>(
 
 /// Returns the command for a request. Parameter names are checked first, as for every request.
 fn to_command(core: &ViewCore, method: &str, query: &str) -> Result<(Command, Expect), ApiError> {
-    let Endpoint { mandatory, optional, handler: run, .. } = endpoint(method);
+    let Endpoint { mandatory, optional, .. } = endpoint(method);
     with_call(core, query, false, |call| {
         for name in *mandatory {
             call.params.required(name)?;
         }
         let read = call.params.count_of(&[mandatory, optional]);
         assert_eq!(read, call.params.len(), "{method}?{query}");
-        let Handler::Command(ask) = run else { panic!("{method} is a query") };
-        ask(&OrderState::new(&core.views, core.shared.clone(), core.queue.clone()), call)
+        let handler = OrderHandler::of(endpoint(method)).expect("it sends a command");
+        handler.build(&OrderState::new(&core.views, core.shared.clone(), core.queue.clone()), call)
     })
 }
 

@@ -14,9 +14,10 @@ use protocol::command::{SetBnbBurn, key_permission};
 use protocol::rules::RULES_BNB;
 
 use super::identifiers::instrument;
-use super::orders::envelope;
-use crate::endpoint::{Call, CommandResult, Endpoint, Handler, Query, Security, weight};
+use crate::endpoint::{Call, Endpoint, Handler, Query, Security, weight};
+use crate::expect::CommandResult;
 use crate::expect::Expect;
+use crate::order_handler::OrderHandler;
 use crate::responses::bnb_burn_status;
 
 pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
@@ -29,7 +30,7 @@ pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
         mandatory: &[],
         optional: &["spotBNBBurn", "interestBNBBurn"],
         weight: weight::<1>,
-        handler: Handler::Command(set_bnb_burn),
+        handler: Handler::Command(&OrderHandler(set_bnb_burn)),
     },
     crate::market::query(Method::DelistSchedule, &[], &[], weight::<1>, delist_schedule),
     signed_query(Method::FundingAssets, &["asset", "needBtcValuation"], funding_assets),
@@ -108,7 +109,7 @@ fn set_bnb_burn(state: &OrderState, call: &Call<'_>) -> CommandResult {
         return Err(ApiError::new(-1020, "This operation needs all nodes to be upgraded."));
     }
     let is_enabled = spot.unwrap_or_else(|| state.accounts.burns_bnb(account.id));
-    let command = SetBnbBurn { envelope: envelope(call), account: account.name, is_enabled };
+    let command = SetBnbBurn { envelope: call.envelope(), account: account.name, is_enabled };
     Ok((command.into(), Expect::BnbBurn { is_enabled }))
 }
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use gateway_binance::SPOT;
 use gateway_binance::endpoint::Endpoint;
 use gateway_binance::params::Params;
-use gateway_binance::request::{SPOT, session_methods};
+use gateway_binance::request::session_methods;
 use gateway_binance::table::EndpointTable;
 use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::QUOTE_SUBSTITUTE;

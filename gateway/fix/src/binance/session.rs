@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
-use gateway_binance::request::SPOT;
+use gateway_binance::SPOT;
 use gateway_binance::session_request::{SessionRequest, Timing};
 use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;

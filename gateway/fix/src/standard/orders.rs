@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use fix::{Message, msg_type, tag};
 use fix_sessions::{Orders, Parameters, Rejection, Request, RequestIds, RequestKind, id_hash};
-use gateway_binance::endpoint::{Call, CommandResult, Endpoint};
+use gateway_binance::CommandResult;
+use gateway_binance::SPOT;
+use gateway_binance::endpoint::{Call, Endpoint};
 use gateway_binance::params::Params;
-use gateway_binance::request::SPOT;
 use gateway_binance::session_request::{CommandErrors, Responder, SessionRequest, Timing};
-use gateway_binance::{Expect, ResponseKind, readers};
+use gateway_binance::{Expect, OrderHandler, ResponseKind, readers};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::latency::RequestTiming;
@@ -38,10 +39,10 @@ static MODIFY: Endpoint = Endpoint::command(
     Method::ModifyOrder,
     &["symbol", "quantity", "newClientOrderId"],
     &["orderId", "origClientOrderId", "price"],
-    modify,
+    &OrderHandler(modify),
 );
 static CANCEL_EVERYTHING: Endpoint =
-    Endpoint::command(Method::CancelAllOrders, &[], &[], cancel_everything);
+    Endpoint::command(Method::CancelAllOrders, &[], &[], &OrderHandler(cancel_everything));
 
 /// The connection of a request, and the state that it is checked against.
 #[derive(Clone, Copy)]
@@ -230,7 +231,7 @@ fn modify(state: &OrderState, call: &Call<'_>) -> CommandResult {
         readers::order_identifiers(params, "orderId", "origClientOrderId")?;
     let new_id = readers::new_client_order_id(params, "newClientOrderId")?;
     let command = ModifyOrder {
-        envelope: readers::envelope(call),
+        envelope: call.envelope(),
         account,
         instrument: definition.id,
         order,
@@ -271,7 +272,7 @@ fn check_modification(built: (Command, Expect), views: &Views) -> CommandResult 
 }
 
 fn cancel_everything(_: &OrderState, call: &Call<'_>) -> CommandResult {
-    let (envelope, account) = (readers::envelope(call), call.account()?);
+    let (envelope, account) = (call.envelope(), call.account()?);
     let (instrument, cause) = (InstrumentId::NONE, MassCancelCause::Client);
     Ok((MassCancel { envelope, account, instrument, cause }.into(), Expect::CancelAll))
 }

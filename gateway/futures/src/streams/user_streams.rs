@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use gateway_binance::generate_listen_key;
+use gateway_binance::streams::generate_listen_key;
 use gateway_binance::streams::{
     ListenKeyAction, ListenKeyRequest, Name, Request, Subscriber, UserStreams,
 };

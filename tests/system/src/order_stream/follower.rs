@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use engine::Engine;
+use gateway_binance::SPOT as ENDPOINTS;
 use gateway_binance::endpoint::{Call, Handler};
 use gateway_binance::params::Params;
-use gateway_binance::request::SPOT as ENDPOINTS;
 use gateway_binance::streams::Name;
 use gateway_binance::streams::Streams;
 use gateway_core::error::ApiError;

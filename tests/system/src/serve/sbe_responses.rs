@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use gateway_binance::request::SPOT as ENDPOINTS;
+use gateway_binance::SPOT as ENDPOINTS;
 use protocol::random::Random;
 use serde_json::{Value, json};
 

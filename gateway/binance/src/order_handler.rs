@@ -1,19 +1,54 @@
-//! Requests whose command is in flight, and their responses once it is executed.
+//! The handler of requests that send one command: it sends the command, and responds once that is executed.
 
+use std::any::Any;
+
+use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::{LimitScope, RateLimitUsage};
-use gateway_core::state::{ExecutedCommand, Failure, OrderState, PendingRequest};
+use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
 
+use super::endpoint::{Call, CommandHandler, CommandRequest, Endpoint, Handler};
+use super::expect::CommandResult;
 use super::reply::{ApiResponse, Reply, RestResponse};
 use super::responses::{ResponseBuilder, sbe_result};
 use super::sent_command::SentCommand;
 
+/// The function that builds the command of an endpoint.
+pub struct OrderHandler(pub fn(&OrderState, &Call<'_>) -> CommandResult);
+
+impl OrderHandler {
+    /// Returns the handler of an endpoint of spot, if it sends a command.
+    pub(crate) fn of(endpoint: &Endpoint) -> Option<&'static OrderHandler> {
+        let Handler::Command(handler) = endpoint.handler else { return None };
+        (handler as &dyn Any).downcast_ref()
+    }
+
+    #[inline]
+    pub(crate) fn build(&self, state: &OrderState, call: &Call<'_>) -> CommandResult {
+        (self.0)(state, call)
+    }
+}
+
+impl CommandHandler for OrderHandler {
+    fn send(&self, core: &mut OrderCore, request: CommandRequest<'_>) -> Result<(), ApiError> {
+        let CommandRequest { call, name, client, received_at, used, reply } = request;
+        let built = self.build(&core.state, call)?;
+        let (command, sent) = SentCommand::build(core, name, built, call, client, used)?;
+        let sender = sent.sender(received_at);
+        let pending = PendingOrderRequest { reply: reply(), unit: call.unit, sent };
+        if let Err((why, pending)) = core.send(command, sender, pending) {
+            pending.reply.send(ApiResponse { result: Err(why.into()), used: *used });
+        }
+        Ok(())
+    }
+}
+
 /// A request whose command is in flight.
 #[derive(Debug)]
-pub(crate) struct PendingOrderRequest {
-    pub reply: Reply,
-    pub unit: TimeUnit,
-    pub sent: SentCommand,
+struct PendingOrderRequest {
+    reply: Reply,
+    unit: TimeUnit,
+    sent: SentCommand,
 }
 
 impl PendingRequest for PendingOrderRequest {

@@ -1,7 +1,6 @@
 //! Sends the commands of a futures request, and responds when all of them are executed.
 
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Instant;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
@@ -11,83 +10,88 @@ use gateway_core::state::rejections::RequestSummary;
 use gateway_core::state::{
     CommandSender, ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest,
 };
-use protocol::{AccountId, RateLimitInterval};
+use protocol::{AccountId, Command, RateLimitInterval};
 
-use crate::console;
-use crate::endpoint::{Action, Actions, BuildResult, Call};
-use crate::reply::{ApiResponse, Reply};
-use crate::sent_command::record_failed_command;
+use gateway_binance::console::{self, record_failed_command};
+use gateway_binance::endpoint::{Call, CommandHandler, CommandRequest};
+use gateway_binance::reply::{ApiResponse, Reply};
 
-/// A request whose handler has built its commands.
-pub(crate) struct ActionRequest<'a> {
-    pub call: &'a Call<'a>,
-    /// Names the request in the list of rejected requests.
-    pub method: &'static str,
-    /// Whether the account's order limits apply.
-    pub is_limited: bool,
-    pub received_at: Instant,
+/// Builds the JSON result of a command from its events and the state, which has applied them.
+pub(crate) type BuildResult =
+    Box<dyn FnOnce(&ExecutedCommand<'_>, &OrderState, TimeUnit) -> Result<String, ApiError> + Send>;
+
+/// A command of a futures request.
+pub(crate) struct Action {
+    pub command: Command,
+    /// Whether it counts towards the account's order limits.
+    pub counts_as_order: bool,
+    pub build_result: BuildResult,
 }
 
-impl ActionRequest<'_> {
-    /// Counts the orders and sends the commands. `reply` is called only if this succeeds.
-    ///
-    /// Errors: nothing was sent.
-    pub(crate) fn send(
-        &self,
-        core: &mut OrderCore,
-        actions: Actions,
-        used: &mut RateLimitUsage,
-        reply: impl FnOnce() -> Reply,
-    ) -> Result<(), ApiError> {
-        let (account, now) = (self.call.account()?, self.call.now);
+/// The commands of a futures request.
+pub(crate) enum Actions {
+    One(Box<Action>),
+    /// The response is a list with the result or the error of each item. It must not be empty.
+    Batch(Vec<Result<Action, ApiError>>),
+}
+
+/// The function that builds the commands of an endpoint.
+pub(crate) struct ActionHandler(pub fn(&OrderState, &Call<'_>) -> Result<Actions, ApiError>);
+
+impl CommandHandler for ActionHandler {
+    fn send(&self, core: &mut OrderCore, request: CommandRequest<'_>) -> Result<(), ApiError> {
+        let actions = (self.0)(&core.state, request.call)?;
+        let account = request.call.account()?;
+        let now = request.call.now;
         let (items, is_batch) = match actions {
             Actions::One(action) => (vec![Ok(*action)], false),
             Actions::Batch(items) => (items, true),
         };
-        let orders = items.iter().flatten().filter(|it| it.counts_as_order).count() as u32;
-        if orders > 0 && self.is_limited {
+        let orders = items.iter().flatten().filter(|action| action.counts_as_order).count() as u32;
+        if orders > 0 && request.client.is_some() {
             let counted = core.state.shared.limits().count_futures_orders(account, orders, now);
-            used.orders =
+            request.used.orders =
                 core.state.shared.limits().order_counts(LimitScope::Futures, account, now);
             counted.map_err(too_many_futures_orders)?;
         }
         let results = vec![None; items.len()];
-        let response = Response { reply: Some(reply()), used: *used, results, is_batch };
-        self.send_each(core, account, items, &Arc::new(Mutex::new(response)));
+        let response =
+            Response { reply: Some((request.reply)()), used: *request.used, results, is_batch };
+        send_each(core, &request, account, items, &Arc::new(Mutex::new(response)));
         Ok(())
     }
+}
 
-    fn send_each(
-        &self,
-        core: &mut OrderCore,
-        account: AccountId,
-        items: Vec<Result<Action, ApiError>>,
-        response: &Arc<Mutex<Response>>,
-    ) {
-        let sender =
-            CommandSender { received_at: Some(self.received_at), ..CommandSender::of(account) };
-        for (index, item) in items.into_iter().enumerate() {
-            let slot = ResultSlot { response: Arc::clone(response), index };
-            match item {
-                Ok(Action { command, build_result, .. }) => {
-                    let summary = RequestSummary::of(self.method, &command);
-                    let unit = self.call.unit;
-                    let pending = PendingAction { slot, build_result, summary, account, unit };
-                    if let Err((why, pending)) = core.send(command, sender, pending) {
-                        pending.slot.fill(Err(why.into()), None);
-                    }
+fn send_each(
+    core: &mut OrderCore,
+    request: &CommandRequest<'_>,
+    account: AccountId,
+    items: Vec<Result<Action, ApiError>>,
+    response: &Arc<Mutex<Response>>,
+) {
+    let sender =
+        CommandSender { received_at: Some(request.received_at), ..CommandSender::of(account) };
+    for (index, item) in items.into_iter().enumerate() {
+        let slot = ResultSlot { response: Arc::clone(response), index };
+        match item {
+            Ok(Action { command, build_result, .. }) => {
+                let summary = RequestSummary::of(request.name, &command);
+                let unit = request.call.unit;
+                let pending = PendingAction { slot, build_result, summary, account, unit };
+                if let Err((why, pending)) = core.send(command, sender, pending) {
+                    pending.slot.fill(Err(why.into()), None);
                 }
-                Err(error) => {
-                    let sender = (None, Some(account));
-                    console::record_rejection(
-                        &core.state,
-                        self.method,
-                        self.call.params,
-                        sender,
-                        &error,
-                    );
-                    slot.fill(Err(error), None);
-                }
+            }
+            Err(error) => {
+                let sender = (None, Some(account));
+                console::record_rejection(
+                    &core.state,
+                    request.name,
+                    request.call.params,
+                    sender,
+                    &error,
+                );
+                slot.fill(Err(error), None);
             }
         }
     }
@@ -128,11 +132,12 @@ impl ResultSlot {
             return;
         }
         let mut results = std::mem::take(&mut response.results).into_iter().flatten();
-        let result = match response.is_batch {
-            false => results.next(),
-            true => Some(Ok(Json::list(TimeUnit::Millisecond, |json| {
+        let result = if response.is_batch {
+            Some(Ok(Json::list(TimeUnit::Millisecond, |json| {
                 results.for_each(|result| json.raw(&result.unwrap_or_else(|error| error.body())));
-            }))),
+            })))
+        } else {
+            results.next()
         };
         if let (Some(reply), Some(result)) = (response.reply.take(), result) {
             reply.send_measured(ApiResponse { result, used: response.used }, measured);

@@ -1,0 +1,70 @@
+//! Candles from the views and the history database.
+
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::state::Views;
+use marketdata::{Candle, Instrument, Interval};
+use protocol::{Amount, Stamp};
+
+use crate::endpoint::Call;
+use crate::history_query::{HistoryResponse, point_after};
+
+/// Returns the candles of an interval in a time zone, which is given in minutes east of UTC.
+pub fn candles_of(
+    views: &Views,
+    call: &Call<'_>,
+    instrument: &Instrument,
+    (interval, offset): (Interval, i32),
+    span: (Option<Stamp>, Option<Stamp>),
+    limit: usize,
+) -> Result<HistoryResponse, ApiError> {
+    if instrument.is_delisted {
+        return Ok(HistoryResponse::Complete(candle_rows(call.unit, &[], Amount::ZERO)));
+    }
+    let (candles, unit, now) = (&instrument.candles, call.unit, call.now);
+    let page = || candles.older_page(interval, span, limit, now, offset);
+    let Some(page) = page().filter(|_| call.shared.has_history()) else {
+        let (start, end) = span;
+        let candles = candles.candles(interval, start, end, limit, now, offset);
+        return Ok(HistoryResponse::Complete(candle_rows(unit, &candles, Amount::ZERO)));
+    };
+    let symbol = instrument.definition.symbol;
+    let moment = point_after(views, Stamp(page.kept_from().0.saturating_sub(1)));
+    Ok(HistoryResponse::Older(Box::new(move |store| {
+        store.wait_for(moment)?;
+        let first = store.first_trade(symbol)?;
+        let (close, older) = match page.missing(first) {
+            Some(span) => store.bars(symbol, page.source(), span)?,
+            None => (None, Vec::new()),
+        };
+        Ok(candle_rows(unit, &page.whole(first, close, older), Amount::ZERO))
+    })))
+}
+
+/// `offset` is subtracted from each price.
+pub fn candle_rows(unit: TimeUnit, candles: &[Candle], offset: Amount) -> String {
+    Json::list(unit, |json| {
+        for candle in candles {
+            json.array(|json| row(json, candle, offset));
+        }
+    })
+}
+
+pub fn interval(text: &str) -> Result<Interval, ApiError> {
+    Interval::parse(text).ok_or_else(|| ApiError::new(-1120, "Invalid interval."))
+}
+
+fn row(json: &mut Json, candle: &Candle, offset: Amount) {
+    json.time(candle.open_stamp);
+    for price in [candle.open, candle.high, candle.low, candle.close] {
+        json.decimal(Amount(price.0.into()) - offset);
+    }
+    json.decimal(candle.volume);
+    json.time(candle.close_stamp);
+    json.decimal(candle.quote);
+    json.number(candle.trades);
+    json.decimal(candle.taker_buy_volume);
+    json.decimal(candle.taker_buy_quote);
+    // Unused by Binance.
+    json.text("0");
+}

@@ -1,0 +1,59 @@
+//! Fields of books, tickers and rate limits.
+
+use gateway_core::json::Json;
+use marketdata::{Depth, Instrument, Level, Ticker};
+use protocol::{Amount, Price, Side};
+
+/// The best levels of one side as `["price","quantity"]`.
+pub fn levels(json: &mut Json, depth: &Depth, side: Side, limit: usize) {
+    for level in depth.levels(side).take(limit) {
+        json.array(|json| {
+            json.decimal(level.price);
+            json.decimal(level.quantity);
+        });
+    }
+}
+
+/// Best bid and ask; an empty side is all zeros.
+pub fn best(json: &mut Json, instrument: &Instrument) {
+    let none = Level { price: Price::ZERO, quantity: Amount::ZERO, orders: 0 };
+    let best = |side| instrument.depth.best(side).unwrap_or(none);
+    let (bid, ask) = (best(Side::Buy), best(Side::Sell));
+    json.decimal_field("bidPrice", bid.price);
+    json.decimal_field("bidQty", bid.quantity);
+    json.decimal_field("askPrice", ask.price);
+    json.decimal_field("askQty", ask.quantity);
+}
+
+pub fn change(json: &mut Json, ticker: &Ticker) {
+    json.decimal_field("priceChange", ticker.change);
+    json.fixed_field("priceChangePercent", ticker.change_percent_thousandths, 3);
+    json.decimal_field("weightedAvgPrice", ticker.weighted_average);
+}
+
+pub fn prices(json: &mut Json, ticker: &Ticker) {
+    json.decimal_field("openPrice", ticker.open);
+    json.decimal_field("highPrice", ticker.high);
+    json.decimal_field("lowPrice", ticker.low);
+    json.decimal_field("lastPrice", ticker.last);
+}
+
+pub fn volumes(json: &mut Json, ticker: &Ticker) {
+    json.decimal_field("volume", ticker.volume);
+    json.decimal_field("quoteVolume", ticker.quote);
+    json.time_field("openTime", ticker.open_stamp);
+    json.time_field("closeTime", ticker.close_stamp);
+    // Without a trade there is no id.
+    let id = |id: u64| if id == 0 { -1 } else { i128::from(id) };
+    json.number_field("firstId", id(ticker.first_trade.0));
+    json.number_field("lastId", id(ticker.last_trade.0));
+    json.number_field("count", ticker.trades);
+}
+
+/// Writes the fields of one entry of `rateLimits`.
+pub fn rate_limit(json: &mut Json, kind: &str, interval: &str, interval_count: u32, limit: u32) {
+    json.text_field("rateLimitType", kind);
+    json.text_field("interval", interval);
+    json.number_field("intervalNum", interval_count);
+    json.number_field("limit", limit);
+}

@@ -1,0 +1,11 @@
+//! The parts of market data responses that spot and futures have in common.
+
+mod candles;
+mod fields;
+mod time_range;
+mod trades;
+
+pub use candles::{candle_rows, candles_of, interval};
+pub use fields::{best, change, levels, prices, rate_limit, volumes};
+pub use time_range::{from, until};
+pub use trades::{aggregates_of, trades_of};
