@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Result, anyhow};
+use binance_streams::venues::write_update;
 use clap::Args;
 use cli_support::Signals;
-use gateway_binance::feeds::write_update;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::ObiDepths;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};

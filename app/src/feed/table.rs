@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::fmt::Write;
 
+use binance_streams::venues::write_channels;
 use feed::decimal::write_count;
 use feed::escaped::Escaped;
-use gateway_binance::feeds::write_channels;
 use gateway_core::json::{Json, TimeUnit};
 use marketdata::{FeedBook, FeedSource, Feeds, LevelBook, OBI_LEVELS, ObiDepth};
 use protocol::feed::{FeedChannel, FeedStatusChanged};

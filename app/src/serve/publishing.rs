@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
+use binance_streams::Relay;
 use bus::{EventReader, Readers};
 use config::Durability;
 use config::local::{FanoutSettings, Local};
 use fanout::{Exchange, Fanout, FanoutMetrics, StartPoint};
 use feed::escaped::Escaped;
 use feed::shell::net::{NetOptions, tls_config};
-use gateway_binance::streams::Relay;
 use gateway_core::state::host::FanoutState;
 use gateway_core::{Host, Options};
 use marketdata::{History, Market};

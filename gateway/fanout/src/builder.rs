@@ -7,8 +7,8 @@
 use std::mem;
 
 use async_nats::Subject;
+use binance_streams::{Relay, StreamPayload};
 use bus::{EventReader, LoggedEvent};
-use gateway_binance::streams::{Relay, StreamPayload};
 use protocol::{Event, Records, RollingHash, Sequence};
 
 use crate::StartPoint;

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::routes::query_value;
+use binance_api::routes::query_value;
 use gateway_core::error::ApiError;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use accounts::Accounts;
+use binance_futures::streams::is_like_listen_key;
 use gateway_core::wire::intercept::Forwarded;
 use gateway_core::wire::outbox::Close;
-use gateway_futures::streams::is_like_listen_key;
 use protocol::ApiKey;
 use tokio::time::Instant;
 

@@ -79,8 +79,8 @@ async fn listen(port: u16) -> Result<(TcpListener, u16), String> {
 impl Faults {
     /// Errors: a rule of the configuration is invalid, or no thread can be started.
     pub fn new(
-        spot: Arc<gateway_binance::Api>,
-        futures: Arc<gateway_binance::Api>,
+        spot: Arc<binance_api::Api>,
+        futures: Arc<binance_api::Api>,
         settings: Settings,
     ) -> Result<Arc<Faults>, String> {
         let Settings { seed, rules, configured, hit_files, is_lockstep, latency } = settings;

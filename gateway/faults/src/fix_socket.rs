@@ -17,8 +17,8 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use binance_api::params::Params;
 use fix::Message;
-use gateway_binance::params::Params;
 use gateway_core::state::limits::PeerId;
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::outbox::Outbox;

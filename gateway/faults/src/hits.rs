@@ -6,9 +6,9 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
+use binance_futures::streams::is_like_listen_key;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::OrderState;
-use gateway_futures::streams::is_like_listen_key;
 use protocol::Stamp;
 use tracing::warn;
 

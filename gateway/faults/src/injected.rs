@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use gateway_binance::over_the_limit;
+use binance_api::over_the_limit;
+use binance_futures::too_many_futures_orders;
 use gateway_core::error::ApiError;
 use gateway_core::state::limits::{RateLimitExceeded, RateLimitStatus, TooManyOrders};
-use gateway_futures::too_many_futures_orders;
 use protocol::{RateLimitInterval, RateLimitKind, Stamp};
 use serde::de::IgnoredAny;
 use serde_json::Value;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::params::Params;
-use gateway_binance::request::deadline;
+use binance_api::params::Params;
+use binance_api::request::deadline;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::OrderState;

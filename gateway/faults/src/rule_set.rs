@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use gateway_binance::params::Params;
+use binance_api::params::Params;
 use gateway_core::state::limits::LimitScope;
 use tokio::time::Instant;
 

@@ -25,8 +25,8 @@ const WAITING_MAX: usize = 10_000;
 
 pub(crate) struct State {
     pub(crate) gateway: Arc<Gateway>,
-    pub(crate) spot: Arc<gateway_binance::Api>,
-    pub(crate) futures: Arc<gateway_binance::Api>,
+    pub(crate) spot: Arc<binance_api::Api>,
+    pub(crate) futures: Arc<binance_api::Api>,
     /// A delay before a request moves the clock of the recorded market.
     pub(crate) is_lockstep: bool,
     pub(crate) latency: Option<OrderLatency>,
@@ -111,7 +111,7 @@ impl Owner {
 
 impl State {
     pub(crate) fn new(
-        (spot, futures): (Arc<gateway_binance::Api>, Arc<gateway_binance::Api>),
+        (spot, futures): (Arc<binance_api::Api>, Arc<binance_api::Api>),
         seed: u64,
         is_lockstep: bool,
         latency: Option<OrderLatency>,

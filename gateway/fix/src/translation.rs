@@ -1,8 +1,8 @@
 //! The parameters that a dialect makes of an order message, for fault rules.
 
+use binance_api::params::Params;
 use fix::Message;
 use fix_sessions::{Request, RequestKind};
-use gateway_binance::params::Params;
 
 use crate::binance;
 

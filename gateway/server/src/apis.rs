@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use gateway_binance::Api;
+use binance_api::Api;
 use gateway_core::Gateway;
 use gateway_fix::{Fix, SessionStore};
 
@@ -20,8 +20,8 @@ impl Apis {
     /// Errors: there is no randomness.
     pub fn register(gateway: Arc<Gateway>, fix_sessions: SessionStore) -> Result<Apis, String> {
         Ok(Apis {
-            spot: gateway_binance::register(&gateway),
-            futures: gateway_futures::register(&gateway),
+            spot: binance_spot::register(&gateway),
+            futures: binance_futures::register(&gateway),
             fix: Fix::register(&gateway, fix_sessions)?,
             gateway,
         })

@@ -1,8 +1,8 @@
 //! The gateway's server: Binance Spot's APIs, the admin API, the web UI and the metrics on one port.
 //!
 //! ```text
-//! server ─→ gateway-binance ─┬─→ gateway-core
-//!        ─→ admin, web_ui ───┘
+//! server ─┬─→ binance-spot, binance-futures ─→ binance-api ─→ binance-streams ─→ gateway-core
+//!         └─→ gateway-fix, gateway-faults
 //! ```
 
 mod admin;

@@ -10,7 +10,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{any, get};
 use axum::{Extension, Router};
-use gateway_binance::Api;
+use binance_api::Api;
 use gateway_core::error::ApiError;
 use gateway_core::options::Role;
 use gateway_core::state::EventLogError;
@@ -167,12 +167,12 @@ fn routes(apis: &Apis, fix_metrics: Option<Metrics>) -> Router {
         .route("/asyncapi.yaml", get(asyncapi_route))
         .with_state(Arc::clone(&apis.gateway))
         .merge(sse::routes(apis))
-        .merge(gateway_futures::routes().with_state(Arc::clone(&apis.futures)))
+        .merge(binance_futures::routes().with_state(Arc::clone(&apis.futures)))
         .merge(
-            gateway_binance::routes()
+            binance_spot::routes()
                 .route_layer(from_fn_with_state(
                     Arc::clone(&apis.futures),
-                    gateway_futures::streams::by_host,
+                    binance_futures::streams::by_host,
                 ))
                 .with_state(Arc::clone(&apis.spot)),
         );

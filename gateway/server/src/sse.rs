@@ -7,9 +7,9 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::routing::get;
-use gateway_binance::routes::{sse_route, stream_names};
-use gateway_binance::streams::Name;
-use gateway_futures::streams::any_stream;
+use binance_api::routes::{sse_route, stream_names};
+use binance_futures::streams::any_stream;
+use binance_streams::Name;
 
 use crate::apis::Apis;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use binance_api::endpoint::{Endpoint, Handler, Security};
+use binance_api::request;
+use binance_streams::Name;
 use gateway::description::{ASYNCAPI_TEXT, OPENAPI_TEXT};
-use gateway_binance::endpoint::{Endpoint, Handler, Security};
-use gateway_binance::request;
-use gateway_binance::streams::Name;
 use methods::{Method, Route};
 use serde_json::{Map, Value};
 
@@ -28,7 +28,7 @@ fn object(value: &Value) -> &Map<String, Value> {
 }
 
 fn rest_endpoints() -> impl Iterator<Item = (Route, &'static Endpoint)> {
-    [&gateway_binance::SPOT, &gateway_futures::FUTURES].into_iter().flat_map(|table| {
+    [&binance_spot::SPOT, &binance_futures::FUTURES].into_iter().flat_map(|table| {
         table.endpoints().filter_map(|endpoint| Some((table.route(endpoint.method)?, endpoint)))
     })
 }
@@ -68,14 +68,14 @@ fn every_route_is_described_and_no_other() {
     for (verb, path) in admin_routes() {
         there.insert(format!("{verb} /admin/v1/{}", path.join("/")));
     }
-    for path in texts(&read("gateway/binance/src/other_apis.rs"), " \"/") {
+    for path in texts(&read("gateway/binance/api/src/other_apis.rs"), " \"/") {
         there.insert(format!("GET /{path}"));
     }
     // The routes of the web UI and of WebSockets are not described. All others are in the tables above.
     let routers = [
         "gateway/server/src/server.rs",
         "gateway/server/src/sse.rs",
-        "gateway/binance/src/router.rs",
+        "gateway/binance/spot/src/router.rs",
     ]
     .map(read)
     .concat();
@@ -121,8 +121,7 @@ fn requests_have_the_parameters_that_are_described() {
 fn every_method_of_the_socket_is_described_and_no_other() {
     let (description, rest) = (parsed(ASYNCAPI_TEXT), parsed(OPENAPI_TEXT));
     let messages = object(&description["channels"]["requests"]["messages"]);
-    let methods: Vec<_> =
-        gateway_binance::SPOT.endpoints().map(|endpoint| endpoint.method).collect();
+    let methods: Vec<_> = binance_spot::SPOT.endpoints().map(|endpoint| endpoint.method).collect();
     for (name, route) in methods.iter().filter_map(|method| method.name().zip(method.spot_route()))
     {
         let twin = &rest["paths"][route.path][route.verb.to_lowercase()]["operationId"];
@@ -158,7 +157,7 @@ fn every_stream_is_described_and_no_other() {
 
 #[test]
 fn every_futures_method_and_stream_is_described_and_no_other() {
-    let (channels, table) = (&parsed(ASYNCAPI_TEXT)["channels"], &gateway_futures::FUTURES);
+    let (channels, table) = (&parsed(ASYNCAPI_TEXT)["channels"], &binance_futures::FUTURES);
     let requests = object(&channels["futuresRequests"]["messages"]).values();
     let described = requests.filter_map(|it| {
         let method = it["payload"]["properties"]["method"]["const"].as_str()?;

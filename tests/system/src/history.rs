@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use accounts::{Fill, Order, OrderList};
-use gateway_binance::SPOT as ENDPOINTS;
-use gateway_binance::endpoint::{Call, Caller, Handler};
-use gateway_binance::history_query::HistoryResponse;
-use gateway_binance::params::Params;
+use binance_api::endpoint::{Call, Caller, Handler};
+use binance_api::history_query::HistoryResponse;
+use binance_api::params::Params;
+use binance_spot::SPOT as ENDPOINTS;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::Apis;
 use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};

@@ -262,7 +262,7 @@ fn codes_that_the_page_about_binance_names_are_given_somewhere() {
         }
     }
     let mut code = String::new();
-    for folder in ["gateway/core/src", "gateway/binance/src", "gateway/server/src"] {
+    for folder in ["gateway/core/src", "gateway/binance", "gateway/server/src"] {
         add(&root().join(folder), &mut code);
     }
     let pages = ["reference/binance.md", "reference/extensions.md", "internals/binance-details.md"];

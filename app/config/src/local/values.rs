@@ -1,7 +1,7 @@
 //! Parsers for the values of settings.
 
+use binance_streams::Relay;
 use cli_support::open::home;
-use gateway_binance::streams::Relay;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,6 @@
 //! Fakes and fixtures for the tests of the gateway's crates. Production code never uses them.
 
+pub mod feed;
 pub mod market;
 pub mod random_orders;
 pub mod signatures;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use binance_api::params::Params;
 use fix::{Message, tag};
-use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderCore;
 use methods::Method;

@@ -1,7 +1,7 @@
 //! FIX requests as the methods and parameters of the WebSocket API, and the messages that respond to them.
 
+use binance_api::params::Params;
 use fix::{Message, msg_type, tag};
-use gateway_binance::params::Params;
 use methods::{Kind, Method};
 use serde_json::{Map, Value};
 

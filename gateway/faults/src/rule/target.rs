@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use gateway_binance::SPOT;
-use gateway_binance::endpoint::Endpoint;
-use gateway_binance::params::Params;
-use gateway_binance::request::session_methods;
-use gateway_binance::table::EndpointTable;
+use binance_api::endpoint::Endpoint;
+use binance_api::params::Params;
+use binance_api::request::session_methods;
+use binance_api::table::EndpointTable;
+use binance_futures::FUTURES;
+use binance_spot::SPOT;
 use gateway_core::state::limits::LimitScope;
 use gateway_core::wire::QUOTE_SUBSTITUTE;
-use gateway_futures::FUTURES;
 use methods::{Kind, Method};
 use serde_json::value::RawValue;
 
@@ -220,7 +220,7 @@ impl fmt::Display for Target {
 
 /// Returns the endpoints that serve a path.
 pub(crate) fn table_of(path: &str) -> &'static EndpointTable {
-    if gateway_futures::has_path(path) { &FUTURES } else { &SPOT }
+    if binance_futures::has_path(path) { &FUTURES } else { &SPOT }
 }
 
 /// Returns the names by which a rule can select a method.

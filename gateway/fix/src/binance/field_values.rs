@@ -1,7 +1,7 @@
 //! The formats of order entry fields, and the values of their enums.
 
+use binance_api::params::CLIENT_ORDER_ID_RANGE;
 use fix::{Field, tag};
-use gateway_binance::params::CLIENT_ORDER_ID_RANGE;
 use gateway_core::error::ApiError;
 
 use super::layout::is_id;

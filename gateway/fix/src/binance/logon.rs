@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use accounts::Key;
+use binance_api::endpoint::Caller;
+use binance_api::window::{Clocks, Window};
 use fix::{Field, Message, RejectReason, msg_type, tag};
-use gateway_binance::endpoint::Caller;
-use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderCore;
 use protocol::command::key_permission;

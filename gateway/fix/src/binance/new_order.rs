@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
+use binance_api::params::Params;
 use fix::{Field, RejectReason, tag};
-use gateway_binance::params::Params;
 use protocol::{OrderKind, PegPrice, Side, StpMode, TimeInForce};
 
 use super::reject::Reject;

@@ -1,8 +1,8 @@
 //! NewOrderList (E): its repeating groups, and its translation to a list endpoint of REST (fix-api.md, "Supported
 //! Order List Types").
 
+use binance_api::params::Params;
 use fix::{Field, RejectReason, tag};
-use gateway_binance::params::Params;
 use gateway_core::error::ApiError;
 use methods::Method;
 use protocol::command::LISTED_ORDERS_MAX;

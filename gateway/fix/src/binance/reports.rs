@@ -1,11 +1,9 @@
 //! The bodies of ExecutionReport (8) and ListStatus (N).
 
 use accounts::{Accounts, Leg, Order, OrderList};
+use binance_spot::reports::{Execution, ListStatus, effective_mode, expiry_reason, prevented_part};
 use fix::time::Precision::Microseconds;
 use fix::{Fields, tag};
-use gateway_binance::reports::{
-    Execution, ListStatus, effective_mode, expiry_reason, prevented_part,
-};
 use gateway_core::facts::FillFacts;
 use protocol::event::MatchPrevented;
 use protocol::{OrderKind, OrderStatus, Quantity, Side, Stamp};

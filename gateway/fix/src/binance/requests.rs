@@ -1,7 +1,7 @@
 //! The translation of order entry messages to the endpoints and parameters of REST.
 
+use binance_api::params::Params;
 use fix::{Field, Message, msg_type, tag};
-use gateway_binance::params::Params;
 use methods::Method;
 
 use super::layout::{self, Layout};

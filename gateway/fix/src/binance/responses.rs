@@ -1,8 +1,8 @@
 //! The responses to order entry messages, other than the reports of what their commands did.
 
+use binance_spot::session_request::{CommandErrors, Responder};
 use fix::time::Precision::Microseconds;
 use fix::{Fields, Message, RejectReason, msg_type, tag};
-use gateway_binance::session_request::{CommandErrors, Responder};
 use gateway_core::error::ApiError;
 use gateway_core::state::{ExecutedCommand, Failure, OrderState};
 use gateway_core::wire::outbox::PendingResponse;

@@ -1,7 +1,7 @@
 //! ExecutionReport and ExecutionReportAck in FIX SBE, written directly. They have the values of the tag-value report.
 
 use accounts::Order;
-use gateway_binance::reports::{Execution, effective_mode, prevented_part};
+use binance_spot::reports::{Execution, effective_mode, prevented_part};
 use gateway_core::facts::FillFacts;
 use protocol::{OrderKind, Stamp};
 use sbe::template::fix as template;

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use binance_api::window::{Clocks, Window};
+use binance_spot::SPOT;
+use binance_spot::session_request::{SessionRequest, Timing};
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
-use gateway_binance::SPOT;
-use gateway_binance::session_request::{SessionRequest, Timing};
-use gateway_binance::window::{Clocks, Window};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::OrderCore;

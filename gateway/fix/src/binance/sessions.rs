@@ -1,9 +1,9 @@
 //! The logged-on sessions of all accounts, and their handling of the core's notifications.
 
+use binance_api::endpoint::Caller;
+use binance_spot::reports::{ListStatus, Report, Reporter};
+use binance_spot::session_request::CommandErrors;
 use fix::{Message, msg_type, tag};
-use gateway_binance::endpoint::Caller;
-use gateway_binance::reports::{ListStatus, Report, Reporter};
-use gateway_binance::session_request::CommandErrors;
 use gateway_core::state::{ClientApi, OrderState};
 use gateway_core::wire::outbox::Close;
 use protocol::event::CommandBegan;

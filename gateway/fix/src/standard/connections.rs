@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use binance_api::endpoint::Caller;
 use fix_sessions::Store;
-use gateway_binance::endpoint::Caller;
 use gateway_core::Gateway;
 use gateway_core::state::{ClientApi, Views};
 use gateway_core::wire::outbox::Close;

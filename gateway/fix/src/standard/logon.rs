@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use binance_api::endpoint::Caller;
 use fix::{Message, Reject, RejectReason, msg_type, tag};
 use fix_sessions::{CompIds, Logon, Outgoing, Transmit};
-use gateway_binance::endpoint::Caller;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::state::OrderCore;

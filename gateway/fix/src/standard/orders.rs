@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use binance_api::endpoint::{Call, Endpoint};
+use binance_api::params::Params;
+use binance_spot::CommandResult;
+use binance_spot::SPOT;
+use binance_spot::session_request::{CommandErrors, Responder, SessionRequest, Timing};
+use binance_spot::{Expect, OrderHandler, ResponseKind, readers};
 use fix::{Message, msg_type, tag};
 use fix_sessions::{Orders, Parameters, Rejection, Request, RequestIds, RequestKind, id_hash};
-use gateway_binance::CommandResult;
-use gateway_binance::SPOT;
-use gateway_binance::endpoint::{Call, Endpoint};
-use gateway_binance::params::Params;
-use gateway_binance::session_request::{CommandErrors, Responder, SessionRequest, Timing};
-use gateway_binance::{Expect, OrderHandler, ResponseKind, readers};
 use gateway_core::error::ApiError;
 use gateway_core::gateway::OrderGuard;
 use gateway_core::latency::RequestTiming;

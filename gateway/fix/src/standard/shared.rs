@@ -4,9 +4,9 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use binance_api::endpoint::Caller;
 use fix::msg_type;
 use fix_sessions::{Clocks, CompIds, Connection, Store};
-use gateway_binance::endpoint::Caller;
 use gateway_core::state::OrderCore;
 use gateway_core::wire::outbox::{Close, Outbox};
 use protocol::Stamp;

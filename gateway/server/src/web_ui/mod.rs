@@ -12,8 +12,8 @@ use axum::http::header::{
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::Response;
-use gateway_binance::Api;
-use gateway_binance::rest;
+use binance_api::Api;
+use binance_api::rest;
 use gateway_core::Gateway;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::http::{empty, error_response};

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gateway_binance::Api;
+use binance_api::Api;
 use gateway_core::json::Json;
 use gateway_core::options::Options;
 use gateway_core::state::ViewCore;

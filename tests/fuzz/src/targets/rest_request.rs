@@ -2,8 +2,8 @@
 //!
 //! The input is the query, a line break, the body.
 
-use gateway_binance::params::{PARAMS_MAX, Params};
-use gateway_binance::payload::payload_of_rest;
+use binance_api::params::{PARAMS_MAX, Params};
+use binance_api::payload::payload_of_rest;
 
 use crate::feedback::note;
 use crate::target::Target;

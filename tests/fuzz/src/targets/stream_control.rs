@@ -1,7 +1,7 @@
 //! Fuzzes the control messages of stream clients. A parsed message must survive a round trip through its
 //! text, and so must a stream name.
 
-use gateway_binance::streams::{Control, Name, Request, parse_control};
+use binance_streams::{Control, Name, Request, parse_control};
 
 use crate::feedback::{note, rule};
 use crate::target::Target;

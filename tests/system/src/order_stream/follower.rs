@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use binance_api::endpoint::{Call, Handler};
+use binance_api::params::Params;
+use binance_spot::SPOT as ENDPOINTS;
+use binance_streams::Name;
+use binance_streams::Streams;
 use engine::Engine;
-use gateway_binance::SPOT as ENDPOINTS;
-use gateway_binance::endpoint::{Call, Handler};
-use gateway_binance::params::Params;
-use gateway_binance::streams::Name;
-use gateway_binance::streams::Streams;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::{Apis, SharedState, publish_event};

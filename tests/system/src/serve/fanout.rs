@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use async_nats::jetstream::stream::{Config, DiscardPolicy, RetentionPolicy};
-use gateway_binance::streams::Relay;
+use binance_streams::Relay;
 use marketdata::{History, Market};
 use node::offline::Folder;
 use protocol::event::CommandBegan;

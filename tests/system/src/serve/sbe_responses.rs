@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use gateway_binance::SPOT as ENDPOINTS;
+use binance_spot::SPOT as ENDPOINTS;
 use protocol::random::Random;
 use serde_json::{Value, json};
 

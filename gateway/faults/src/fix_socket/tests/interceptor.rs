@@ -52,7 +52,7 @@ impl Wire {
             is_lockstep: false,
             latency: None,
         };
-        let spot = gateway_binance::register(&gateway);
+        let spot = binance_spot::register(&gateway);
         let faults = Faults::new(Arc::clone(&spot), spot, settings).unwrap();
         let address = "127.0.0.1:1".parse().unwrap();
         let peer = Peer {

@@ -1,0 +1,43 @@
+//! Queries that reach further back than the views. The rows from the views are passed to a thread that may
+//! block, which reads the older rows and puts them in front.
+
+use std::collections::BTreeMap;
+
+use gateway_core::error::ApiError;
+use gateway_core::state::link::{HistoryPoint, Page};
+use gateway_core::state::{HistoryStore, Views};
+use protocol::Stamp;
+
+/// The outcome of a history query's handler.
+pub enum HistoryResponse {
+    /// The views have the full result.
+    Complete(String),
+    /// The result needs older rows.
+    Older(Older),
+}
+
+/// Builds the response from the history store and the rows that it has captured from the views.
+pub type Older = Box<dyn FnOnce(&mut dyn HistoryStore) -> Result<String, ApiError> + Send>;
+
+/// Returns the point in the log that covers everything up to `stamp`, or everything so far.
+pub fn point_after(views: &Views, stamp: Stamp) -> HistoryPoint {
+    HistoryPoint { before: Stamp(stamp.0.saturating_add(1)), sequence: views.last_history_command }
+}
+
+/// Returns the first or the last `limit` items, in their order.
+pub fn bounded<T>(items: impl Iterator<Item = T>, from_start: bool, limit: usize) -> Vec<T> {
+    let mut items: Vec<T> = match from_start {
+        true => items.take(limit).collect(),
+        false => items.collect(),
+    };
+    let excess = items.len().saturating_sub(limit);
+    items.drain(..excess);
+    items
+}
+
+/// Merges rows from the history store and from the views into one page. If both have a row, the views win.
+pub fn merge<T, K: Ord>(page: &Page, older: Vec<T>, kept: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
+    let rows = older.into_iter().chain(kept).map(|row| (key(&row), row));
+    let rows: BTreeMap<K, T> = rows.collect();
+    bounded(rows.into_values(), page.is_from_start, page.limit)
+}

@@ -1,0 +1,276 @@
+//! Queries: an order thread checks the request, and the view thread responds.
+//!
+//! The views answer at the position that the order thread had reached, and the response takes that place among the
+//! connection's messages. So a client cannot tell that two threads serve it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::state::limits::RateLimitUsage;
+use gateway_core::state::{OrderCore, OrderState, SharedState, ViewCore, Views};
+use gateway_core::wire::fairness::TIME_SLICE;
+use methods::Method;
+use protocol::command::key_permission;
+use protocol::{ApiKey, Stamp};
+
+use crate::api::Api;
+use crate::console;
+use crate::credentials::{Credentials, session_key};
+use crate::endpoint::{Blocking, Call, Caller, Endpoint, Handler};
+use crate::history_query::{HistoryResponse, Older};
+use crate::params::Params;
+use crate::reply::{ApiResponse, Reply};
+use crate::rows::Rows;
+use binance_streams::{ListenKeyAction, ListenKeyRequest};
+
+/// The most queries that wait for the view thread. Further ones get -1008.
+const QUERIES_MAX: usize = 65_536;
+
+/// For this long after an order, its thread runs no query for market data inline.
+const TRADING_FOR: Duration = Duration::from_secs(1);
+
+/// A checked request, on its way to the view thread.
+struct Query {
+    endpoint: &'static Endpoint,
+    params: Params<'static>,
+    unit: TimeUnit,
+    now: Stamp,
+    caller: Option<Caller>,
+    is_socket: bool,
+    /// The copy of the views that a `lag` fault rule has selected.
+    stale: Option<u64>,
+    reply: Reply,
+    used: RateLimitUsage,
+}
+
+/// What a handler has made of a query.
+enum Outcome {
+    Complete(String),
+    Older(Older),
+    Rows(Rows),
+    Blocking(Blocking),
+}
+
+/// Passes a query to the view thread, or runs it inline. `reply` is called only if this succeeds.
+pub(crate) fn submit(
+    core: &mut OrderCore,
+    api: &Api,
+    endpoint: &'static Endpoint,
+    call: &Call<'_>,
+    used: RateLimitUsage,
+    reply: impl FnOnce() -> Reply,
+) -> Result<(), ApiError> {
+    prepare(core)?;
+    let (Call { unit, now, caller, is_socket, .. }, host) = (*call, &call.shared.host);
+    let (params, stale) = (call.params.to_owned(), core.request_faults.stale);
+    // Account data must include what other nodes have acknowledged. Market data may be slightly stale.
+    let is_account_data = caller.is_some()
+        && stale.is_none()
+        && matches!(endpoint.handler, Handler::Query(_) | Handler::History(_));
+    if is_account_data && host.node.is_leaderless() {
+        return Err(ApiError::busy());
+    }
+    let mut query =
+        Query { endpoint, params, unit, now, caller, is_socket, stale, reply: reply(), used };
+    let Some((cluster, caller)) = host.cluster.as_ref().zip(caller).filter(|_| is_account_data)
+    else {
+        query.reply.on_socket().into_iter().for_each(|it| it.pause_reading(true));
+        match query.may_run_inline(core, api).then(|| api.gateway.idle_views(core)).flatten() {
+            Some(mut views) => query.respond(&mut views),
+            None => query.enqueue(core),
+        }
+        return Ok(());
+    };
+    core.read_later(
+        cluster.request_read_index(),
+        Box::new(move |core| {
+            // Another node may have deleted the key before this request arrived.
+            match core
+                .map_err(ApiError::from)
+                .and_then(|it| session_key(&it.state, caller).map(|_| &*it))
+            {
+                Ok(core) => query.enqueue(core),
+                Err(error) => query.reply.send(ApiResponse { result: Err(error), used }),
+            }
+        }),
+    );
+    Ok(())
+}
+
+/// Applies all events that were published before the request arrived, so that the response includes them.
+fn prepare(core: &mut OrderCore) -> Result<(), ApiError> {
+    core.catch_up().map_err(|_| ApiError::shutting_down())?;
+    let has_room = core.state.view_queue.job_count() < QUERIES_MAX;
+    has_room.then_some(()).ok_or_else(ApiError::busy)
+}
+
+impl Query {
+    fn may_run_inline(&self, core: &OrderCore, api: &Api) -> bool {
+        let is_trading = || core.last_sent.is_some_and(|it| it.elapsed() < TRADING_FOR);
+        !matches!(self.endpoint.handler, Handler::Snapshot(_))
+            && (self.caller.is_some() || !is_trading())
+            && !api.gateway.scheduler.is_under_load()
+    }
+
+    fn enqueue(mut self, core: &OrderCore) {
+        self.reply.on_socket().into_iter().for_each(|it| it.reserve_place());
+        core.query(Box::new(|core| match self.endpoint.handler {
+            Handler::Snapshot(_) => {
+                if core.views.order_books.is_none() {
+                    let_others_pass(&mut self.reply);
+                }
+                core.with_order_books(Box::new(|core| self.respond(core)));
+            }
+            _ => self.respond(core),
+        }));
+    }
+
+    fn respond(self, core: &mut ViewCore) {
+        while self.caller.is_none() && core.pump_feed() {}
+        let outcome =
+            self.run_on_stale_views(core).unwrap_or_else(|| self.run(&core.shared, &core.views));
+        let Query { endpoint, params, now, caller, mut reply, used, .. } = self;
+        match (outcome, &core.shared.history) {
+            (Ok(Outcome::Complete(body)), _) => reply.send(ApiResponse { result: Ok(body), used }),
+            (Ok(Outcome::Rows(rows)), _) => write_rows(core, rows, reply, used),
+            (Ok(Outcome::Blocking(build)), _) => {
+                let_others_pass(&mut reply);
+                tokio::task::spawn_blocking(move || {
+                    reply.send(ApiResponse { result: build(), used })
+                });
+            }
+            (Ok(Outcome::Older(older)), Some(history)) => {
+                let_others_pass(&mut reply);
+                history.read(Box::new(move |store| {
+                    reply.send(ApiResponse {
+                        result: store.map_err(ApiError::from).and_then(older),
+                        used,
+                    });
+                }));
+            }
+            (Ok(Outcome::Older(_)), None) => {
+                reply.send(ApiResponse { result: Err(ApiError::busy()), used })
+            }
+            (Err(error), _) => {
+                if let Some(caller) =
+                    caller.filter(|_| !matches!(endpoint.handler, Handler::Query(_)))
+                {
+                    let rejection =
+                        console::rejection(now, caller.account, endpoint.name(), &params, &error);
+                    core.shared.console.rejections.lock().record(rejection);
+                    core.shared.console.publish(&core.views.accounts);
+                }
+                reply.send(ApiResponse { result: Err(error), used });
+            }
+        }
+    }
+
+    fn run(&self, shared: &SharedState, views: &Views) -> Result<Outcome, ApiError> {
+        let Query { ref params, unit, now, caller, is_socket, .. } = *self;
+        let call = &Call { shared, params, unit, now, deadline: Stamp::NEVER, caller, is_socket };
+        Ok(match self.endpoint.handler {
+            Handler::Query(query) => Outcome::Complete(query(views, call)?),
+            Handler::History(query) => match query(views, call)? {
+                HistoryResponse::Complete(body) => Outcome::Complete(body),
+                HistoryResponse::Older(older) => Outcome::Older(older),
+            },
+            Handler::Rows(query) => Outcome::Rows(query(views, call)?),
+            Handler::Blocking(query) | Handler::Snapshot(query) => {
+                Outcome::Blocking(query(views, call)?)
+            }
+            Handler::Immediate(_) | Handler::Command(_) | Handler::ListenKey(_) => {
+                return Err(ApiError::new(-1020, "This operation is not supported."));
+            }
+        })
+    }
+
+    /// Returns `None` without a `lag` fault, or if the response needs the history database.
+    fn run_on_stale_views(&self, core: &mut ViewCore) -> Option<Result<Outcome, ApiError>> {
+        let (copy, mut stale) = (self.stale?, core.stale_views.lock());
+        stale.advance(self.now);
+        stale.swap(copy, &mut core.views);
+        let outcome = match self.run(&core.shared, &core.views) {
+            Ok(Outcome::Older(_)) => None,
+            Ok(Outcome::Rows(mut rows)) => {
+                rows.write(&core.views.market, Duration::MAX).map(|it| Ok(Outcome::Complete(it)))
+            }
+            outcome => Some(outcome),
+        };
+        stale.swap(copy, &mut core.views);
+        outcome
+    }
+}
+
+/// The response takes long, so the connection goes on without it.
+fn let_others_pass(reply: &mut Reply) {
+    if let Some(socket) = reply.on_socket() {
+        socket.release_place();
+        socket.pause_reading(false);
+    }
+}
+
+/// Writes rows for one time slice, and continues after the events and queries that have come meanwhile.
+fn write_rows(core: &ViewCore, mut rows: Rows, mut reply: Reply, used: RateLimitUsage) {
+    if let Some(body) = rows.write(&core.views.market, TIME_SLICE) {
+        return reply.send(ApiResponse { result: Ok(body), used });
+    }
+    reply.on_socket().into_iter().for_each(|it| it.release_place());
+    core.queue
+        .push(core.queue.readable(), Box::new(move |core| write_rows(core, rows, reply, used)));
+}
+
+/// Passes a request about a listen key to the view thread, which publishes to the key's subscribers. `reply` is
+/// called only if this succeeds.
+pub(crate) fn submit_listen_key(
+    core: &mut OrderCore,
+    api: &Api,
+    (action, credentials, params): (ListenKeyAction, &Credentials<'_>, &Params<'_>),
+    used: RateLimitUsage,
+    reply: impl FnOnce() -> Reply,
+) -> Result<(), ApiError> {
+    prepare(core)?;
+    let request = listen_key_request(&core.state, action, credentials, params)?;
+    let (streams, mut reply) = (Arc::clone(&api.streams.users), reply());
+    if let Some(socket) = reply.on_socket() {
+        socket.pause_reading(true);
+        socket.reserve_place();
+    }
+    core.query(Box::new(move |core| {
+        let result = streams.lock().handle_listen_key(core, &request);
+        reply.send(ApiResponse { result, used });
+    }));
+    Ok(())
+}
+
+/// An API key is enough: nothing is signed.
+fn listen_key_request(
+    state: &OrderState,
+    action: ListenKeyAction,
+    credentials: &Credentials<'_>,
+    params: &Params<'_>,
+) -> Result<ListenKeyRequest, ApiError> {
+    let api_key =
+        credentials.key.map_or(credentials.session.map(|it| it.key), |it| ApiKey::new(it).ok());
+    let api_key = api_key.ok_or_else(|| ApiError::new(-2014, "API-key format invalid."))?;
+    // The key of a web UI's session has no secret name, so only that session may use it.
+    let key = match credentials.session.filter(|it| it.key == api_key) {
+        Some(session) => Some(session_key(state, session)?),
+        None => state.accounts.keys.get(&api_key),
+    };
+    let key = key.filter(|it| it.may(key_permission::USER_DATA)).ok_or_else(ApiError::key)?;
+    let (is_operator, listen_key) =
+        (key.may(key_permission::UNLIMITED), params.get("listenKey").map(str::to_owned));
+    Ok(ListenKeyRequest { action, account: key.account, api_key, is_operator, listen_key })
+}
+
+/// Returns what a method does with a listen key, if it is about one.
+pub(crate) fn listen_key_action(method: Method) -> Option<ListenKeyAction> {
+    match method {
+        Method::StartListenKey => Some(ListenKeyAction::Start),
+        Method::KeepListenKey => Some(ListenKeyAction::Keep),
+        Method::CloseListenKey => Some(ListenKeyAction::Close),
+        _ => None,
+    }
+}

@@ -1,0 +1,386 @@
+//! Request handling that REST and the WebSocket API share: endpoint lookup, validation and dispatch. It is
+//! independent of the transport.
+//!
+//! The checks run in this order: weight, key format, mandatory parameters, unknown parameters, timestamp,
+//! key, signature, permission, and then the endpoint's own checks.
+
+use std::time::Instant;
+
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::state::OrderCore;
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage, Statuses};
+use methods::Method;
+use protocol::Stamp;
+use protocol::command::{ApiKey, key_permission};
+
+use crate::api::Api;
+use crate::console;
+use crate::credentials::{Credentials, session_key};
+use crate::endpoint::{COMMON, Call, Caller, CommandRequest, Endpoint, Handler, SIGNED, Security};
+use crate::params::Params;
+use crate::query;
+use crate::rate_limit_key::{over_the_limit, rate_limit_key};
+use crate::reply::{ApiResponse, Reply};
+use crate::window::{Clocks, Window};
+use accounts::Key;
+
+/// The maximum length of an API key.
+const KEY_LENGTH_MAX: usize = 64;
+
+/// One request, ready to be run.
+pub struct Request<'a> {
+    pub scope: LimitScope,
+    pub endpoint: &'static Endpoint,
+    pub params: &'a Params<'a>,
+    pub credentials: Credentials<'a>,
+    pub unit: TimeUnit,
+    pub peer: PeerId,
+    pub is_socket: bool,
+    /// When it was completely received.
+    pub received_at: Instant,
+}
+
+/// The outcome of running a request.
+#[expect(clippy::large_enum_variant, reason = "it is only returned, never stored")]
+pub enum Dispatch {
+    /// The response is ready.
+    Now(ApiResponse),
+    /// A command is in flight; the response will be sent through the `Reply`.
+    AwaitsCommand,
+    /// The view thread has the query; the response will be sent through the `Reply`.
+    AwaitsQuery,
+}
+
+impl Request<'_> {
+    /// Runs the request. `reply` is called only if the response has to wait.
+    pub fn run(&self, core: &mut OrderCore, api: &Api, reply: impl FnOnce() -> Reply) -> Dispatch {
+        // Another gateway may have just confirmed that the key was created or deleted.
+        if self.credentials.key.is_some() && core.catch_up().is_err() {
+            return Dispatch::Now(ApiResponse {
+                result: Err(ApiError::shutting_down()),
+                used: RateLimitUsage::NOTHING,
+            });
+        }
+        let now = core.state.now();
+        let (client, is_unlimited) = self.client(core);
+        let weight = (self.endpoint.weight)(self.params);
+        let charged = match is_unlimited {
+            true => Ok(Statuses::EMPTY),
+            false => core.state.shared.limits().charge(self.scope, &client, weight, now),
+        };
+        let mut used = match charged {
+            Ok(weights) => RateLimitUsage { weights, ..RateLimitUsage::NOTHING },
+            Err(error) => {
+                let weights = core.state.shared.limits().weights_used(self.scope, &client, now);
+                let used = RateLimitUsage { weights, ..RateLimitUsage::NOTHING };
+                let error = over_the_limit(self.scope, error);
+                if self.endpoint.is_command() {
+                    record_rejection(core, self, &error);
+                }
+                return Dispatch::Now(ApiResponse { result: Err(error), used });
+            }
+        };
+        let client = (!is_unlimited).then_some(client);
+        match self.check_and_run(core, api, now, client, &mut used, reply) {
+            Ok(dispatch) => dispatch,
+            Err(error) => {
+                record_rejection(core, self, &error);
+                Dispatch::Now(ApiResponse { result: Err(error), used })
+            }
+        }
+    }
+
+    /// Returns the rate-limit key, and whether it is exempt from limits. An API key is ignored on an endpoint
+    /// that needs no signature, because it proves nothing there.
+    fn client(&self, core: &OrderCore) -> (ClientId, bool) {
+        match self.endpoint.security {
+            Security::None => {
+                let session = self.credentials.session;
+                rate_limit_key(
+                    &core.state,
+                    self.peer,
+                    &Credentials { session, ..Credentials::none() },
+                )
+            }
+            _ => rate_limit_key(&core.state, self.peer, &self.credentials),
+        }
+    }
+
+    fn check_and_run(
+        &self,
+        core: &mut OrderCore,
+        api: &Api,
+        now: Stamp,
+        client: Option<ClientId>,
+        used: &mut RateLimitUsage,
+        reply: impl FnOnce() -> Reply,
+    ) -> Result<Dispatch, ApiError> {
+        if self.endpoint.security != Security::None {
+            self.check_key()?;
+        }
+        match self.scope {
+            LimitScope::Spot => check_names(self.endpoint, self.params, self.is_socket)?,
+            LimitScope::Futures => check_mandatory(self.endpoint, self.params)?,
+        }
+        let (caller, deadline) = match self.endpoint.security {
+            Security::None => (None, Stamp::NEVER),
+            security => {
+                let (caller, deadline) = self.authenticate(core, security, now)?;
+                (Some(caller), deadline)
+            }
+        };
+        let Request { params, unit, is_socket, .. } = *self;
+        let call =
+            Call { shared: &api.gateway.shared, params, unit, now, deadline, caller, is_socket };
+        match self.endpoint.handler {
+            Handler::Immediate(handler) => {
+                // A client may take the response as a sign that it has all earlier user data.
+                core.catch_up().map_err(|_| ApiError::shutting_down())?;
+                Ok(Dispatch::Now(ApiResponse { result: Ok(handler(&call)), used: *used }))
+            }
+            Handler::Command(handler) => {
+                let mut reply = Some(reply);
+                let request = CommandRequest {
+                    call: &call,
+                    name: self.endpoint.name(),
+                    client,
+                    received_at: self.received_at,
+                    used,
+                    reply: &mut || reply.take().expect("a request has one response")(),
+                };
+                handler.send(core, request).map(|()| Dispatch::AwaitsCommand)
+            }
+            Handler::ListenKey(action) => query::submit_listen_key(
+                core,
+                api,
+                (action, &self.credentials, params),
+                *used,
+                reply,
+            )
+            .map(|()| Dispatch::AwaitsQuery),
+            Handler::Query(_)
+            | Handler::History(_)
+            | Handler::Rows(_)
+            | Handler::Blocking(_)
+            | Handler::Snapshot(_) => query::submit(core, api, self.endpoint, &call, *used, reply)
+                .map(|()| Dispatch::AwaitsQuery),
+        }
+    }
+
+    /// Checks that the request has a well-formed key, or that its session has a key.
+    fn check_key(&self) -> Result<(), ApiError> {
+        let Credentials { key, signature, session, .. } = &self.credentials;
+        match key {
+            None if session.is_some() && signature.is_none() => Ok(()),
+            // In the WebSocket API the key is an ordinary parameter.
+            None if self.is_socket => Err(ApiError::mandatory("apiKey")),
+            None => Err(key_format()),
+            Some(text) => {
+                let is_plain = text.bytes().all(|it| it.is_ascii_graphic());
+                let fits = !text.is_empty() && text.len() <= KEY_LENGTH_MAX;
+                if fits && is_plain { Ok(()) } else { Err(key_format()) }
+            }
+        }
+    }
+
+    fn authenticate(
+        &self,
+        core: &OrderCore,
+        security: Security,
+        now: Stamp,
+    ) -> Result<(Caller, Stamp), ApiError> {
+        let credentials = &self.credentials;
+        if let (None, None, Some(session)) =
+            (credentials.key, credentials.signature, credentials.session)
+        {
+            let deadline = self.deadline(core, || session_key(&core.state, session).ok(), now)?;
+            let key = session_key(&core.state, session)?;
+            permitted(key, security)?;
+            return Ok((session, deadline));
+        }
+        self.check_key()?;
+        let signature = credentials.signature.filter(|it| !it.is_empty());
+        signature.ok_or_else(|| ApiError::mandatory("signature"))?;
+        let key = ApiKey::new(credentials.key.unwrap_or("")).map_err(|_| key_format())?;
+        let deadline = self.deadline(core, || core.state.accounts.keys.get(&key), now)?;
+        let known = core.state.accounts.keys.get(&key).ok_or_else(ApiError::key)?;
+        if !credentials.is_signed_with(&key, &core.state.verifiers) {
+            return Err(ApiError::new(-1022, "Signature for this request is not valid."));
+        }
+        permitted(known, security)?;
+        Ok((Caller { account: known.account, key, since: known.added }, deadline))
+    }
+
+    fn deadline<'d>(
+        &self,
+        core: &'d OrderCore,
+        key: impl Fn() -> Option<&'d Key>,
+        now: Stamp,
+    ) -> Result<Stamp, ApiError> {
+        let is_tool = || key().is_some_and(|key| key.may(key_permission::UNLIMITED));
+        let window = Window::read(self.params)?;
+        window.deadline(core, now, || match (is_tool(), self.credentials.signature) {
+            // The web UI cannot keep up with a fast clock, and a session's requests cannot be replayed.
+            (true, None) => Clocks::Any,
+            // Unlimited keys belong to the operator's tools, which know only the system clock.
+            (true, Some(_)) => Clocks::ExchangeOrMachine,
+            (false, _) => Clocks::Exchange,
+        })
+    }
+}
+
+/// Records that a signed request was rejected before it became a command, and notifies the operators.
+fn record_rejection(core: &OrderCore, request: &Request<'_>, error: &ApiError) {
+    if request.endpoint.security == Security::None {
+        return;
+    }
+    let session = request.credentials.session.map(|caller| caller.account);
+    console::record_rejection(
+        &core.state,
+        request.endpoint.name(),
+        request.params,
+        (request.credentials.key, session),
+        error,
+    );
+}
+
+fn check_mandatory(endpoint: &Endpoint, params: &Params<'_>) -> Result<(), ApiError> {
+    endpoint.mandatory.iter().try_for_each(|name| params.required(name).map(drop))
+}
+
+/// Checks that all mandatory parameters are present, that there are no more parameters than the endpoint has,
+/// and that none is unknown.
+pub fn check_names(
+    endpoint: &Endpoint,
+    params: &Params<'_>,
+    is_socket: bool,
+) -> Result<(), ApiError> {
+    let Endpoint { mandatory, optional, security, .. } = endpoint;
+    check_mandatory(endpoint, params)?;
+    let (read, sent) = (params.count_of(&[mandatory, SIGNED, optional, COMMON]), params.len());
+    if read == sent {
+        return Ok(());
+    }
+    // An endpoint without a signature ignores the signature parameters.
+    let (signed, ignored): (&[&str], _) = match security {
+        Security::None => (&[], params.count_of(&[SIGNED, COMMON])),
+        _ => (SIGNED, params.count_of(&[COMMON])),
+    };
+    let is_extra = |name: &&&str| {
+        // Over REST the key is a header.
+        let is_there = is_socket || **name != "apiKey";
+        is_there && !mandatory.contains(*name) && !optional.contains(*name)
+    };
+    let expected = mandatory.len() + optional.len() + signed.iter().filter(is_extra).count();
+    if sent - ignored > expected {
+        return Err(ApiError::too_many(expected, sent));
+    }
+    let text = format!(
+        "Not all sent parameters were read; read '{read}' parameter(s) but was sent '{sent}'."
+    );
+    Err(ApiError::new(-1104, text))
+}
+
+fn key_format() -> ApiError {
+    ApiError::new(-2014, "API-key format invalid.")
+}
+
+pub fn permitted(key: &Key, security: Security) -> Result<(), ApiError> {
+    let needed = match security {
+        Security::Trade => key_permission::TRADE,
+        Security::UserData => key_permission::USER_DATA,
+        Security::None => return Ok(()),
+    };
+    if key.may(needed) { Ok(()) } else { Err(ApiError::key()) }
+}
+
+/// Returns the deadline of a signed request: its timestamp plus its `recvWindow`.
+pub fn deadline(params: &Params<'_>, now: Stamp) -> Result<Stamp, ApiError> {
+    Window::read(params)?.check(now)
+}
+
+/// Session methods that need a signature.
+pub static LOGON: Endpoint =
+    session_endpoint(Method::Logon, Security::UserData, &["apiKey"], &["cancelOnDisconnect"]);
+pub static SUBSCRIBE: Endpoint =
+    session_endpoint(Method::SubscribeWithSignature, Security::UserData, &["apiKey"], &["filter"]);
+
+/// Session methods that need no signature.
+static SESSION_ENDPOINTS: [Endpoint; 11] = [
+    session_endpoint(Method::ClockStatus, Security::None, &[], &[]),
+    session_endpoint(
+        Method::MoveClock,
+        Security::None,
+        &["token", "action"],
+        &["speed", "for", "until"],
+    ),
+    session_endpoint(Method::ConsoleLogon, Security::None, &["token", "account"], &[]),
+    session_endpoint(Method::SessionStatus, Security::None, &[], &[]),
+    session_endpoint(Method::Logout, Security::None, &[], &[]),
+    session_endpoint(Method::SessionSubscriptions, Security::None, &[], &[]),
+    session_endpoint(Method::Subscribe, Security::None, &[], &["filter"]),
+    session_endpoint(Method::Unsubscribe, Security::None, &[], &["subscriptionId"]),
+    session_endpoint(Method::StartListenKey, Security::None, &[], &[]),
+    session_endpoint(Method::KeepListenKey, Security::None, &[], &["listenKey"]),
+    session_endpoint(Method::CloseListenKey, Security::None, &[], &["listenKey"]),
+];
+
+/// Defines a session method. The connection runs it, so this only lists its parameters.
+const fn session_endpoint(
+    method: Method,
+    security: Security,
+    mandatory: &'static [&'static str],
+    optional: &'static [&'static str],
+) -> Endpoint {
+    Endpoint {
+        method,
+        security,
+        mandatory,
+        optional,
+        weight: crate::endpoint::weight::<2>,
+        handler: Handler::Query(|_, _| Ok(String::new())),
+    }
+}
+
+/// Returns the methods that a connection of the WebSocket API runs itself.
+pub fn session_methods() -> impl Iterator<Item = Method> {
+    [&LOGON, &SUBSCRIBE].into_iter().chain(&SESSION_ENDPOINTS).map(|endpoint| endpoint.method)
+}
+
+/// Errors: the request has parameters that this session method does not read.
+pub fn check_session_names(method: Method, params: &Params<'_>) -> Result<(), ApiError> {
+    let found = SESSION_ENDPOINTS.iter().find(|it| it.method == method);
+    found.map_or(Ok(()), |endpoint| check_names(endpoint, params, true))
+}
+
+/// Authenticates a session method (log on, subscribe), which must be signed by a key that may read user data.
+pub fn sign_in(
+    core: &OrderCore,
+    endpoint: &'static Endpoint,
+    params: &Params<'_>,
+    credentials: Credentials<'_>,
+    peer: PeerId,
+) -> Result<Caller, ApiError> {
+    let request = Request {
+        scope: LimitScope::Spot,
+        endpoint,
+        params,
+        credentials,
+        unit: TimeUnit::Millisecond,
+        peer,
+        is_socket: true,
+        received_at: Instant::now(),
+    };
+    check_names(endpoint, params, true)?;
+    let security = match core.state.accounts.keys.get(&key_of(params)?) {
+        // A key that may only trade may log on, too.
+        Some(key) if !key.may(key_permission::USER_DATA) => Security::Trade,
+        _ => Security::UserData,
+    };
+    request.authenticate(core, security, core.state.now()).map(|(caller, _)| caller)
+}
+
+fn key_of(params: &Params<'_>) -> Result<ApiKey, ApiError> {
+    ApiKey::new(params.required("apiKey")?).map_err(|_| key_format())
+}

@@ -1,0 +1,355 @@
+//! The REST API: one handler for all Binance paths. Parameters may be in the query or in the body, regardless
+//! of the content type.
+
+use std::sync::Arc;
+use std::time::Instant as Moment;
+
+use axum::extract::Request as HttpRequest;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::response::Response;
+use gateway_core::Gateway;
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::state::host::Cluster;
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::stale::RequestFaults;
+use gateway_core::wire::fairness::Fault;
+use gateway_core::wire::http::{empty, read_full_body, with_cors};
+use gateway_core::wire::listener::Peer;
+use protocol::ApiKey;
+use protocol::Stamp;
+use tokio::sync::oneshot;
+use tokio::time::{Duration, Instant};
+
+use crate::api::Api;
+pub use crate::api_response::to_http;
+use crate::binary::{Sbe, accepts_json};
+use crate::credentials::Credentials;
+use crate::endpoint::Security;
+use crate::other_apis;
+use crate::params::Params;
+use crate::payload::payload_of_rest;
+use crate::query;
+use crate::rate_limit_key::over_the_limit;
+use crate::reply::{ApiResponse, Reply, RestResponse};
+use crate::request::{Dispatch, Request};
+
+pub const KEY_HEADER: &str = "x-mbx-apikey";
+const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
+/// How long to wait for this node to catch up when an API key is unknown.
+const KEY_WAIT_MAX: Duration = Duration::from_secs(1);
+/// The maximum number of characters of an unknown path that are echoed.
+const PATH_SHOWN_MAX: usize = 200;
+
+/// Handles one request to the endpoints of this API. Spot also gets the paths that no API has.
+pub async fn handle(api: &Api, peer: &Peer, request: HttpRequest) -> Response {
+    let Api { gateway, table, .. } = api;
+    if request.method() == Method::OPTIONS {
+        let mut response = empty(StatusCode::NO_CONTENT);
+        // A browser sends one CORS preflight before a real request.
+        response.extensions_mut().insert(Fault::Invalid);
+        return with_cors(response);
+    }
+    let (parts, body) = request.into_parts();
+    let (path, query) = (parts.uri.path(), parts.uri.query().unwrap_or(""));
+    let peer_id = peer.id();
+    let (method, headers, thread) = (&parts.method, &parts.headers, peer.placement.order_thread);
+    let faults = parts.extensions.get().cloned().unwrap_or_default();
+    let format = match table.scope {
+        LimitScope::Spot => Sbe::of_headers(headers),
+        LimitScope::Futures => Ok(None),
+    };
+    let sbe = *format.as_ref().unwrap_or(&Some(Sbe::PREVIOUS));
+    let rest_request =
+        RestRequest { api, method, path, query, headers, peer: peer_id, thread, faults, sbe };
+    let body = read_full_body(&peer.fairness, gateway.options.request_bytes_max, body).await;
+    with_cors(match format.and(body) {
+        Ok(body) => rest_request.handle(gateway, &body).await,
+        Err(error) => rest_request.reject_early(gateway, error),
+    })
+}
+
+/// The parts of an HTTP request, without its body.
+struct RestRequest<'a> {
+    api: &'a Api,
+    method: &'a Method,
+    path: &'a str,
+    query: &'a str,
+    headers: &'a HeaderMap,
+    peer: PeerId,
+    /// The index of its order thread.
+    thread: usize,
+    faults: RequestFaults,
+    /// `None` for JSON.
+    sbe: Option<Sbe>,
+}
+
+impl RestRequest<'_> {
+    async fn handle(&self, gateway: &Arc<Gateway>, body: &[u8]) -> Response {
+        let Ok(body) = std::str::from_utf8(body) else {
+            let error = ApiError::new(-1100, "Illegal characters found in a parameter.");
+            return self.reject_early(gateway, error);
+        };
+        // The body of a GET is ignored.
+        let body = if self.method == Method::GET { "" } else { body };
+        if self.query.len() > gateway.options.request_bytes_max {
+            let error = ApiError::new(-1100, "The request is too large.");
+            return self.reject_early(gateway, error.with_status(414));
+        }
+        match self.api.table.of_rest(self.method.as_str(), self.path) {
+            Some(Ok(endpoint)) => match Params::of_rest(self.query, body) {
+                Ok(params) => self.run(gateway, endpoint, &params, body).await,
+                Err(error) => self.reject_early(gateway, error),
+            },
+            Some(Err(())) => self.reject_early(gateway, not_supported()),
+            None => self.handle_other_path(gateway, body).await,
+        }
+    }
+
+    /// Returns the format for the result of this method: JSON if it has no template.
+    ///
+    /// Errors: it has no template, and the client accepts only SBE.
+    fn format(
+        &self,
+        method: Option<methods::Method>,
+        params: &Params<'_>,
+    ) -> Result<Option<Sbe>, ApiError> {
+        match self.sbe.map(|sbe| sbe.for_method(method, params)) {
+            Some(sbe) if sbe.has_template() => Ok(Some(sbe)),
+            Some(_) if !accepts_json(self.headers) => {
+                let text = "This endpoint has no SBE response. Accept application/json.";
+                Err(ApiError::new(-1155, text).with_status(406))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    fn key(&self) -> Option<&str> {
+        self.headers.get(KEY_HEADER).and_then(|it| it.to_str().ok())
+    }
+
+    fn unit(&self) -> Result<TimeUnit, ApiError> {
+        match self.headers.get(TIME_UNIT_HEADER).map(HeaderValue::as_bytes) {
+            None => Ok(TimeUnit::Millisecond),
+            Some(unit) if unit.eq_ignore_ascii_case(b"MILLISECOND") => Ok(TimeUnit::Millisecond),
+            Some(unit) if unit.eq_ignore_ascii_case(b"MICROSECOND") => Ok(TimeUnit::Microsecond),
+            Some(_) => Err(time_unit_error()),
+        }
+    }
+
+    async fn run(
+        &self,
+        gateway: &Arc<Gateway>,
+        endpoint: &'static crate::endpoint::Endpoint,
+        params: &Params<'_>,
+        body: &str,
+    ) -> Response {
+        let received_at = Moment::now();
+        let (unit, sbe) = match (self.unit(), self.format(Some(endpoint.method), params)) {
+            (Ok(unit), Ok(None)) => (unit, None),
+            (Ok(_), Ok(sbe)) => (TimeUnit::Microsecond, sbe),
+            (Err(error), _) | (_, Err(error)) => return self.reject_early(gateway, error),
+        };
+        let signed = payload_of_rest(self.query, body);
+        let key = self.key();
+        if endpoint.security != Security::None
+            && let Some(cluster) = &gateway.host.cluster
+        {
+            self.wait_for_key(gateway, cluster.as_ref(), key).await;
+        }
+        if endpoint.is_command() {
+            self.wait_for_views(gateway).await;
+        }
+        let (sender, receiver) = oneshot::channel();
+        let dispatch = {
+            let request = Request {
+                scope: self.api.table.scope,
+                endpoint,
+                params,
+                credentials: Credentials {
+                    key,
+                    payload: &|| signed.as_ref().map_or(String::new(), |it| it.0.clone()),
+                    signature: signed.as_ref().map(|it| it.1.as_str()),
+                    ..Credentials::none()
+                },
+                unit,
+                peer: self.peer,
+                is_socket: false,
+                received_at,
+            };
+            let mut core = gateway.orders(self.thread);
+            core.request_faults = self.faults.clone();
+            let dispatch =
+                request.run(&mut core, self.api, || Reply::Rest { sender, is_sbe: sbe.is_some() });
+            core.request_faults = RequestFaults::default();
+            if matches!(dispatch, Dispatch::AwaitsCommand) {
+                core.execute();
+            }
+            dispatch
+        };
+        let mut measured = None;
+        let response = match dispatch {
+            Dispatch::Now(response) => RestResponse::Json(response),
+            Dispatch::AwaitsCommand | Dispatch::AwaitsQuery => match receiver.await {
+                Ok((response, timing)) => {
+                    measured = timing;
+                    response
+                }
+                Err(_) => RestResponse::Json(shutting_down()),
+            },
+        };
+        let mut response = match (response, sbe) {
+            (RestResponse::Json(response), None) => to_http(response),
+            (RestResponse::Json(response), Some(sbe)) => translate(sbe, response).await,
+            (RestResponse::Sbe(body, used), sbe) => {
+                sbe.unwrap_or(Sbe::CURRENT).http_result(body, used)
+            }
+        };
+        // The latency trace ends when the response is written.
+        measured.map(|measured| response.extensions_mut().insert(measured));
+        response
+    }
+
+    /// Waits while the views are too far behind.
+    async fn wait_for_views(&self, gateway: &Gateway) {
+        let mut released = None;
+        gateway.orders(self.thread).hold_back(|| {
+            let (guard, dropped) = oneshot::channel::<()>();
+            released = Some(dropped);
+            guard
+        });
+        if let Some(released) = released {
+            let _ = released.await;
+        }
+    }
+
+    /// Waits for this node to catch up if the key is unknown, because another node may have just added it.
+    async fn wait_for_key(&self, gateway: &Gateway, cluster: &dyn Cluster, key: Option<&str>) {
+        let Some(key) = key.and_then(|key| ApiKey::new(key).ok()) else { return };
+        if gateway.orders(self.thread).state.accounts.keys.contains_key(&key) {
+            return;
+        }
+        let read_id = cluster.request_read_index();
+        let began = Instant::now();
+        while !cluster.is_caught_up(read_id) && began.elapsed() < KEY_WAIT_MAX {
+            tokio::time::sleep(KEY_WAIT_MAX / 1_000).await;
+        }
+        // If this fails, the request itself gets the same error.
+        let _ = gateway.orders(self.thread).catch_up();
+    }
+
+    /// Charges the minimum weight of 1 to an unauthenticated client. Returns the exchange's time, or an error if that is
+    /// over the client's limit.
+    fn charge_minimum(&self, gateway: &Gateway) -> (Result<Stamp, ApiError>, RateLimitUsage) {
+        let (now, scope) = (gateway.orders(self.thread).state.now(), self.api.table.scope);
+        let client =
+            ClientId::unproven(self.peer, self.key().and_then(|key| ApiKey::new(key).ok()));
+        let mut limits = gateway.shared.limits();
+        let charged = limits.charge(scope, &client, 1, now).map_err(|it| over_the_limit(scope, it));
+        let weights = limits.weights_used(scope, &client, now);
+        (charged.map(|_| now), RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
+    }
+
+    fn charge_and_respond(
+        &self,
+        gateway: &Gateway,
+        sbe: Option<Sbe>,
+        respond: impl FnOnce(Stamp) -> Result<String, ApiError>,
+    ) -> Response {
+        let (charged, used) = self.charge_minimum(gateway);
+        encode(ApiResponse { result: charged.and_then(respond), used }, sbe)
+    }
+
+    /// Rejects a request whose weight is not known yet.
+    fn reject_early(&self, gateway: &Gateway, error: ApiError) -> Response {
+        self.charge_and_respond(gateway, self.sbe, |_| Err(error))
+    }
+
+    /// Handles paths that have no endpoint: stubs of Binance's other APIs, and retired paths.
+    async fn handle_other_path(&self, gateway: &Gateway, body: &str) -> Response {
+        if self.path == "/api/v3/userDataStream" || self.path == "/api/v1/userDataStream" {
+            return self.listen_key(gateway, body).await;
+        }
+        let format = self.format(None, &Params::default());
+        self.charge_and_respond(gateway, self.sbe.filter(|_| format.is_err()), |now| {
+            let stub = other_apis::stub_response(self.method, self.path, now);
+            let stub = stub.ok_or_else(|| {
+                let path: String = self.path.chars().take(PATH_SHOWN_MAX).collect();
+                let error = match path.starts_with("/fapi/") || path.starts_with("/futures/") {
+                    true => ApiError::new(
+                        -5000,
+                        format!("Path {path}, Method {} is invalid", self.method),
+                    ),
+                    false => ApiError::new(-1000, format!("Path {path} does not exist.")),
+                };
+                error.with_status(404)
+            })?;
+            format.map(|_| stub)
+        })
+    }
+
+    /// `userDataStream`: retired by Binance; served if `server.listen_keys` is on.
+    async fn listen_key(&self, gateway: &Gateway, body: &str) -> Response {
+        if !gateway.options.listen_keys {
+            let text = "listenKey was retired on 2026-02-20: use userDataStream.subscribe.signature \
+                        of the WebSocket API, or start with the setting server.listen_keys on";
+            return self.reject_early(gateway, ApiError::new(-1020, text).with_status(410));
+        }
+        // Version 1 of the path is served like version 3.
+        let path = self.path.replace("/v1/", "/v3/");
+        let method = methods::Method::of_spot_route(self.method.as_str(), &path);
+        let Some(action) = method.and_then(query::listen_key_action) else {
+            return self.reject_early(gateway, not_supported());
+        };
+        let ((charged, used), (sender, receiver)) =
+            (self.charge_minimum(gateway), oneshot::channel());
+        let submitted =
+            charged.and_then(|_| Params::of_rest(self.query, body)).and_then(|params| {
+                let request =
+                    (action, &Credentials { key: self.key(), ..Credentials::none() }, &params);
+                let reply = || Reply::Rest { sender, is_sbe: false };
+                query::submit_listen_key(
+                    &mut gateway.orders(self.thread),
+                    self.api,
+                    request,
+                    used,
+                    reply,
+                )
+            });
+        let response = match receiver.await {
+            Ok((RestResponse::Json(response), _)) => response,
+            _ => ApiResponse { result: submitted.and(Err(ApiError::shutting_down())), used },
+        };
+        encode(response, self.sbe.map(|sbe| sbe.for_method(method, &Params::default())))
+    }
+}
+
+fn encode(response: ApiResponse, sbe: Option<Sbe>) -> Response {
+    match sbe {
+        Some(sbe) => sbe.to_http(response),
+        None => to_http(response),
+    }
+}
+
+/// Translates a response to SBE; a long one on a thread that may block.
+async fn translate(sbe: Sbe, response: ApiResponse) -> Response {
+    if !Sbe::is_slow(&response) {
+        return sbe.to_http(response);
+    }
+    let translated = tokio::task::spawn_blocking(move || sbe.to_http(response)).await;
+    translated.unwrap_or_else(|_| sbe.to_http(shutting_down()))
+}
+
+fn shutting_down() -> ApiResponse {
+    ApiResponse { result: Err(ApiError::shutting_down()), used: RateLimitUsage::NOTHING }
+}
+
+/// The error for a known path with the wrong HTTP method.
+fn not_supported() -> ApiError {
+    ApiError::new(-1020, "This operation is not supported.").with_status(405)
+}
+
+/// The error for an invalid `timeUnit`.
+pub fn time_unit_error() -> ApiError {
+    ApiError::new(-1194, "Invalid value for time unit; expected either MICROSECOND or MILLISECOND.")
+}

@@ -1,0 +1,320 @@
+//! The handlers of Binance's routes, and admission of connections.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::header::HOST;
+use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
+use gateway_core::Gateway;
+use gateway_core::error::ApiError;
+use gateway_core::gateway::ConnectionPermit;
+use gateway_core::json::TimeUnit;
+use gateway_core::state::limits::{ClientId, LimitScope};
+use gateway_core::wire::http::{decode, error_response, with_cors};
+use gateway_core::wire::listener::Peer;
+use gateway_core::wire::origin::{check_client_origin, check_operator};
+use gateway_core::wire::websocket::UpgradeRequest;
+use protocol::{ApiKey, KeyKind};
+use websocket::Codec;
+
+use crate::api::Api;
+use crate::binary::Sbe;
+use crate::rest;
+use crate::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
+use binance_streams::{Encoding, Route, Start};
+
+/// Bytes read from a socket at once, before other connections get their time slice. API requests come in
+/// bursts; control messages of streams do not.
+const REQUESTS_READ_BYTES: usize = 16 * 1024;
+const SUBSCRIPTION_READ_BYTES: usize = 2 * 1024;
+
+/// SBE streams are below this path, and at the usual paths of a host name with this beginning.
+const SBE_PATH: &str = "/sbe";
+const SBE_HOST: &[u8] = b"stream-sbe.";
+
+type FromPeer = ConnectInfo<Peer>;
+type Shared = State<Arc<Api>>;
+
+pub async fn rest_route(
+    State(api): Shared,
+    ConnectInfo(peer): FromPeer,
+    request: Request,
+) -> Response {
+    rest::handle(&api, &peer, request).await
+}
+
+/// Returns the decoded value of a query parameter.
+pub fn query_value(query: &str, name: &str) -> Option<String> {
+    let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    let (_, value) = pairs.into_iter().find(|(key, _)| *key == name)?;
+    // `@kline_1m@+08:00` is often sent unencoded, so here `+` is not decoded as a space.
+    decode(&value.replace('+', "%2B")).ok().map(Cow::into_owned)
+}
+
+/// Returns the names of the streams that an address subscribes to.
+pub fn stream_names(uri: &Uri) -> Vec<String> {
+    stream_names_of(stream_path(uri), uri.query().unwrap_or(""))
+}
+
+/// Like [`stream_names`], for a path that begins with `/ws` or `/stream`.
+pub fn stream_names_of(path: &str, query: &str) -> Vec<String> {
+    let requested = match path.starts_with("/stream") {
+        true => query_value(query, "streams").unwrap_or_default(),
+        false => {
+            let names = path.strip_prefix("/ws/").unwrap_or("").replace('+', "%2B");
+            // A name that cannot be decoded is treated like any unknown stream: it gets no messages.
+            decode(&names).map(Cow::into_owned).unwrap_or_default()
+        }
+    };
+    requested.split('/').filter(|name| !name.is_empty()).map(str::to_owned).collect()
+}
+
+/// Returns the path without the prefix that selects SBE.
+fn stream_path(uri: &Uri) -> &str {
+    uri.path().strip_prefix(SBE_PATH).unwrap_or(uri.path())
+}
+
+fn stream_encoding(uri: &Uri, headers: &HeaderMap) -> Encoding {
+    let host = headers.get(HOST).and_then(|it| it.as_bytes().get(..SBE_HOST.len()));
+    match uri.path().starts_with(SBE_PATH)
+        || host.is_some_and(|it| it.eq_ignore_ascii_case(SBE_HOST))
+    {
+        true => Encoding::Sbe,
+        false => Encoding::Json,
+    }
+}
+
+/// Checks that a connection for SBE streams names an Ed25519 key. The key needs no permission.
+fn check_sbe_key(gateway: &Gateway, headers: &HeaderMap) -> Result<ApiKey, ApiError> {
+    let rejection = |error: ApiError| {
+        let text = format!("{} SBE streams need an Ed25519 key in X-MBX-APIKEY.", error.message);
+        ApiError::new(error.code, text).with_status(401)
+    };
+    let key = headers.get(rest::KEY_HEADER).and_then(|it| ApiKey::new(it.to_str().ok()?).ok());
+    let key = key.ok_or_else(|| rejection(ApiError::new(-2014, "API-key format invalid.")))?;
+    let core = gateway.current_views().map_err(|_| ApiError::shutting_down())?;
+    match core.views.accounts.keys.get(&key) {
+        Some(it) if it.kind == KeyKind::Ed25519 => Ok(key),
+        _ => Err(rejection(ApiError::key())),
+    }
+}
+
+fn unit_of(query: &str) -> Result<TimeUnit, ApiError> {
+    match query_value(query, "timeUnit") {
+        None => Ok(TimeUnit::Millisecond),
+        Some(unit) if unit.eq_ignore_ascii_case("millisecond") => Ok(TimeUnit::Millisecond),
+        Some(unit) if unit.eq_ignore_ascii_case("microsecond") => Ok(TimeUnit::Microsecond),
+        Some(_) => Err(rest::time_unit_error()),
+    }
+}
+
+/// Rejects a connection before the upgrade.
+fn reject(error: ApiError) -> Box<Response> {
+    let status = StatusCode::from_u16(error.status).unwrap_or(StatusCode::BAD_REQUEST);
+    Box::new(error_response(status, &error))
+}
+
+/// Counts a connection attempt, or returns the rejection.
+fn count_connect(gateway: &Gateway, peer: &Peer) -> Result<(), Box<Response>> {
+    if gateway.shared.is_draining() {
+        return Err(reject(ApiError::shutting_down()));
+    }
+    if !gateway.options.rate_limits {
+        return Ok(());
+    }
+    let now = gateway.orders(peer.placement.order_thread).state.now();
+    gateway.shared.limits().connects.attempt(peer.address.ip(), now).map_err(|too_many| {
+        let mut error = ApiError::new(-1034, too_many.to_string()).with_status(429);
+        error.retry_after = Some(too_many.retry_after_seconds);
+        reject(error)
+    })
+}
+
+/// Counts a connection attempt, charges its weight and admits it, or returns the rejection.
+fn admit(
+    gateway: &Arc<Gateway>,
+    peer: &Peer,
+    weight: u32,
+) -> Result<ConnectionPermit, Box<Response>> {
+    admit_in(LimitScope::Spot, gateway, peer, weight)
+}
+
+/// Like `admit`, for the rate limits of either API.
+fn admit_in(
+    scope: LimitScope,
+    gateway: &Arc<Gateway>,
+    peer: &Peer,
+    weight: u32,
+) -> Result<ConnectionPermit, Box<Response>> {
+    count_connect(gateway, peer)?;
+    let client = ClientId::of(peer.id(), None);
+    // A local client is counted per connection by default, so a new one has no counter to charge.
+    if weight > 0 && matches!(client, ClientId::Address(_)) && gateway.options.rate_limits {
+        let now = gateway.orders(peer.placement.order_thread).state.now();
+        gateway
+            .shared
+            .limits()
+            .charge(scope, &client, weight, now)
+            .map_err(|it| reject(it.into()))?;
+    }
+    gateway.admit().ok_or_else(|| {
+        let max = gateway.options.connections_max;
+        let text = format!("Too many concurrent connections; current limit is '{max}'.");
+        reject(ApiError::new(-1034, text).with_status(503))
+    })
+}
+
+/// Accepts a connection to the WebSocket API.
+pub async fn socket_api_route(
+    State(api): Shared,
+    ConnectInfo(peer): FromPeer,
+    headers: HeaderMap,
+    upgrade: UpgradeRequest,
+    uri: Uri,
+) -> Response {
+    let (gateway, table, headers) = (&api.gateway, api.table, &headers);
+    if let Err(error) = check_client_origin(&gateway.options, &peer, headers) {
+        return *reject(error);
+    }
+    let query = uri.query().unwrap_or("");
+    let unit = match unit_of(query) {
+        Ok(unit) => unit,
+        Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
+    };
+    let sbe = match Sbe::of_query(query) {
+        Ok(sbe) => sbe.filter(|_| table.scope == LimitScope::Spot),
+        Err(error) => return *reject(error),
+    };
+    let cancel_on_disconnect = match query_value(query, "cancelOnDisconnect").as_deref() {
+        Some("true") if table.scope == LimitScope::Futures => {
+            return *reject(socket_api::no_cancel_on_disconnect());
+        }
+        Some("true") => true,
+        None | Some("false") => false,
+        Some(_) => {
+            // Ignoring an invalid value would let the client believe that it is protected.
+            let error = ApiError::illegal("cancelOnDisconnect", "true|false");
+            return error_response(StatusCode::BAD_REQUEST, &error);
+        }
+    };
+    let return_rate_limits = query_value(query, "returnRateLimits").as_deref() != Some("false");
+    let admitted = match admit_in(table.scope, gateway, &peer, CONNECT_WEIGHT) {
+        Ok(admitted) => admitted,
+        Err(response) => return *response,
+    };
+    let connection = gateway.next_connection();
+    let is_operator_allowed = check_operator(&gateway.options, &peer, headers).is_ok();
+    let opened = ConnectParams {
+        thread: peer.placement.order_thread,
+        peer: peer.id(),
+        unit: if sbe.is_some() { TimeUnit::Microsecond } else { unit },
+        sbe,
+        return_rate_limits,
+        connection,
+        cancel_on_disconnect,
+        is_operator_allowed,
+    };
+    let codec =
+        Codec::new(websocket::Role::Server, gateway.options.request_bytes_max, REQUESTS_READ_BYTES);
+    upgrade.on_upgrade(codec, move |socket| async move {
+        peer.fairness.on_upgrade();
+        socket_api::serve(&api, socket, opened, &peer.fairness, admitted).await;
+    })
+}
+
+/// Accepts a connection to the streams of spot.
+pub async fn streams_route(
+    State(api): Shared,
+    ConnectInfo(peer): FromPeer,
+    headers: HeaderMap,
+    upgrade: UpgradeRequest,
+    uri: Uri,
+) -> Response {
+    let query = uri.query().unwrap_or("");
+    let unit = match unit_of(query) {
+        Ok(unit) => unit,
+        Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
+    };
+    let is_combined = stream_path(&uri).starts_with("/stream");
+    let names = stream_names(&uri);
+    let admitted = match admit(&api.gateway, &peer, 0) {
+        Ok(admitted) => admitted,
+        Err(response) => return *response,
+    };
+    let encoding = stream_encoding(&uri, &headers);
+    let sbe_key = match (encoding == Encoding::Sbe)
+        .then(|| check_sbe_key(&api.gateway, &headers))
+        .transpose()
+    {
+        Ok(key) => key,
+        Err(error) => return *reject(error),
+    };
+    let start = Start { is_combined, names, unit, sbe_key };
+    let has_listen_keys = api.gateway.options.listen_keys && encoding == Encoding::Json;
+    let route = Route {
+        stream_of: |name| name.stream.clone(),
+        user_data: has_listen_keys.then(Vec::new),
+        messages_per_second: api.gateway.options.stream_messages_per_second,
+    };
+    serve_streams(api, peer, upgrade, (start, route), admitted)
+}
+
+/// Accepts a connection to the streams of another API.
+pub fn open_streams(
+    api: Arc<Api>,
+    peer: Peer,
+    upgrade: UpgradeRequest,
+    start: Start,
+    route: Route,
+) -> Response {
+    match admit(&api.gateway, &peer, 0) {
+        Ok(admitted) => serve_streams(api, peer, upgrade, (start, route), admitted),
+        Err(response) => *response,
+    }
+}
+
+fn serve_streams(
+    api: Arc<Api>,
+    peer: Peer,
+    upgrade: UpgradeRequest,
+    (start, route): (Start, Route),
+    admitted: ConnectionPermit,
+) -> Response {
+    let codec = Codec::new(
+        websocket::Role::Server,
+        api.gateway.options.request_bytes_max,
+        SUBSCRIPTION_READ_BYTES,
+    );
+    upgrade.on_upgrade(codec, move |socket| async move {
+        peer.fairness.on_upgrade();
+        let server = Arc::clone(&api.streams);
+        binance_streams::socket::serve(server, socket, start, route, &peer.fairness, admitted)
+            .await;
+    })
+}
+
+/// Serves streams as server-sent events.
+pub async fn sse_route(
+    State(api): Shared,
+    ConnectInfo(peer): FromPeer,
+    headers: HeaderMap,
+    uri: Uri,
+) -> Response {
+    let query = uri.query().unwrap_or("");
+    let unit = match unit_of(query) {
+        Ok(unit) => unit,
+        Err(error) => return error_response(StatusCode::BAD_REQUEST, &error),
+    };
+    if let Err(rejected) = count_connect(&api.gateway, &peer) {
+        return *rejected;
+    }
+    let names = stream_names_of("/stream", query);
+    let header = headers.get("last-event-id").and_then(|it| it.to_str().ok()).map(str::to_owned);
+    let last = header.or_else(|| query_value(query, "lastEventId"));
+    let response =
+        binance_streams::events::handle(Arc::clone(&api.streams), names, last, unit, peer.fairness)
+            .await;
+    with_cors(response.into_response())
+}

@@ -1,0 +1,708 @@
+//! The WebSocket API: it receives requests in text frames, and sends responses and user data events.
+//!
+//! There is one task per connection. It reads all available requests, runs them under one lock, and writes
+//! all queued output with one flush.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use gateway_core::Gateway;
+use gateway_core::error::ApiError;
+use gateway_core::gateway::{ConnectionPermit, is_slice_over};
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::state::OrderCore;
+use gateway_core::state::disconnect::DisconnectProtection;
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::stale::RequestFaults;
+use gateway_core::wire::fairness::{Fairness, Fault};
+use gateway_core::wire::intercept::Interceptor;
+use gateway_core::wire::outbox::{Close, Outbox, PendingResponse};
+use gateway_core::wire::socket::{
+    EndReason, Liveness, ReadProgress, close_handshake, run_connection,
+};
+use gateway_core::wire::websocket::ClientSocket;
+use json_scan::{JsonScanner, ParseError};
+use methods::Method;
+use parking_lot::{Mutex, MutexGuard};
+use protocol::command::key_permission;
+use protocol::{ApiKey, Stamp};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use tokio::time::Instant;
+use websocket::{Codec, InvalidFrame, Message};
+
+use crate::api::Api;
+use crate::binary::Sbe;
+use crate::credentials::{Credentials, session_key};
+use crate::endpoint::Caller;
+use crate::params::Params;
+use crate::payload::payload_of_ws;
+use crate::rate_limit_key::{over_the_limit, rate_limit_key};
+use crate::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
+use crate::request::{
+    Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
+};
+use crate::subscriptions::{Subscription, UserSubscriptions};
+use crate::{clock, console, query};
+
+/// The request weight of opening a connection (web-socket-api.md).
+pub const CONNECT_WEIGHT: u32 = 2;
+/// The request weight of a session method.
+const SESSION_WEIGHT: u32 = 2;
+const ID_RANGE: &str = "^[a-zA-Z0-9-_]{1,36}$";
+const ID_LENGTH_MAX: usize = 36;
+/// Four bytes a character, and the quotation marks.
+const REQUEST_ID_BYTES_MAX: usize = 4 * ID_LENGTH_MAX + 2;
+
+/// The parameters with which a connection was opened.
+#[derive(Clone, Copy)]
+pub struct ConnectParams {
+    /// The index of its order thread.
+    pub thread: usize,
+    pub peer: PeerId,
+    pub unit: TimeUnit,
+    /// `None` for JSON.
+    pub sbe: Option<Sbe>,
+    pub return_rate_limits: bool,
+    /// Number of the connection.
+    pub connection: u64,
+    /// Open orders are canceled when the connection ends.
+    pub cancel_on_disconnect: bool,
+    /// The client's address and origin may use operator methods.
+    pub is_operator_allowed: bool,
+}
+
+/// Serves one connection until it ends.
+pub async fn serve(
+    api: &Api,
+    mut socket: ClientSocket,
+    connect_params: ConnectParams,
+    fairness: &Fairness,
+    admitted: ConnectionPermit,
+) {
+    let (gateway, ConnectParams { thread, connection, sbe, .. }) = (&api.gateway, connect_params);
+    let (outbox, sessions) = (Arc::new(gateway.outbox()), &*api.sessions[thread]);
+    let connected = gateway.orders(thread).state.now();
+    let mut session = Session {
+        api,
+        subscriptions: api.subscriptions.get(thread).map(Arc::as_ref),
+        connect_params,
+        outbox: Arc::clone(&outbox),
+        fairness,
+        has_fault: true,
+        has_queried: false,
+        is_unidentified: fairness.interceptor().is_some(),
+        end: None,
+        sbe,
+        connected,
+        logged_on: None,
+        next_subscription: 0,
+        protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
+    };
+    sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe));
+    let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
+        read(gateway, codec, &mut session, liveness, now)
+    };
+    let ended = run_connection(&mut socket, &outbox, &gateway.options, fairness, read).await;
+    // Clean up first, because the close handshake takes time.
+    {
+        let mut core = gateway.orders(thread);
+        core.cancel_on_disconnect(&mut session.protection);
+        console::log_off(&mut core.state, connection);
+        if let Some(subscriptions) = session.subscriptions {
+            subscriptions.lock().disconnected(connection);
+        }
+        sessions.lock().connections.remove(&connection);
+    }
+    close_handshake(&mut socket, &outbox, ended).await;
+    drop(admitted);
+}
+
+/// Runs the received requests until the time slice ends or too many responses are queued.
+///
+/// Errors: the connection has ended; with a reason if the server ends it.
+fn read(
+    gateway: &Gateway,
+    codec: &mut Codec,
+    session: &mut Session<'_>,
+    liveness: &mut Liveness,
+    began: Instant,
+) -> Result<ReadProgress, EndReason> {
+    let mut core = gateway.orders(session.connect_params.thread);
+    let (mut progress, mut requests) = (ReadProgress::Some, 0);
+    let interceptor = session.fairness.engaged_interceptor();
+    while progress == ReadProgress::Some {
+        if core.must_pause(&session.outbox) {
+            progress = ReadProgress::Paused;
+            break;
+        }
+        if std::mem::take(&mut session.has_queried) {
+            session.record_validity(session.outbox.take_query_fault());
+            if session.end.is_some() {
+                return Err(session.end);
+            }
+        }
+        if let Some((text, faults)) = interceptor.and_then(Interceptor::next_request) {
+            core.request_faults = faults;
+            session.run(&mut core, &text, began);
+            core.request_faults = RequestFaults::default();
+            if session.end.is_some() {
+                return Err(session.end);
+            }
+            continue;
+        }
+        match codec.next_message() {
+            Ok(Some(Message::Text(text))) => {
+                requests += 1;
+                match interceptor {
+                    None => session.run(&mut core, text, liveness.received_at),
+                    Some(it) => it.request(&core.state, text, session.logged_on.map(|it| it.0.key)),
+                }
+            }
+            Ok(Some(Message::Pong(payload))) => {
+                if !liveness.pong(payload, began) {
+                    return Err(Some(Close::WrongPong));
+                }
+                session.record_validity(Some(Fault::Invalid));
+            }
+            Ok(Some(Message::Ping(_))) => session.record_validity(Some(Fault::Invalid)),
+            Ok(Some(Message::Binary(_))) => session.reject(&mut core, "null", unreadable()),
+            Ok(Some(Message::Close)) => return Err(None),
+            Ok(None) => progress = ReadProgress::All,
+            // Not a valid WebSocket frame, or above the size limit.
+            Err(InvalidFrame) => return Err(Some(Close::Unreadable)),
+        }
+        if session.end.is_some() {
+            return Err(session.end);
+        }
+        // The valid requests of a session are quick, so the clock is not read after each.
+        let is_quick = session.logged_on.is_some() && !session.has_fault && requests % 8 != 0;
+        if !is_quick && is_slice_over(began, &session.outbox) {
+            break;
+        }
+    }
+    core.end_slice(session.fairness, session.connect_params.connection, requests, began);
+    // After that there may be no pending request left to wait for.
+    let may_go_on = progress == ReadProgress::Paused && !core.must_pause(&session.outbox);
+    Ok(if may_go_on { ReadProgress::Some } else { progress })
+}
+
+/// A request as it is on the wire.
+#[derive(Deserialize)]
+struct RawFrame<'a> {
+    #[serde(borrow, default)]
+    id: Option<&'a RawValue>,
+    #[serde(borrow, default)]
+    method: Option<Cow<'a, str>>,
+    #[serde(borrow, default)]
+    params: Option<&'a RawValue>,
+}
+
+/// A request with parsed parameters.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Frame<'a> {
+    /// The raw JSON.
+    id: Option<&'a str>,
+    method: Option<Cow<'a, str>>,
+    params: Result<Params<'a>, ApiError>,
+}
+
+/// Parses a request: in one pass if it has the usual shape, otherwise with `serde_json`.
+pub fn parse_frame(text: &str) -> Result<Frame<'_>, ApiError> {
+    scan_frame(text).or_else(|_| parse_any_frame(text))
+}
+
+/// Parses a request of any shape. It must be an object; `serde_json` alone would also accept an array of its
+/// fields.
+pub fn parse_any_frame(text: &str) -> Result<Frame<'_>, ApiError> {
+    let is_object = text.trim_ascii_start().starts_with('{');
+    let frame: Option<RawFrame<'_>> = is_object.then(|| serde_json::from_str(text).ok()).flatten();
+    let frame = frame.ok_or_else(unreadable)?;
+    let params = frame.params.filter(|it| it.get() != "null").map(Params::of_json);
+    let params = params.unwrap_or_else(|| Ok(Params::default()));
+    Ok(Frame { id: frame.id.map(RawValue::get), method: frame.method, params })
+}
+
+/// Cancel on disconnect covers only spot orders. Ignoring it would let a futures client believe that it is protected.
+pub(crate) fn no_cancel_on_disconnect() -> ApiError {
+    ApiError::new(
+        -1020,
+        "Futures have no cancelOnDisconnect: use POST /fapi/v1/countdownCancelAll.",
+    )
+}
+
+fn not_supported() -> ApiError {
+    ApiError::new(-1020, "This operation is not supported.")
+}
+
+fn unreadable() -> ApiError {
+    ApiError::new(-1135, "Invalid JSON Request")
+}
+
+/// A request of the usual shape, read in one pass.
+fn scan_frame(text: &str) -> Result<Frame<'_>, ParseError> {
+    let mut scanner = JsonScanner::of_text(text);
+    let mut id = None;
+    let mut method = None;
+    let mut params = None;
+    scanner.plain_object(|name, scanner| {
+        match name {
+            "id" if id.is_none() => id = Some(scanner.raw_plain_value()?),
+            "method" if method.is_none() => method = Some(Cow::Borrowed(scanner.plain_text()?)),
+            "params" if params.is_none() => params = Some(Params::scan(scanner)?),
+            _ => return Err(scanner.error("an unknown or repeated field")),
+        }
+        Ok(())
+    })?;
+    scanner.end()?;
+    Ok(Frame { id, method, params: Ok(params.unwrap_or_default()) })
+}
+
+/// Whether an id has at most 36 characters, and fits the buffer with its escapes.
+fn is_short(json: &str) -> bool {
+    json.chars().count() <= ID_LENGTH_MAX + 2 && json.len() <= REQUEST_ID_BYTES_MAX
+}
+
+/// Returns the id as it is echoed: an integer, a short string, or null.
+fn id_of<'a>(frame: &Frame<'a>) -> Result<&'a str, ApiError> {
+    let Some(text) = frame.id else { return Ok("null") };
+    let is_text = text.len() >= 2 && text.starts_with('"');
+    let is_number = text.strip_prefix('-').unwrap_or(text).bytes().all(|it| it.is_ascii_digit())
+        && text.parse::<i64>().is_ok();
+    match (is_text, is_number || text == "null") {
+        (true, _) if is_short(text) => Ok(text),
+        (_, true) => Ok(text),
+        _ => Err(ApiError::illegal("id", ID_RANGE)),
+    }
+}
+
+/// Whether this JSON is an id that a request may have.
+pub fn is_valid_id(id: &str) -> bool {
+    id_of(&Frame { id: Some(id), method: None, params: Ok(Params::default()) }).is_ok()
+}
+
+/// The id fits, because its length was checked.
+fn request_id(id: &str) -> RequestId {
+    RequestId::new(id).unwrap_or(RequestId::EMPTY)
+}
+
+/// Runs all parsers on a frame, for fuzzing. It must never panic.
+pub fn parse(text: &str) -> Result<(), ApiError> {
+    let frame = parse_frame(text)?;
+    id_of(&frame)?;
+    let params = frame.params?;
+    let pairs: Vec<_> = params.pairs().collect();
+    payload_of_ws(&pairs);
+    Ok(())
+}
+
+/// Charges the rate-limit key, unless it is exempt.
+fn charge(
+    core: &mut OrderCore,
+    scope: LimitScope,
+    limit_key: (ClientId, bool),
+    weight: u32,
+) -> Result<RateLimitUsage, ApiError> {
+    let now = core.state.now();
+    match limit_key {
+        (_, true) => Ok(RateLimitUsage::NOTHING),
+        (client, false) => {
+            let charged = core.state.shared.limits().charge(scope, &client, weight, now);
+            let weights = charged.map_err(|it| over_the_limit(scope, it))?;
+            Ok(RateLimitUsage { weights, ..RateLimitUsage::NOTHING })
+        }
+    }
+}
+
+/// One connection's state.
+struct Session<'a> {
+    api: &'a Api,
+    /// `None` if user data goes only to listen keys.
+    subscriptions: Option<&'a Mutex<dyn UserSubscriptions>>,
+    connect_params: ConnectParams,
+    outbox: Arc<Outbox>,
+    fairness: &'a Fairness,
+    /// Whether the last request was invalid. It starts as `true`, because the upgrade request may have been.
+    has_fault: bool,
+    /// The last request went to the view thread, which reports whether it was valid.
+    has_queried: bool,
+    /// It has an interceptor that does not know any of its keys yet.
+    is_unidentified: bool,
+    /// The reason to close the connection after the queued responses.
+    end: Option<Close>,
+    /// The format for the result of the current request; `None` for JSON.
+    sbe: Option<Sbe>,
+    connected: Stamp,
+    /// The key it is logged on with, and since when.
+    logged_on: Option<(Caller, Stamp)>,
+    next_subscription: u32,
+    protection: DisconnectProtection,
+}
+
+impl Session<'_> {
+    /// Records whether a request was valid. A valid request after a valid one changes nothing.
+    fn record_validity(&mut self, fault: Option<Fault>) {
+        let had_fault = std::mem::replace(&mut self.has_fault, fault.is_some());
+        if fault.is_none() && !had_fault {
+            return;
+        }
+        self.end = self.end.or(self.fairness.record_validity(fault, Instant::now()));
+    }
+
+    fn respond(&mut self, id: &str, response: ApiResponse, with_limits: bool) {
+        self.record_validity(response.result.as_ref().err().and_then(Fault::of));
+        match self.sbe {
+            None => self.outbox.push(&[socket_response(id, &response, with_limits).bytes()]),
+            Some(sbe) => self.sbe_reply(id, with_limits, sbe).send(response, None),
+        }
+    }
+
+    /// The destination of a response that has to wait.
+    fn reply(&self, id: &str, with_limits: bool) -> Reply {
+        match self.sbe {
+            Some(sbe) => Reply::SbeSocket(self.sbe_reply(id, with_limits, sbe)),
+            None => {
+                let outbox = PendingResponse::of(&self.outbox);
+                Reply::Socket { outbox, id: request_id(id), with_limits }
+            }
+        }
+    }
+
+    fn sbe_reply(&self, id: &str, with_limits: bool, sbe: Sbe) -> SbeReply {
+        SbeReply { outbox: PendingResponse::of(&self.outbox), id: request_id(id), with_limits, sbe }
+    }
+
+    /// Rejects a request that cannot be parsed, and charges the minimum weight.
+    fn reject(&mut self, core: &mut OrderCore, id: &str, error: ApiError) {
+        let limit_key = match self.logged_on {
+            Some(_) => {
+                rate_limit_key(&core.state, self.connect_params.peer, &self.session_credentials())
+            }
+            None => (ClientId::unproven(self.connect_params.peer, None), false),
+        };
+        let scope = self.api.table.scope;
+        let error = charge(core, scope, limit_key, 1).err().unwrap_or(error);
+        self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
+    }
+
+    /// Returns the session's credentials, for a request that has none of its own.
+    fn session_credentials(&self) -> Credentials<'static> {
+        let session = self.logged_on.map(|(caller, _)| caller);
+        Credentials { session, ..Credentials::none() }
+    }
+
+    fn run(&mut self, core: &mut OrderCore, text: &str, received_at: Instant) {
+        let frame = match parse_frame(text) {
+            Ok(frame) => frame,
+            Err(error) => return self.reject(core, "null", error),
+        };
+        let id = match id_of(&frame) {
+            Ok(id) => id,
+            Err(error) => return self.reject(core, "null", error),
+        };
+        let params = match frame.params {
+            Ok(params) => params,
+            Err(error) => return self.reject(core, id, error),
+        };
+        let with_limits = match params.boolean("returnRateLimits") {
+            Ok(requested) => requested.unwrap_or(self.connect_params.return_rate_limits),
+            Err(error) => return self.reject(core, id, error),
+        };
+        let Some(name) = frame.method.as_deref() else {
+            return self.reject(core, id, ApiError::mandatory("method"));
+        };
+        let table = self.api.table;
+        let name = table.without_version(name);
+        let endpoint = table.of_name(name);
+        let method = match endpoint {
+            Some(endpoint) => Some(endpoint.method),
+            None => session_methods().find(|method| method.name() == Some(name)),
+        };
+        self.sbe = self.sbe.map(|sbe| sbe.for_method(method, &params));
+        if method == Some(Method::MoveClock) {
+            return self.move_clock(core, id, &params);
+        }
+        let payload = || payload_of_ws(&params.pairs().collect::<Vec<_>>());
+        let credentials = Credentials {
+            key: params.get("apiKey"),
+            payload: &payload,
+            signature: params.get("signature"),
+            ..self.session_credentials()
+        };
+        if self.is_unidentified
+            && let Some(key) = credentials.key.and_then(|key| ApiKey::new(key).ok())
+        {
+            self.is_unidentified = false;
+            self.fairness
+                .interceptor()
+                .into_iter()
+                .for_each(|it| it.identify(&core.state.accounts, key, None));
+        }
+        if let Some(endpoint) = endpoint
+            && (!table.is_console_method(endpoint.method) || self.is_console(core))
+        {
+            let request = Request {
+                scope: table.scope,
+                endpoint,
+                params: &params,
+                credentials,
+                unit: self.connect_params.unit,
+                peer: self.connect_params.peer,
+                is_socket: true,
+                received_at: received_at.into_std(),
+            };
+            match request.run(core, self.api, || self.reply(id, with_limits)) {
+                Dispatch::Now(response) => {
+                    self.log_off_if_key_revoked(core, &response);
+                    self.respond(id, response, with_limits);
+                }
+                Dispatch::AwaitsCommand if self.protection.covers_all() => {
+                    self.record_validity(None);
+                    self.protect(core, &params);
+                }
+                Dispatch::AwaitsCommand => self.record_validity(None),
+                Dispatch::AwaitsQuery => self.has_queried = true,
+            }
+            return;
+        }
+        let used = match charge(
+            core,
+            table.scope,
+            rate_limit_key(&core.state, self.connect_params.peer, &credentials),
+            SESSION_WEIGHT,
+        ) {
+            Ok(used) => used,
+            Err(error) => {
+                let response = ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING };
+                return self.respond(id, response, with_limits);
+            }
+        };
+        let Some(method) = method else {
+            return self.respond(
+                id,
+                ApiResponse { result: Err(not_supported()), used },
+                with_limits,
+            );
+        };
+        if let Some(action) = query::listen_key_action(method)
+            && core.state.shared.options.listen_keys
+        {
+            let request =
+                (action, &Credentials { key: credentials.key, ..Credentials::none() }, &params);
+            let submit = |()| {
+                query::submit_listen_key(core, self.api, request, used, || {
+                    self.reply(id, with_limits)
+                })
+            };
+            return match check_session_names(method, &params).and_then(submit) {
+                Ok(()) => self.has_queried = true,
+                Err(error) => {
+                    self.respond(id, ApiResponse { result: Err(error), used }, with_limits)
+                }
+            };
+        }
+        let result = self.session_method(core, method, &params, credentials);
+        if let Err(error) = &result
+            && [LOGON.method, SUBSCRIBE.method].contains(&method)
+        {
+            console::record_rejection(
+                &core.state,
+                method.label(),
+                &params,
+                (params.get("apiKey"), None),
+                error,
+            );
+        }
+        self.respond(id, ApiResponse { result, used }, with_limits);
+    }
+
+    /// Whether the session is that of the web UI or of another tool with an unlimited key.
+    fn is_console(&self, core: &OrderCore) -> bool {
+        let key = self.logged_on.and_then(|(caller, _)| session_key(&core.state, caller).ok());
+        key.is_some_and(|key| key.may(key_permission::UNLIMITED))
+    }
+
+    fn move_clock(&mut self, core: &mut OrderCore, id: &str, params: &Params<'_>) {
+        let reply = || self.reply(id, false);
+        match clock::move_clock(
+            &core.state,
+            self.connect_params.is_operator_allowed,
+            self.connect_params.peer.address,
+            params,
+            reply,
+        ) {
+            Ok(()) => self.record_validity(None),
+            Err(error) => self.reject(core, id, error),
+        }
+    }
+
+    /// Enables cancel on disconnect for the request's account. A command was sent, so the signer is verified.
+    fn protect(&mut self, core: &OrderCore, params: &Params<'_>) {
+        let named = params.get("apiKey").and_then(|key| ApiKey::new(key).ok());
+        let signed =
+            named.and_then(|key| core.state.accounts.keys.get(&key)).map(|key| key.account);
+        let account = signed.or(self.logged_on.map(|(caller, _)| caller.account));
+        account.into_iter().for_each(|account| self.protection.sent(account));
+    }
+
+    /// Logs the session off if its key was deleted or replaced.
+    fn log_off_if_key_revoked(&mut self, core: &OrderCore, response: &ApiResponse) {
+        let is_rejected = response.result.as_ref().is_err_and(|error| error.code == -2015);
+        if is_rejected
+            && self.logged_on.is_some_and(|(caller, _)| session_key(&core.state, caller).is_err())
+        {
+            self.logged_on = None;
+        }
+    }
+
+    /// Runs a session method.
+    fn session_method(
+        &mut self,
+        core: &mut OrderCore,
+        method: Method,
+        params: &Params<'_>,
+        credentials: Credentials<'_>,
+    ) -> Result<String, ApiError> {
+        let is_about_subscriptions = matches!(
+            method,
+            Method::Subscribe
+                | Method::SubscribeWithSignature
+                | Method::Unsubscribe
+                | Method::SessionSubscriptions
+        );
+        if self.subscriptions.is_none() && is_about_subscriptions {
+            return Err(not_supported());
+        }
+        check_session_names(method, params)?;
+        core.catch_up().map_err(|_| ApiError::shutting_down())?;
+        let now = core.state.now();
+        match method {
+            Method::Logon => {
+                let requested = params.boolean("cancelOnDisconnect")?;
+                if requested == Some(true) && self.api.table.scope == LimitScope::Futures {
+                    return Err(no_cancel_on_disconnect());
+                }
+                let caller = sign_in(core, &LOGON, params, credentials, self.connect_params.peer)?;
+                if session_key(&core.state, caller)?.may(key_permission::TRADE) {
+                    self.protection.logged_on(caller.account, requested);
+                } else if requested == Some(true) {
+                    return Err(ApiError::key());
+                }
+                self.logged_on = Some((caller, now));
+                Ok(self.status(core))
+            }
+            // Its notices exist only in JSON.
+            Method::ConsoleLogon if self.sbe.is_none() => {
+                let ConnectParams { connection, is_operator_allowed, peer, .. } =
+                    self.connect_params;
+                let caller = console::log_on(
+                    &mut core.state,
+                    connection,
+                    is_operator_allowed,
+                    peer.address,
+                    &self.outbox,
+                    params,
+                )?;
+                self.logged_on = Some((caller, now));
+                Ok(self.status(core))
+            }
+            Method::ClockStatus => gateway_core::mirror::clock(core.state.shared.host.as_ref()),
+            Method::SessionStatus => Ok(self.status(core)),
+            Method::Logout => {
+                self.logged_on = None;
+                if let Some(subscriptions) = self.subscriptions {
+                    subscriptions.lock().logged_out(self.connect_params.connection, now);
+                }
+                console::log_off(&mut core.state, self.connect_params.connection);
+                Ok(self.status(core))
+            }
+            Method::SessionSubscriptions => {
+                let ids = self.subscription_ids();
+                Ok(Json::list(self.connect_params.unit, |json| {
+                    for id in ids {
+                        json.object(|json| json.number_field("subscriptionId", id));
+                    }
+                }))
+            }
+            Method::Subscribe => {
+                let caller = self.logged_on.map(|(caller, _)| caller);
+                let caller = caller.ok_or_else(|| {
+                    ApiError::new(-1002, "You are not authorized to execute this request.")
+                        .with_status(401)
+                })?;
+                self.subscribe(core, caller, params, true)
+            }
+            Method::SubscribeWithSignature => {
+                let caller =
+                    sign_in(core, &SUBSCRIBE, params, credentials, self.connect_params.peer)?;
+                self.subscribe(core, caller, params, false)
+            }
+            Method::Unsubscribe => {
+                let id = params.integer("subscriptionId")?;
+                let id = id.map(|id| u32::try_from(id).unwrap_or(u32::MAX));
+                self.subscriptions()?.unsubscribe(self.connect_params.connection, id, now)?;
+                Ok("{}".to_owned())
+            }
+            _ => Err(not_supported()),
+        }
+    }
+
+    fn subscribe(
+        &mut self,
+        core: &mut OrderCore,
+        caller: Caller,
+        params: &Params<'_>,
+        is_of_logon: bool,
+    ) -> Result<String, ApiError> {
+        let id = self.next_subscription;
+        let subscription = Subscription {
+            outbox: Arc::clone(&self.outbox),
+            connection: self.connect_params.connection,
+            id,
+            unit: self.connect_params.unit,
+            sbe: self.sbe,
+            caller,
+            is_of_logon,
+        };
+        self.subscriptions()?.subscribe(subscription, params, &core.state)?;
+        self.next_subscription += 1;
+        if let Some(interceptor) = self.fairness.interceptor() {
+            interceptor.identify(&core.state.accounts, caller.key, Some(id));
+        }
+        Ok(Json::of(self.connect_params.unit, |json| json.number_field("subscriptionId", id)))
+    }
+
+    fn subscriptions(&self) -> Result<MutexGuard<'_, dyn UserSubscriptions + 'static>, ApiError> {
+        self.subscriptions.map(Mutex::lock).ok_or_else(not_supported)
+    }
+
+    fn subscription_ids(&self) -> Vec<u32> {
+        let connection = self.connect_params.connection;
+        self.subscriptions
+            .map_or_else(Vec::new, |subscriptions| subscriptions.lock().ids(connection))
+    }
+
+    fn status(&self, core: &OrderCore) -> String {
+        Json::of(self.connect_params.unit, |json| {
+            match &self.logged_on {
+                Some((caller, since)) => {
+                    json.text_field("apiKey", caller.key.as_str());
+                    json.time_field("authorizedSince", *since);
+                }
+                None => {
+                    json.null_field("apiKey");
+                    json.null_field("authorizedSince");
+                }
+            }
+            json.time_field("connectedSince", self.connected);
+            json.flag_field("returnRateLimits", self.connect_params.return_rate_limits);
+            // Ours: shown only if the client enabled it.
+            let caller = self.logged_on.map(|(caller, _)| caller.account);
+            if caller.is_some_and(|account| self.protection.covers(account)) {
+                json.flag_field("cancelOnDisconnect", true);
+            }
+            json.time_field("serverTime", core.state.now());
+            json.flag_field("userDataStream", !self.subscription_ids().is_empty());
+        })
+    }
+}

@@ -1,0 +1,179 @@
+//! The descriptions of contracts: `exchangeInfo`, `fundingInfo` and `leverageBracket`.
+
+use std::collections::BTreeSet;
+
+use binance_api::endpoint::Call;
+use binance_api::market_data::rate_limit;
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
+use gateway_core::state::Views;
+use gateway_core::state::limits::LimitScope;
+use marketdata::Instrument;
+use protocol::futures::{AlgoKind, FUNDING_RATE_MAX, TRIGGER_PROTECT};
+use protocol::instrument::{Filters, LotSize};
+use protocol::{InstrumentStatus, MILLISECOND_NS, MINUTE_NS, SCALE, Stamp};
+
+use crate::fields::{Fields, list};
+use crate::read::{self, Listed, places};
+
+/// The delivery date that Binance shows for a perpetual contract, in December 2100.
+const NO_DELIVERY: Stamp = Stamp(4_133_404_800_000 * MILLISECOND_NS);
+
+pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let contracts = || views.market.contracts();
+    let assets: BTreeSet<&str> =
+        contracts().map(|(_, it)| it.definition.margin_asset.as_str()).collect();
+    Ok(Json::of(call.unit, |json| {
+        json.word("timezone", "UTC");
+        json.stamp("serverTime", call.now);
+        json.word("futuresType", "U_MARGINED");
+        json.array_field("rateLimits", |json| {
+            for rule in call.shared.limits().rules(LimitScope::Futures).iter() {
+                let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
+                json.object(|json| {
+                    rate_limit(json, kind, interval, rule.interval_count, rule.limit)
+                });
+            }
+        });
+        json.array_field("exchangeFilters", |_| {});
+        json.array_field("assets", |json| {
+            for asset in assets {
+                json.object(|json| {
+                    json.word("asset", asset);
+                    json.flag("marginAvailable", true);
+                    json.word("autoAssetExchange", "0");
+                });
+            }
+        });
+        json.array_field("symbols", |json| {
+            contracts().for_each(|listed| json.object(|json| symbol(json, listed)));
+        });
+    }))
+}
+
+fn symbol(json: &mut Json, (instrument, contract): Listed<'_>) {
+    let (definition, terms) = (&instrument.definition, &contract.definition);
+    let first_rate = terms.brackets[0].rate;
+    json.word("symbol", contract.symbol());
+    json.word("pair", contract.symbol());
+    json.word("contractType", "PERPETUAL");
+    json.stamp("deliveryDate", delivery_date(instrument));
+    json.stamp("onboardDate", contract.listed);
+    json.word("status", status(instrument));
+    json.trimmed("maintMarginPercent", u64::from(first_rate) * 100);
+    json.trimmed("requiredMarginPercent", 100 * SCALE / u64::from(terms.default_leverage().max(1)));
+    json.word("baseAsset", definition.base.as_str());
+    json.word("quoteAsset", terms.margin_asset.as_str());
+    json.word("marginAsset", terms.margin_asset.as_str());
+    json.count("pricePrecision", read::price_places(instrument));
+    json.count("quantityPrecision", places(definition.filters.lot_size.step.0));
+    json.count("baseAssetPrecision", 8);
+    json.count("quotePrecision", 8);
+    json.word("underlyingType", "COIN");
+    words(json, "underlyingSubType", &[]);
+    json.count("settlePlan", 0);
+    json.trimmed("triggerProtect", TRIGGER_PROTECT);
+    json.trimmed("liquidationFee", terms.liquidation_fee);
+    json.trimmed("marketTakeBound", terms.take_bound);
+    json.array_field("filters", |json| filters(json, &definition.filters));
+    json.array_field("orderTypes", |json| {
+        let conditional = AlgoKind::ALL.iter().map(|kind| kind.as_str());
+        ["LIMIT", "MARKET"].into_iter().chain(conditional).for_each(|kind| json.text(kind));
+    });
+    words(json, "timeInForce", &["GTC", "IOC", "FOK", "GTX", "GTD"]);
+}
+
+fn words(json: &mut Json, name: &str, words: &[&str]) {
+    json.array_field(name, |json| words.iter().for_each(|word| json.text(word)));
+}
+
+pub(crate) fn delivery_date(instrument: &Instrument) -> Stamp {
+    instrument.delists_at.or(instrument.delisted_since()).unwrap_or(NO_DELIVERY)
+}
+
+/// A mirrored contract pays when its source does, so the time since its last payment tells the interval.
+fn funding_hours(views: &Views, (instrument, contract): Listed<'_>) -> u64 {
+    const HOUR_NS: u64 = 60 * MINUTE_NS;
+    let (defined, next) = (
+        u64::from(contract.definition.funding_interval_s.div_ceil(3_600)),
+        contract.next_funding.0,
+    );
+    if !views.controls.mirrors.contains_key(&instrument.id) {
+        return defined;
+    }
+    let mut passed = contract.fundings.iter().rev().filter_map(|it| next.checked_sub(it.time.0));
+    let measured = passed.find(|it| *it > 0 && it.is_multiple_of(HOUR_NS)).map(|it| it / HOUR_NS);
+    // Before the first payment, it is the longest usual interval that has the next one.
+    let usual = || [defined, 4, 2, 1].into_iter().find(|it| next.is_multiple_of(it * HOUR_NS));
+    measured.filter(|it| *it <= defined.max(8)).or_else(usual).unwrap_or(defined)
+}
+
+pub(crate) fn status(instrument: &Instrument) -> &'static str {
+    match instrument.definition.status {
+        _ if instrument.is_delisted => "SETTLING",
+        InstrumentStatus::Trading => "TRADING",
+        _ => "TRADING_HALT",
+    }
+}
+
+fn filters(json: &mut Json, filters: &Filters) {
+    let mut filter = |name: &str, fields: &dyn Fn(&mut Json)| {
+        json.object(|json| {
+            json.word("filterType", name);
+            fields(json);
+        });
+    };
+    let lot_size = |json: &mut Json, filter: &LotSize| {
+        json.trimmed("minQty", filter.min.0);
+        json.trimmed("maxQty", filter.max.0);
+        json.trimmed("stepSize", filter.step.0.max(filters.lot_size.step.0));
+    };
+    filter("PRICE_FILTER", &|json| {
+        json.trimmed("minPrice", filters.price.min.0);
+        json.trimmed("maxPrice", filters.price.max.0);
+        json.trimmed("tickSize", filters.price.tick.0);
+    });
+    filter("LOT_SIZE", &|json| lot_size(json, &filters.lot_size));
+    // Clients expect this filter on every contract. Without it, only LOT_SIZE limits a market order.
+    let of_market = Some(&filters.market_lot_size).filter(|it| !it.max.is_zero());
+    filter("MARKET_LOT_SIZE", &|json| lot_size(json, of_market.unwrap_or(&filters.lot_size)));
+    if filters.max_num_orders > 0 {
+        filter("MAX_NUM_ORDERS", &|json| json.count("limit", filters.max_num_orders));
+    }
+    filter("MIN_NOTIONAL", &|json| json.trimmed("notional", filters.min_notional.min.0));
+    if filters.percent_price.multiplier_up > 0 {
+        filter("PERCENT_PRICE", &|json| {
+            json.trimmed("multiplierUp", filters.percent_price.multiplier_up);
+            json.trimmed("multiplierDown", filters.percent_price.multiplier_down);
+            json.word("multiplierDecimal", "4");
+        });
+    }
+}
+
+pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    Ok(list(call.unit, views.market.contracts(), |json, listed @ (_, contract)| {
+        json.word("symbol", contract.symbol());
+        json.rate("adjustedFundingRateCap", FUNDING_RATE_MAX);
+        json.rate("adjustedFundingRateFloor", -FUNDING_RATE_MAX);
+        json.count("fundingIntervalHours", funding_hours(views, listed));
+        json.flag("disclaimer", false);
+    }))
+}
+
+pub(crate) fn leverage_brackets(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    Ok(list(call.unit, read::contracts(views, call.params)?, |json, (_, contract)| {
+        json.word("symbol", contract.symbol());
+        json.array_field("brackets", |json| {
+            for (number, range) in (1..).zip(contract.definition.ranges()) {
+                json.object(|json| {
+                    json.count("bracket", number);
+                    json.count("initialLeverage", range.bracket.leverage);
+                    json.fraction("notionalCap", range.bracket.cap.0);
+                    json.fraction("notionalFloor", range.floor.0);
+                    json.fraction("maintMarginRatio", range.bracket.rate);
+                    json.fraction("cum", range.deduction.0);
+                });
+            }
+        });
+    }))
+}

@@ -1,0 +1,170 @@
+//! Queries of an account's orders, algo orders and trades.
+
+use std::borrow::Cow;
+
+use accounts::{Account, Order};
+use binance_api::endpoint::Call;
+use binance_api::history_query::bounded;
+use binance_api::not_found::not_found;
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
+use gateway_core::state::Views;
+use protocol::{AlgoId, InstrumentId, OrderId, Side};
+
+use crate::fields::{Fields, list};
+use crate::order_json::{queried_algo_order, queried_order, symbol};
+use crate::read;
+
+type QueryResult = Result<String, ApiError>;
+
+/// Returns the order that the request names. If it sends both ids, they must belong to the same order.
+fn named_order<'a>(views: &'a Views, call: &Call<'_>) -> Result<Cow<'a, Order>, ApiError> {
+    let (account, instrument) = (call.account()?, read::contract(&views.market, call.params)?.0.id);
+    let (id, name) = read::identifiers(call.params, "orderId", "origClientOrderId")?;
+    let found = match id {
+        0 => views.accounts.find_named(account, instrument, &name),
+        id => views.accounts.find(account, instrument, OrderId(id)),
+    };
+    let found = found.filter(|order| name.is_empty() || order.client_order_id == name);
+    found.ok_or_else(|| not_found(views, call))
+}
+
+pub(crate) fn order(views: &Views, call: &Call<'_>) -> QueryResult {
+    let order = named_order(views, call)?;
+    Ok(Json::of(call.unit, |json| queried_order(json, views, &order)))
+}
+
+pub(crate) fn open_order(views: &Views, call: &Call<'_>) -> QueryResult {
+    match named_order(views, call)?.is_open() {
+        true => order(views, call),
+        false => Err(ApiError::no_such_order()),
+    }
+}
+
+fn order_history(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
+    Ok(list(call.unit, orders, |json, order| {
+        queried_order(json, views, order);
+        json.word("pair", symbol(&views.market, order.instrument));
+        // This field and `baseQty` of a trade are for COIN-M contracts.
+        json.word("cumBase", "0");
+    }))
+}
+
+pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, mut ids) = (read::account(views, call)?, Vec::new());
+    for (instrument, _) in read::contracts(views, call.params)? {
+        ids.extend(account.on(instrument.id).into_iter().flat_map(|activity| activity.open()));
+    }
+    ids.sort_unstable();
+    let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
+    Ok(list(call.unit, orders, |json, order| queried_order(json, views, order)))
+}
+
+pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, contracts) = (read::account(views, call)?, read::contracts(views, call.params)?);
+    let page = read::week_page(call, "orderId")?;
+    let mut ids = Vec::from_iter(
+        contracts.iter().filter_map(|it| account.on(it.0.id)).flat_map(|it| it.orders()),
+    );
+    ids.sort_unstable();
+    let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
+    let orders = orders.filter(|order| page.holds(order.id.0, order.created));
+    order_history(views, call, bounded(orders, page.is_from_start, page.limit))
+}
+
+/// Returns the account, and a test of whether the request selects a contract.
+fn selection<'a>(
+    views: &'a Views,
+    call: &Call<'_>,
+) -> Result<(&'a Account, impl Fn(InstrumentId) -> bool + use<>), ApiError> {
+    let named = call
+        .params
+        .has("symbol")
+        .then(|| read::contract(&views.market, call.params))
+        .transpose()?;
+    let named = named.map(|(instrument, _)| instrument.id);
+    Ok((read::account(views, call)?, move |id| named.is_none_or(|named| named == id)))
+}
+
+/// `forceOrders`.
+pub(crate) fn liquidation_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (account, is_selected) = selection(views, call)?;
+    let page = read::recent_page(call, None, read::limit(call.params, 50, 100)?)?;
+    let wants_liquidations = match call.params.get("autoCloseType") {
+        None => None,
+        Some("LIQUIDATION") => Some(true),
+        Some("ADL") => Some(false),
+        Some(_) => return Err(ApiError::invalid("autoCloseType")),
+    };
+    let orders = account.futures.liquidations.iter().filter(|order| {
+        wants_liquidations.is_none_or(|it| it == order.is_liquidation())
+            && is_selected(order.instrument)
+            && page.holds(0, order.created)
+    });
+    order_history(views, call, bounded(orders, page.is_from_start, page.limit))
+}
+
+pub(crate) fn algo_order(views: &Views, call: &Call<'_>) -> QueryResult {
+    let futures = &read::account(views, call)?.futures;
+    let (id, name) = read::identifiers(call.params, "algoId", "clientAlgoId")?;
+    let found = if id == 0 { futures.algo_named(&name) } else { futures.algo(AlgoId(id)) };
+    let found = found.filter(|algo| name.is_empty() || algo.request.client_algo_id == name);
+    let algo = found.ok_or_else(|| not_found(views, call))?;
+    Ok(Json::of(call.unit, |json| queried_algo_order(json, views, algo)))
+}
+
+pub(crate) fn open_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    if call.params.get("algoType").is_some_and(|it| !it.eq_ignore_ascii_case("CONDITIONAL")) {
+        return Err(ApiError::invalid("algoType"));
+    }
+    let ((account, is_selected), id) = (selection(views, call)?, call.params.integer("algoId")?);
+    let algos = account
+        .futures
+        .open_algos()
+        .filter(|algo| is_selected(algo.request.instrument) && id.is_none_or(|id| id == algo.id.0));
+    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
+}
+
+pub(crate) fn all_algo_orders(views: &Views, call: &Call<'_>) -> QueryResult {
+    let ((account, is_selected), page) =
+        (selection(views, call)?, read::week_page(call, "algoId")?);
+    let algos = account
+        .futures
+        .algos()
+        .filter(|algo| is_selected(algo.request.instrument) && page.holds(algo.id.0, algo.created));
+    let algos = bounded(algos, page.is_from_start, page.limit);
+    Ok(list(call.unit, algos, |json, algo| queried_algo_order(json, views, algo)))
+}
+
+pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
+    let (params, account) = (call.params, read::account(views, call)?);
+    let (instrument, contract) = read::contract(&views.market, params)?;
+    if params.has("fromId") && (params.has("startTime") || params.has("endTime")) {
+        return Err(ApiError::bad_combination());
+    }
+    let (page, order) = (read::week_page(call, "fromId")?, params.integer("orderId")?);
+    let fills = account.on(instrument.id).into_iter().flat_map(|it| it.contract_fills());
+    let fills = fills.filter(|(fill, _)| {
+        order.is_none_or(|order| fill.order.0 == order) && page.holds(fill.trade.0, fill.stamp)
+    });
+    let asset = contract.definition.margin_asset.as_str();
+    Ok(list(call.unit, bounded(fills, page.is_from_start, page.limit), |json, (fill, result)| {
+        json.word("symbol", contract.symbol());
+        json.count("id", fill.trade.0);
+        json.count("orderId", fill.order.0);
+        json.word("side", fill.side.as_str());
+        json.amount("price", fill.price);
+        json.amount("qty", fill.quantity);
+        json.amount("realizedPnl", result.realised);
+        json.word("marginAsset", asset);
+        json.amount("quoteQty", fill.quote);
+        json.word("baseQty", "0");
+        json.word("pair", contract.symbol());
+        json.amount("commission", fill.commission);
+        json.word("commissionAsset", asset);
+        json.stamp("time", fill.stamp);
+        json.word("positionSide", result.position_side.as_str());
+        json.flag("buyer", fill.side == Side::Buy);
+        json.flag("maker", fill.is_maker);
+    }))
+}

@@ -1,0 +1,170 @@
+//! Public endpoints: exchange information, books, trades, candles and tickers. They read the market views and
+//! change nothing. Older trades come from the history store.
+
+mod depth;
+mod general;
+mod klines;
+mod order_book;
+mod read;
+mod rules;
+mod tickers;
+mod trades;
+
+#[cfg(test)]
+mod tests;
+
+use gateway_core::error::ApiError;
+use gateway_core::state::Views;
+use methods::Method;
+
+use binance_api::endpoint::HistoryQuery;
+use binance_api::endpoint::{Call, Endpoint, Handler, Security, weight};
+use binance_api::params::Params;
+use binance_api::rows::Rows;
+
+const KLINES: &[&str] = &["startTime", "endTime", "timeZone", "limit"];
+const SYMBOLS: &[&str] = &["symbol", "symbols", "symbolStatus"];
+
+type Query = fn(&Views, &Call<'_>) -> Result<String, ApiError>;
+type RowsQuery = fn(&Views, &Call<'_>) -> Result<Rows, ApiError>;
+
+/// An endpoint without a key.
+pub(crate) const fn query(
+    method: Method,
+    mandatory: &'static [&'static str],
+    optional: &'static [&'static str],
+    weight: fn(&Params<'_>) -> u32,
+    run: Query,
+) -> Endpoint {
+    Endpoint {
+        method,
+        security: Security::None,
+        mandatory,
+        optional,
+        weight,
+        handler: Handler::Query(run),
+    }
+}
+
+/// Like `query`, for an endpoint that may read old trades.
+const fn history(
+    method: Method,
+    mandatory: &'static [&'static str],
+    optional: &'static [&'static str],
+    weight: fn(&Params<'_>) -> u32,
+    run: HistoryQuery,
+) -> Endpoint {
+    Endpoint {
+        method,
+        security: Security::None,
+        mandatory,
+        optional,
+        weight,
+        handler: Handler::History(run),
+    }
+}
+
+/// Like `query`, for an endpoint whose response may cover all symbols.
+const fn many_symbols(
+    method: Method,
+    optional: &'static [&'static str],
+    weight: fn(&Params<'_>) -> u32,
+    run: RowsQuery,
+) -> Endpoint {
+    Endpoint {
+        method,
+        security: Security::None,
+        mandatory: &[],
+        optional,
+        weight,
+        handler: Handler::Rows(run),
+    }
+}
+
+/// All market data endpoints, as in Binance's documents.
+pub(crate) const ENDPOINTS: &[Endpoint] = &[
+    Endpoint::immediate(Method::Ping, |_| general::ping()),
+    Endpoint::immediate(Method::Time, general::time),
+    many_symbols(
+        Method::ExchangeInfo,
+        &["symbol", "symbols", "permissions", "showPermissionSets", "symbolStatus"],
+        weight::<20>,
+        |views, call| general::exchange_info(&views.market, &general::Venue::of(views, call), call),
+    ),
+    many_symbols(Method::ExecutionRules, SYMBOLS, rules::execution_rules_weight, |views, call| {
+        rules::execution_rules(&views.market, call)
+    }),
+    query(Method::Depth, &["symbol"], &["limit", "symbolStatus"], depth::weight, |views, call| {
+        depth::book(&views.market, call)
+    }),
+    history(Method::RecentTrades, &["symbol"], &["limit"], weight::<25>, trades::recent),
+    history(
+        Method::HistoricalTrades,
+        &["symbol"],
+        // Binance once required a key, and clients still send it.
+        &["limit", "fromId", "apiKey"],
+        weight::<25>,
+        trades::historical,
+    ),
+    query(Method::BlockTrades, &["symbol", "fromId"], &["limit"], weight::<25>, |views, call| {
+        trades::blocks(&views.market, call)
+    }),
+    history(
+        Method::AggregateTrades,
+        &["symbol"],
+        &["fromId", "startTime", "endTime", "limit"],
+        weight::<4>,
+        trades::aggregates,
+    ),
+    history(Method::Klines, &["symbol", "interval"], KLINES, weight::<2>, klines::candles),
+    history(Method::UiKlines, &["symbol", "interval"], KLINES, weight::<2>, klines::candles),
+    query(Method::AveragePrice, &["symbol"], &[], weight::<2>, |views, call| {
+        klines::average(&views.market, call)
+    }),
+    many_symbols(
+        Method::DayTicker,
+        &["symbol", "symbols", "type", "symbolStatus"],
+        tickers::day_weight,
+        |views, call| tickers::day(&views.market, call),
+    ),
+    many_symbols(
+        Method::TradingDayTicker,
+        &["symbol", "symbols", "timeZone", "type", "symbolStatus"],
+        tickers::window_weight,
+        |views, call| tickers::trading_day(&views.market, call),
+    ),
+    many_symbols(
+        Method::WindowTicker,
+        &["symbol", "symbols", "windowSize", "type", "symbolStatus"],
+        tickers::window_weight,
+        |views, call| tickers::window(&views.market, call),
+    ),
+    many_symbols(Method::PriceTicker, SYMBOLS, tickers::price_weight, |views, call| {
+        tickers::price(&views.market, call)
+    }),
+    many_symbols(Method::BookTicker, SYMBOLS, tickers::price_weight, |views, call| {
+        tickers::book(&views.market, call)
+    }),
+    query(Method::ReferencePrice, &["symbol"], &[], weight::<2>, |views, call| {
+        rules::reference_price(&views.market, call)
+    }),
+    query(
+        Method::ReferencePriceCalculation,
+        &["symbol"],
+        &["symbolStatus"],
+        weight::<2>,
+        |views, call| rules::calculation(&views.market, call),
+    ),
+    // Ours.
+    query(Method::Auction, &["symbol"], &[], weight::<2>, |views, call| {
+        rules::auction(&views.market, call)
+    }),
+    Endpoint {
+        method: Method::DepthOrders,
+        security: Security::None,
+        mandatory: &["symbol"],
+        optional: &[],
+        weight: weight::<{ order_book::WEIGHT }>,
+        handler: Handler::Snapshot(order_book::snapshot),
+    },
+];

@@ -1,0 +1,165 @@
+//! Statistics of a day or a window, last prices, best bids and asks.
+
+use gateway_core::error::ApiError;
+use marketdata::{Instrument, Market, Ticker};
+use protocol::{MINUTE_NS, Price, Stamp};
+
+use super::read::{self, SymbolSelection};
+use binance_api::endpoint::Call;
+use binance_api::market_data::{best, change, prices, volumes};
+use binance_api::params::Params;
+use binance_api::rows::Rows;
+
+const HOUR_NS: u64 = 60 * MINUTE_NS;
+const DAY_NS: u64 = 24 * HOUR_NS;
+/// The maximum number of symbols in one request for windows or trading days.
+const SYMBOLS_MAX: usize = 100;
+
+/// The ticker type: all fields, or a subset.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    Full,
+    Mini,
+}
+
+impl Extent {
+    fn of(params: &Params<'_>) -> Result<Extent, ApiError> {
+        match params.get("type") {
+            None | Some("FULL") => Ok(Extent::Full),
+            Some("MINI") => Ok(Extent::Mini),
+            Some(_) => Err(ApiError::new(-1139, "Invalid ticker type.")),
+        }
+    }
+}
+
+/// The weight of `ticker/24hr`, by the number of symbols.
+pub(super) fn day_weight(params: &Params<'_>) -> u32 {
+    match read::symbols_count(params) {
+        Some(0..=20) => 2,
+        Some(21..=100) => 40,
+        Some(_) | None => 80,
+    }
+}
+
+/// The weight of `ticker` and `ticker/tradingDay`: 4 for each symbol.
+pub(super) fn window_weight(params: &Params<'_>) -> u32 {
+    4 * read::symbols_count(params).unwrap_or(1).clamp(1, 50)
+}
+
+/// The weight of `ticker/price` and `ticker/bookTicker`, which depends on whether one symbol is requested.
+pub(super) fn price_weight(params: &Params<'_>) -> u32 {
+    if params.has("symbol") { 2 } else { 4 }
+}
+
+/// `ticker/24hr`.
+pub(super) fn day(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+    let (extent, now) = (Extent::of(call.params)?, call.now);
+    let selection = SymbolSelection::of(market, call.params)?;
+    Ok(selection.to_rows(call, move |json, instrument| {
+        let rolling = instrument.rolling(DAY_NS, now);
+        // Shown to the millisecond, unlike the window of `ticker`.
+        let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
+        let ticker = Ticker { open_stamp, ..rolling };
+        json.text_field("symbol", instrument.symbol());
+        if extent == Extent::Full {
+            change(json, &ticker);
+            json.decimal_field("prevClosePrice", ticker.previous_close);
+            json.decimal_field("lastPrice", ticker.last);
+            json.decimal_field("lastQty", ticker.last_quantity);
+            best(json, instrument);
+            json.decimal_field("openPrice", ticker.open);
+            json.decimal_field("highPrice", ticker.high);
+            json.decimal_field("lowPrice", ticker.low);
+        } else {
+            prices(json, &ticker);
+        }
+        volumes(json, &ticker);
+    }))
+}
+
+/// `ticker`: a rolling window of the requested size.
+pub(super) fn window(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+    let (window_ns, now) = (window_ns(call.params)?, call.now);
+    statistics(market, call, move |instrument| instrument.rolling(window_ns, now))
+}
+
+/// `ticker/tradingDay`: the day in the requested time zone.
+pub(super) fn trading_day(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+    let (offset, now) = (read::time_zone(call.params)?, call.now);
+    statistics(market, call, move |instrument| instrument.trading_day(now, offset))
+}
+
+fn statistics(
+    market: &Market,
+    call: &Call<'_>,
+    ticker: impl Fn(&Instrument) -> Ticker + Send + 'static,
+) -> Result<Rows, ApiError> {
+    let extent = Extent::of(call.params)?;
+    let selection = SymbolSelection::some(market, call.params, SYMBOLS_MAX)?;
+    Ok(selection.to_rows(call, move |json, instrument| {
+        let ticker = ticker(instrument);
+        json.text_field("symbol", instrument.symbol());
+        if extent == Extent::Full {
+            change(json, &ticker);
+        }
+        prices(json, &ticker);
+        volumes(json, &ticker);
+    }))
+}
+
+/// `windowSize`: 1m to 59m, 1h to 23h, 1d to 7d; a day when absent.
+fn window_ns(params: &Params<'_>) -> Result<u64, ApiError> {
+    let Some(text) = params.get("windowSize") else { return Ok(DAY_NS) };
+    parse_window(text).ok_or_else(|| ApiError::invalid("windowSize"))
+}
+
+fn parse_window(text: &str) -> Option<u64> {
+    let units = [("m", MINUTE_NS, 59), ("h", HOUR_NS, 23), ("d", DAY_NS, 7)];
+    let (digits, unit_ns, max) = units
+        .into_iter()
+        .find_map(|(unit, unit_ns, max)| Some((text.strip_suffix(unit)?, unit_ns, max)))?;
+    let is_number = digits.bytes().all(|byte| byte.is_ascii_digit()) && !digits.starts_with('0');
+    let count: u64 = digits.parse().ok().filter(|count| is_number && *count <= max)?;
+    Some(count * unit_ns)
+}
+
+/// `ticker/price`; 0 if there is no price yet, and after a delisting.
+pub(super) fn price(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+    let selection = SymbolSelection::of(market, call.params)?;
+    Ok(selection.to_rows(call, move |json, instrument| {
+        json.text_field("symbol", instrument.symbol());
+        json.decimal_field("price", instrument.ticker_price().unwrap_or(Price::ZERO));
+    }))
+}
+
+/// `ticker/bookTicker`.
+pub(super) fn book(market: &Market, call: &Call<'_>) -> Result<Rows, ApiError> {
+    let selection = SymbolSelection::of(market, call.params)?;
+    Ok(selection.to_rows(call, move |json, instrument| {
+        json.text_field("symbol", instrument.symbol());
+        best(json, instrument);
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_window_is_minutes_hours_or_days() {
+        let valid = [
+            ("1m", MINUTE_NS),
+            ("59m", 59 * MINUTE_NS),
+            ("1h", HOUR_NS),
+            ("23h", 23 * HOUR_NS),
+            ("1d", DAY_NS),
+            ("7d", 7 * DAY_NS),
+        ];
+        for (text, expected) in valid {
+            assert_eq!(parse_window(text), Some(expected), "{text}");
+        }
+        for text in ["0m", "60m", "24h", "8d", "1d2h", "1w", "1M", "01m", "+1m", "m", "", "7"] {
+            assert_eq!(parse_window(text), None, "{text}");
+        }
+    }
+}

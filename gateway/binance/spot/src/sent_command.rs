@@ -1,0 +1,105 @@
+//! The accounting of a request's command: the order count before it is sent, and rate limits and the list of
+//! rejected requests after it was executed.
+
+use std::time::Instant;
+
+use gateway_core::error::ApiError;
+use gateway_core::state::limits::{ClientId, LimitScope, RateLimitUsage};
+use gateway_core::state::rejections::RequestSummary;
+use gateway_core::state::request_ids::RequestId;
+use gateway_core::state::{CommandSender, ExecutedCommand, OrderCore, OrderState};
+use protocol::command::CancelNamedOrder;
+use protocol::{AccountId, CancelReplaceMode, Command, Stamp};
+
+use crate::expect::{CommandResult, Expect};
+use binance_api::console::record_failed_command;
+use binance_api::endpoint::Call;
+
+/// The facts about a command that are needed when its result arrives.
+#[derive(Debug)]
+pub(crate) struct SentCommand {
+    pub expect: Expect,
+    /// Recorded if the request is rejected.
+    summary: RequestSummary,
+    pub account: AccountId,
+    /// The rate-limit key that was charged, and that gets any refund.
+    pub client: Option<ClientId>,
+    since: Stamp,
+    reservation: Option<RequestId>,
+}
+
+impl SentCommand {
+    /// Reserves the command's orders in the account's unfilled order count, so it must be sent. `client` is
+    /// `None` for an unlimited key.
+    pub(crate) fn build(
+        core: &OrderCore,
+        method: &'static str,
+        (mut command, mut expect): (Command, Expect),
+        call: &Call<'_>,
+        client: Option<ClientId>,
+        used: &mut RateLimitUsage,
+    ) -> Result<(Command, SentCommand), ApiError> {
+        let (account, since) = (call.account()?, call.now);
+
+        let orders = expect.orders_placed();
+        let reserved =
+            (orders > 0 && client.is_some()).then(|| core.reserve_orders(account, orders, since));
+        if let Some(Err(rejected)) = reserved {
+            used.orders = core.state.shared.limits().order_counts(LimitScope::Spot, account, since);
+            (command, expect) = over_the_limit(&command, &expect, rejected.into())?;
+        }
+        let summary = RequestSummary::of(method, &command);
+        let reservation = reserved.and_then(Result::ok);
+        Ok((command, SentCommand { reservation, expect, summary, account, client, since }))
+    }
+
+    pub(crate) const fn sender(&self, received_at: Instant) -> CommandSender {
+        let SentCommand { account, reservation, .. } = *self;
+        CommandSender { account, reservation, numbers: None, received_at: Some(received_at) }
+    }
+
+    /// Records the result. `error` is that of the response, if the request failed.
+    pub(crate) fn record(
+        &self,
+        executed: ExecutedCommand<'_>,
+        error: Option<&ApiError>,
+        state: &OrderState,
+    ) {
+        let (events, now) = (executed.events, executed.command.stamp);
+        let SentCommand { ref expect, ref summary, account, ref client, since, .. } = *self;
+        if let Some(error) = error {
+            record_failed_command(summary, account, &executed, error, state);
+        }
+
+        if expect.is_not_attempted(events) {
+            let limits = &mut *state.shared.limits();
+            limits.orders.accepted(&limits.rules, account, now);
+        }
+        let refund = if error.is_none() { expect.refund(events) } else { 0 };
+        if let Some(client) = client.as_ref().filter(|_| refund > 0) {
+            let limits = &mut *state.shared.limits();
+            limits.usage.refund(&limits.rules, client, refund, since);
+        }
+    }
+}
+
+/// Handles a request whose new order exceeds the account's limit. A cancel-replace with CANCEL_ONLY becomes a
+/// cancel; any other request is rejected.
+fn over_the_limit(command: &Command, expect: &Expect, rejected: ApiError) -> CommandResult {
+    match (command, expect) {
+        (Command::CancelReplace(it), Expect::CancelReplace { cancels_anyway: true, .. }) => {
+            let cancel = CancelNamedOrder {
+                envelope: it.envelope,
+                account: it.request.account,
+                instrument: it.request.instrument,
+                order: it.cancel_order,
+                client_order_id: it.cancel_original_client_order_id,
+                cancel_client_order_id: it.cancel_client_order_id,
+                restrictions: it.restrictions,
+            };
+            let stops = it.mode == CancelReplaceMode::StopOnFailure;
+            Ok((cancel.into(), Expect::CancelInstead { rejected: Box::new(rejected), stops }))
+        }
+        _ => Err(rejected),
+    }
+}

@@ -1,0 +1,205 @@
+//! Order requests of another API's logged-on session. They run an endpoint of REST with all its checks, and get a
+//! typed result instead of JSON.
+
+use std::time::Instant;
+
+use gateway_core::error::ApiError;
+use gateway_core::json::TimeUnit;
+use gateway_core::state::CommandSender;
+use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
+use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
+use protocol::command::key_permission;
+use protocol::{Command, CommandPart, Event, Stamp};
+
+use crate::expect::CommandResult;
+use crate::expect::Expect;
+use crate::order_handler::OrderHandler;
+use crate::sent_command::SentCommand;
+use binance_api::console;
+use binance_api::credentials::session_key;
+use binance_api::endpoint::{Call, Caller, Endpoint};
+use binance_api::params::Params;
+use binance_api::rejection::{RequestKind, rejection};
+use binance_api::request::{check_names, permitted};
+use binance_api::window::{Clocks, Window};
+
+/// A request that sends a command.
+#[derive(Clone, Copy)]
+pub struct SessionRequest<'a> {
+    /// One of [`SPOT`](crate::SPOT), or of [`Endpoint::command`].
+    pub endpoint: &'static Endpoint,
+    pub params: &'a Params<'a>,
+    pub caller: Caller,
+    pub peer: PeerId,
+    /// Whether its request weight is charged. The unfilled order count applies in any case.
+    pub has_weight: bool,
+    pub timing: Timing,
+    /// As in [`CommandSender`].
+    pub numbers: Option<CommandId>,
+    /// The API's own last check of the command.
+    pub check: &'a dyn Fn((Command, Expect)) -> CommandResult,
+    /// When it was completely received.
+    pub received_at: Instant,
+}
+
+/// The time limit of a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Timing {
+    /// The engine rejects its command after this time.
+    Deadline(Stamp),
+    /// The client's timestamp is checked. In a recorded market it may be from the machine's clock.
+    Window(Window),
+}
+
+/// The receiver of a request's result. Exactly one of its methods is called, under the core's lock.
+pub trait Responder: Send + 'static {
+    /// The command was executed, and `state` has applied all its events.
+    fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, state: &OrderState);
+
+    /// The command was sent, and its outcome is unknown.
+    fn failed(self, why: Failure);
+}
+
+/// The engine's rejections of a command. All are `None` if it succeeded.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CommandErrors {
+    /// Nothing was done.
+    pub whole: Option<ApiError>,
+    /// The cancel of a cancel-replace failed.
+    pub cancel: Option<ApiError>,
+    /// The new order of a cancel-replace was attempted and failed.
+    pub new_order: Option<ApiError>,
+}
+
+/// The numbers that the `CommandBegan` of a request's command has: `session` and `request`.
+pub type CommandId = (u32, u32);
+
+impl SessionRequest<'_> {
+    /// Checks the request and sends its command.
+    ///
+    /// Errors: nothing was sent, and `responder` is dropped.
+    pub fn send(
+        &self,
+        core: &mut OrderCore,
+        responder: impl Responder,
+    ) -> Result<CommandId, ApiError> {
+        let (command, sent) = self.prepare(core)?;
+        let sender = CommandSender { numbers: self.numbers, ..sent.sender(self.received_at) };
+        core.send(command, sender, Pending { sent, responder }).map_err(|(why, _)| why.into())
+    }
+
+    fn prepare(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
+        self.check_and_build(core).inspect_err(|error| {
+            let sender = (None, Some(self.caller.account));
+            console::record_rejection(
+                &core.state,
+                self.endpoint.name(),
+                self.params,
+                sender,
+                error,
+            );
+        })
+    }
+
+    fn check_and_build(&self, core: &mut OrderCore) -> Result<(Command, SentCommand), ApiError> {
+        core.request_faults.rejection.take().map_or(Ok(()), |injected| Err(*injected))?;
+        let SessionRequest { endpoint, params, caller, .. } = *self;
+        let Some(handler) = OrderHandler::of(endpoint) else {
+            return Err(ApiError::new(-1020, "This operation is not supported."));
+        };
+        let (now, key) = (core.state.now(), session_key(&core.state, caller)?);
+        permitted(key, endpoint.security)?;
+        let is_limited = !key.may(key_permission::UNLIMITED);
+        let client = is_limited.then(|| ClientId::of(self.peer, Some(caller.key)));
+        if let Some(client) = client.as_ref().filter(|_| self.has_weight) {
+            core.state.shared.limits().charge(
+                LimitScope::Spot,
+                client,
+                (endpoint.weight)(params),
+                now,
+            )?;
+        }
+        check_names(endpoint, params, false)?;
+        let deadline = match self.timing {
+            Timing::Deadline(deadline) => deadline,
+            Timing::Window(window) => window.deadline(core, now, || Clocks::ExchangeOrMachine)?,
+        };
+        let (unit, caller) = (TimeUnit::Microsecond, Some(caller));
+        let call = Call {
+            shared: &core.state.shared,
+            params,
+            unit,
+            now,
+            deadline,
+            caller,
+            is_socket: false,
+        };
+        let mut used = RateLimitUsage::NOTHING;
+        let command = handler.build(&core.state, &call).and_then(self.check)?;
+        let (command, mut sent) =
+            SentCommand::build(core, endpoint.name(), command, &call, client, &mut used)?;
+        sent.client = sent.client.filter(|_| self.has_weight);
+        Ok((command, sent))
+    }
+}
+
+struct Pending<R> {
+    sent: SentCommand,
+    responder: R,
+}
+
+impl<R: Responder> PendingRequest for Pending<R> {
+    fn respond(self: Box<Self>, executed: ExecutedCommand<'_>, state: &OrderState) {
+        let errors = CommandErrors::of(&self.sent.expect, executed.events);
+        self.sent.record(executed, errors.first(), state);
+        self.responder.executed(executed, &errors, state);
+    }
+
+    fn fail(self: Box<Self>, why: Failure) {
+        self.responder.failed(why);
+    }
+}
+
+impl CommandErrors {
+    fn of(expect: &Expect, events: &[Event]) -> CommandErrors {
+        let error = |part: CommandPart, kind: RequestKind| {
+            events.iter().find_map(|event| match event {
+                Event::CommandRefused(it) if it.part == part => Some(rejection(it.reason, kind)),
+                _ => None,
+            })
+        };
+        let kind = match *expect {
+            Expect::Place { kind, .. }
+            | Expect::PlaceList { kind, .. }
+            | Expect::Test { kind, .. }
+            | Expect::CancelReplace { kind, .. } => RequestKind::Place(kind),
+            Expect::Cancel | Expect::CancelAll => RequestKind::Cancel,
+            Expect::Amend | Expect::BnbBurn { .. } => RequestKind::Amend,
+            Expect::CancelInstead { ref rejected, stops } => {
+                let cancel = error(CommandPart::Whole, RequestKind::Cancel);
+                let new_order = (cancel.is_none() || !stops).then(|| (**rejected).clone());
+                return CommandErrors { whole: None, cancel, new_order };
+            }
+        };
+        CommandErrors {
+            whole: error(CommandPart::Whole, kind),
+            cancel: events.iter().find_map(CommandErrors::of_cancel),
+            new_order: error(CommandPart::New, kind),
+        }
+    }
+
+    /// Returns the error of an event that rejects the cancel of a cancel-replace.
+    pub fn of_cancel(event: &Event) -> Option<ApiError> {
+        match event {
+            Event::CommandRefused(it) if it.part == CommandPart::Cancel => {
+                Some(rejection(it.reason, RequestKind::Cancel))
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the error of the first part that failed.
+    pub fn first(&self) -> Option<&ApiError> {
+        self.whole.as_ref().or(self.cancel.as_ref()).or(self.new_order.as_ref())
+    }
+}

@@ -1,0 +1,262 @@
+//! Paged queries of an account's history: orders, order lists and trades.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use accounts::{Fill, Order, OrderList};
+use gateway_core::error::ApiError;
+use gateway_core::json::{Json, TimeUnit};
+use gateway_core::state::Views;
+use gateway_core::state::link::{Owner, Page};
+use protocol::command::AccountName;
+use protocol::instrument::{AssetName, Symbol};
+use protocol::rules::DISCOUNT_ASSET;
+use protocol::{AssetId, MILLISECOND_NS, OrderId, OrderListId, SECOND_NS, Stamp, TradeId};
+
+use super::identifiers::{client_order_id, instrument, order_id, order_list_id};
+use super::queries::{LIMIT_DEFAULT, LIMIT_MAX, stamp};
+use crate::executions;
+use binance_api::endpoint::Call;
+use binance_api::history_query::{HistoryResponse, bounded, merge, point_after};
+use binance_api::not_found::not_found;
+use binance_api::params::Params;
+
+type HistoryResult = Result<HistoryResponse, ApiError>;
+
+/// The longest time between `startTime` and `endTime`.
+const SPAN_MAX_NS: u64 = 24 * 3_600 * SECOND_NS;
+
+/// Returns the page that starts at an id or covers a time span, both ends included. With an id or a start
+/// time it has the oldest items, otherwise the newest.
+fn page(params: &Params<'_>, limit: usize, from: Option<u64>) -> Result<Page, ApiError> {
+    let (start, end) = (stamp(params, "startTime")?, stamp(params, "endTime")?);
+    if let (Some(start), Some(end)) = (start, end) {
+        if start > end {
+            let text = "Start time is greater than end time.";
+            return Err(ApiError::new(-1127, text));
+        }
+        if end.0 - start.0 > SPAN_MAX_NS {
+            let text = "More than 24 hours between startTime and endTime.";
+            return Err(ApiError::new(-1127, text));
+        }
+    }
+    Ok(Page {
+        from: from.unwrap_or(0),
+        start: start.unwrap_or(Stamp(0)),
+        // The end includes its entire millisecond.
+        end: end.map_or(Stamp::NEVER, |end| Stamp(end.0.saturating_add(MILLISECOND_NS - 1))),
+        is_from_start: from.is_some() || start.is_some(),
+        limit,
+    })
+}
+
+fn has_span(params: &Params<'_>) -> bool {
+    params.has("startTime") || params.has("endTime")
+}
+
+fn owner(views: &Views, call: &Call<'_>) -> Result<Owner, ApiError> {
+    let account = call.account()?;
+    let instrument = instrument(&views.market, call.params)?;
+    let name = views.accounts.account(account).ok_or_else(ApiError::key)?.name;
+    Ok(Owner { account, name, instrument: instrument.id, symbol: instrument.definition.symbol })
+}
+
+fn list<'a, T: 'a>(
+    unit: TimeUnit,
+    items: impl IntoIterator<Item = &'a T>,
+    write: impl Fn(&mut Json, &T),
+) -> String {
+    Json::list(unit, |json| {
+        for item in items {
+            json.object(|json| write(json, item));
+        }
+    })
+}
+
+/// `GET /api/v3/order`. A lookup by client order id works only while the order is in the views.
+pub(super) fn order(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let owner = owner(views, call)?;
+    let id = order_id(call.params, "orderId")?;
+    let name = client_order_id(call.params, "origClientOrderId")?;
+    let accounts = &views.accounts;
+    let found = match (id, &name) {
+        (Some(id), _) => accounts.find(owner.account, owner.instrument, id),
+        (None, Some(name)) => accounts.find_named(owner.account, owner.instrument, name),
+        (None, None) => return Err(ApiError::either("orderId", "origClientOrderId")),
+    };
+    let (unit, missing) = (call.unit, not_found(views, call));
+    let respond = move |found: Option<&Order>| {
+        let found = found.ok_or(missing)?;
+        if name.is_some_and(|name| name != found.client_order_id) {
+            let text = "Client order ID is not correct for this order ID.";
+            return Err(ApiError::new(-2039, text));
+        }
+        Ok(Json::of(unit, |json| executions::order(json, owner.symbol.as_str(), found)))
+    };
+    let evicted =
+        accounts.account(owner.account).map(|account| account.gone(owner.instrument).closed);
+    let evicted = evicted.filter(|evicted| *evicted > Stamp(0));
+    match (&found, id, evicted) {
+        (None, Some(OrderId(from)), Some(evicted)) if call.shared.has_history() => {
+            let (start, end) = (Stamp(0), Stamp::NEVER);
+            let page = Page { from, start, end, is_from_start: true, limit: 1 };
+            let moment = point_after(views, evicted);
+            Ok(HistoryResponse::Older(Box::new(move |store| {
+                store.wait_for(moment)?;
+                let found = store.orders(&owner, &page)?;
+                respond(found.first().filter(|order| order.id.0 == from))
+            })))
+        }
+        _ => Ok(HistoryResponse::Complete(respond(found.as_deref())?)),
+    }
+}
+
+/// `GET /api/v3/allOrders`
+pub(super) fn all_orders(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let owner = owner(views, call)?;
+    let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
+    let from = order_id(call.params, "orderId")?;
+    let page = page(call.params, limit, from.map(|it| it.0))?;
+    let accounts = &views.accounts;
+    let account = accounts.account(owner.account).ok_or_else(ApiError::key)?;
+    let all = || accounts.orders_on(owner.account, owner.instrument);
+    let orders = all().filter(|order| page.holds(order.id.0, order.created));
+    let kept = bounded(orders, page.is_from_start, page.limit);
+
+    let evicted = account.gone(owner.instrument);
+    let is_younger = |order: &Order| order.created > evicted.placed;
+    let is_after_evicted = |from: OrderId| {
+        all().rfind(|order| order.id <= from).is_some_and(|order| is_younger(&order))
+    };
+    let is_complete = evicted.placed == Stamp(0)
+        || page.start > evicted.placed
+        || from.is_some_and(is_after_evicted)
+        || !page.is_from_start
+            && kept.len() == page.limit
+            && kept.first().is_some_and(|order| is_younger(order));
+    let (unit, symbol) = (call.unit, owner.symbol);
+    let write = move |json: &mut Json, order: &Order| {
+        executions::order(json, symbol.as_str(), order);
+    };
+    if is_complete || !call.shared.has_history() {
+        return Ok(HistoryResponse::Complete(list(unit, kept.iter().map(Cow::as_ref), write)));
+    }
+    let kept: Vec<Order> = kept.into_iter().map(Cow::into_owned).collect();
+    let moment = point_after(views, evicted.closed);
+    Ok(HistoryResponse::Older(Box::new(move |store| {
+        store.wait_for(moment)?;
+        let older = store.orders(&owner, &page)?;
+        Ok(list(unit, &merge(&page, older, kept, |order| order.id), write))
+    })))
+}
+
+/// `GET /api/v3/allOrderList`: by the time of a list's latest change.
+pub(super) fn all_order_lists(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+    let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
+    let (sent, has_span) = (order_list_id(call.params, "fromId")?, has_span(call.params));
+    // REST rejects an id together with a time span; the WebSocket API ignores the id.
+    let from = sent.filter(|_| !has_span);
+    let page = page(call.params, limit, from.map(|it| it.0))?;
+    if sent.is_some() && has_span && !call.is_socket {
+        return Err(ApiError::bad_combination());
+    }
+    let lists = account.lists.iter().filter(|it| page.holds(it.id.0, it.updated));
+    let kept = bounded(lists, page.is_from_start, page.limit);
+    let symbol = |it: &OrderList| {
+        let instrument = views.market.instrument(it.instrument);
+        instrument.map_or(Symbol::EMPTY, |it| it.definition.symbol)
+    };
+    let kept: Vec<(OrderList, Symbol)> =
+        kept.into_iter().map(|it| (it.clone(), symbol(it))).collect();
+
+    let (last_evicted, evicted) = account.lists.gone();
+    let is_complete = last_evicted == OrderListId(0)
+        || page.start > evicted
+        || from.is_some_and(|from| from > last_evicted)
+        || !page.is_from_start
+            && kept.len() == page.limit
+            && kept.first().is_some_and(|(list, _)| list.id > last_evicted);
+    let unit = call.unit;
+    let write = |json: &mut Json, (list, symbol): &(OrderList, Symbol)| {
+        executions::order_list(json, symbol.as_str(), list);
+    };
+    if is_complete || !call.shared.has_history() {
+        return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
+    }
+    // A list that has changed since it was stored may no longer be in the time span.
+    let known: BTreeSet<OrderListId> = account.lists.iter().map(|it| it.id).collect();
+    let of: (_, AccountName) = (account.id, account.name);
+    let moment = point_after(views, evicted);
+    Ok(HistoryResponse::Older(Box::new(move |store| {
+        store.wait_for(moment)?;
+        let mut older = store.order_lists(of, &page)?;
+        older.retain(|(list, _)| !known.contains(&list.id));
+        Ok(list(unit, &merge(&page, older, kept, |(list, _)| list.id), write))
+    })))
+}
+
+/// `GET /api/v3/myTrades`
+pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
+    let (params, owner) = (call.params, owner(views, call)?);
+    let limit = params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
+    let (order, from) = (order_id(params, "orderId")?, params.integer("fromId")?.map(TradeId));
+    let page = page(params, limit, from.map(|it| it.0))?;
+    if has_span(params) && (order.is_some() || from.is_some()) {
+        return Err(ApiError::bad_combination());
+    }
+    let account = views.accounts.account(owner.account).ok_or_else(ApiError::key)?;
+    let all = || account.on(owner.instrument).into_iter().flat_map(|activity| &activity.fills);
+    let is_requested = |fill: &&Fill| {
+        order.is_none_or(|order| fill.order == order) && page.holds(fill.trade.0, fill.stamp)
+    };
+    let mut fills: Vec<Fill> = all().filter(is_requested).copied().collect();
+    // Both sides of one trade may be the account's own: the taker's comes first.
+    fills.sort_by_key(|fill| fill.trade);
+    let kept = bounded(fills.into_iter(), page.is_from_start, page.limit);
+
+    let evicted = account.gone(owner.instrument).filled;
+    let is_younger = |order: OrderId| {
+        let order = views.accounts.find(owner.account, owner.instrument, order);
+        order.is_some_and(|order| order.created > evicted)
+    };
+    let is_complete = evicted == Stamp(0)
+        || page.start > evicted
+        || order.is_some_and(is_younger)
+        || from.is_some_and(|from| all().next().is_some_and(|first| first.trade < from))
+        || !page.is_from_start && kept.len() == page.limit;
+    let unit = call.unit;
+    let write = fill_writer(views, &owner);
+    if is_complete || !call.shared.has_history() {
+        return Ok(HistoryResponse::Complete(list(unit, &kept, write)));
+    }
+    let order = order.map_or(0, |order| order.0);
+    let moment = point_after(views, evicted);
+    Ok(HistoryResponse::Older(Box::new(move |store| {
+        store.wait_for(moment)?;
+        let older = store.fills(&owner, order, &page)?;
+        // Both sides of a trade may be the account's own: they stay in the order of their events.
+        let mut fills = older;
+        let known = fills.iter().map(|it| (it.trade, it.order)).collect::<BTreeSet<_>>();
+        fills.extend(kept.into_iter().filter(|it| !known.contains(&(it.trade, it.order))));
+        fills.sort_by_key(|fill| fill.trade);
+        let fills = bounded(fills.into_iter(), page.is_from_start, page.limit);
+        Ok(list(unit, &fills, write))
+    })))
+}
+
+/// Commissions are paid in the base asset, the quote asset or BNB.
+fn fill_writer(views: &Views, owner: &Owner) -> impl Fn(&mut Json, &Fill) + Send + 'static {
+    let market = &views.market;
+    let bnb = market.assets().find(|(_, name)| name.as_str() == DISCOUNT_ASSET).map(|(id, _)| id);
+    let pair = market.instrument(owner.instrument).map(|it| [it.base, it.quote]);
+    let name = |id: AssetId| (id, market.asset(id).copied().unwrap_or(AssetName::EMPTY));
+    let assets: Vec<(AssetId, AssetName)> =
+        pair.into_iter().flatten().chain(bnb).map(name).collect();
+    let symbol = owner.symbol;
+    move |json, fill| {
+        let asset = assets.iter().find(|(id, _)| *id == fill.commission_asset);
+        let asset = asset.map_or("", |(_, name)| name.as_str());
+        executions::fill(json, symbol.as_str(), fill, asset);
+    }
+}
