@@ -81,12 +81,12 @@ fn status(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
         json.array_field("assets", |json| {
             for (name, margin) in &wallets {
                 json.object(|json| {
-                    json.word("asset", name);
+                    json.text_field("asset", name);
                     wallet_fields(json, margin, false);
                     if version == Version::V2 {
-                        json.flag("marginAvailable", true);
+                        json.flag_field("marginAvailable", true);
                     }
-                    json.stamp("updateTime", margin.updated);
+                    json.time_field("updateTime", margin.updated);
                 });
             }
         });
@@ -97,17 +97,17 @@ fn status(views: &Views, call: &Call<'_>, version: Version) -> QueryResult {
 }
 
 fn permissions(json: &mut Json, account: &Account) {
-    json.count("feeTier", 0);
-    json.flag("canTrade", account.may(account_permission::TRADE));
-    json.flag("canDeposit", account.may(account_permission::DEPOSIT));
-    json.flag("canWithdraw", account.may(account_permission::WITHDRAW));
-    json.flag("feeBurn", false);
-    json.flag("multiAssetsMargin", false);
-    json.count(
+    json.number_field("feeTier", 0);
+    json.flag_field("canTrade", account.may(account_permission::TRADE));
+    json.flag_field("canDeposit", account.may(account_permission::DEPOSIT));
+    json.flag_field("canWithdraw", account.may(account_permission::WITHDRAW));
+    json.flag_field("feeBurn", false);
+    json.flag_field("multiAssetsMargin", false);
+    json.number_field(
         "tradeGroupId",
         if account.trade_group == 0 { -1 } else { i64::from(account.trade_group) },
     );
-    json.count("updateTime", 0);
+    json.number_field("updateTime", 0);
 }
 
 fn wallet_fields(json: &mut Json, margin: &MarginSummary, is_total: bool) {
@@ -123,62 +123,62 @@ fn wallet_fields(json: &mut Json, margin: &MarginSummary, is_total: bool) {
         ("crossUnPnl", "totalCrossUnPnl", margin.cross_unrealised),
     ];
     for (name, total_name, value) in fields {
-        json.amount(if is_total { total_name } else { name }, value);
+        json.decimal_field(if is_total { total_name } else { name }, value);
     }
-    json.amount("availableBalance", margin.available);
-    json.amount("maxWithdrawAmount", margin.withdrawable);
+    json.decimal_field("availableBalance", margin.available);
+    json.decimal_field("maxWithdrawAmount", margin.withdrawable);
 }
 
 /// Writes the fields that every form of a position has.
 fn position_fields(json: &mut Json, (contract, figures): &PositionRow<'_>) {
-    json.word("symbol", contract.symbol());
-    json.word("positionSide", figures.side.as_str());
-    json.amount("positionAmt", figures.position.quantity);
-    json.amount("notional", figures.notional);
-    json.amount("isolatedWallet", figures.position.wallet);
-    json.stamp("updateTime", figures.updated);
+    json.text_field("symbol", contract.symbol());
+    json.text_field("positionSide", figures.side.as_str());
+    json.decimal_field("positionAmt", figures.position.quantity);
+    json.decimal_field("notional", figures.notional);
+    json.decimal_field("isolatedWallet", figures.position.wallet);
+    json.time_field("updateTime", figures.updated);
 }
 
 fn margin_fields(json: &mut Json, figures: &PositionFigures, has_details: bool) {
-    json.amount("initialMargin", figures.initial_margin);
-    json.amount("maintMargin", figures.maintenance_margin);
+    json.decimal_field("initialMargin", figures.initial_margin);
+    json.decimal_field("maintMargin", figures.maintenance_margin);
     if has_details {
-        json.amount("positionInitialMargin", figures.position_margin);
-        json.amount("openOrderInitialMargin", figures.order_margin);
-        json.amount("bidNotional", figures.bids);
-        json.amount("askNotional", figures.asks);
+        json.decimal_field("positionInitialMargin", figures.position_margin);
+        json.decimal_field("openOrderInitialMargin", figures.order_margin);
+        json.decimal_field("bidNotional", figures.bids);
+        json.decimal_field("askNotional", figures.asks);
     }
 }
 
 fn account_position(json: &mut Json, row: &PositionRow<'_>, version: Version) {
     let figures = &row.1;
     position_fields(json, row);
-    json.amount("unrealizedProfit", figures.unrealised);
+    json.decimal_field("unrealizedProfit", figures.unrealised);
     margin_fields(json, figures, version == Version::V2);
     match version {
         Version::V2 => {
-            json.word("leverage", &figures.leverage.to_string());
-            json.flag("isolated", figures.margin_type == MarginType::Isolated);
-            json.amount("entryPrice", figures.entry_price);
-            json.amount("breakEvenPrice", figures.break_even_price);
-            json.trimmed("maxNotional", figures.notional_max.0);
+            json.text_field("leverage", &figures.leverage.to_string());
+            json.flag_field("isolated", figures.margin_type == MarginType::Isolated);
+            json.decimal_field("entryPrice", figures.entry_price);
+            json.decimal_field("breakEvenPrice", figures.break_even_price);
+            json.trimmed_field("maxNotional", figures.notional_max.0);
         }
-        Version::V3 => json.amount("isolatedMargin", figures.isolated_margin),
+        Version::V3 => json.decimal_field("isolatedMargin", figures.isolated_margin),
     }
 }
 
 pub(crate) fn balances(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = read::account(views, call)?;
     Ok(list(call.unit, wallets(views, account), |json, (name, margin)| {
-        json.word("accountAlias", account.name.as_str());
-        json.word("asset", name);
-        json.amount("balance", margin.wallet_balance);
-        json.amount("crossWalletBalance", margin.cross_wallet);
-        json.amount("crossUnPnl", margin.cross_unrealised);
-        json.amount("availableBalance", margin.available);
-        json.amount("maxWithdrawAmount", margin.withdrawable);
-        json.flag("marginAvailable", true);
-        json.stamp("updateTime", margin.updated);
+        json.text_field("accountAlias", account.name.as_str());
+        json.text_field("asset", name);
+        json.decimal_field("balance", margin.wallet_balance);
+        json.decimal_field("crossWalletBalance", margin.cross_wallet);
+        json.decimal_field("crossUnPnl", margin.cross_unrealised);
+        json.decimal_field("availableBalance", margin.available);
+        json.decimal_field("maxWithdrawAmount", margin.withdrawable);
+        json.flag_field("marginAvailable", true);
+        json.time_field("updateTime", margin.updated);
     }))
 }
 
@@ -196,23 +196,23 @@ fn position_risk(views: &Views, call: &Call<'_>, version: Version) -> QueryResul
     Ok(list(call.unit, &rows, |json, row| {
         let (contract, figures) = row;
         position_fields(json, row);
-        json.amount("entryPrice", figures.entry_price);
-        json.amount("breakEvenPrice", figures.break_even_price);
-        json.amount("markPrice", figures.mark);
-        json.amount("unRealizedProfit", figures.unrealised);
-        json.amount("liquidationPrice", figures.liquidation_price);
-        json.amount("isolatedMargin", figures.isolated_margin);
+        json.decimal_field("entryPrice", figures.entry_price);
+        json.decimal_field("breakEvenPrice", figures.break_even_price);
+        json.decimal_field("markPrice", figures.mark);
+        json.decimal_field("unRealizedProfit", figures.unrealised);
+        json.decimal_field("liquidationPrice", figures.liquidation_price);
+        json.decimal_field("isolatedMargin", figures.isolated_margin);
         match version {
             Version::V2 => {
-                json.word("marginType", names::margin_type(figures.margin_type));
-                json.word("isAutoAddMargin", "false");
-                json.word("leverage", &figures.leverage.to_string());
-                json.trimmed("maxNotionalValue", figures.notional_max.0);
+                json.text_field("marginType", names::margin_type(figures.margin_type));
+                json.text_field("isAutoAddMargin", "false");
+                json.text_field("leverage", &figures.leverage.to_string());
+                json.trimmed_field("maxNotionalValue", figures.notional_max.0);
             }
             Version::V3 => {
-                json.word("marginAsset", contract.margin_asset());
+                json.text_field("marginAsset", contract.margin_asset());
                 margin_fields(json, figures, true);
-                json.count(
+                json.number_field(
                     "adl",
                     statistics::adl_quantile(views, contract, account.id, figures.side),
                 );
@@ -228,11 +228,14 @@ pub(crate) fn symbol_config(views: &Views, call: &Call<'_>) -> QueryResult {
             Some((contract, views.accounts.settings(account, instrument.id)?))
         });
     Ok(list(call.unit, rows, |json, (contract, settings)| {
-        json.word("symbol", contract.symbol());
-        json.word("marginType", settings.margin_type.as_str());
-        json.flag("isAutoAddMargin", false);
-        json.count("leverage", settings.leverage);
-        json.trimmed("maxNotionalValue", contract.definition.notional_max(settings.leverage).0);
+        json.text_field("symbol", contract.symbol());
+        json.text_field("marginType", settings.margin_type.as_str());
+        json.flag_field("isAutoAddMargin", false);
+        json.number_field("leverage", settings.leverage);
+        json.trimmed_field(
+            "maxNotionalValue",
+            contract.definition.notional_max(settings.leverage).0,
+        );
     }))
 }
 
@@ -240,22 +243,22 @@ pub(crate) fn account_config(views: &Views, call: &Call<'_>) -> QueryResult {
     let account = read::account(views, call)?;
     Ok(Json::of(call.unit, |json| {
         permissions(json, account);
-        json.flag("dualSidePosition", account.futures.is_hedged);
+        json.flag_field("dualSidePosition", account.futures.is_hedged);
     }))
 }
 
 pub(crate) fn position_mode(views: &Views, call: &Call<'_>) -> QueryResult {
     let is_hedged = read::account(views, call)?.futures.is_hedged;
-    Ok(Json::of(call.unit, |json| json.flag("dualSidePosition", is_hedged)))
+    Ok(Json::of(call.unit, |json| json.flag_field("dualSidePosition", is_hedged)))
 }
 
 pub(crate) fn commission_rates(views: &Views, call: &Call<'_>) -> QueryResult {
     let (instrument, contract) = read::contract(&views.market, call.params)?;
     let rates = views.accounts.rates(call.account()?, instrument.id);
     Ok(Json::of(call.unit, |json| {
-        json.word("symbol", contract.symbol());
-        json.rate("makerCommissionRate", rates.maker);
-        json.rate("takerCommissionRate", rates.taker);
+        json.text_field("symbol", contract.symbol());
+        json.rate_field("makerCommissionRate", rates.maker);
+        json.rate_field("takerCommissionRate", rates.taker);
     }))
 }
 
@@ -312,14 +315,14 @@ pub(crate) fn income(views: &Views, call: &Call<'_>) -> QueryResult {
     Ok(list(call.unit, rows, |json, row| {
         let wallet = views.market.wallets().find(|(wallet, _)| *wallet == row.asset);
         let trade = if row.trade.0 == 0 { String::new() } else { row.trade.0.to_string() };
-        json.word("symbol", symbol(&views.market, row.instrument));
-        json.word("incomeType", income_type(row.kind));
-        json.amount("income", row.amount);
-        json.word("asset", wallet.map_or("", |(_, name)| name));
-        json.word("info", if trade.is_empty() { income_type(row.kind) } else { &trade });
-        json.stamp("time", row.stamp);
-        json.count("tranId", row.id);
-        json.word("tradeId", &trade);
+        json.text_field("symbol", symbol(&views.market, row.instrument));
+        json.text_field("incomeType", income_type(row.kind));
+        json.decimal_field("income", row.amount);
+        json.text_field("asset", wallet.map_or("", |(_, name)| name));
+        json.text_field("info", if trade.is_empty() { income_type(row.kind) } else { &trade });
+        json.time_field("time", row.stamp);
+        json.number_field("tranId", row.id);
+        json.text_field("tradeId", &trade);
     }))
 }
 
@@ -338,12 +341,12 @@ pub(crate) fn margin_changes(views: &Views, call: &Call<'_>) -> QueryResult {
             && wanted.is_none_or(|it| it == type_of(row.amount))
     });
     Ok(list(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
-        json.word("symbol", contract.symbol());
-        json.count("type", type_of(row.amount));
-        json.word("deltaType", "USER_ADJUST");
-        json.amount("amount", row.amount.abs());
-        json.word("asset", contract.margin_asset());
-        json.stamp("time", row.stamp);
-        json.word("positionSide", row.position_side.as_str());
+        json.text_field("symbol", contract.symbol());
+        json.number_field("type", type_of(row.amount));
+        json.text_field("deltaType", "USER_ADJUST");
+        json.decimal_field("amount", row.amount.abs());
+        json.text_field("asset", contract.margin_asset());
+        json.time_field("time", row.stamp);
+        json.text_field("positionSide", row.position_side.as_str());
     }))
 }

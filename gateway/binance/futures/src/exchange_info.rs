@@ -24,9 +24,9 @@ pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, Ap
     let assets: BTreeSet<&str> =
         contracts().map(|(_, it)| it.definition.margin_asset.as_str()).collect();
     Ok(Json::of(call.unit, |json| {
-        json.word("timezone", "UTC");
-        json.stamp("serverTime", call.now);
-        json.word("futuresType", "U_MARGINED");
+        json.text_field("timezone", "UTC");
+        json.time_field("serverTime", call.now);
+        json.text_field("futuresType", "U_MARGINED");
         json.array_field("rateLimits", |json| {
             for rule in call.shared.limits().rules(LimitScope::Futures).iter() {
                 let (kind, interval) = (rule.kind.as_str(), rule.interval.as_str());
@@ -39,9 +39,9 @@ pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, Ap
         json.array_field("assets", |json| {
             for asset in assets {
                 json.object(|json| {
-                    json.word("asset", asset);
-                    json.flag("marginAvailable", true);
-                    json.word("autoAssetExchange", "0");
+                    json.text_field("asset", asset);
+                    json.flag_field("marginAvailable", true);
+                    json.text_field("autoAssetExchange", "0");
                 });
             }
         });
@@ -54,27 +54,30 @@ pub(crate) fn exchange_info(views: &Views, call: &Call<'_>) -> Result<String, Ap
 fn symbol(json: &mut Json, (instrument, contract): Listed<'_>) {
     let (definition, terms) = (&instrument.definition, &contract.definition);
     let first_rate = terms.brackets[0].rate;
-    json.word("symbol", contract.symbol());
-    json.word("pair", contract.symbol());
-    json.word("contractType", "PERPETUAL");
-    json.stamp("deliveryDate", delivery_date(instrument));
-    json.stamp("onboardDate", contract.listed);
-    json.word("status", status(instrument));
-    json.trimmed("maintMarginPercent", u64::from(first_rate) * 100);
-    json.trimmed("requiredMarginPercent", 100 * SCALE / u64::from(terms.default_leverage().max(1)));
-    json.word("baseAsset", definition.base.as_str());
-    json.word("quoteAsset", terms.margin_asset.as_str());
-    json.word("marginAsset", terms.margin_asset.as_str());
-    json.count("pricePrecision", read::price_places(instrument));
-    json.count("quantityPrecision", places(definition.filters.lot_size.step.0));
-    json.count("baseAssetPrecision", 8);
-    json.count("quotePrecision", 8);
-    json.word("underlyingType", "COIN");
+    json.text_field("symbol", contract.symbol());
+    json.text_field("pair", contract.symbol());
+    json.text_field("contractType", "PERPETUAL");
+    json.time_field("deliveryDate", delivery_date(instrument));
+    json.time_field("onboardDate", contract.listed);
+    json.text_field("status", status(instrument));
+    json.trimmed_field("maintMarginPercent", u64::from(first_rate) * 100);
+    json.trimmed_field(
+        "requiredMarginPercent",
+        100 * SCALE / u64::from(terms.default_leverage().max(1)),
+    );
+    json.text_field("baseAsset", definition.base.as_str());
+    json.text_field("quoteAsset", terms.margin_asset.as_str());
+    json.text_field("marginAsset", terms.margin_asset.as_str());
+    json.number_field("pricePrecision", read::price_places(instrument));
+    json.number_field("quantityPrecision", places(definition.filters.lot_size.step.0));
+    json.number_field("baseAssetPrecision", 8);
+    json.number_field("quotePrecision", 8);
+    json.text_field("underlyingType", "COIN");
     words(json, "underlyingSubType", &[]);
-    json.count("settlePlan", 0);
-    json.trimmed("triggerProtect", TRIGGER_PROTECT);
-    json.trimmed("liquidationFee", terms.liquidation_fee);
-    json.trimmed("marketTakeBound", terms.take_bound);
+    json.number_field("settlePlan", 0);
+    json.trimmed_field("triggerProtect", TRIGGER_PROTECT);
+    json.trimmed_field("liquidationFee", terms.liquidation_fee);
+    json.trimmed_field("marketTakeBound", terms.take_bound);
     json.array_field("filters", |json| filters(json, &definition.filters));
     json.array_field("orderTypes", |json| {
         let conditional = AlgoKind::ALL.iter().map(|kind| kind.as_str());
@@ -119,59 +122,59 @@ pub(crate) fn status(instrument: &Instrument) -> &'static str {
 fn filters(json: &mut Json, filters: &Filters) {
     let mut filter = |name: &str, fields: &dyn Fn(&mut Json)| {
         json.object(|json| {
-            json.word("filterType", name);
+            json.text_field("filterType", name);
             fields(json);
         });
     };
     let lot_size = |json: &mut Json, filter: &LotSize| {
-        json.trimmed("minQty", filter.min.0);
-        json.trimmed("maxQty", filter.max.0);
-        json.trimmed("stepSize", filter.step.0.max(filters.lot_size.step.0));
+        json.trimmed_field("minQty", filter.min.0);
+        json.trimmed_field("maxQty", filter.max.0);
+        json.trimmed_field("stepSize", filter.step.0.max(filters.lot_size.step.0));
     };
     filter("PRICE_FILTER", &|json| {
-        json.trimmed("minPrice", filters.price.min.0);
-        json.trimmed("maxPrice", filters.price.max.0);
-        json.trimmed("tickSize", filters.price.tick.0);
+        json.trimmed_field("minPrice", filters.price.min.0);
+        json.trimmed_field("maxPrice", filters.price.max.0);
+        json.trimmed_field("tickSize", filters.price.tick.0);
     });
     filter("LOT_SIZE", &|json| lot_size(json, &filters.lot_size));
     // Clients expect this filter on every contract. Without it, only LOT_SIZE limits a market order.
     let of_market = Some(&filters.market_lot_size).filter(|it| !it.max.is_zero());
     filter("MARKET_LOT_SIZE", &|json| lot_size(json, of_market.unwrap_or(&filters.lot_size)));
     if filters.max_num_orders > 0 {
-        filter("MAX_NUM_ORDERS", &|json| json.count("limit", filters.max_num_orders));
+        filter("MAX_NUM_ORDERS", &|json| json.number_field("limit", filters.max_num_orders));
     }
-    filter("MIN_NOTIONAL", &|json| json.trimmed("notional", filters.min_notional.min.0));
+    filter("MIN_NOTIONAL", &|json| json.trimmed_field("notional", filters.min_notional.min.0));
     if filters.percent_price.multiplier_up > 0 {
         filter("PERCENT_PRICE", &|json| {
-            json.trimmed("multiplierUp", filters.percent_price.multiplier_up);
-            json.trimmed("multiplierDown", filters.percent_price.multiplier_down);
-            json.word("multiplierDecimal", "4");
+            json.trimmed_field("multiplierUp", filters.percent_price.multiplier_up);
+            json.trimmed_field("multiplierDown", filters.percent_price.multiplier_down);
+            json.text_field("multiplierDecimal", "4");
         });
     }
 }
 
 pub(crate) fn funding_info(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     Ok(list(call.unit, views.market.contracts(), |json, listed @ (_, contract)| {
-        json.word("symbol", contract.symbol());
-        json.rate("adjustedFundingRateCap", FUNDING_RATE_MAX);
-        json.rate("adjustedFundingRateFloor", -FUNDING_RATE_MAX);
-        json.count("fundingIntervalHours", funding_hours(views, listed));
-        json.flag("disclaimer", false);
+        json.text_field("symbol", contract.symbol());
+        json.rate_field("adjustedFundingRateCap", FUNDING_RATE_MAX);
+        json.rate_field("adjustedFundingRateFloor", -FUNDING_RATE_MAX);
+        json.number_field("fundingIntervalHours", funding_hours(views, listed));
+        json.flag_field("disclaimer", false);
     }))
 }
 
 pub(crate) fn leverage_brackets(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
     Ok(list(call.unit, read::contracts(views, call.params)?, |json, (_, contract)| {
-        json.word("symbol", contract.symbol());
+        json.text_field("symbol", contract.symbol());
         json.array_field("brackets", |json| {
             for (number, range) in (1..).zip(contract.definition.ranges()) {
                 json.object(|json| {
-                    json.count("bracket", number);
-                    json.count("initialLeverage", range.bracket.leverage);
-                    json.fraction("notionalCap", range.bracket.cap.0);
-                    json.fraction("notionalFloor", range.floor.0);
-                    json.fraction("maintMarginRatio", range.bracket.rate);
-                    json.fraction("cum", range.deduction.0);
+                    json.number_field("bracket", number);
+                    json.number_field("initialLeverage", range.bracket.leverage);
+                    json.trimmed_number_field("notionalCap", range.bracket.cap.0);
+                    json.trimmed_number_field("notionalFloor", range.floor.0);
+                    json.trimmed_number_field("maintMarginRatio", range.bracket.rate);
+                    json.trimmed_number_field("cum", range.deduction.0);
                 });
             }
         });

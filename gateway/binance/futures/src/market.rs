@@ -23,7 +23,7 @@ const LIMIT_DEFAULT: usize = 500;
 const CANDLES_MAX: usize = 1_500;
 
 pub(crate) fn time(call: &Call<'_>) -> String {
-    Json::of(call.unit, |json| json.stamp("serverTime", call.now))
+    Json::of(call.unit, |json| json.time_field("serverTime", call.now))
 }
 
 pub(crate) fn depth_weight(params: &Params<'_>) -> u32 {
@@ -42,9 +42,9 @@ pub(crate) fn depth(views: &Views, call: &Call<'_>) -> QueryResult {
     }
     let limit = call.params.limit(LIMIT_DEFAULT, LIMIT_MAX)?;
     Ok(Json::of(call.unit, |json| {
-        json.count("lastUpdateId", depth.last_update().0);
-        json.stamp("E", call.now);
-        json.stamp("T", views.stamp);
+        json.number_field("lastUpdateId", depth.last_update().0);
+        json.time_field("E", call.now);
+        json.time_field("T", views.stamp);
         json.array_field("bids", |json| market_data::levels(json, depth, Side::Buy, limit));
         json.array_field("asks", |json| market_data::levels(json, depth, Side::Sell, limit));
     }))
@@ -158,7 +158,7 @@ fn one_or_all(
     fields: &dyn Fn(&mut Json, Listed<'_>),
 ) -> QueryResult {
     let row = |json: &mut Json, listed: Listed<'_>| {
-        json.word("symbol", listed.1.symbol());
+        json.text_field("symbol", listed.1.symbol());
         fields(json, listed);
     };
     if !call.params.has("symbol") {
@@ -170,13 +170,13 @@ fn one_or_all(
 
 pub(crate) fn premium_index(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (_, contract)| {
-        json.amount("markPrice", contract.mark);
-        json.amount("indexPrice", contract.index);
-        json.amount("estimatedSettlePrice", contract.index);
-        json.rate("lastFundingRate", contract.funding_rate);
-        json.rate("interestRate", contract.definition.funding_rate);
-        json.stamp("nextFundingTime", contract.next_funding);
-        json.stamp("time", call.now);
+        json.decimal_field("markPrice", contract.mark);
+        json.decimal_field("indexPrice", contract.index);
+        json.decimal_field("estimatedSettlePrice", contract.index);
+        json.rate_field("lastFundingRate", contract.funding_rate);
+        json.rate_field("interestRate", contract.definition.funding_rate);
+        json.time_field("nextFundingTime", contract.next_funding);
+        json.time_field("time", call.now);
     })
 }
 
@@ -191,11 +191,11 @@ pub(crate) fn funding_rates(views: &Views, call: &Call<'_>) -> QueryResult {
     rows.sort_by_key(|(_, funding)| funding.time);
     let rows = bounded(rows.into_iter(), page.is_from_start, page.limit);
     Ok(list(call.unit, rows, |json, (symbol, funding)| {
-        json.word("symbol", symbol);
-        json.rate("fundingRate", funding.rate);
-        json.stamp("fundingTime", funding.time);
-        json.amount("markPrice", funding.mark);
-        json.word("rateType", "Regular");
+        json.text_field("symbol", symbol);
+        json.rate_field("fundingRate", funding.rate);
+        json.time_field("fundingTime", funding.time);
+        json.decimal_field("markPrice", funding.mark);
+        json.text_field("rateType", "Regular");
     }))
 }
 
@@ -205,7 +205,7 @@ pub(crate) fn day_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
         let open_stamp = Stamp(rolling.close_stamp.0.saturating_sub(DAY_NS));
         let ticker = Ticker { open_stamp, ..rolling };
         market_data::change(json, &ticker);
-        json.amount("lastQty", ticker.last_quantity);
+        json.decimal_field("lastQty", ticker.last_quantity);
         market_data::prices(json, &ticker);
         market_data::volumes(json, &ticker);
     })
@@ -213,22 +213,22 @@ pub(crate) fn day_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
 
 pub(crate) fn price_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
-        json.amount("price", instrument.ticker_price().unwrap_or(Price::ZERO));
-        json.stamp("time", views.stamp);
+        json.decimal_field("price", instrument.ticker_price().unwrap_or(Price::ZERO));
+        json.time_field("time", views.stamp);
     })
 }
 
 pub(crate) fn book_ticker(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (instrument, _)| {
         market_data::best(json, instrument);
-        json.stamp("time", views.stamp);
-        json.count("lastUpdateId", instrument.depth.last_update().0);
+        json.time_field("time", views.stamp);
+        json.number_field("lastUpdateId", instrument.depth.last_update().0);
     })
 }
 
 pub(crate) fn open_interest(views: &Views, call: &Call<'_>) -> QueryResult {
     one_or_all(views, call, &|json, (_, contract)| {
-        json.amount("openInterest", contract.open_interest);
-        json.stamp("time", call.now);
+        json.decimal_field("openInterest", contract.open_interest);
+        json.time_field("time", call.now);
     })
 }

@@ -25,49 +25,49 @@ pub(crate) fn terms(order: &Order) -> ContractTerms {
 pub(crate) fn order(json: &mut Json, market: &Market, accounts: &Accounts, order: &Order) {
     let (terms, options) = (terms(order), order.contract_options());
     let algo = accounts.algo_of(order).map(|it| &it.request);
-    json.count("orderId", order.id.0);
-    json.word("symbol", symbol(market, order.instrument));
-    json.word("status", order.status.as_str());
-    json.word("clientOrderId", order.client_order_id.as_str());
-    json.amount("price", order.price);
-    json.amount("origQty", order.quantity);
-    json.amount("executedQty", order.executed);
-    json.amount("cumQty", order.executed);
-    json.word("timeInForce", names::time_in_force(order.kind, order.time_in_force, options));
-    json.word("type", names::order_type(order.kind));
-    json.flag("reduceOnly", terms.is_reduce_only);
-    json.flag("closePosition", algo.is_some_and(|it| it.closes_position));
-    json.word("side", order.side.as_str());
-    json.word("positionSide", terms.position_side.as_str());
-    json.amount("stopPrice", Price::ZERO);
-    json.word("workingType", WorkingType::LastPrice.as_str());
-    json.flag("priceProtect", false);
-    json.word("origType", names::order_type(order.kind));
-    json.word("priceMatch", options.price_match.as_str());
-    json.word("selfTradePreventionMode", order.stp_mode.as_str());
-    json.count("goodTillDate", names::good_till_date(options));
-    json.stamp("updateTime", order.updated);
+    json.number_field("orderId", order.id.0);
+    json.text_field("symbol", symbol(market, order.instrument));
+    json.text_field("status", order.status.as_str());
+    json.text_field("clientOrderId", order.client_order_id.as_str());
+    json.decimal_field("price", order.price);
+    json.decimal_field("origQty", order.quantity);
+    json.decimal_field("executedQty", order.executed);
+    json.decimal_field("cumQty", order.executed);
+    json.text_field("timeInForce", names::time_in_force(order.kind, order.time_in_force, options));
+    json.text_field("type", names::order_type(order.kind));
+    json.flag_field("reduceOnly", terms.is_reduce_only);
+    json.flag_field("closePosition", algo.is_some_and(|it| it.closes_position));
+    json.text_field("side", order.side.as_str());
+    json.text_field("positionSide", terms.position_side.as_str());
+    json.decimal_field("stopPrice", Price::ZERO);
+    json.text_field("workingType", WorkingType::LastPrice.as_str());
+    json.flag_field("priceProtect", false);
+    json.text_field("origType", names::order_type(order.kind));
+    json.text_field("priceMatch", options.price_match.as_str());
+    json.text_field("selfTradePreventionMode", order.stp_mode.as_str());
+    json.number_field("goodTillDate", names::good_till_date(options));
+    json.time_field("updateTime", order.updated);
 }
 
 /// Writes the fields that Binance has only in the results of queries and tests.
 pub(crate) fn fill_totals(json: &mut Json, order: &Order) {
-    json.amount("avgPrice", names::average_price(order));
-    json.amount("cumQuote", order.executed_quote);
+    json.decimal_field("avgPrice", names::average_price(order));
+    json.decimal_field("cumQuote", order.executed_quote);
 }
 
 /// Writes an order as the result of a query.
 pub(crate) fn queried_order(json: &mut Json, views: &Views, queried: &Order) {
     order(json, &views.market, &views.accounts, queried);
     fill_totals(json, queried);
-    json.stamp("time", queried.created);
+    json.time_field("time", queried.created);
 }
 
 /// Writes an algo order as the result of a command.
 pub(crate) fn algo_order(json: &mut Json, market: &Market, accounts: &Accounts, algo: &AlgoOrder) {
     algo_fields(json, market, accounts, algo);
     if algo.request.kind != AlgoKind::TrailingStopMarket {
-        json.word("activatePrice", "");
-        json.word("callbackRate", "");
+        json.text_field("activatePrice", "");
+        json.text_field("callbackRate", "");
     }
 }
 
@@ -77,36 +77,39 @@ fn algo_fields(json: &mut Json, market: &Market, accounts: &Accounts, algo: &Alg
         .account(request.account)
         .map_or(ContractOptions::NONE, |it| it.futures.algo_options(algo.id));
     let is_trailing = request.kind == AlgoKind::TrailingStopMarket;
-    json.count("algoId", algo.id.0);
-    json.word("clientAlgoId", request.client_algo_id.as_str());
-    json.word("algoType", "CONDITIONAL");
-    json.word("orderType", request.kind.as_str());
-    json.word("symbol", symbol(market, request.instrument));
-    json.word("side", request.side.as_str());
-    json.word("positionSide", request.position_side.as_str());
-    json.word(
+    json.number_field("algoId", algo.id.0);
+    json.text_field("clientAlgoId", request.client_algo_id.as_str());
+    json.text_field("algoType", "CONDITIONAL");
+    json.text_field("orderType", request.kind.as_str());
+    json.text_field("symbol", symbol(market, request.instrument));
+    json.text_field("side", request.side.as_str());
+    json.text_field("positionSide", request.position_side.as_str());
+    json.text_field(
         "timeInForce",
         names::time_in_force(request.order_kind(), request.time_in_force, options),
     );
-    json.amount("quantity", request.quantity);
-    json.word("algoStatus", algo.status.as_str());
-    json.amount("triggerPrice", if is_trailing { Price::ZERO } else { request.trigger_price });
-    json.amount("price", request.price);
+    json.decimal_field("quantity", request.quantity);
+    json.text_field("algoStatus", algo.status.as_str());
+    json.decimal_field(
+        "triggerPrice",
+        if is_trailing { Price::ZERO } else { request.trigger_price },
+    );
+    json.decimal_field("price", request.price);
     json.null_field("icebergQuantity");
-    json.word("selfTradePreventionMode", request.stp_mode.as_str());
-    json.word("workingType", request.working_type.as_str());
-    json.word("priceMatch", options.price_match.as_str());
-    json.flag("closePosition", request.closes_position);
-    json.flag("priceProtect", request.protects_price);
-    json.flag("reduceOnly", request.only_reduces());
+    json.text_field("selfTradePreventionMode", request.stp_mode.as_str());
+    json.text_field("workingType", request.working_type.as_str());
+    json.text_field("priceMatch", options.price_match.as_str());
+    json.flag_field("closePosition", request.closes_position);
+    json.flag_field("priceProtect", request.protects_price);
+    json.flag_field("reduceOnly", request.only_reduces());
     if is_trailing {
-        json.amount("activatePrice", request.trigger_price);
-        json.trimmed("callbackRate", u64::from(request.callback_rate) * BASIS_POINT);
+        json.decimal_field("activatePrice", request.trigger_price);
+        json.trimmed_field("callbackRate", u64::from(request.callback_rate) * BASIS_POINT);
     }
-    json.stamp("createTime", algo.created);
-    json.stamp("updateTime", algo.updated);
-    json.stamp("triggerTime", algo.triggered);
-    json.count("goodTillDate", names::good_till_date(options));
+    json.time_field("createTime", algo.created);
+    json.time_field("updateTime", algo.updated);
+    json.time_field("triggerTime", algo.triggered);
+    json.number_field("goodTillDate", names::good_till_date(options));
 }
 
 /// Writes an algo order as the result of a query.
@@ -114,15 +117,15 @@ pub(crate) fn queried_algo_order(json: &mut Json, views: &Views, algo: &AlgoOrde
     algo_fields(json, &views.market, &views.accounts, algo);
     let placed = views.accounts.any_order(algo.order);
     let id = Some(algo.order.0).filter(|id| *id > 0);
-    json.word("actualOrderId", &id.map_or(String::new(), |id| id.to_string()));
-    json.amount("actualPrice", placed.map_or(Amount::ZERO, names::average_price));
+    json.text_field("actualOrderId", &id.map_or(String::new(), |id| id.to_string()));
+    json.decimal_field("actualPrice", placed.map_or(Amount::ZERO, names::average_price));
     if let Some(placed) = placed {
-        json.word("actualType", names::order_type(placed.kind));
-        json.amount("actualQty", placed.executed);
+        json.text_field("actualType", names::order_type(placed.kind));
+        json.decimal_field("actualQty", placed.executed);
     }
     // Only Binance's own apps attach a take-profit or a stop to an algo order.
     for name in ["tpTriggerPrice", "tpPrice", "slTriggerPrice", "slPrice"] {
-        json.amount(name, Price::ZERO);
+        json.decimal_field(name, Price::ZERO);
     }
-    json.word("tpOrderType", "");
+    json.text_field("tpOrderType", "");
 }

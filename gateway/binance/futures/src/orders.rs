@@ -11,7 +11,7 @@ use gateway_core::json::Json;
 use gateway_core::state::Views;
 use protocol::{AlgoId, InstrumentId, OrderId, Side};
 
-use crate::fields::{Fields, list};
+use crate::fields::list;
 use crate::order_json::{queried_algo_order, queried_order, symbol};
 use crate::read;
 
@@ -44,9 +44,9 @@ pub(crate) fn open_order(views: &Views, call: &Call<'_>) -> QueryResult {
 fn order_history(views: &Views, call: &Call<'_>, orders: Vec<&Order>) -> QueryResult {
     Ok(list(call.unit, orders, |json, order| {
         queried_order(json, views, order);
-        json.word("pair", symbol(&views.market, order.instrument));
+        json.text_field("pair", symbol(&views.market, order.instrument));
         // This field and `baseQty` of a trade are for COIN-M contracts.
-        json.word("cumBase", "0");
+        json.text_field("cumBase", "0");
     }))
 }
 
@@ -149,22 +149,22 @@ pub(crate) fn trades(views: &Views, call: &Call<'_>) -> QueryResult {
     });
     let asset = contract.definition.margin_asset.as_str();
     Ok(list(call.unit, bounded(fills, page.is_from_start, page.limit), |json, (fill, result)| {
-        json.word("symbol", contract.symbol());
-        json.count("id", fill.trade.0);
-        json.count("orderId", fill.order.0);
-        json.word("side", fill.side.as_str());
-        json.amount("price", fill.price);
-        json.amount("qty", fill.quantity);
-        json.amount("realizedPnl", result.realised);
-        json.word("marginAsset", asset);
-        json.amount("quoteQty", fill.quote);
-        json.word("baseQty", "0");
-        json.word("pair", contract.symbol());
-        json.amount("commission", fill.commission);
-        json.word("commissionAsset", asset);
-        json.stamp("time", fill.stamp);
-        json.word("positionSide", result.position_side.as_str());
-        json.flag("buyer", fill.side == Side::Buy);
-        json.flag("maker", fill.is_maker);
+        json.text_field("symbol", contract.symbol());
+        json.number_field("id", fill.trade.0);
+        json.number_field("orderId", fill.order.0);
+        json.text_field("side", fill.side.as_str());
+        json.decimal_field("price", fill.price);
+        json.decimal_field("qty", fill.quantity);
+        json.decimal_field("realizedPnl", result.realised);
+        json.text_field("marginAsset", asset);
+        json.decimal_field("quoteQty", fill.quote);
+        json.text_field("baseQty", "0");
+        json.text_field("pair", contract.symbol());
+        json.decimal_field("commission", fill.commission);
+        json.text_field("commissionAsset", asset);
+        json.time_field("time", fill.stamp);
+        json.text_field("positionSide", result.position_side.as_str());
+        json.flag_field("buyer", fill.side == Side::Buy);
+        json.flag_field("maker", fill.is_maker);
     }))
 }

@@ -82,11 +82,11 @@ fn fields(
         }
         Command::ModifyContractOrder(it) => {
             write(json, accounts.any_order(events.iter().find_map(changed_order)?)?);
-            json.word("pair", symbol(&state.market, it.instrument));
+            json.text_field("pair", symbol(&state.market, it.instrument));
             if let Command::ModificationWithOptions(it) = command
                 && it.has_modify_id
             {
-                json.count("modifyId", it.modify_id);
+                json.number_field("modifyId", it.modify_id);
             }
         }
         Command::CancelAllOrders(_) | Command::CancelAllAlgoOrders(_) => status(json, ALL_CANCELED),
@@ -104,28 +104,28 @@ fn fields(
                 _ => None,
             })?;
             let algo = accounts.account(it.account)?.futures.algo(id)?;
-            json.count("algoId", id.0);
-            json.word("clientAlgoId", algo.request.client_algo_id.as_str());
-            json.word("code", "200");
-            json.word("msg", "success");
+            json.number_field("algoId", id.0);
+            json.text_field("clientAlgoId", algo.request.client_algo_id.as_str());
+            json.text_field("code", "200");
+            json.text_field("msg", "success");
         }
         Command::SetCountdown(it) => {
-            json.word("symbol", symbol(&state.market, it.instrument));
-            json.word("countdownTime", &it.duration_ms.to_string());
+            json.text_field("symbol", symbol(&state.market, it.instrument));
+            json.text_field("countdownTime", &it.duration_ms.to_string());
         }
         Command::SetLeverage(it) => {
             let (_, contract) = state.market.contract(it.instrument)?;
-            json.word("symbol", contract.symbol());
-            json.count("leverage", it.leverage);
-            json.trimmed("maxNotionalValue", contract.definition.notional_max(it.leverage).0);
+            json.text_field("symbol", contract.symbol());
+            json.number_field("leverage", it.leverage);
+            json.trimmed_field("maxNotionalValue", contract.definition.notional_max(it.leverage).0);
         }
         Command::MoveMargin(it) => {
-            json.fraction("amount", it.amount.abs().0);
+            json.trimmed_number_field("amount", it.amount.abs().0);
             status(json, "Successfully modify position margin.");
-            json.count("type", if it.amount > Amount::ZERO { 1 } else { 2 });
+            json.number_field("type", if it.amount > Amount::ZERO { 1 } else { 2 });
         }
         Command::MoveFunds(it) => {
-            json.count("tranId", accounts.account(it.account)?.futures.income.back()?.id);
+            json.number_field("tranId", accounts.account(it.account)?.futures.income.back()?.id);
         }
         _ => status(json, "success"),
     }
@@ -133,8 +133,8 @@ fn fields(
 }
 
 fn status(json: &mut Json, message: &str) {
-    json.count("code", 200);
-    json.word("msg", message);
+    json.number_field("code", 200);
+    json.text_field("msg", message);
 }
 
 fn accepted_order(event: &Event, account: AccountId) -> Option<OrderId> {

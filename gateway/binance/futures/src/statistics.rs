@@ -51,9 +51,9 @@ fn samples(
     let times = (first..=page.end.min(call.now).0 / period_ns).map(|it| Stamp(it * period_ns));
     let rows = times.filter_map(|time| contract.positions_at(time)).filter(has_value);
     Ok(list(call.unit, bounded(rows, page.is_from_start, page.limit), |json, row| {
-        json.word("symbol", contract.symbol());
+        json.text_field("symbol", contract.symbol());
         write(json, &row);
-        json.stamp("timestamp", row.time);
+        json.time_field("timestamp", row.time);
     }))
 }
 
@@ -63,8 +63,8 @@ pub(crate) fn open_interest(views: &Views, call: &Call<'_>) -> QueryResult {
         call,
         |_| true,
         |json, it| {
-            json.amount("sumOpenInterest", it.open_interest);
-            json.amount("sumOpenInterestValue", scaled(it.open_interest, it.mark.0));
+            json.decimal_field("sumOpenInterest", it.open_interest);
+            json.decimal_field("sumOpenInterestValue", scaled(it.open_interest, it.mark.0));
         },
     )
 }
@@ -76,9 +76,9 @@ pub(crate) fn long_short_ratio(views: &Views, call: &Call<'_>) -> QueryResult {
         |it| it.shorts > 0,
         |json, it| {
             let [longs, shorts] = [it.longs, it.shorts].map(u64::from);
-            json.rate("longShortRatio", longs * SCALE / shorts);
-            json.rate("longAccount", longs * SCALE / (longs + shorts));
-            json.rate("shortAccount", shorts * SCALE / (longs + shorts));
+            json.rate_field("longShortRatio", longs * SCALE / shorts);
+            json.rate_field("longAccount", longs * SCALE / (longs + shorts));
+            json.rate_field("shortAccount", shorts * SCALE / (longs + shorts));
         },
     )
 }
@@ -124,9 +124,9 @@ pub(crate) fn adl_quantiles(views: &Views, call: &Call<'_>) -> QueryResult {
             true => [("LONG", long.max(short)), ("SHORT", long.max(short)), ("HEDGE", 0)],
             false => [("LONG", long), ("SHORT", short), ("BOTH", both)],
         };
-        json.word("symbol", contract.symbol());
+        json.text_field("symbol", contract.symbol());
         json.object_field("adlQuantile", |json| {
-            values.into_iter().for_each(|it| json.count(it.0, it.1))
+            values.into_iter().for_each(|it| json.number_field(it.0, it.1))
         });
     }))
 }

@@ -10,8 +10,6 @@ use gateway_core::json::{Json, TimeUnit};
 use gateway_core::wire::outbox::Close;
 use protocol::{AccountId, ApiKey, MINUTE_NS, Stamp};
 
-use crate::fields::Fields;
-
 /// A key expires this long after it was created or last kept alive, by the system's clock.
 const LIFETIME_NS: u64 = 60 * MINUTE_NS;
 pub(super) const KEY_LENGTH: usize = 64;
@@ -45,9 +43,9 @@ impl Listener {
     /// Tells the client that it gets nothing more for this key.
     pub(super) fn send_expired(&self, listen_key: &str, time: Stamp) {
         let event = Json::of(TimeUnit::Millisecond, |json| {
-            json.word("e", "listenKeyExpired");
-            json.stamp("E", time);
-            json.word("listenKey", listen_key);
+            json.text_field("e", "listenKeyExpired");
+            json.time_field("E", time);
+            json.text_field("listenKey", listen_key);
         });
         self.send(listen_key, &event);
     }
@@ -189,10 +187,10 @@ impl ListenKeys {
     ) {
         let event = std::cell::LazyCell::new(|| {
             Json::of(TimeUnit::Millisecond, |json| {
-                json.word("e", kind);
-                json.stamp("E", time);
+                json.text_field("e", kind);
+                json.time_field("E", time);
                 if kind != "MARGIN_CALL" {
-                    json.stamp("T", time);
+                    json.time_field("T", time);
                 }
                 write(json);
             })

@@ -9,7 +9,6 @@ use protocol::futures::{MarginType, PositionSide, scaled};
 use protocol::{AccountId, Amount, AssetId, Event, InstrumentId, MINUTE_NS, SCALE, Stamp};
 
 use super::listen_keys::ListenKeys;
-use crate::fields::Fields;
 use crate::order_json::symbol;
 
 const MARGIN_RATIO: u64 = SCALE / 100 * 80;
@@ -90,18 +89,18 @@ fn write(
     positions: &[PositionFigures],
     views: &Views,
 ) {
-    cross_wallet.into_iter().for_each(|it| json.amount("cw", it));
+    cross_wallet.into_iter().for_each(|it| json.decimal_field("cw", it));
     json.array_field("p", |json| {
         for it in positions {
             json.object(|json| {
-                json.word("s", symbol(&views.market, it.instrument));
-                json.word("ps", it.side.as_str());
-                json.amount("pa", it.position.quantity);
-                json.word("mt", it.margin_type.as_str());
-                json.amount("iw", it.position.wallet);
-                json.amount("mp", it.mark);
-                json.amount("up", it.unrealised);
-                json.amount("mm", it.maintenance_margin);
+                json.text_field("s", symbol(&views.market, it.instrument));
+                json.text_field("ps", it.side.as_str());
+                json.decimal_field("pa", it.position.quantity);
+                json.text_field("mt", it.margin_type.as_str());
+                json.decimal_field("iw", it.position.wallet);
+                json.decimal_field("mp", it.mark);
+                json.decimal_field("up", it.unrealised);
+                json.decimal_field("mm", it.maintenance_margin);
             });
         }
     });

@@ -16,37 +16,37 @@ use crate::{exchange_info, names};
 const SYMBOL_TYPE: u8 = 1;
 
 pub(super) fn pair_fields(json: &mut Json, symbol: &str) {
-    json.word("ps", symbol);
-    json.count("st", SYMBOL_TYPE);
+    json.text_field("ps", symbol);
+    json.number_field("st", SYMBOL_TYPE);
 }
 
 pub(super) fn trade(json: &mut Json, symbol: &str, trade: &Trade, stamp: Stamp) {
     head(json, "trade", stamp, symbol);
-    json.stamp("T", stamp);
-    json.count("t", trade.trade.0);
-    json.amount("p", trade.price);
-    json.amount("q", trade.quantity);
-    json.word("X", "MARKET");
-    json.flag("m", trade.taker_side == Side::Sell);
+    json.time_field("T", stamp);
+    json.number_field("t", trade.trade.0);
+    json.decimal_field("p", trade.price);
+    json.decimal_field("q", trade.quantity);
+    json.text_field("X", "MARKET");
+    json.flag_field("m", trade.taker_side == Side::Sell);
 }
 
 pub(super) fn aggregate_trade(json: &mut Json, symbol: &str, run: &AggregateTrade) {
     head(json, "aggTrade", run.stamp, symbol);
-    json.count("a", run.id.0);
-    json.amount("p", run.price);
-    json.amount("q", run.quantity);
-    json.amount("nq", run.quantity);
-    json.count("f", run.first_trade.0);
-    json.count("l", run.last_trade.0);
-    json.stamp("T", run.stamp);
-    json.flag("m", run.buyer_is_maker);
-    json.count("st", SYMBOL_TYPE);
+    json.number_field("a", run.id.0);
+    json.decimal_field("p", run.price);
+    json.decimal_field("q", run.quantity);
+    json.decimal_field("nq", run.quantity);
+    json.number_field("f", run.first_trade.0);
+    json.number_field("l", run.last_trade.0);
+    json.time_field("T", run.stamp);
+    json.flag_field("m", run.buyer_is_maker);
+    json.number_field("st", SYMBOL_TYPE);
 }
 
 pub(super) fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: &Top, time: Stamp) {
     head(json, "bookTicker", time, symbol);
-    json.stamp("T", time);
-    json.count("u", update.0);
+    json.time_field("T", time);
+    json.number_field("u", update.0);
     top_fields(json, top);
     pair_fields(json, symbol);
 }
@@ -55,10 +55,10 @@ pub(super) fn book_ticker(json: &mut Json, symbol: &str, update: UpdateId, top: 
 /// for an event with `U <= lastUpdateId <= u`, which otherwise would never come after a snapshot of a quiet book.
 fn depth_head(json: &mut Json, symbol: &str, last: UpdateId, history: BookHistory, time: Stamp) {
     head(json, "depthUpdate", time, symbol);
-    json.stamp("T", history.changed.unwrap_or(time));
-    json.count("U", history.previous.0);
-    json.count("u", last.0);
-    json.count("pu", history.previous.0);
+    json.time_field("T", history.changed.unwrap_or(time));
+    json.number_field("U", history.previous.0);
+    json.number_field("u", last.0);
+    json.number_field("pu", history.previous.0);
     pair_fields(json, symbol);
 }
 
@@ -92,13 +92,13 @@ pub(super) fn partial_depth(
 
 pub(super) fn mark_price(json: &mut Json, contract: &Contract, time: Stamp) {
     head(json, "markPriceUpdate", time, contract.symbol());
-    json.amount("p", contract.mark);
-    json.amount("ap", contract.mark);
-    json.amount("i", contract.index);
-    json.amount("P", contract.index);
-    json.rate("r", contract.funding_rate);
-    json.stamp("T", contract.next_funding);
-    json.count("st", SYMBOL_TYPE);
+    json.decimal_field("p", contract.mark);
+    json.decimal_field("ap", contract.mark);
+    json.decimal_field("i", contract.index);
+    json.decimal_field("P", contract.index);
+    json.rate_field("r", contract.funding_rate);
+    json.time_field("T", contract.next_funding);
+    json.number_field("st", SYMBOL_TYPE);
 }
 
 /// `fill` is the last fill of the liquidation order.
@@ -109,20 +109,20 @@ pub(super) fn liquidation(
     fill: &OrderFilled,
     time: Stamp,
 ) {
-    json.word("e", "forceOrder");
-    json.stamp("E", time);
+    json.text_field("e", "forceOrder");
+    json.time_field("E", time);
     json.object_field("o", |json| {
-        json.word("s", symbol);
-        json.word("S", order.side.as_str());
-        json.word("o", "LIMIT");
-        json.word("f", "IOC");
-        json.amount("q", order.quantity);
-        json.amount("p", order.price);
-        json.amount("ap", names::average_price(order));
-        json.word("X", "FILLED");
-        json.amount("l", fill.quantity);
-        json.amount("z", order.executed);
-        json.stamp("T", time);
+        json.text_field("s", symbol);
+        json.text_field("S", order.side.as_str());
+        json.text_field("o", "LIMIT");
+        json.text_field("f", "IOC");
+        json.decimal_field("q", order.quantity);
+        json.decimal_field("p", order.price);
+        json.decimal_field("ap", names::average_price(order));
+        json.text_field("X", "FILLED");
+        json.decimal_field("l", fill.quantity);
+        json.decimal_field("z", order.executed);
+        json.time_field("T", time);
     });
 }
 
@@ -133,11 +133,11 @@ pub(super) fn contract_info(
     time: Stamp,
 ) {
     head(json, "contractInfo", time, contract.symbol());
-    json.word("ct", "PERPETUAL");
-    json.stamp("dt", exchange_info::delivery_date(instrument));
-    json.stamp("ot", contract.listed);
-    json.word("cs", exchange_info::status(instrument));
-    json.count("st", SYMBOL_TYPE);
+    json.text_field("ct", "PERPETUAL");
+    json.time_field("dt", exchange_info::delivery_date(instrument));
+    json.time_field("ot", contract.listed);
+    json.text_field("cs", exchange_info::status(instrument));
+    json.number_field("st", SYMBOL_TYPE);
     if !has_brackets {
         return;
     }
@@ -146,13 +146,13 @@ pub(super) fn contract_info(
             let (leverage, next) =
                 (range.bracket.leverage, contract.definition.brackets.get(at + 1));
             json.object(|json| {
-                json.count("bs", at as u64 + 1);
-                json.fraction("bnf", range.floor.0);
-                json.fraction("bnc", range.bracket.cap.0);
-                json.fraction("mmr", range.bracket.rate);
-                json.fraction("cf", range.deduction.0);
-                json.count("mi", next.map_or(1, |it| it.leverage + 1).min(leverage));
-                json.count("ma", leverage);
+                json.number_field("bs", at as u64 + 1);
+                json.trimmed_number_field("bnf", range.floor.0);
+                json.trimmed_number_field("bnc", range.bracket.cap.0);
+                json.trimmed_number_field("mmr", range.bracket.rate);
+                json.trimmed_number_field("cf", range.deduction.0);
+                json.number_field("mi", next.map_or(1, |it| it.leverage + 1).min(leverage));
+                json.number_field("ma", leverage);
             });
         }
     });

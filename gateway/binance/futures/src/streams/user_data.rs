@@ -10,8 +10,6 @@ use protocol::{
     TransferDirection,
 };
 
-use crate::fields::Fields;
-
 use super::listen_keys::ListenKeys;
 use super::user_payload::{self, AccountUpdate, FUNDING_FEE, OrderUpdate};
 
@@ -93,8 +91,8 @@ impl UserEvents {
                 let Some((_, contract)) = views.market.contract(it.instrument) else { return };
                 out.keys.send(it.account, "ACCOUNT_CONFIG_UPDATE", time, &|json| {
                     json.object_field("ac", |json| {
-                        json.word("s", contract.symbol());
-                        json.count("l", it.leverage);
+                        json.text_field("s", contract.symbol());
+                        json.number_field("l", it.leverage);
                     });
                 });
             }
