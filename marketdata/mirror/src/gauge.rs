@@ -7,12 +7,13 @@ use anyhow::Result;
 use feed::update::{Detail, Listing};
 use hdrhistogram::Histogram;
 use marketdata::mirror::Fidelity;
+use marketdata::rank;
 use protocol::event::BookChanged;
 use protocol::instrument::Symbol;
 use protocol::mirror::WithdrawalReason;
 use protocol::{Amount, MINUTE_NS, Side, Stamp, UpdateId};
 
-use crate::source::{SourceBook, rank};
+use crate::source::SourceBook;
 
 /// The number of levels per side that are compared.
 const COMPARED_LEVELS: usize = 20;

@@ -3,16 +3,9 @@
 use std::collections::{BTreeMap, HashMap};
 
 use feed::update::Change;
+use marketdata::{PriceLevels, rank};
 use protocol::mirror::{SourceChange, UpdateScope};
 use protocol::{Amount, Price, Quantity, Side};
-
-/// Maps a price to a rank, which sorts a side from best to worst. Applied to a rank, it returns the price.
-pub(crate) fn rank(side: Side, price: u64) -> u64 {
-    match side {
-        Side::Buy => !price,
-        Side::Sell => price,
-    }
-}
 
 /// No further update is merged into one that has this many changes.
 const MERGED_CHANGES_MAX: usize = 100_000;
@@ -22,8 +15,7 @@ type Queue = Vec<(u64, Quantity)>;
 
 #[derive(Debug, Default)]
 pub struct SourceBook {
-    /// By rank.
-    sides: [BTreeMap<u64, Queue>; 2],
+    queues: PriceLevels<Queue>,
     orders: HashMap<u64, (Side, Price)>,
     /// For each side, the engine knows the levels with a rank below this.
     known: [u64; 2],
@@ -87,7 +79,7 @@ impl SourceBook {
         self.apply(change);
         self.changes.clear();
         let (side, price) = at?;
-        let queue = self.sides[side as usize].get(&rank(side, price.0)).into_iter().flatten();
+        let queue = self.queues.get(side, price.0).into_iter().flatten();
         Some((side, price, queue.map(|it| u128::from(it.1.0)).sum()))
     }
 
@@ -100,7 +92,7 @@ impl SourceBook {
         self.scope = self.scope.max(Some(UpdateScope::Changes));
         for &side in Side::ALL {
             while let Some((at, _)) = self.overrides[side as usize].pop_first() {
-                let queue = self.sides[side as usize].get(&at).and_then(|queue| queue.first());
+                let queue = self.queues.by_rank(side).get(&at).and_then(|queue| queue.first());
                 let known = queue.filter(|_| at < self.known[side as usize]);
                 self.send_level(side, at, known.map_or(Quantity::ZERO, |it| it.1));
             }
@@ -114,7 +106,8 @@ impl SourceBook {
         let (index, at) = (side as usize, rank(side, price.0));
         // The taker's own side has nothing at the trade's price either.
         let end = at.saturating_add((side == taker).into()).min(self.known[index]);
-        let (levels, overrides) = (&self.sides[index], &self.overrides[index]);
+        let levels = self.queues.by_rank(side);
+        let overrides = &self.overrides[index];
         let recorded = levels.range(..end).filter(|it| !overrides.contains_key(it.0));
         let recorded = recorded.map(|(at, queue)| (*at, queue[0].1));
         let moved = overrides.range(..end).map(|(at, quantity)| (*at, *quantity));
@@ -156,7 +149,7 @@ impl SourceBook {
         let scope = self.scope.take().filter(|_| self.is_trusted)?;
         let mut changes = std::mem::take(&mut self.changes);
         for &side in Side::ALL.iter().filter(|_| scope != UpdateScope::Trades) {
-            let levels = &self.sides[side as usize];
+            let levels = self.queues.by_rank(side);
             let behind = (depth > 0).then(|| levels.keys().nth(depth as usize)).flatten();
             let end = behind.copied().unwrap_or(u64::MAX);
             let before = std::mem::replace(&mut self.known[side as usize], end);
@@ -174,14 +167,13 @@ impl SourceBook {
 
     /// The middle between the source's best bid and best ask, if it has both.
     pub(crate) fn middle(&self) -> Option<Price> {
-        let best = |side| Some(rank(side, *self.sides[side as usize].keys().next()?));
-        Some(Price(best(Side::Buy)?.midpoint(best(Side::Sell)?)))
+        Some(Price(self.queues.best(Side::Buy)?.midpoint(self.queues.best(Side::Sell)?)))
     }
 
     /// By rank, with their quantities.
     pub(crate) fn levels(&self, side: Side) -> impl Iterator<Item = (u64, Amount)> + '_ {
         let sum = |queue: &Queue| queue.iter().map(|order| Amount::from(order.1)).sum();
-        self.sides[side as usize].iter().map(move |(at, queue)| (*at, sum(queue)))
+        self.queues.by_rank(side).iter().map(move |(at, queue)| (*at, sum(queue)))
     }
 
     fn trade(&mut self, (side, price): (Side, Price), order: u64, quantity: Quantity) {
@@ -196,8 +188,7 @@ impl SourceBook {
         new: impl Fn(Quantity) -> Quantity,
     ) {
         self.touch();
-        let (levels, at) = (&mut self.sides[side as usize], rank(side, price.0));
-        let queue = levels.entry(at).or_default();
+        let queue = self.queues.get_or_default(side, price.0);
         let index = queue.iter().position(|it| it.0 == order).unwrap_or_else(|| {
             queue.push((order, Quantity::ZERO));
             queue.len() - 1
@@ -209,9 +200,9 @@ impl SourceBook {
             self.orders.remove(&order);
         }
         if queue.is_empty() {
-            levels.remove(&at);
+            self.queues.remove(side, price.0);
         }
-        if at < self.known[side as usize] {
+        if rank(side, price.0) < self.known[side as usize] {
             self.changes.push(SourceChange { is_trade: false, side, price, order, quantity });
         }
     }

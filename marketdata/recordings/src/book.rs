@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use feed::update::{Change, MarketUpdate};
 use protocol::{Price, Quantity, Side, Stamp};
 
-use crate::ladder::Ladders;
+use marketdata::PriceLevels;
 
 /// The maximum number of levels or orders in one book.
 pub(crate) const ENTRIES_MAX: usize = 4_000_000;
@@ -26,7 +26,7 @@ pub(crate) struct Book {
     pub(crate) is_valid: bool,
     pub(crate) is_in_gap: bool,
     update_id: u64,
-    levels: Ladders<Quantity>,
+    levels: PriceLevels<Quantity>,
     orders: BTreeMap<u64, Order>,
     queues: [BTreeSet<(Price, u64, u64)>; 2],
     arrivals: u64,

@@ -25,7 +25,6 @@ mod gaps;
 mod info;
 mod input;
 mod interval;
-mod ladder;
 mod lines;
 mod merge;
 pub mod messages;

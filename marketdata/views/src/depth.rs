@@ -3,7 +3,8 @@
 use protocol::event::BookChanged;
 use protocol::synthetic::{SyntheticBook, SyntheticBookSet};
 use protocol::{Amount, LevelQuantity, Price, Side, UpdateId};
-use std::collections::BTreeMap;
+
+use crate::price_levels::PriceLevels;
 
 /// The resting quantity and number of orders at one price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,8 +25,7 @@ struct LevelTotals {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Depth {
     last_update: UpdateId,
-    bids: BTreeMap<Price, LevelTotals>,
-    asks: BTreeMap<Price, LevelTotals>,
+    real: PriceLevels<LevelTotals>,
     /// The previous synthetic book and the current one.
     synthetic: [SyntheticBook; 2],
 }
@@ -51,16 +51,11 @@ impl Depth {
     }
 
     pub(crate) fn real_levels(&self, side: Side) -> impl Iterator<Item = Level> + '_ {
-        let (bids, asks) = match side {
-            Side::Buy => (Some(self.bids.iter().rev()), None),
-            Side::Sell => (None, Some(self.asks.iter())),
-        };
-        let bids = bids.into_iter().flatten();
-        bids.chain(asks.into_iter().flatten()).map(|(price, resting)| level(price, resting))
+        self.real.levels(side).map(|(price, resting)| level(Price(price), resting))
     }
 
     pub fn level(&self, side: Side, price: Price) -> Option<Level> {
-        let real = self.real(side).get(&price).map(|resting| level(&price, resting));
+        let real = self.real.get(side, price.0).map(|resting| level(price, resting));
         let synthetic = self.synthetic[1].quantity_at(side, price);
         if synthetic.is_zero() {
             return real;
@@ -75,15 +70,9 @@ impl Depth {
 
     /// How many prices one side has.
     pub fn levels_count(&self, side: Side) -> usize {
-        let (real, synthetic) = (self.real(side), self.synthetic[1].levels(side));
-        real.len() + synthetic.filter(|level| !real.contains_key(&level.0)).count()
-    }
-
-    fn real(&self, side: Side) -> &BTreeMap<Price, LevelTotals> {
-        match side {
-            Side::Buy => &self.bids,
-            Side::Sell => &self.asks,
-        }
+        let synthetic = self.synthetic[1].levels(side);
+        let only_synthetic = synthetic.filter(|(price, _)| self.real.get(side, price.0).is_none());
+        self.real.count_of(side) + only_synthetic.count()
     }
 
     /// Returns a change that was just applied as clients see it: with the synthetic quantity at its price.
@@ -134,15 +123,11 @@ impl Depth {
 
     pub(crate) fn apply(&mut self, change: &BookChanged) {
         self.last_update = change.update;
-        let levels = match change.side {
-            Side::Buy => &mut self.bids,
-            Side::Sell => &mut self.asks,
-        };
         if !change.quantity.is_zero() {
             let resting = LevelTotals { quantity: change.quantity.into(), orders: change.orders };
-            levels.insert(change.price, resting);
+            self.real.set(change.side, change.price.0, resting);
         } else {
-            levels.remove(&change.price);
+            self.real.remove(change.side, change.price.0);
         }
     }
 
@@ -152,8 +137,8 @@ impl Depth {
     }
 }
 
-fn level(price: &Price, resting: &LevelTotals) -> Level {
-    Level { price: *price, quantity: resting.quantity, orders: resting.orders }
+fn level(price: Price, resting: &LevelTotals) -> Level {
+    Level { price, quantity: resting.quantity, orders: resting.orders }
 }
 
 /// Fewer changes than this are not compacted.

@@ -1,5 +1,6 @@
 //! Books of other venues, rebuilt from the feed log.
 
+use crate::price_levels::PriceLevels;
 use crate::signals::{BestLevels, LevelBook, ObiDepth, ObiDepths};
 use protocol::feed::{
     FEED_SCALE_MAX, FeedBookCommitted, FeedBookReset, FeedChannel, FeedChannelChanged,
@@ -71,8 +72,7 @@ enum Progress {
 /// A book with prices and quantities at the scales of its source. **Invariants:** no level is empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct FeedBook {
-    bids: BTreeMap<u64, u128>,
-    asks: BTreeMap<u64, u128>,
+    quantities: PriceLevels<u128>,
     /// `None` if the source does not say how far the book is complete.
     depth: Option<FeedDepthChanged>,
     /// The venue's id of the last update.
@@ -86,12 +86,7 @@ pub struct FeedBook {
 impl FeedBook {
     /// Price and quantity, from the best price outwards.
     pub fn levels(&self, side: Side) -> impl Iterator<Item = (u64, u128)> + '_ {
-        let (bids, asks) = match side {
-            Side::Buy => (Some(self.bids.iter().rev()), None),
-            Side::Sell => (None, Some(self.asks.iter())),
-        };
-        let levels = bids.into_iter().flatten().chain(asks.into_iter().flatten());
-        levels.map(|(price, quantity)| (*price, *quantity))
+        self.quantities.levels(side).map(|(price, quantity)| (price, *quantity))
     }
 
     pub fn best(&self, side: Side) -> Option<(u64, u128)> {
@@ -99,27 +94,17 @@ impl FeedBook {
     }
 
     pub fn levels_count(&self, side: Side) -> usize {
-        match side {
-            Side::Buy => self.bids.len(),
-            Side::Sell => self.asks.len(),
-        }
+        self.quantities.count_of(side)
     }
 
     fn change(&mut self, change: &FeedLevelChanged) {
-        let levels = match change.side {
-            Side::Buy => &mut self.bids,
-            Side::Sell => &mut self.asks,
-        };
         if change.quantity == 0 {
-            levels.remove(&change.price);
+            self.quantities.remove(change.side, change.price);
             return;
         }
-        levels.insert(change.price, change.quantity);
-        if levels.len() > FEED_LEVELS_MAX {
-            match change.side {
-                Side::Buy => levels.pop_first(),
-                Side::Sell => levels.pop_last(),
-            };
+        self.quantities.set(change.side, change.price, change.quantity);
+        if self.quantities.count_of(change.side) > FEED_LEVELS_MAX {
+            self.quantities.remove_worst(change.side);
         }
     }
 }

@@ -1,8 +1,7 @@
 //! A source's book, stored in the venue's units and emitted in ours. An error explains why it cannot be
 //! converted.
 
-use std::collections::BTreeMap;
-
+use marketdata::PriceLevels;
 use protocol::Side;
 
 use crate::book::Scales;
@@ -14,8 +13,7 @@ use crate::update::Change;
 pub(super) struct Levels {
     scales: Scales,
     multiplier: u64,
-    bids: BTreeMap<u64, u128>,
-    asks: BTreeMap<u64, u128>,
+    quantities: PriceLevels<u128>,
     /// The changes since the last [`Levels::clear_changes`].
     moves: Vec<Move>,
 }
@@ -38,8 +36,11 @@ impl Levels {
     }
 
     pub(super) fn set(&mut self, side: Side, price: u64, after: u128) {
-        let levels = if side == Side::Buy { &mut self.bids } else { &mut self.asks };
-        let before = if after == 0 { levels.remove(&price) } else { levels.insert(price, after) };
+        let before = if after == 0 {
+            self.quantities.remove(side, price)
+        } else {
+            self.quantities.replace(side, price, after)
+        };
         self.moves.push(Move { side, price, before: before.unwrap_or(0), after });
     }
 
@@ -50,11 +51,13 @@ impl Levels {
     /// Returns the full book: bids, then asks, the best first.
     pub(super) fn snapshot(&self) -> Result<Vec<Change>, String> {
         self.check_not_crossed()?;
-        let bids = self.bids.iter().rev().map(|level| (Side::Buy, level));
-        let asks = self.asks.iter().map(|level| (Side::Sell, level));
-        let levels =
-            bids.chain(asks).map(|(side, (&price, &quantity))| self.level(side, price, quantity));
-        std::iter::once(Ok(Change::Snapshot)).chain(levels).collect()
+        let mut changes = vec![Change::Snapshot];
+        for side in [Side::Buy, Side::Sell] {
+            for (price, quantity) in self.quantities.levels(side) {
+                changes.push(self.level(side, price, *quantity)?);
+            }
+        }
+        Ok(changes)
     }
 
     /// Returns each changed level once. Removals come first, so that no change crosses the book.
@@ -75,7 +78,7 @@ impl Levels {
     }
 
     fn check_not_crossed(&self) -> Result<(), String> {
-        match (self.bids.keys().next_back(), self.asks.keys().next()) {
+        match (self.quantities.best(Side::Buy), self.quantities.best(Side::Sell)) {
             (Some(bid), Some(ask)) if bid >= ask => Err("the book is crossed".to_owned()),
             _ => Ok(()),
         }

@@ -10,7 +10,7 @@ use std::mem::take;
 use feed::update::Change;
 use protocol::{Event, OrderId, Price, Quantity, Side};
 
-use crate::ladder::{Ladders, crosses};
+use marketdata::{PriceLevels, crosses};
 
 /// Closed orders are pruned when they outnumber the open ones by this many.
 const CLOSED_MAX: usize = 4_096;
@@ -42,7 +42,7 @@ pub(super) struct Tap {
     /// Trades that have not been emitted yet, each with its maker's stable id.
     trades: Vec<(u64, Trade)>,
     /// **Invariants:** not crossed; no queue is empty; empty unless `is_trusted`.
-    emitted: Ladders<Queue>,
+    emitted: PriceLevels<Queue>,
     is_trusted: bool,
 }
 
@@ -215,7 +215,7 @@ impl Tap {
     }
 }
 
-fn levels(book: &Ladders<Queue>) -> impl Iterator<Item = Level> {
+fn levels(book: &PriceLevels<Queue>) -> impl Iterator<Item = Level> {
     let of = |side| book.levels(side).map(move |(price, _)| (side, Price(price)));
     of(Side::Buy).chain(of(Side::Sell))
 }

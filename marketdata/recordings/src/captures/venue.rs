@@ -5,10 +5,10 @@
 
 use super::report::Report;
 use super::tap::{Tap, Trade};
-use crate::ladder::Ladders;
 use anyhow::{Result, bail};
 use engine::Engine;
 use feed::update::Change;
+use marketdata::PriceLevels;
 use protocol::command::{
     AmendOrder, CancelAllOrders, CancelOrder, DefineAccount, DefineInstrument, GatewayJoined,
     Genesis, NewOrder, OrderRequest, ReplaceOrder, SetFees, SetInstrumentStatus, SetTradingRules,
@@ -74,7 +74,7 @@ pub(super) struct Venue {
     events: Vec<Event>,
     tap: Option<Tap>,
     /// Quantity per level.
-    pub(super) book: Ladders<Amount>,
+    pub(super) book: PriceLevels<Amount>,
     pub(super) money: Balances,
     pub(super) rejections: Problems,
     pub(super) commands: u64,
@@ -98,7 +98,7 @@ impl Venue {
             second: AccountId::NONE,
             events: Vec::new(),
             tap: None,
-            book: Ladders::default(),
+            book: PriceLevels::default(),
             money: Balances::default(),
             rejections: Problems::default(),
             commands: 0,
@@ -178,7 +178,7 @@ impl Venue {
     pub(super) fn place(
         &mut self,
         limit: LimitOrder,
-        after: impl FnMut(&Ladders<Amount>, &Event),
+        after: impl FnMut(&PriceLevels<Amount>, &Event),
     ) -> Option<OrderId> {
         let kind = OrderKind::Limit;
         self.enter(kind, limit, after)
@@ -246,7 +246,7 @@ impl Venue {
         order: OrderId,
         price: Price,
         quantity: Quantity,
-        after: impl FnMut(&Ladders<Amount>, &Event),
+        after: impl FnMut(&PriceLevels<Amount>, &Event),
     ) {
         let (envelope, instrument) = (Envelope::INTERNAL, self.instrument);
         let command = ReplaceOrder { envelope, account, instrument, order, price, quantity };
@@ -320,7 +320,7 @@ impl Venue {
         &mut self,
         kind: OrderKind,
         limit: LimitOrder,
-        after: impl FnMut(&Ladders<Amount>, &Event),
+        after: impl FnMut(&PriceLevels<Amount>, &Event),
     ) -> Option<OrderId> {
         let request = OrderRequest {
             account: limit.account,
@@ -354,7 +354,7 @@ impl Venue {
         self.apply(command.into(), |_, _| ());
     }
 
-    fn apply(&mut self, mut command: Command, mut after: impl FnMut(&Ladders<Amount>, &Event)) {
+    fn apply(&mut self, mut command: Command, mut after: impl FnMut(&PriceLevels<Amount>, &Event)) {
         if command.is_numbered() {
             self.number += 1;
             command.envelope_mut().origin = Origin { number: self.number, ..ORIGIN };

@@ -10,8 +10,8 @@
 use super::super::venue::{LimitOrder, Venue};
 use super::format::{Entry, Order, Record, Snapshot, Trade};
 use super::outcomes::Outcomes;
-use crate::ladder::{crosses, rank};
 use anyhow::Result;
+use marketdata::{crosses, rank};
 use protocol::{
     AccountId, Amount, Event, OrderId, Price, Quantity, Side, Stamp, TimeInForce, notional,
 };

@@ -4,7 +4,7 @@
 //! A modification to another price or a larger size moves an order to the back of the queue. So does any
 //! modification of a completely filled order (the next slice of an iceberg).
 
-use crate::ladder::{Ladders, crosses};
+use marketdata::{PriceLevels, crosses};
 use protocol::{OrderId, Side};
 use std::collections::{HashMap, VecDeque};
 
@@ -26,7 +26,7 @@ pub(super) struct RestingOrder {
 /// the same orders with their arrivals, by which every queue is sorted.
 #[derive(Debug, Default)]
 pub(super) struct Queues {
-    levels: Ladders<VecDeque<RestingOrder>>,
+    levels: PriceLevels<VecDeque<RestingOrder>>,
     levels_by_id: HashMap<u64, (Side, u64, u64)>,
     arrivals: u64,
 }

@@ -21,8 +21,8 @@ use super::format::{Action, Event, Order, Print, Row, RowLocation, quantity};
 use super::opening::{OpeningInputs, opening};
 use super::queues::{Queues, RestingOrder};
 use super::shown::DisplayedBook;
-use crate::ladder::crosses;
 use anyhow::{Result, bail};
+use marketdata::crosses;
 use protocol::{AccountId, Event as EngineEvent, OrderId, Price, Side, Stamp, TimeInForce};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 

@@ -4,7 +4,7 @@
 //! book is compared.
 
 use super::format::Order;
-use crate::ladder::Ladders;
+use marketdata::PriceLevels;
 use protocol::Side;
 use std::collections::{BTreeMap, HashMap};
 
@@ -14,7 +14,7 @@ pub(super) type Level = BTreeMap<u64, u64>;
 /// **Invariant:** `levels_by_id` and `levels` have the same orders, none of size 0.
 #[derive(Debug, Default)]
 pub(super) struct DisplayedBook {
-    levels: Ladders<Level>,
+    levels: PriceLevels<Level>,
     levels_by_id: HashMap<u64, (Side, u64)>,
 }
 

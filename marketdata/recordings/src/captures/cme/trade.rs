@@ -9,7 +9,7 @@ use super::super::venue::LimitOrder;
 use super::causes::{Cause, Difference, Fill};
 use super::format::{Print, RowLocation, quantity};
 use super::replay::Replay;
-use crate::ladder::rank;
+use marketdata::rank;
 use protocol::{Event, SCALE, Side, TimeInForce};
 use std::collections::BTreeSet;
 

@@ -13,7 +13,7 @@ use super::format::{OrderChange, Step, price, quantity};
 use super::judge::Outcome;
 use super::queues::{Fit, Queue};
 use super::replay::Replay;
-use crate::ladder::rank;
+use marketdata::rank;
 use protocol::{Event, OrderId, Price, Quantity, Side, TimeInForce};
 use std::collections::BTreeMap;
 

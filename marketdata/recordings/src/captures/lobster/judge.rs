@@ -1,7 +1,7 @@
 //! Comparison of the engine's book with the rows of the book file.
 
 use super::format::{Row, Step, price, quantity};
-use crate::ladder::{Ladders, Rank, rank};
+use marketdata::{PriceLevels, rank};
 use protocol::{Amount, Price, Side};
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ pub(super) struct Rows {
 #[derive(Debug)]
 pub(super) struct BookChecker {
     depth: usize,
-    hidden: BTreeSet<(Side, Rank)>,
+    hidden: BTreeSet<(Side, u64)>,
     /// Whether the previous row had the maximum number of levels. Only then can there be more behind them.
     full: [bool; 2],
     pub(super) rows: Rows,
@@ -51,7 +51,7 @@ impl BookChecker {
         self.note_depth(row);
     }
 
-    pub(super) fn row(&mut self, book: &Ladders<Amount>, step: &Step) -> Outcome {
+    pub(super) fn row(&mut self, book: &PriceLevels<Amount>, step: &Step) -> Outcome {
         let mut outcome = self.compare(book, &step.row);
         self.rows.compared += 1;
         match &outcome {
@@ -82,12 +82,12 @@ impl BookChecker {
     }
 
     /// Counts a row that the engine's book cannot represent.
-    pub(super) fn reject(&mut self, book: &Ladders<Amount>, step: &Step) {
+    pub(super) fn reject(&mut self, book: &PriceLevels<Amount>, step: &Step) {
         self.rows.compared += 1;
         self.mismatch(book, step);
     }
 
-    fn compare(&self, book: &Ladders<Amount>, row: &Row) -> Outcome {
+    fn compare(&self, book: &PriceLevels<Amount>, row: &Row) -> Outcome {
         if !row.is_possible() {
             return Outcome::Mismatch;
         }
@@ -116,7 +116,7 @@ impl BookChecker {
     }
 
     /// The engine's levels that a row can show.
-    fn visible(&self, book: &Ladders<Amount>, side: Side) -> Vec<Level> {
+    fn visible(&self, book: &PriceLevels<Amount>, side: Side) -> Vec<Level> {
         let levels = book.levels(side).map(|(price, quantity)| (price, *quantity));
         let shown = levels.filter(|(price, _)| {
             self.hidden.is_empty() || !self.hidden.contains(&(side, rank(side, *price / TICK)))
@@ -130,7 +130,7 @@ impl BookChecker {
         }
     }
 
-    fn mismatch(&mut self, book: &Ladders<Amount>, step: &Step) {
+    fn mismatch(&mut self, book: &PriceLevels<Amount>, step: &Step) {
         self.rows.mismatched += 1;
         if self.rows.listed.len() >= MISMATCHES_LISTED_MAX {
             return;

@@ -3,7 +3,7 @@
 //! They follow only the messages, never the engine. They determine which order the exchange should have
 //! filled, and which order of the engine represents each order of the exchange.
 
-use crate::ladder::{Ladders, crosses};
+use marketdata::{PriceLevels, crosses};
 use protocol::{OrderId, Side};
 use std::collections::VecDeque;
 
@@ -41,7 +41,7 @@ pub(super) enum Fit {
 
 #[derive(Debug, Default)]
 pub(super) struct KnownQueues {
-    levels: Ladders<Queue>,
+    levels: PriceLevels<Queue>,
 }
 
 impl KnownQueues {

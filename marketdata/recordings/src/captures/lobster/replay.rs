@@ -24,8 +24,8 @@ use super::super::venue::{LimitOrder, Problems, Venue};
 use super::format::{Kind, OrderChange, Row, Step, price, quantity};
 use super::judge::{BookChecker, Outcome};
 use super::queues::{KnownQueues, Queue, RestingOrder};
-use crate::ladder::rank;
 use anyhow::Result;
+use marketdata::rank;
 use protocol::{AccountId, Amount, Event, Side, Stamp, TimeInForce, notional};
 
 /// The queues are compared with the engine's at this interval of rows, and at the end.

@@ -9,7 +9,7 @@ use feed::update::{Change, Detail};
 
 use super::*;
 use crate::captures::listing::split_symbol;
-use crate::ladder::rank;
+use marketdata::rank;
 
 #[derive(Default, Clone)]
 struct Book {
