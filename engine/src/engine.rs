@@ -1,6 +1,7 @@
 //! The engine's entry point: checks each command's envelope, routes the command, ends its response and runs
 //! its consequences (docs/internals/rules.md §1 and §8).
 
+use crate::event_buffer::EventBuffer;
 use crate::fix_connections::{FixConnections, is_logon};
 use crate::futures::state::Futures;
 use crate::gateways::{GatewaySlot, Gateways};
@@ -11,7 +12,6 @@ use crate::order_manager::lists::{OrderList, OrderLists};
 use crate::order_manager::orders::{Orders, Owner};
 use crate::order_manager::risk::{DAY_NS, day_of};
 use crate::queries::{OpenOrder, OrderBook};
-use crate::sink::EventSink;
 use crate::venue::reference_data::Venue;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -162,8 +162,9 @@ impl Engine {
     ///
     /// # Panics
     /// When the sequence has a gap or time runs backwards: the log itself is corrupt.
-    #[inline(always)]
-    pub fn apply(&mut self, input: &Sequenced<'_>, events: &mut impl EventSink) {
+    // Inlined into another crate, it would have that crate's overflow checks, which may be off.
+    #[inline(never)]
+    pub fn apply(&mut self, input: &Sequenced<'_>, events: &mut EventBuffer) {
         assert!(
             input.sequence == self.sequence.next(),
             "gap in the command log after {}",
@@ -185,17 +186,15 @@ impl Engine {
         }
     }
 
-    /// [`Engine::apply`] for callers that collect events in a vector.
-    ///
-    /// `apply` is generic, so each crate that calls it compiles the matching engine again. This method is
-    /// compiled once, here.
-    #[inline(never)]
+    /// [`Engine::apply`] for callers that want the events decoded. They are appended to `events`.
     pub fn apply_to_vec(&mut self, input: &Sequenced<'_>, events: &mut Vec<Event>) {
-        self.apply(input, events);
+        let mut buffer = EventBuffer::default();
+        self.apply(input, &mut buffer);
+        buffer.decode_into(events);
     }
 
     #[inline(never)]
-    fn apply_new(&mut self, at: SequenceAndStamp, new: &NewOrder, out: &mut impl EventSink) {
+    fn apply_new(&mut self, at: SequenceAndStamp, new: &NewOrder, out: &mut EventBuffer) {
         let header = CommandHeader::order::<NewOrder>(&new.envelope, new.request.account);
         self.execute(
             at,
@@ -207,12 +206,7 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn apply_cancel(
-        &mut self,
-        at: SequenceAndStamp,
-        cancel: &CancelOrder,
-        out: &mut impl EventSink,
-    ) {
+    fn apply_cancel(&mut self, at: SequenceAndStamp, cancel: &CancelOrder, out: &mut EventBuffer) {
         let header = CommandHeader::order::<CancelOrder>(&cancel.envelope, cancel.account);
         self.execute(
             at,
@@ -228,7 +222,7 @@ impl Engine {
         &mut self,
         at: SequenceAndStamp,
         replace: &ReplaceOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let header = CommandHeader::order::<ReplaceOrder>(&replace.envelope, AccountId::NONE);
         self.execute(
@@ -245,7 +239,7 @@ impl Engine {
         &mut self,
         at: SequenceAndStamp,
         new: &NewContractOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let header = CommandHeader::order::<NewContractOrder>(&new.envelope, new.request.account);
         self.execute(
@@ -258,7 +252,7 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn apply_other(&mut self, at: SequenceAndStamp, command: &Command, out: &mut impl EventSink) {
+    fn apply_other(&mut self, at: SequenceAndStamp, command: &Command, out: &mut EventBuffer) {
         // Not in `apply`, where a fourth case costs every spot command four instructions.
         if let Command::NewContractOrder(new) = command {
             return self.apply_contract_order(at, new, out);
@@ -276,12 +270,12 @@ impl Engine {
 
     /// Runs the steps that all commands share around the command's own logic.
     #[inline(always)]
-    fn execute<S: EventSink>(
+    fn execute(
         &mut self,
         (sequence, stamp): SequenceAndStamp,
         header: CommandHeader<'_>,
-        out: &mut S,
-        run: impl FnOnce(&mut Engine, &mut S) -> CheckResult,
+        out: &mut EventBuffer,
+        run: impl FnOnce(&mut Engine, &mut EventBuffer) -> CheckResult,
     ) {
         let Some(checked) = self.check_envelope(&header) else { return };
         let Envelope { origin, session, request, .. } = *header.envelope;
@@ -314,9 +308,9 @@ impl Engine {
         }
     }
 
-    /// Runs what the command's trades or the time made due. `before` is the sink's count at the command's start.
+    /// Runs what the command's trades or the time made due. `before` is the buffer's count at the command's start.
     #[inline(never)]
-    pub(crate) fn run_consequences(&mut self, before: u32, out: &mut impl EventSink) {
+    pub(crate) fn run_consequences(&mut self, before: u32, out: &mut EventBuffer) {
         self.collect_due(out);
         if self.has_due_orders() {
             self.run_triggers(before, out);
@@ -331,7 +325,7 @@ impl Engine {
 
     /// Adds a slice of the state to the hash, and periodically emits the hash.
     #[inline(never)]
-    fn hash_state(&mut self, out: &mut impl EventSink) {
+    fn hash_state(&mut self, out: &mut EventBuffer) {
         self.sweep();
         let sequence = self.sequence;
         if sequence.0.is_multiple_of(HASH_INTERVAL) {
@@ -383,7 +377,7 @@ impl Engine {
         Some(Ok(()))
     }
 
-    fn route(&mut self, command: &Command, out: &mut impl EventSink) -> CheckResult {
+    fn route(&mut self, command: &Command, out: &mut EventBuffer) -> CheckResult {
         match command {
             Command::CancelNamedOrder(cancel) => self.cancel_named_order(cancel, out),
             Command::CancelAllOrders(cancel) => self.cancel_all_orders(cancel, out),
@@ -482,7 +476,7 @@ impl Engine {
         self.rules >= rules::RULES_STRICT_FUTURES
     }
 
-    fn skip_order_ids(&mut self, next: OrderId, out: &mut impl EventSink) -> CheckResult {
+    fn skip_order_ids(&mut self, next: OrderId, out: &mut EventBuffer) -> CheckResult {
         require(next.0 <= rules::SKIPPED_ORDER_ID_MAX, RejectReason::InvalidDefinition)?;
         require(next > self.last_order.next(), RejectReason::NoChange)?;
         self.last_order = OrderId(next.0 - 1);
@@ -493,7 +487,7 @@ impl Engine {
     fn admit_gateway(
         &mut self,
         joined: &command::GatewayJoined,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let Origin { node, slot, .. } = joined.envelope.origin;
         self.fix_connections.remove_slot(node, slot);
@@ -514,7 +508,7 @@ impl Engine {
     /// instrument that is not trading are not run and keep their queue position.
     #[cold]
     #[inline(never)]
-    pub(crate) fn run_triggers(&mut self, before: u32, out: &mut impl EventSink) {
+    pub(crate) fn run_triggers(&mut self, before: u32, out: &mut EventBuffer) {
         let mut halted = Vec::new();
         while out.count().wrapping_sub(before) <= EVENTS_PER_COMMAND_MAX {
             let Some(order) = self.triggered.pop_front() else {
@@ -543,7 +537,7 @@ impl Engine {
 
     /// Queues what the last run made due: first the lists whose working order was filled, then for each trade
     /// the orders that it triggers, by id.
-    pub(crate) fn collect_due(&mut self, out: &mut impl EventSink) {
+    pub(crate) fn collect_due(&mut self, out: &mut EventBuffer) {
         for pending in self.filled_lists.drain(..) {
             self.triggered.push_back(pending);
         }
@@ -561,7 +555,7 @@ impl Engine {
     }
 
     #[cold]
-    fn collect_due_by(&mut self, instrument: InstrumentId, price: Price, out: &mut impl EventSink) {
+    fn collect_due_by(&mut self, instrument: InstrumentId, price: Price, out: &mut EventBuffer) {
         let market = self.venue.market_mut(instrument);
         if market.contract.is_some() {
             return self.collect_due_algos(instrument, WorkingType::LastPrice, price, out);

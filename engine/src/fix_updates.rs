@@ -1,8 +1,8 @@
 //! The command that logs a FIX connection on, or updates its session (docs/internals/rules-venue.md §19).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::fix_connections::{FixConnectionState, FixConnections, key_of};
-use crate::sink::EventSink;
 use protocol::fix_session::*;
 use protocol::rules::RULES_FIX;
 use protocol::*;
@@ -11,7 +11,7 @@ impl Engine {
     pub(crate) fn update_fix_session(
         &mut self,
         command: &UpdateFixSession,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         self.change_fix_connection(command)?;
         out.emit(FixSessionUpdated { update: command.update });

@@ -1,6 +1,7 @@
 //! Algo orders: stops, take-profits and trailing stops on contracts (docs/internals/rules-futures.md §25).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::check::{ContractDraft, check_fields, check_minimum_notional, check_numbers};
 use crate::futures::reduce_only::reducible;
 use crate::futures::state::{Algo, AlgoPhase, Holding};
@@ -9,7 +10,6 @@ use crate::matching::order_index::OrderIndex;
 use crate::order_manager::filters::check_price_grid;
 use crate::order_manager::stops::Stops;
 use crate::order_manager::trailing::TrailingStops;
-use crate::sink::EventSink;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::{ClientOrderId, OrderRequest};
@@ -73,7 +73,7 @@ impl Engine {
     pub(crate) fn new_algo_order(
         &mut self,
         new: &AlgoOrderWithOptions,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let request @ AlgoRequest { account, trigger_price, .. } = new.plain.request;
         let current = self.check_algo(new)?;
@@ -207,7 +207,7 @@ impl Engine {
         &mut self,
         algos: Vec<AlgoId>,
         status: AlgoStatus,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         for algo in algos {
             let AlgoRequest { account, instrument, .. } = self.remove_algo(algo).request;
@@ -227,7 +227,7 @@ impl Engine {
     pub(crate) fn cancel_algo_order(
         &mut self,
         cancel: &CancelAlgoOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let (account, name) = (cancel.account, &cancel.client_algo_id);
         self.check_futures_account(account)?;
@@ -248,7 +248,7 @@ impl Engine {
     pub(crate) fn cancel_all_algo_orders(
         &mut self,
         cancel: &CancelAllAlgoOrders,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         self.check_holder(cancel.account, cancel.instrument)?;
         let holding = self.find_holding(cancel.account, cancel.instrument);
@@ -265,7 +265,7 @@ impl Engine {
         &mut self,
         account: AccountId,
         instrument: InstrumentId,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let is_meant = |it: &AlgoRequest| {
             [AccountId::NONE, it.account].contains(&account)
@@ -277,7 +277,7 @@ impl Engine {
 
     /// Expires the algo orders that were to close a position that is gone.
     #[inline(never)]
-    pub(super) fn expire_closing_algos(&mut self, holding: u32, out: &mut impl EventSink) {
+    pub(super) fn expire_closing_algos(&mut self, holding: u32, out: &mut EventBuffer) {
         let holding = self.futures.holding(holding);
         let is_over = |algo: &AlgoId| {
             let request = &self.futures.algos[algo].request;
@@ -298,7 +298,7 @@ impl Engine {
         instrument: InstrumentId,
         watched: WorkingType,
         price: Price,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let (stops, trailing) = self.venue.market_mut(instrument).watchers(watched);
         let (mut due, mut activated) = (Vec::new(), Vec::new());
@@ -325,7 +325,7 @@ impl Engine {
     }
 
     /// Runs the first queued algo order that need not wait. Returns false if there is none.
-    pub(crate) fn run_next_algo(&mut self, out: &mut impl EventSink) -> bool {
+    pub(crate) fn run_next_algo(&mut self, out: &mut EventBuffer) -> bool {
         let may_run = |algo: &&AlgoId| {
             let request = &self.futures.algos[*algo].request;
             let (market, is_protected) =

@@ -1,6 +1,7 @@
 //! Validation of orders on contracts (docs/internals/rules-futures.md §23).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::state::Holding;
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
@@ -9,7 +10,6 @@ use crate::matching::reference::{is_above, is_below, times};
 use crate::order_manager::draft::Draft;
 use crate::order_manager::filters::{check_lots, check_price_grid, has_value};
 use crate::order_manager::orders::Owner;
-use crate::sink::EventSink;
 use protocol::command::{OrderRequest, OrderTerms};
 use protocol::futures::*;
 use protocol::instrument::filter;
@@ -70,7 +70,7 @@ impl From<RejectReason> for Rejection {
 
 impl Rejection {
     /// Emits the figures of the rejection, if it has any.
-    pub(super) fn explain(&self, out: &mut impl EventSink) -> RejectReason {
+    pub(super) fn explain(&self, out: &mut EventBuffer) -> RejectReason {
         self.lacked.iter().for_each(|lacked| out.emit(*lacked));
         self.reason
     }

@@ -1,9 +1,9 @@
 //! The definition of contracts, and access to them (docs/internals/rules-futures.md §20).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::state::{Contract, Holding};
 use crate::order_manager::orders::Owner;
-use crate::sink::EventSink;
 use crate::venue::define::is_valid_definition;
 use alloc::boxed::Box;
 use protocol::event::InstrumentDefined;
@@ -15,7 +15,7 @@ impl Engine {
     pub(crate) fn define_contract(
         &mut self,
         define: &DefineContract,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let DefineContract { definition, contract, .. } = define;
         let insurance = self.check_contract_definition(define)?;

@@ -1,9 +1,9 @@
 //! Wallets: available margin, transfers, and isolated margin (docs/internals/rules-futures.md §22).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::state::Holding;
 use crate::order_manager::ledger::{Entry, Row};
-use crate::sink::EventSink;
 use protocol::futures::*;
 use protocol::*;
 
@@ -54,7 +54,7 @@ impl Engine {
     }
 
     /// Moves an amount from the venue to an account's free balance, or back if it is negative.
-    pub(crate) fn credit(&mut self, row: Row, amount: Amount, out: &mut impl EventSink) {
+    pub(crate) fn credit(&mut self, row: Row, amount: Amount, out: &mut EventBuffer) {
         let Entry { account, asset, .. } = *self.ledger.entry(row);
         let venue = self.ledger.row(AccountId::VENUE, asset);
         self.ledger.adjust(venue, -amount, Amount::ZERO);
@@ -62,11 +62,7 @@ impl Engine {
         self.futures.note_change(account);
     }
 
-    pub(crate) fn move_funds(
-        &mut self,
-        command: &MoveFunds,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn move_funds(&mut self, command: &MoveFunds, out: &mut EventBuffer) -> CheckResult {
         let MoveFunds { account, from, to, amount, .. } = *command;
         self.check_futures_account(account)?;
         let spot_asset =
@@ -89,7 +85,7 @@ impl Engine {
     pub(crate) fn move_margin(
         &mut self,
         command: &MoveMargin,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let MoveMargin { account, instrument, position_side: side, amount, .. } = *command;
         self.check_holder(account, instrument)?;

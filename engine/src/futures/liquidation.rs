@@ -2,6 +2,7 @@
 //! auto-deleveraged position (docs/internals/rules-futures.md §26 and 31).
 
 use crate::engine::{CheckResult, EVENTS_PER_COMMAND_MAX, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::risk::MarginGroup;
 use crate::futures::settle::{Execution, PositionKey};
 use crate::futures::state::Holding;
@@ -9,7 +10,6 @@ use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::Taker;
 use crate::matching::slab::Order;
 use crate::order_manager::orders::Owner;
-use crate::sink::EventSink;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::{ClientOrderId, OrderRequest};
@@ -23,9 +23,9 @@ impl Engine {
     }
 
     /// Liquidates until nobody is left or the command reaches its event limit. Runs the trigger queue after each
-    /// liquidation. `before` is the sink's count at the command's start.
+    /// liquidation. `before` is the buffer's count at the command's start.
     #[inline(never)]
-    pub(crate) fn run_liquidations(&mut self, before: u32, out: &mut impl EventSink) {
+    pub(crate) fn run_liquidations(&mut self, before: u32, out: &mut EventBuffer) {
         while out.count().wrapping_sub(before) <= EVENTS_PER_COMMAND_MAX
             && let Some(group) = self.next_liquidation()
         {
@@ -34,7 +34,7 @@ impl Engine {
         }
     }
 
-    fn liquidate(&mut self, group: &MarginGroup, out: &mut impl EventSink) {
+    fn liquidate(&mut self, group: &MarginGroup, out: &mut EventBuffer) {
         let began: Vec<_> =
             group.positions.iter().map(|key| self.liquidation_of(*key, group)).collect();
         began.iter().for_each(|began| out.emit(*began));
@@ -88,12 +88,7 @@ impl Engine {
     }
 
     /// Closes a position at this price or better, and returns the notional at which it was closed.
-    fn close_position(
-        &mut self,
-        key: PositionKey,
-        price: Price,
-        out: &mut impl EventSink,
-    ) -> Amount {
+    fn close_position(&mut self, key: PositionKey, price: Price, out: &mut EventBuffer) -> Amount {
         let position = |engine: &Engine| engine.futures.holding(key.0).positions[key.1 as usize];
         let before = position(self);
         let index = self.accept_forced_order(key, OrderSource::Liquidation, (price, None), out);
@@ -110,7 +105,7 @@ impl Engine {
     pub(crate) fn deleverage_position(
         &mut self,
         command: &DeleveragePosition,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let DeleveragePosition { account, instrument, position_side, quantity, price, .. } =
             *command;
@@ -136,7 +131,7 @@ impl Engine {
         key: PositionKey,
         source: OrderSource,
         (price, quantity): (Price, Option<Quantity>),
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let size = |engine: &Engine| {
             engine.futures.holding(key.0).positions[key.1 as usize].quantity.abs()
@@ -152,7 +147,7 @@ impl Engine {
         key: PositionKey,
         source: OrderSource,
         (price, quantity): (Price, Option<Quantity>),
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> OrderIndex {
         let holding = self.futures.holding(key.0);
         let Holding { account, instrument, owner, .. } = *holding;
@@ -185,7 +180,7 @@ impl Engine {
     }
 
     /// Fills the rest of a forced order at its limit, against the insurance account.
-    fn take_over(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    fn take_over(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Order { id: order, account, instrument, side, price, remaining: quantity, .. } =
             *self.orders.get(index);
         let market = self.venue.market_mut(instrument);

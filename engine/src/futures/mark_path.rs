@@ -2,7 +2,7 @@
 //! liquidation meets the book where the mark reaches it (docs/internals/rules-futures.md §29).
 
 use crate::engine::Engine;
-use crate::sink::EventSink;
+use crate::event_buffer::EventBuffer;
 use protocol::futures::*;
 use protocol::rules::RULES_RECORDED_VOLUME;
 use protocol::synthetic::SourcePoint;
@@ -84,7 +84,7 @@ impl Engine {
         instrument: InstrumentId,
         mark: Price,
         point: &SourcePoint,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let (contract, time) = (self.contract(instrument), point.stamp.max(self.now));
         let mut prices = ContractPricesSet { mark, ..contract.prices };

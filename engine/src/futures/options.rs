@@ -1,7 +1,7 @@
 //! The options of orders and algo orders: prices from the book, and expiry times (docs/internals/rules-futures.md §31).
 
 use crate::engine::Engine;
-use crate::sink::EventSink;
+use crate::event_buffer::EventBuffer;
 use alloc::vec::Vec;
 use protocol::command::OrderRequest;
 use protocol::futures::*;
@@ -25,14 +25,14 @@ impl Engine {
     }
 
     /// Stores and emits the options, if they change.
-    pub(super) fn set_options(&mut self, set: ContractOptionsSet, out: &mut impl EventSink) {
+    pub(super) fn set_options(&mut self, set: ContractOptionsSet, out: &mut EventBuffer) {
         if set.options != self.futures.options_of(set.order, set.algo) {
             self.futures.store_options(set);
             out.emit(set);
         }
     }
 
-    pub(super) fn expire_dated_orders(&mut self, out: &mut impl EventSink) {
+    pub(super) fn expire_dated_orders(&mut self, out: &mut EventBuffer) {
         while let Some(&due @ (until_s, order, algo)) = self.futures.expiries.first()
             && until_s <= self.now.0 / SECOND_NS
         {

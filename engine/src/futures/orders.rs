@@ -2,6 +2,7 @@
 
 use super::check::check_minimum_notional;
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::check::{CheckedContractOrder, ContractDraft};
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
@@ -9,7 +10,6 @@ use crate::matching::reference::times;
 use crate::matching::slab::Order;
 use crate::order_manager::cancel::OrderKey;
 use crate::order_manager::orders::{Extra, Owner};
-use crate::sink::EventSink;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
 use protocol::event::*;
 use protocol::futures::*;
@@ -22,7 +22,7 @@ impl Engine {
         new: &NewContractOrder,
         options: ContractOptions,
         is_restored: bool,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let (mut request, position_side) = (&new.request, new.position_side);
         let matched;
@@ -47,7 +47,7 @@ impl Engine {
         &mut self,
         draft: &ContractDraft<'_>,
         checked: CheckedContractOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let CheckedContractOrder { owner, client_id_hash, quantity } = checked;
         let owner = owner.unwrap_or_else(|| self.add_contract_owner(Owner::of(draft.request)));
@@ -78,7 +78,7 @@ impl Engine {
         request: &OrderRequest,
         terms: ContractTerms,
         (owner, client_id_hash): (u32, u32),
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> OrderIndex {
         let OrderRequest { account, instrument, kind, .. } = *request;
         self.last_order = self.last_order.next();
@@ -98,7 +98,7 @@ impl Engine {
 
     /// Matches an order, rests or expires what remains, and cuts the account's reduce-only orders.
     #[inline(always)]
-    fn run_contract_order(&mut self, taker: Taker, out: &mut impl EventSink) {
+    fn run_contract_order(&mut self, taker: Taker, out: &mut EventBuffer) {
         let index = taker.index;
         let Order { instrument, owner, side, kind, price, .. } = *self.orders.get(index);
         let is_reached = || self.market(instrument).is_reached_by(side, price);
@@ -124,7 +124,7 @@ impl Engine {
 
     /// A MARKET order is matched as a limit order at the contract's take bound.
     #[inline(never)]
-    fn run_market_order(&mut self, taker: Taker, out: &mut impl EventSink) {
+    fn run_market_order(&mut self, taker: Taker, out: &mut EventBuffer) {
         let Order { instrument, side, .. } = *self.orders.get(taker.index);
         let contract = self.contract(instrument);
         let (mark, bound) = (contract.prices.mark, u64::from(contract.definition().take_bound));
@@ -147,7 +147,7 @@ impl Engine {
 
     /// Returns whether the order is still open.
     #[inline(never)]
-    pub(super) fn match_contract_order(&mut self, taker: Taker, out: &mut impl EventSink) -> bool {
+    pub(super) fn match_contract_order(&mut self, taker: Taker, out: &mut EventBuffer) -> bool {
         let Order { instrument, remaining, .. } = *self.orders.get(taker.index);
         let unfilled = Remaining::Base { remaining };
         match self.market(instrument).synthetic() {
@@ -176,7 +176,7 @@ impl Engine {
 
     /// Called just before a filled or closed order on a contract is removed.
     #[inline]
-    pub(crate) fn release_contract_order(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn release_contract_order(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         self.count_open(index, Quantity::ZERO);
         let ContractTerms { is_reduce_only, algo, .. } = self.contract_terms(index);
         let Order { id: order, account, instrument, owner, .. } = *self.orders.get(index);
@@ -195,7 +195,7 @@ impl Engine {
     pub(crate) fn modify_contract_order(
         &mut self,
         command: &ModificationWithOptions,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let ModificationWithOptions { plain: ref modify, price_match, modify_id, .. } = *command;
         let ModifyContractOrder { account, instrument, order, side, price, quantity, .. } = *modify;
@@ -260,7 +260,7 @@ impl Engine {
         &mut self,
         holding: u32,
         (status, reason): (OrderStatus, CloseReason),
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         for index in self.orders.of_owner(self.futures.holding(holding).owner) {
             if !self.is_mirrored(index) {
@@ -272,7 +272,7 @@ impl Engine {
     pub(crate) fn set_countdown(
         &mut self,
         set: &SetCountdown,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let SetCountdown { account, instrument, duration_ms, .. } = *set;
         self.check_holder(account, instrument)?;
@@ -300,7 +300,7 @@ impl Engine {
     }
 
     /// Cancels the orders whose countdown has ended.
-    pub(super) fn end_countdowns(&mut self, out: &mut impl EventSink) {
+    pub(super) fn end_countdowns(&mut self, out: &mut EventBuffer) {
         while let Some(&(until, account, instrument)) = self.futures.countdowns.first()
             && until <= self.now
         {

@@ -1,7 +1,7 @@
 //! Mark price, index price and funding (docs/internals/rules-futures.md §27).
 
 use crate::engine::{CheckResult, Engine, require};
-use crate::sink::EventSink;
+use crate::event_buffer::EventBuffer;
 use protocol::futures::*;
 use protocol::*;
 
@@ -9,7 +9,7 @@ impl Engine {
     pub(crate) fn set_contract_prices(
         &mut self,
         set: &SetContractPrices,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let SetContractPrices { instrument, mode, index, mark, next_funding, .. } = *set;
         self.check_contract(instrument)?;
@@ -58,7 +58,7 @@ impl Engine {
         &mut self,
         prices: ContractPricesSet,
         time: Stamp,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let contract = self.venue.market_mut(prices.instrument).contract_mut();
         if prices == contract.prices {
@@ -75,7 +75,7 @@ impl Engine {
     pub(crate) fn settle_funding(
         &mut self,
         settle: &SettleFunding,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let SettleFunding { instrument, mut time, mut rate, mut mark, .. } = *settle;
         let contract = self.check_contract(instrument)?;
@@ -97,7 +97,7 @@ impl Engine {
         Ok(())
     }
 
-    fn pay_funding(&mut self, funding: FundingSettled, out: &mut impl EventSink) {
+    fn pay_funding(&mut self, funding: FundingSettled, out: &mut EventBuffer) {
         out.emit(funding);
         for key in self.positions_on(funding.instrument) {
             let holding = self.futures.holding_mut(key.0);
@@ -119,7 +119,7 @@ impl Engine {
 
     /// Applies the effects of a tick: countdowns, and the prices and funding of contracts that are no mirrors.
     /// `before` is the time of the previous tick.
-    pub(crate) fn pass_futures_time(&mut self, before: Stamp, out: &mut impl EventSink) {
+    pub(crate) fn pass_futures_time(&mut self, before: Stamp, out: &mut EventBuffer) {
         self.end_countdowns(out);
         self.expire_dated_orders(out);
         let is_new_second = before.0 / SECOND_NS != self.now.0 / SECOND_NS;

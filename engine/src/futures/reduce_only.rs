@@ -2,12 +2,12 @@
 //! before it (docs/internals/rules-futures.md §24).
 
 use crate::engine::{Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::check::ContractDraft;
 use crate::futures::state::Holding;
 use crate::matching::book::crosses;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Order;
-use crate::sink::EventSink;
 use alloc::vec::Vec;
 use protocol::command::OrderRequest;
 use protocol::futures::*;
@@ -136,7 +136,7 @@ impl Engine {
     }
 
     #[inline(never)]
-    pub(super) fn cut_reduce_only_orders(&mut self, holding: u32, out: &mut impl EventSink) {
+    pub(super) fn cut_reduce_only_orders(&mut self, holding: u32, out: &mut EventBuffer) {
         for (index, cut) in self.needed_cuts(self.futures.holding(holding)) {
             out.emit(cut);
             if cut.quantity.is_zero() {

@@ -2,19 +2,15 @@
 //! (docs/internals/rules-futures.md §28).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::settle::PositionKey;
 use crate::futures::state::Holding;
-use crate::sink::EventSink;
 use alloc::vec::Vec;
 use protocol::futures::*;
 use protocol::*;
 
 impl Engine {
-    pub(crate) fn set_leverage(
-        &mut self,
-        set: &SetLeverage,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn set_leverage(&mut self, set: &SetLeverage, out: &mut EventBuffer) -> CheckResult {
         let SetLeverage { account, instrument, leverage, .. } = *set;
         let definition = self.check_holder(account, instrument)?.definition();
         require(!self.futures.account(account).is_house, RejectReason::HouseAccount)?;
@@ -55,7 +51,7 @@ impl Engine {
     pub(crate) fn set_margin_type(
         &mut self,
         set: &SetMarginType,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let SetMarginType { account, instrument, margin_type, .. } = *set;
         let contract = self.check_holder(account, instrument)?;
@@ -73,7 +69,7 @@ impl Engine {
         Ok(())
     }
 
-    fn apply_settings(&mut self, settings: PositionSettingsSet, out: &mut impl EventSink) {
+    fn apply_settings(&mut self, settings: PositionSettingsSet, out: &mut EventBuffer) {
         let holding = self.ensure_holding(settings.account, settings.instrument);
         let holding = self.futures.holding_mut(holding);
         (holding.leverage, holding.margin_type) = (settings.leverage, settings.margin_type);
@@ -83,7 +79,7 @@ impl Engine {
     pub(crate) fn set_position_mode(
         &mut self,
         set: &SetPositionMode,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let SetPositionMode { account, is_hedged, .. } = *set;
         self.check_futures_account(account)?;
@@ -97,11 +93,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn set_position(
-        &mut self,
-        set: &SetPosition,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn set_position(&mut self, set: &SetPosition, out: &mut EventBuffer) -> CheckResult {
         let SetPosition { account, instrument, position_side: side, quantity, cost, .. } = *set;
         let (settings, wallet) = self.check_set_position(set)?;
         if set.leverage != 0 || set.has_margin_type {
@@ -121,7 +113,7 @@ impl Engine {
     pub(crate) fn restore_position(
         &mut self,
         restore: &RestorePosition,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let RestorePosition { account, instrument, position_side: side, position, debt, .. } =
             *restore;
@@ -149,7 +141,7 @@ impl Engine {
         key: PositionKey,
         position: Position,
         payment: Amount,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let holding = self.futures.holding_mut(key.0);
         let Holding { account, instrument, wallet, .. } = *holding;
@@ -251,7 +243,7 @@ impl Engine {
         instrument: InstrumentId,
         quantity: Amount,
         cost: Amount,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         if quantity.is_zero() && cost.is_zero() {
             return;
@@ -297,7 +289,7 @@ impl Engine {
     pub(crate) fn close_delisted_positions(
         &mut self,
         instrument: InstrumentId,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let price = self.contract(instrument).prices.mark;
         for key in self.positions_on(instrument) {

@@ -2,11 +2,11 @@
 //! (docs/internals/rules-futures.md §21).
 
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::futures::state::Holding;
 use crate::matching::matcher::Match;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Order;
-use crate::sink::EventSink;
 use protocol::event::*;
 use protocol::futures::*;
 use protocol::*;
@@ -34,7 +34,7 @@ impl Engine {
         matched: Match,
         (quantity, quote): (Quantity, Amount),
         same_price: bool,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> bool {
         let (taker, Match { maker, instrument, price, .. }) = (matched.taker.index, matched);
         let Trade { trade, taker_side, .. } =
@@ -72,7 +72,7 @@ impl Engine {
         &mut self,
         index: OrderIndex,
         execution: &Execution,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let Execution { trade, price, quantity, quote, is_maker, is_own } = *execution;
         let Order { id: order, account, instrument, owner, side, remaining, .. } =
@@ -118,7 +118,7 @@ impl Engine {
         key: PositionKey,
         fill: &PositionFill,
         cause: PositionCause,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> Amount {
         let holding = self.futures.holding_mut(key.0);
         let contract = self.venue.market_mut(holding.instrument).contract_mut();
@@ -143,7 +143,7 @@ impl Engine {
         key: PositionKey,
         cause: PositionCause,
         [realised, payment, locked]: [Amount; 3],
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let Holding { instrument, wallet, .. } = *self.futures.holding(key.0);
         let (market, total) = (self.venue.market_mut(instrument), realised + payment);
@@ -161,7 +161,7 @@ impl Engine {
         (holding, position_side): PositionKey,
         cause: PositionCause,
         [realised, payment]: [Amount; 2],
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let holding = self.futures.holding(holding);
         let (account, instrument) = (holding.account, holding.instrument);
@@ -184,7 +184,7 @@ impl Engine {
         &mut self,
         key: PositionKey,
         deficit: Amount,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let holding = self.futures.holding(key.0);
         let has_algos = !holding.algos.is_empty();
@@ -197,7 +197,7 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn cover_loss(&mut self, key: PositionKey, deficit: Amount, out: &mut impl EventSink) {
+    fn cover_loss(&mut self, key: PositionKey, deficit: Amount, out: &mut EventBuffer) {
         let Holding { account, wallet, .. } = *self.futures.holding(key.0);
         let cover = match self.may_owe(account, wallet) {
             true => deficit,
@@ -211,7 +211,7 @@ impl Engine {
         &mut self,
         key: PositionKey,
         amount: Amount,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         if amount.is_zero() {
             return;

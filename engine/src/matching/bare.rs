@@ -1,11 +1,11 @@
 //! A standalone order book: the engine's book and queues without accounts, filters or client order ids.
 
+use crate::event_buffer::EventBuffer;
 use crate::matching::book::{Book, crosses};
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase, Slab};
 use crate::order_manager::ledger::Row;
 use crate::order_manager::table::NONE;
-use crate::sink::EventSink;
 use protocol::event::{BookChanged, Trade};
 use protocol::*;
 
@@ -71,7 +71,7 @@ impl BareBook {
 
     /// Applies one operation: a [`Trade`] for each trade, a [`BookChanged`] for each change of a level.
     #[inline]
-    pub fn apply(&mut self, operation: &Operation, out: &mut impl EventSink) {
+    pub fn apply(&mut self, operation: &Operation, out: &mut EventBuffer) {
         match operation.kind {
             OperationKind::Limit => self.limit(operation, true, out),
             OperationKind::ImmediateOrCancel => self.limit(operation, false, out),
@@ -89,7 +89,7 @@ impl BareBook {
     }
 
     #[inline]
-    fn take_out(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    fn take_out(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let side = self.slab.get(index).side;
         let shown = self.slab.get(index).remaining;
         let level = self.book.remove(&mut self.slab, index, shown);
@@ -98,7 +98,7 @@ impl BareBook {
     }
 
     #[inline]
-    fn replace(&mut self, index: OrderIndex, operation: &Operation, out: &mut impl EventSink) {
+    fn replace(&mut self, index: OrderIndex, operation: &Operation, out: &mut EventBuffer) {
         let side = self.slab.get(index).side;
         let shown = self.slab.get(index).remaining;
         let level = self.book.remove(&mut self.slab, index, shown);
@@ -122,7 +122,7 @@ impl BareBook {
     }
 
     #[inline]
-    fn rest(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    fn rest(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let shown = self.slab.get(index).remaining;
         let level = self.book.insert(&mut self.slab, index, shown);
         debug_assert!(!self.book.is_crossed(), "the book is crossed");
@@ -130,12 +130,7 @@ impl BareBook {
     }
 
     #[inline]
-    fn changed(
-        &mut self,
-        side: Side,
-        level: crate::matching::book::Level,
-        out: &mut impl EventSink,
-    ) {
+    fn changed(&mut self, side: Side, level: crate::matching::book::Level, out: &mut EventBuffer) {
         self.update = self.update.next();
         out.emit(BookChanged {
             instrument: INSTRUMENT,
@@ -148,7 +143,7 @@ impl BareBook {
     }
 
     #[inline]
-    fn limit(&mut self, operation: &Operation, rests: bool, out: &mut impl EventSink) {
+    fn limit(&mut self, operation: &Operation, rests: bool, out: &mut EventBuffer) {
         let remaining = match self.crosses(operation.side, operation.price) {
             true => self.match_order(operation, out),
             false => operation.quantity,
@@ -177,7 +172,7 @@ impl BareBook {
     }
 
     /// Trades while the order crosses the book. Returns the remaining quantity.
-    fn match_order(&mut self, operation: &Operation, out: &mut impl EventSink) -> Quantity {
+    fn match_order(&mut self, operation: &Operation, out: &mut EventBuffer) -> Quantity {
         let Operation { side, price, mut quantity, .. } = *operation;
         let mut previous = None;
         while let Some(maker) = self.book.front(side.opposite()) {
@@ -198,7 +193,7 @@ impl BareBook {
         wanted: Quantity,
         maker: OrderIndex,
         same_price: bool,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> Quantity {
         let Order { id: maker_order, price, remaining, .. } = *self.slab.get(maker);
         let quantity = wanted.min(remaining);

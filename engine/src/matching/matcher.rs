@@ -1,6 +1,7 @@
 //! The matching loop: trades an incoming order against the opposite side of the book (docs/internals/rules.md §5).
 
 use crate::engine::{Engine, RULES_VALUE};
+use crate::event_buffer::EventBuffer;
 use crate::matching::book::crosses;
 use crate::matching::discount::Unsettled;
 use crate::matching::order_index::OrderIndex;
@@ -10,7 +11,6 @@ use crate::matching::settle::Party;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::contingency::ListFill;
 use crate::order_manager::table::NONE;
-use crate::sink::EventSink;
 use protocol::event::*;
 use protocol::*;
 
@@ -30,7 +30,7 @@ impl Engine {
         &mut self,
         taker: Taker,
         mut unfilled: Remaining,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> bool {
         let Order { instrument, account, side, .. } = *self.orders.get(taker.index);
         let market = self.venue.market_mut(instrument);
@@ -85,7 +85,7 @@ impl Engine {
         taker: Taker,
         maker: OrderIndex,
         quantity: Quantity,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> bool {
         if quantity == self.orders.shown(maker) {
             self.expire(maker, CloseReason::Exchange, out);
@@ -102,13 +102,7 @@ impl Engine {
 
     /// Stops matching. A price outside the range expires the order; one outside the band interrupts trading.
     #[cold]
-    fn stop_at(
-        &mut self,
-        taker: Taker,
-        price: Price,
-        breach: LimitBreach,
-        out: &mut impl EventSink,
-    ) {
+    fn stop_at(&mut self, taker: Taker, price: Price, breach: LimitBreach, out: &mut EventBuffer) {
         let Order { instrument, kind, .. } = *self.orders.get(taker.index);
         match breach {
             LimitBreach::PriceRange => self.expire(taker.index, CloseReason::PriceRange, out),
@@ -135,7 +129,7 @@ impl Engine {
         (quantity, quote): (Quantity, Amount),
         unfilled: &mut Remaining,
         same_price: bool,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> bool {
         let Match { taker: Taker { index: taker, .. }, maker, instrument, price } = matched;
         if self.orders.get(maker).extra != NONE
@@ -205,7 +199,7 @@ impl Engine {
         quantity: Quantity,
         quote: Amount,
         same_price: bool,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> Trade {
         let Match { taker, maker, instrument, price } = matched;
         let (taker, maker) = (self.orders.get(taker.index), self.orders.get(maker));
@@ -238,7 +232,7 @@ impl Engine {
         parties: [Party; 2],
         filled: [bool; 2],
         quantity: Quantity,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let (maker, taker) = (self.orders.get(parties[0].index), self.orders.get(parties[1].index));
         if maker.extra == NONE && taker.extra == NONE {
@@ -261,7 +255,7 @@ impl Engine {
         seller: OrderIndex,
         price: Price,
         quantity: Quantity,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let is_younger = self.orders.get(buyer).id > self.orders.get(seller).id;
         let (taker, maker) = if is_younger { (buyer, seller) } else { (seller, buyer) };

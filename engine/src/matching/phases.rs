@@ -2,6 +2,7 @@
 //! interruptions and calendars (docs/internals/rules.md §11).
 
 use crate::engine::{CheckResult, Engine};
+use crate::event_buffer::EventBuffer;
 use crate::matching::auction::{Clearing, Interest};
 use crate::matching::book::Level;
 use crate::matching::calendar::status_due;
@@ -10,7 +11,6 @@ use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Phase;
 use crate::order_manager::orders::Orders;
-use crate::sink::EventSink;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -55,7 +55,7 @@ impl Market {
 
     /// Emits the change of a level. During an auction it only marks the published depth as stale.
     #[inline(always)]
-    pub(crate) fn emit_level(&mut self, side: Side, level: Level, out: &mut impl EventSink) {
+    pub(crate) fn emit_level(&mut self, side: Side, level: Level, out: &mut EventBuffer) {
         match &mut self.collection {
             None => out.emit(self.book_changed(side, level)),
             Some(collection) => collection.is_stale = true,
@@ -151,7 +151,7 @@ impl Market {
         side: Side,
         published: &BTreeMap<Price, PublishedLevel>,
         now: &BTreeMap<Price, PublishedLevel>,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let mut prices: Vec<Price> = published.keys().chain(now.keys()).copied().collect();
         prices.sort_unstable();
@@ -172,7 +172,7 @@ impl Engine {
     pub(crate) fn set_instrument_status(
         &mut self,
         set: &SetInstrumentStatus,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let named = self.venue.instrument_named(&set.symbol);
         let instrument = named.ok_or(RejectReason::UnknownInstrument)?;
@@ -193,7 +193,7 @@ impl Engine {
         &mut self,
         instrument: InstrumentId,
         status: InstrumentStatus,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let market = self.venue.market_mut(instrument);
         market.set_status(status);
@@ -215,7 +215,7 @@ impl Engine {
         instrument: InstrumentId,
         price: Price,
         reference: Price,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let now = self.now;
         let market = self.venue.market_mut(instrument);
@@ -231,7 +231,7 @@ impl Engine {
 
     /// Applies the effects of stored time: delistings, calendars, the end of volatility auctions and indicative
     /// prices.
-    pub(crate) fn pass_time(&mut self, out: &mut impl EventSink) {
+    pub(crate) fn pass_time(&mut self, out: &mut EventBuffer) {
         let before = core::mem::replace(&mut self.last_tick, self.now);
         assert!(before <= self.now, "the tick before was at {before}, after {}", self.now);
         for instrument in self.venue.timed() {
@@ -261,7 +261,7 @@ impl Engine {
     }
 
     /// Publishes the auction's indicative result and levels, if they have changed.
-    fn refresh(&mut self, instrument: InstrumentId, out: &mut impl EventSink) {
+    fn refresh(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
         let orders = &self.orders;
         let market = self.venue.market_mut(instrument);
         let Some(mut collection) = market.collection.take_if(|collection| collection.is_stale)
@@ -294,7 +294,7 @@ impl Engine {
     }
 
     /// Executes the collected orders at one price. Continuous trading or the close follows.
-    fn uncross(&mut self, instrument: InstrumentId, out: &mut impl EventSink) {
+    fn uncross(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
         let market = self.venue.market_mut(instrument);
         let clearing = market.interest(&self.orders).clearing();
         let price = clearing.map_or(Price::ZERO, |at| at.price);
@@ -324,12 +324,7 @@ impl Engine {
     }
 
     /// Matches buyers with sellers, market orders first, until the quantity is executed.
-    fn execute_at(
-        &mut self,
-        instrument: InstrumentId,
-        clearing: Clearing,
-        out: &mut impl EventSink,
-    ) {
+    fn execute_at(&mut self, instrument: InstrumentId, clearing: Clearing, out: &mut EventBuffer) {
         let mut left = clearing.quantity();
         let mut buyers = self.by_priority(instrument, Side::Buy, clearing.price, left).into_iter();
         let mut sellers =

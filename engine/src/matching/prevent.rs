@@ -1,13 +1,13 @@
 //! Self-trade prevention between orders of one account or trade group (docs/internals/rules.md §6).
 
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::matching::book::Level;
 use crate::matching::matcher::Match;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
 use crate::matching::settle::Party;
 use crate::matching::slab::Order;
-use crate::sink::EventSink;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;
@@ -44,7 +44,7 @@ impl Engine {
         &mut self,
         meeting: Match,
         unfilled: &mut Remaining,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> bool {
         let Match { taker: Taker { index: taker, stp_mode, .. }, maker, instrument, price } =
             meeting;
@@ -93,7 +93,7 @@ impl Engine {
         !is_over
     }
 
-    fn prevent_maker(&mut self, maker: OrderIndex, prevented: Quantity, out: &mut impl EventSink) {
+    fn prevent_maker(&mut self, maker: OrderIndex, prevented: Quantity, out: &mut EventBuffer) {
         let held = self.orders.held(maker);
         let level = self.prevent_resting(maker, prevented);
         self.finish_prevented_maker(maker, held, level, out);
@@ -118,7 +118,7 @@ impl Engine {
         maker: OrderIndex,
         held: Amount,
         level: Level,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let Order { instrument, side, remaining, .. } = *self.orders.get(maker);
         if remaining.is_zero() {
@@ -132,7 +132,7 @@ impl Engine {
     }
 
     /// TRANSFER mode: settles the prevented quantity between the accounts anyway, without commission.
-    fn transfer_prevented(&mut self, meeting: Match, quantity: Quantity, out: &mut impl EventSink) {
+    fn transfer_prevented(&mut self, meeting: Match, quantity: Quantity, out: &mut EventBuffer) {
         let Match { taker: Taker { index: taker, .. }, maker, price, .. } = meeting;
         let parties = [maker, taker].map(|index| {
             let held = self.orders.held(index);
@@ -148,7 +148,7 @@ impl Engine {
         self.finish_prevented_maker(maker, held, level, out);
     }
 
-    fn close_prevented(&mut self, index: OrderIndex, held: Amount, out: &mut impl EventSink) {
+    fn close_prevented(&mut self, index: OrderIndex, held: Amount, out: &mut EventBuffer) {
         let (status, reason) = (OrderStatus::ExpiredInMatch, CloseReason::SelfTrade);
         self.close(index, held, status, reason, ClientOrderId::EMPTY, out);
     }
@@ -159,7 +159,7 @@ impl Engine {
         mode: StpMode,
         maker_prevented: Quantity,
         taker_prevented: Quantity,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let Match { taker: Taker { index: taker, .. }, maker, instrument, price } = meeting;
         let total = |index, more: Quantity| Quantity(self.orders.cold(index).prevented.0 + more.0);

@@ -1,12 +1,12 @@
 //! Settlement of trades: fills, commissions and balance changes (docs/internals/rules.md §5).
 
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::matching::discount::{Commission, Unsettled};
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Order;
 use crate::order_manager::ledger::{Leg, Payment, Row};
 use crate::order_manager::table::NONE;
-use crate::sink::EventSink;
 use protocol::event::*;
 use protocol::*;
 
@@ -28,7 +28,7 @@ impl Engine {
         is_maker: bool,
         filled: bool,
         unsettled: Unsettled<'_>,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> Commission {
         let trade = unsettled.trade;
         let Order { id: order, account, instrument, side, .. } = *self.orders.get(index);
@@ -131,7 +131,7 @@ impl Engine {
         &self,
         maker: OrderIndex,
         taker: OrderIndex,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let owner = |index| self.orders.get(index).owner;
         let (maker, taker) = (self.orders.owned(owner(maker)), self.orders.owned(owner(taker)));
@@ -149,7 +149,7 @@ impl Engine {
         &self,
         instrument: InstrumentId,
         [maker, taker]: [Option<Row>; 2],
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         for row in [maker, taker.filter(|_| taker != maker)].into_iter().flatten() {
             let market = self.venue.market(instrument).expect("the trade's instrument exists");

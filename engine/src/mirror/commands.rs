@@ -1,11 +1,11 @@
 //! The commands that set, update and suspend (withdraw) a mirror (docs/concepts/fills.md).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Order;
 use crate::mirror::mirrored::{MirroredMarket, SourceEntry, SourceKey, is_possible};
 use crate::order_manager::orders::Owner;
-use crate::sink::EventSink;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use protocol::futures::{ContractTerms, OrderSource};
@@ -18,14 +18,14 @@ pub(super) const MIRRORED_TERMS: ContractTerms =
     ContractTerms { source: OrderSource::Mirror, ..ContractTerms::PLAIN };
 
 /// Applies mirror operations to one instrument of the engine.
-pub(super) struct MirrorUpdater<'a, S> {
+pub(super) struct MirrorUpdater<'a> {
     pub(super) engine: &'a mut Engine,
     pub(super) instrument: InstrumentId,
-    pub(super) out: &'a mut S,
+    pub(super) out: &'a mut EventBuffer,
 }
 
 impl Engine {
-    pub(crate) fn set_mirror(&mut self, set: &SetMirror, out: &mut impl EventSink) -> CheckResult {
+    pub(crate) fn set_mirror(&mut self, set: &SetMirror, out: &mut EventBuffer) -> CheckResult {
         let named = self.venue.instrument_named(&set.symbol);
         let (instrument, policy) = (named.ok_or(RejectReason::UnknownInstrument)?, set.policy);
         require(policy.is_valid(), RejectReason::InvalidDefinition)?;
@@ -58,7 +58,7 @@ impl Engine {
     pub(crate) fn withdraw_mirror(
         &mut self,
         withdraw: &WithdrawMirror,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let named = self.venue.instrument_named(&withdraw.symbol);
         let instrument = named.ok_or(RejectReason::UnknownInstrument)?;
@@ -67,7 +67,7 @@ impl Engine {
     }
 
     /// Suspends all mirrors, because another node is going to update them.
-    pub(crate) fn withdraw_all_mirrors(&mut self, out: &mut impl EventSink) {
+    pub(crate) fn withdraw_all_mirrors(&mut self, out: &mut EventBuffer) {
         let reason = WithdrawalReason::new("the cluster has a new leader").expect("it fits");
         for instrument in self.venue.mirrored.iter().copied().collect::<Vec<_>>() {
             MirrorUpdater { engine: self, instrument, out }.withdraw(reason, false);
@@ -77,7 +77,7 @@ impl Engine {
     pub(crate) fn update_mirror(
         &mut self,
         part: &UpdateMirror,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let mut mirroring = self.mirror_updater(part.instrument, out)?;
         let mirror = mirroring.mirror_mut();
@@ -99,7 +99,7 @@ impl Engine {
     }
 
     /// Restores the mirrored quantity whose market impact has expired.
-    pub(crate) fn advance_mirror_time(&mut self, out: &mut impl EventSink) {
+    pub(crate) fn advance_mirror_time(&mut self, out: &mut EventBuffer) {
         for instrument in self.venue.mirrored.iter().copied().collect::<Vec<_>>() {
             let mut mirroring = MirrorUpdater { engine: self, instrument, out };
             mirroring.restore_expired_impact(false);
@@ -119,7 +119,7 @@ impl Engine {
         &mut self,
         (from, by): (OrderIndex, OrderIndex),
         quantity: Quantity,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         if self.is_mirrored(from) && !self.is_mirrored(by) {
             let (instrument, now) = (self.orders.get(from).instrument, self.now);
@@ -141,17 +141,17 @@ impl Engine {
             && self.orders.extra(index).is_none_or(|it| it.contract == Some(MIRRORED_TERMS))
     }
 
-    pub(super) fn mirror_updater<'a, S>(
+    pub(super) fn mirror_updater<'a>(
         &'a mut self,
         instrument: InstrumentId,
-        out: &'a mut S,
-    ) -> Result<MirrorUpdater<'a, S>, RejectReason> {
+        out: &'a mut EventBuffer,
+    ) -> Result<MirrorUpdater<'a>, RejectReason> {
         require(self.venue.mirrored.contains(&instrument), RejectReason::UnknownInstrument)?;
         Ok(MirrorUpdater { engine: self, instrument, out })
     }
 }
 
-impl<S: EventSink> MirrorUpdater<'_, S> {
+impl MirrorUpdater<'_> {
     pub(super) fn market(&self) -> &crate::matching::market::Market {
         self.engine.venue.market(self.instrument).expect("a mirror is an instrument")
     }

@@ -5,13 +5,12 @@ use crate::matching::book::crosses;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Order;
 use crate::mirror::mirrored::SourceKey;
-use crate::sink::EventSink;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use protocol::mirror::*;
 use protocol::*;
 
-impl<S: EventSink> MirrorUpdater<'_, S> {
+impl MirrorUpdater<'_> {
     pub(super) fn update(&mut self, scope: UpdateScope, changes: &[SourceChange]) {
         self.remove_synthetic_book();
         let comes_back = !core::mem::replace(&mut self.mirror_mut().is_trusted, true);

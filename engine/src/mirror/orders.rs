@@ -6,7 +6,6 @@ use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase, cost};
 use crate::mirror::mirrored::SourceKey;
 use crate::order_manager::orders::Extra;
-use crate::sink::EventSink;
 use alloc::format;
 use alloc::vec::Vec;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
@@ -17,7 +16,7 @@ fn client_order_id_for(kind: &str, id: u64) -> ClientOrderId {
     ClientOrderId::new(&format!("{kind}-{id}")).expect("a word and 20 digits fit")
 }
 
-impl<S: EventSink> MirrorUpdater<'_, S> {
+impl MirrorUpdater<'_> {
     /// Returns an order's source key. The source's order id is stored as the strategy id.
     pub(super) fn key_of(&self, index: OrderIndex) -> SourceKey {
         let Order { side, price, .. } = *self.engine.orders.get(index);

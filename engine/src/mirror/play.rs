@@ -4,8 +4,8 @@
 use super::commands::MirrorUpdater;
 use super::mirrored::{SourceEntry, SyntheticState};
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::futures::mark_path::MarkPath;
-use crate::sink::EventSink;
 use protocol::mirror::{CrossingPolicy, ImpactPolicy};
 use protocol::rules::{RULES_RECORDED_VOLUME, RULES_SYNTHETIC_BOOK};
 use protocol::synthetic::*;
@@ -17,8 +17,8 @@ const AHEAD_MAX_NS: u64 = 3_660 * crate::order_manager::risk::DAY_NS;
 const TRADE_ID_MAX: u64 = 1 << 62;
 
 /// Plays the points of one command.
-struct PointPlayer<'a, S> {
-    mirror: MirrorUpdater<'a, S>,
+struct PointPlayer<'a> {
+    mirror: MirrorUpdater<'a>,
     /// The trades that are not emitted yet, and their number.
     pending: (SourceTraded, usize),
     /// More trades of the same time follow. No order can come between them, so triggered orders wait.
@@ -26,11 +26,7 @@ struct PointPlayer<'a, S> {
 }
 
 impl Engine {
-    pub(crate) fn play_trades(
-        &mut self,
-        play: &PlayTrades,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn play_trades(&mut self, play: &PlayTrades, out: &mut EventBuffer) -> CheckResult {
         require(self.rules >= RULES_SYNTHETIC_BOOK, RejectReason::UnknownRules)?;
         let latest = self.now.0.saturating_add(AHEAD_MAX_NS);
         let is_valid = |it: &SourcePoint| {
@@ -63,7 +59,7 @@ impl Engine {
     pub(crate) fn skip_trade_ids(
         &mut self,
         skip: &SkipTradeIds,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         require(self.rules >= RULES_SYNTHETIC_BOOK, RejectReason::UnknownRules)?;
         let SkipTradeIds { instrument, count, .. } = *skip;
@@ -78,7 +74,7 @@ impl Engine {
     }
 }
 
-impl<S: EventSink> MirrorUpdater<'_, S> {
+impl MirrorUpdater<'_> {
     /// Makes the book synthetic if it is not yet, and trusts the source.
     fn begin_playing(&mut self, shape: BookShape, first: &SourcePoint) {
         if self.mirror().synthetic.is_none() {
@@ -104,7 +100,7 @@ impl<S: EventSink> MirrorUpdater<'_, S> {
     }
 }
 
-impl<S: EventSink> PointPlayer<'_, S> {
+impl PointPlayer<'_> {
     fn play(&mut self, point: &SourcePoint) {
         if self.mirror.engine.rules >= RULES_RECORDED_VOLUME && point.sets_volume() {
             self.mirror.mirror_mut().fillable = Some(point.quantity);

@@ -6,13 +6,13 @@
 use super::commands::MirrorUpdater;
 use super::mirrored::{SourceKey, SyntheticState};
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::matching::book::{Level, crosses};
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker, reaches};
 use crate::matching::slab::Order;
 use crate::order_manager::filters::has_value;
-use crate::sink::EventSink;
 use alloc::vec::Vec;
 use protocol::synthetic::*;
 use protocol::*;
@@ -94,7 +94,7 @@ impl Engine {
         &mut self,
         taker: Taker,
         unfilled: Remaining,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> bool {
         let instrument = self.orders.get(taker.index).instrument;
         let mut makers = Vec::new();
@@ -116,7 +116,7 @@ impl Engine {
     }
 }
 
-impl<S: EventSink> MirrorUpdater<'_, S> {
+impl MirrorUpdater<'_> {
     pub(super) fn synthetic_mut(&mut self) -> &mut SyntheticState {
         self.mirror_mut().synthetic.as_mut().expect("the book is synthetic")
     }

@@ -8,11 +8,10 @@ use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
 use crate::matching::slab::Order;
 use crate::mirror::mirrored::SourceKey;
-use crate::sink::EventSink;
 use protocol::mirror::CrossingPolicy;
 use protocol::*;
 
-impl<S: EventSink> MirrorUpdater<'_, S> {
+impl MirrorUpdater<'_> {
     pub(super) fn repeat_trade(&mut self, key: SourceKey, quantity: Quantity) {
         if !self.may_trade() {
             return;

@@ -1,10 +1,10 @@
 //! Cancels: of one order by its ids, or of all orders of an account or instrument (docs/internals/rules.md §7).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, cost};
 use crate::order_manager::orders::Owner;
-use crate::sink::EventSink;
 use alloc::vec::Vec;
 use core::hint::cold_path;
 use protocol::command::*;
@@ -24,7 +24,7 @@ impl Engine {
     pub(crate) fn cancel_order(
         &mut self,
         cancel: &CancelOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let CancelOrder { account, instrument, order, restrictions, .. } = *cancel;
         let index = self.find_by_id(account, instrument, order)?;
@@ -34,7 +34,7 @@ impl Engine {
     pub(crate) fn cancel_named_order(
         &mut self,
         cancel: &CancelNamedOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let key = OrderKey {
             account: cancel.account,
@@ -52,7 +52,7 @@ impl Engine {
         index: OrderIndex,
         restrictions: CancelRestrictions,
         cancel_client_order_id: ClientOrderId,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let wanted = match restrictions {
             CancelRestrictions::None => None,
@@ -80,7 +80,7 @@ impl Engine {
     pub(crate) fn cancel_all_orders(
         &mut self,
         cancel: &CancelAllOrders,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let CancelAllOrders { account, instrument, .. } = *cancel;
         if self.venue.market(instrument).is_none() {
@@ -104,7 +104,7 @@ impl Engine {
     pub(crate) fn mass_cancel(
         &mut self,
         cancel: &MassCancel,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let MassCancel { account, instrument, cause, .. } = *cancel;
         if cause == MassCancelCause::Client {
@@ -129,7 +129,7 @@ impl Engine {
         account: AccountId,
         instrument: InstrumentId,
         cause: MassCancelCause,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let indexes: Vec<OrderIndex> = match account {
             AccountId::NONE => self.orders.indexes().filter(|it| !self.is_mirrored(*it)).collect(),
@@ -170,7 +170,7 @@ impl Engine {
         orders: &[OrderId],
         status: OrderStatus,
         reason: CloseReason,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         for order in orders {
             if let Some(index) = self.orders.find(*order) {

@@ -1,6 +1,7 @@
 //! Changes to open orders: amend, replace and cancel-replace (docs/internals/rules.md §7).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::book::Level;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::plan::{Remaining, Taker};
@@ -12,7 +13,6 @@ use crate::order_manager::filters::{check_iceberg_parts, check_lots, check_price
 use crate::order_manager::lists::OrderList;
 use crate::order_manager::orders::Owner;
 use crate::order_manager::table::NONE;
-use crate::sink::EventSink;
 use core::hint::cold_path;
 use protocol::command::*;
 use protocol::event::*;
@@ -51,7 +51,7 @@ impl Engine {
     pub(crate) fn cancel_replace(
         &mut self,
         replace: &CancelReplace,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let new = &replace.request;
         let mut draft = Draft::new(new, replace.terms);
@@ -103,11 +103,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn amend_order(
-        &mut self,
-        amend: &AmendOrder,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn amend_order(&mut self, amend: &AmendOrder, out: &mut EventBuffer) -> CheckResult {
         let index = self.find_order(OrderKey {
             account: amend.account,
             instrument: amend.instrument,
@@ -239,7 +235,7 @@ impl Engine {
     }
 
     #[inline]
-    pub(crate) fn emit_amended(&mut self, amended: &QuantityChange, out: &mut impl EventSink) {
+    pub(crate) fn emit_amended(&mut self, amended: &QuantityChange, out: &mut EventBuffer) {
         let QuantityChange { index, id, held, quantity, quantity_before, level, .. } = *amended;
         let Order { account, instrument, side, remaining, .. } = *self.orders.get(index);
         out.emit(OrderAmended {
@@ -274,7 +270,7 @@ impl Engine {
     pub(crate) fn replace_order(
         &mut self,
         replace: &ReplaceOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let ReplaceOrder { account, instrument, order, .. } = *replace;
         let index = match self.find_by_id(account, instrument, order) {
@@ -306,7 +302,7 @@ impl Engine {
         &mut self,
         index: OrderIndex,
         replace: &ReplaceOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         self.replace::<false>(index, replace, out)
     }
@@ -317,7 +313,7 @@ impl Engine {
         &mut self,
         index: OrderIndex,
         replace: &ReplaceOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let replacement = self.check_replace::<IS_PLAIN>(index, replace)?;
         self.move_order::<IS_PLAIN>(index, replacement, out);
@@ -330,7 +326,7 @@ impl Engine {
         &mut self,
         index: OrderIndex,
         Replacement { price, quantity, total, needed, more, takes }: Replacement,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let Order { id: order, account, instrument, side, paying, remaining, .. } =
             *self.orders.get(index);

@@ -1,21 +1,16 @@
 //! Closing of orders that are canceled, expired or filled (docs/internals/rules.md §4).
 
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::closed_client_ids::ClientIdKey;
-use crate::sink::EventSink;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;
 
 impl Engine {
-    pub(crate) fn expire(
-        &mut self,
-        index: OrderIndex,
-        reason: CloseReason,
-        out: &mut impl EventSink,
-    ) {
+    pub(crate) fn expire(&mut self, index: OrderIndex, reason: CloseReason, out: &mut EventBuffer) {
         let (held, status) = (self.orders.held(index), OrderStatus::Expired);
         self.close(index, held, status, reason, ClientOrderId::EMPTY, out);
     }
@@ -28,7 +23,7 @@ impl Engine {
         status: OrderStatus,
         reason: CloseReason,
         cancel_client_order_id: ClientOrderId,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         self.close_as::<false>(index, held, status, reason, cancel_client_order_id, out);
     }
@@ -42,7 +37,7 @@ impl Engine {
         status: OrderStatus,
         reason: CloseReason,
         cancel_client_order_id: ClientOrderId,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let order = *self.orders.get(index);
         let Order { id, account, instrument, side, .. } = order;
@@ -92,7 +87,7 @@ impl Engine {
     }
 
     /// Takes the order out of the book or wherever else it waits. It stays in the slab.
-    fn unlink(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    fn unlink(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Order { id, instrument, side, kind, phase, .. } = *self.orders.get(index);
         let market = self.venue.market_mut(instrument);
         match phase {

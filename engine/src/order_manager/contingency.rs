@@ -1,13 +1,13 @@
 //! Order list logic (OCO, OTO, OPO): the effects of one order of a list on the others (docs/internals/rules.md §12).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::closed_client_ids::ClientIdKey;
 use crate::order_manager::draft::{Draft, NewOrderCounts};
 use crate::order_manager::lists::{OrderList, Stage};
 use crate::order_manager::orders::Owner;
-use crate::sink::EventSink;
 use alloc::vec::Vec;
 use protocol::command::*;
 use protocol::event::*;
@@ -49,7 +49,7 @@ impl Engine {
     pub(crate) fn new_order_list(
         &mut self,
         new: &NewOrderList,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let mut drafts = self.check_list_shape(new)?;
         let owner = self.check_list(new, &mut drafts)?;
@@ -160,7 +160,7 @@ impl Engine {
         new: &NewOrderList,
         drafts: &[Draft<'_>],
         owner: Option<u32>,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let NewOrderList { account, instrument, kind, list_client_order_id, .. } = *new;
         assert!(drafts.len() == kind.orders(), "{} orders of a list {kind:?}", drafts.len());
@@ -212,7 +212,7 @@ impl Engine {
     }
 
     /// Activates the two orders of an OCO pair, with one hold for both.
-    fn begin_pair(&mut self, list: OrderListId, pair: [OrderIndex; 2], out: &mut impl EventSink) {
+    fn begin_pair(&mut self, list: OrderListId, pair: [OrderIndex; 2], out: &mut EventBuffer) {
         let [first, second] = pair;
         assert!(first != second, "an order is a pair with itself");
         let holder = match self.orders.need(second) > self.orders.need(first) {
@@ -273,14 +273,14 @@ impl Engine {
         Some((list, open))
     }
 
-    fn emit_done(&self, list: &OrderList, out: &mut impl EventSink) {
+    fn emit_done(&self, list: &OrderList, out: &mut EventBuffer) {
         let OrderList { id, account, instrument, .. } = *list;
         out.emit(OrderListDone { list: id, account, instrument });
     }
 
     /// Expires the other order of an OCO pair, because this one trades or was triggered.
     #[cold]
-    pub(crate) fn expire_other_of_pair(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn expire_other_of_pair(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Some(list) = self.list_of(index).filter(|list| list.stage == Stage::Pair) else {
             return;
         };
@@ -306,7 +306,7 @@ impl Engine {
 
     /// Removes a filled order, and its list if it was the last order.
     #[inline]
-    pub(crate) fn finish(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn finish(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let list = self.orders.extra(index).map_or(OrderListId::NONE, |extra| extra.list);
         self.remove_order(index);
         if list != OrderListId::NONE {
@@ -315,7 +315,7 @@ impl Engine {
     }
 
     #[cold]
-    fn filled_last(&mut self, list: OrderListId, out: &mut impl EventSink) {
+    fn filled_last(&mut self, list: OrderListId, out: &mut EventBuffer) {
         let is_last = self.lists.get(list).is_some_and(|list| list.stage == Stage::Last);
         if is_last && let Some(list) = self.remove_list(list) {
             self.emit_done(&list, out);
@@ -329,7 +329,7 @@ impl Engine {
         list: OrderListId,
         order: OrderId,
         (status, reason): (OrderStatus, CloseReason),
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         assert!(self.orders.find(order).is_none(), "order {order} is to follow itself");
         let Some((list, others)) = self.dissolve(list) else { return };
@@ -352,7 +352,7 @@ impl Engine {
         &mut self,
         index: OrderIndex,
         fill: ListFill,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let id = self.orders.get(index).id;
         let Some(list) = self.list_of(index).filter(|list| list.working() == Some(id)) else {
@@ -369,7 +369,7 @@ impl Engine {
     }
 
     /// Holds the quantity that the working order received for the pending order that will sell it (opo.md).
-    fn lock_received(&mut self, paid: OrderIndex, fill: ListFill, out: &mut impl EventSink) {
+    fn lock_received(&mut self, paid: OrderIndex, fill: ListFill, out: &mut EventBuffer) {
         let ListFill { quantity, commission, is_own, .. } = fill;
         let Order { owner, instrument, .. } = *self.orders.get(paid);
         let row = self.orders.owned(owner).base;
@@ -391,7 +391,7 @@ impl Engine {
 
     /// Activates the pending orders of a list, or rejects them.
     #[cold]
-    pub(crate) fn activate(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn activate(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Some(list) = self.list_of(index).copied() else { return };
         assert!(list.stage == Stage::Filled, "list {} is {:?}", list.id, list.stage);
         let indexes: Vec<OrderIndex> =
@@ -484,7 +484,7 @@ impl Engine {
         Ok(())
     }
 
-    fn set_activated(&mut self, index: OrderIndex, draft: &Draft<'_>, out: &mut impl EventSink) {
+    fn set_activated(&mut self, index: OrderIndex, draft: &Draft<'_>, out: &mut EventBuffer) {
         let is_paid_market = draft.is_paid && draft.request.kind == OrderKind::Market;
         let quantity = draft.request.quantity;
         if draft.is_paid {
@@ -514,7 +514,7 @@ impl Engine {
         &mut self,
         index: OrderIndex,
         reason: RejectReason,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let Order { id, account, instrument, .. } = *self.orders.get(index);
         let why = match reason {
@@ -531,7 +531,7 @@ impl Engine {
     pub(crate) fn cancel_order_list(
         &mut self,
         cancel: &CancelOrderList,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let CancelOrderList { account, instrument, list, .. } = *cancel;
         require(self.venue.market(instrument).is_some(), RejectReason::UnknownInstrument)?;

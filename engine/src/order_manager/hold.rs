@@ -1,12 +1,12 @@
 //! Holds: the funds locked for the remaining quantity of open orders (docs/internals/rules.md §5 and 12).
 
 use crate::engine::Engine;
+use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::Phase;
 use crate::order_manager::ledger::Row;
 use crate::order_manager::lists::Stage;
 use crate::order_manager::table::NONE;
-use crate::sink::EventSink;
 use protocol::*;
 
 impl Engine {
@@ -68,12 +68,12 @@ impl Engine {
     }
 
     #[inline]
-    pub(crate) fn emit_paying_balance(&self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn emit_paying_balance(&self, index: OrderIndex, out: &mut EventBuffer) {
         self.emit_balance(self.orders.get(index).paying, out);
     }
 
     #[inline]
-    pub(crate) fn emit_balance(&self, row: Row, out: &mut impl EventSink) {
+    pub(crate) fn emit_balance(&self, row: Row, out: &mut EventBuffer) {
         out.emit(self.ledger.changed(row));
     }
 }

@@ -1,12 +1,12 @@
 //! A client's change of an order's id, price and total quantity (docs/internals/rules-venue.md §19).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::order_index::OrderIndex;
 use crate::matching::slab::{Order, Phase};
 use crate::order_manager::cancel::OrderKey;
 use crate::order_manager::change::Replacement;
 use crate::order_manager::draft::Draft;
-use crate::sink::EventSink;
 use protocol::command::*;
 use protocol::event::OrderRenamed;
 use protocol::instrument::flag;
@@ -25,7 +25,7 @@ impl Engine {
     pub(crate) fn modify_order(
         &mut self,
         modify: &ModifyOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let (index, modification) = self.check_modify(modify)?;
         let Order { id: order, account, instrument, .. } = *self.orders.get(index);

@@ -1,6 +1,7 @@
 //! Placement of orders: acceptance, matching, resting and triggering (docs/internals/rules.md §4 and 8).
 
 use crate::engine::{CheckResult, Engine, RULES_VALUE, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::book::Level;
 use crate::matching::market::Market;
 use crate::matching::order_index::OrderIndex;
@@ -10,7 +11,6 @@ use crate::order_manager::check::{CheckedOrder, is_usual};
 use crate::order_manager::draft::Draft;
 use crate::order_manager::orders::{Extra, Owner};
 use crate::order_manager::table::NONE;
-use crate::sink::EventSink;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;
@@ -25,7 +25,7 @@ fn rests_at_once(request: &OrderRequest, market: &Market) -> bool {
 
 impl Engine {
     #[inline(always)]
-    pub(crate) fn new_order(&mut self, new: &NewOrder, out: &mut impl EventSink) -> CheckResult {
+    pub(crate) fn new_order(&mut self, new: &NewOrder, out: &mut EventBuffer) -> CheckResult {
         let draft = Draft::new(&new.request, OrderTerms::NONE);
         if !new.dry_run
             && let Some(market) = self.venue.market(new.request.instrument)
@@ -42,7 +42,7 @@ impl Engine {
     pub(crate) fn new_order_with_terms(
         &mut self,
         new: &NewOrderWithTerms,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         self.any_order(&new.request, &new.terms, new.dry_run, out)
     }
@@ -51,7 +51,7 @@ impl Engine {
     pub(crate) fn restore_order(
         &mut self,
         new: &NewOrderWithTerms,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         use protocol::instrument::filter::{
             MIN_NOTIONAL, NOTIONAL, PERCENT_PRICE, PERCENT_PRICE_BY_SIDE,
@@ -79,7 +79,7 @@ impl Engine {
         request: &OrderRequest,
         terms: &OrderTerms,
         dry_run: bool,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let mut draft = Draft::new(request, *terms);
         if dry_run {
@@ -92,7 +92,7 @@ impl Engine {
 
     /// Validates a test order (`order/test`).
     #[cold]
-    fn test_order(&self, draft: &mut Draft<'_>, out: &mut impl EventSink) -> CheckResult {
+    fn test_order(&self, draft: &mut Draft<'_>, out: &mut EventBuffer) -> CheckResult {
         match self.rules >= RULES_VALUE {
             true => self.check_test_order(draft)?,
             false => drop(self.check(draft)?),
@@ -107,7 +107,7 @@ impl Engine {
         &mut self,
         draft: &Draft<'_>,
         checked: CheckedOrder,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) {
         let request = draft.request;
         let market = self.venue.market_mut(request.instrument);
@@ -154,7 +154,7 @@ impl Engine {
         draft: &Draft<'_>,
         owner: Option<u32>,
         list: OrderListId,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> OrderIndex {
         let request = draft.request;
         let owner = owner.unwrap_or_else(|| self.add_owner(Owner::of(request)));
@@ -226,7 +226,7 @@ impl Engine {
     }
 
     #[cold]
-    pub(crate) fn hold_and_begin(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn hold_and_begin(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         // Nothing is held yet, unless a working order has paid for this one.
         let held = self.orders.extra(index).map_or(Amount::ZERO, |extra| extra.held);
         if self.update_hold(index, held) {
@@ -237,7 +237,7 @@ impl Engine {
 
     /// Starts an order: it waits for its trigger, joins an auction, or is matched.
     #[cold]
-    pub(crate) fn begin(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn begin(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let Order { id, instrument, kind, phase, .. } = *self.orders.get(index);
         assert!(phase == Phase::Running, "order {id} begins, but is {phase:?}");
         if kind.is_contingent() {
@@ -279,7 +279,7 @@ impl Engine {
 
     /// Matches an order, then rests or expires what remains.
     #[inline(never)]
-    pub(crate) fn run(&mut self, taker: Taker, unfilled: Remaining, out: &mut impl EventSink) {
+    pub(crate) fn run(&mut self, taker: Taker, unfilled: Remaining, out: &mut EventBuffer) {
         let Taker { index, time_in_force, .. } = taker;
         if time_in_force == TimeInForce::Fok && !self.is_fillable(taker) {
             self.expire(index, CloseReason::FillOrKill, out);
@@ -326,7 +326,7 @@ impl Engine {
     }
 
     /// Runs an order whose stop price was reached (§8).
-    pub(crate) fn trigger(&mut self, index: OrderIndex, out: &mut impl EventSink) {
+    pub(crate) fn trigger(&mut self, index: OrderIndex, out: &mut EventBuffer) {
         let order = self.orders.slab.get_mut(index);
         assert!(order.phase == Phase::Due, "order {} is {:?}, not due", order.id, order.phase);
         order.phase = Phase::Running;
@@ -357,7 +357,7 @@ impl Engine {
 
     /// Resolves the price of a triggered pegged order (§8). Returns whether it is still open.
     #[cold]
-    fn resolve_peg(&mut self, index: OrderIndex, out: &mut impl EventSink) -> bool {
+    fn resolve_peg(&mut self, index: OrderIndex, out: &mut EventBuffer) -> bool {
         let Some(extra) = self.orders.extra(index).copied().filter(Extra::is_pegged) else {
             return true;
         };

@@ -1,13 +1,13 @@
 //! Deposits and withdrawals (docs/internals/rules.md §2).
 
 use crate::engine::{CheckResult, Engine};
-use crate::sink::EventSink;
+use crate::event_buffer::EventBuffer;
 use protocol::command::*;
 use protocol::event::*;
 use protocol::*;
 
 impl Engine {
-    pub(crate) fn transfer(&mut self, command: &Transfer, out: &mut impl EventSink) -> CheckResult {
+    pub(crate) fn transfer(&mut self, command: &Transfer, out: &mut EventBuffer) -> CheckResult {
         let (account, asset) = self.check_transfer(command)?;
         let executed = TransferExecuted {
             transfer: command.transfer,

@@ -194,7 +194,7 @@ pub(crate) mod tests {
         let mut events = Vec::new();
         let sequence = engine.last_sequence().next();
         let input = Sequenced { sequence, stamp: Stamp(sequence.0), command: &command };
-        engine.apply(&input, &mut events);
+        engine.apply_to_vec(&input, &mut events);
         events
     }
 

@@ -1,8 +1,8 @@
 //! Commands that define the venue's instruments, accounts, keys, fees and limits (docs/internals/rules.md §2).
 
 use crate::engine::{CheckResult, Engine, RULES_CLOSED_CLIENT_IDS, implements, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::market::Rates;
-use crate::sink::EventSink;
 use crate::venue::key_changes::KeysChangedState;
 use crate::venue::reference_data::{
     ACCOUNTS_MAX, ASSETS_MAX, Account, CONFIGURED_ITEMS_MAX, INSTRUMENTS_MAX, KEYS_MAX,
@@ -59,7 +59,7 @@ pub(crate) fn is_valid_definition(definition: &InstrumentDefinition) -> bool {
 }
 
 impl Engine {
-    pub(crate) fn genesis(&mut self, command: &Genesis, out: &mut impl EventSink) -> CheckResult {
+    pub(crate) fn genesis(&mut self, command: &Genesis, out: &mut EventBuffer) -> CheckResult {
         if self.genesis.is_some() {
             return Err(RejectReason::AlreadyDefined);
         }
@@ -71,11 +71,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn set_rules(
-        &mut self,
-        command: &SetRules,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn set_rules(&mut self, command: &SetRules, out: &mut EventBuffer) -> CheckResult {
         // No downgrade: earlier rules cannot handle the state that later ones keep.
         if !implements(command.rules) || command.rules < self.rules {
             return Err(RejectReason::UnknownRules);
@@ -91,7 +87,7 @@ impl Engine {
     pub(crate) fn define_instrument(
         &mut self,
         definition: &InstrumentDefinition,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         if !is_valid_definition(definition) {
             return Err(RejectReason::InvalidDefinition);
@@ -156,7 +152,7 @@ impl Engine {
         self.venue.add_market(base, quote, of);
     }
 
-    pub(crate) fn define_asset(&mut self, name: AssetName, out: &mut impl EventSink) -> AssetId {
+    pub(crate) fn define_asset(&mut self, name: AssetName, out: &mut EventBuffer) -> AssetId {
         self.venue.asset_named(&name).unwrap_or_else(|| {
             let asset = self.venue.add_asset(name);
             out.emit(AssetDefined { asset, name });
@@ -167,7 +163,7 @@ impl Engine {
     pub(crate) fn define_account(
         &mut self,
         command: &DefineAccount,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let DefineAccount { name, trade_group, permissions, .. } = *command;
         if name.is_empty() || permissions & !account_permission::ALL != 0 {
@@ -193,7 +189,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn add_key(&mut self, command: &AddKey, out: &mut impl EventSink) -> CheckResult {
+    pub(crate) fn add_key(&mut self, command: &AddKey, out: &mut EventBuffer) -> CheckResult {
         if command.key.is_empty()
             || command.material.is_empty()
             || command.permissions & !key_permission::ALL != 0
@@ -223,11 +219,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn remove_key(
-        &mut self,
-        command: &RemoveKey,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn remove_key(&mut self, command: &RemoveKey, out: &mut EventBuffer) -> CheckResult {
         let removed = self.venue.keys.remove(&command.key).ok_or(RejectReason::UnknownKey)?;
         self.note_key_change(removed.account);
         out.emit(KeyRemoved { account: removed.account, key: removed.key });
@@ -252,7 +244,7 @@ impl Engine {
     pub(crate) fn record_configuration(
         &mut self,
         command: &RecordConfiguration,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         if self.rules < RULES_OPERATIONS {
             return Err(RejectReason::UnknownRules);
@@ -270,7 +262,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn set_fees(&mut self, command: &SetFees, out: &mut impl EventSink) -> CheckResult {
+    pub(crate) fn set_fees(&mut self, command: &SetFees, out: &mut EventBuffer) -> CheckResult {
         let SetFees { scope, name, maker, taker, .. } = *command;
         let too_high = maker.max(taker) > COMMISSION_RATE_MAX;
         if too_high || (scope == FeeScope::Venue && !name.is_empty()) {
@@ -308,7 +300,7 @@ impl Engine {
     pub(crate) fn set_bnb_burn(
         &mut self,
         command: &SetBnbBurn,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         if self.rules < RULES_BNB {
             return Err(RejectReason::UnknownRules);
@@ -327,7 +319,7 @@ impl Engine {
     pub(crate) fn set_rate_limit(
         &mut self,
         command: &SetRateLimit,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let SetRateLimit { kind, interval, interval_count, limit, .. } = *command;
         if interval_count == 0 {
@@ -350,7 +342,7 @@ impl Engine {
     pub(crate) fn set_venue_limits(
         &mut self,
         command: &SetVenueLimits,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let limits = command.limits;
         if limits == self.venue.limits {
@@ -364,7 +356,7 @@ impl Engine {
     pub(crate) fn set_idempotency_window(
         &mut self,
         command: &SetIdempotencyWindow,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let window_s = command.window_s;
         if self.rules < RULES_CLOSED_CLIENT_IDS {
@@ -378,8 +370,14 @@ impl Engine {
         Ok(())
     }
 
-    /// Emits the events that would define the venue in its current state.
-    pub fn describe(&self, out: &mut impl EventSink) {
+    /// Appends the events that would define the venue in its current state.
+    pub fn describe(&self, events: &mut alloc::vec::Vec<protocol::Event>) {
+        let mut buffer = EventBuffer::default();
+        self.emit_definitions(&mut buffer);
+        buffer.decode_into(events);
+    }
+
+    fn emit_definitions(&self, out: &mut EventBuffer) {
         let venue = &self.venue;
         if self.genesis.is_some() {
             out.emit(RulesSet { rules: self.rules });
@@ -419,7 +417,7 @@ impl Engine {
         venue.configuration.values().for_each(|item| out.emit(*item));
     }
 
-    fn describe_fees(&self, out: &mut impl EventSink) {
+    fn describe_fees(&self, out: &mut EventBuffer) {
         let (instrument, account) = (InstrumentId::NONE, AccountId::VENUE);
         let venue = &self.venue;
         let Rates { maker, taker } = venue.rates;

@@ -1,8 +1,8 @@
 //! The beginning and the end of a listing: a synthetic history, and the delisting (docs/internals/rules.md §17).
 
 use crate::engine::{CheckResult, Engine, require};
+use crate::event_buffer::EventBuffer;
 use crate::matching::market::Market;
-use crate::sink::EventSink;
 use protocol::command::{DelistInstrument, SetSyntheticHistory};
 use protocol::event::{DelistingScheduled, InstrumentDelisted, SyntheticHistorySet};
 use protocol::instrument::SyntheticHistory;
@@ -13,7 +13,7 @@ impl Engine {
     pub(crate) fn set_synthetic_history(
         &mut self,
         set: &SetSyntheticHistory,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         require(self.rules >= RULES_BNB, RejectReason::UnknownRules)?;
         let instrument = self.instrument_of(&set.symbol)?;
@@ -34,7 +34,7 @@ impl Engine {
     pub(crate) fn delist_instrument(
         &mut self,
         delist: &DelistInstrument,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         require(self.rules >= RULES_BNB, RejectReason::UnknownRules)?;
         let (instrument, at) = (self.instrument_of(&delist.symbol)?, delist.at);
@@ -50,7 +50,7 @@ impl Engine {
     }
 
     /// Stops trading, and closes all open orders and positions of the instrument.
-    pub(crate) fn delist(&mut self, instrument: InstrumentId, out: &mut impl EventSink) {
+    pub(crate) fn delist(&mut self, instrument: InstrumentId, out: &mut EventBuffer) {
         self.venue.schedule_delisting(instrument, Stamp::NEVER);
         let market = self.venue.market_mut(instrument);
         if market.rules.status != InstrumentStatus::Break {

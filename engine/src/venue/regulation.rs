@@ -1,7 +1,7 @@
 //! Commands that set trading rules, calendars, risk limits and kill switches (docs/internals/rules.md §2, 11 and 13).
 
 use crate::engine::{CheckResult, Engine};
-use crate::sink::EventSink;
+use crate::event_buffer::EventBuffer;
 use crate::venue::reference_data::ACCOUNTS_MAX;
 use alloc::boxed::Box;
 use protocol::command::*;
@@ -53,7 +53,7 @@ impl Engine {
     pub(crate) fn set_risk_limits(
         &mut self,
         set: &SetRiskLimits,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let limits = set.limits;
         if !is_valid_limits(&limits) {
@@ -86,7 +86,7 @@ impl Engine {
     pub(crate) fn set_kill_switch(
         &mut self,
         set: &SetKillSwitch,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let account = self.account_or_all(&set.account)?;
         let current = match account {
@@ -108,7 +108,7 @@ impl Engine {
     pub(crate) fn set_trading_rules(
         &mut self,
         set: &SetTradingRules,
-        out: &mut impl EventSink,
+        out: &mut EventBuffer,
     ) -> CheckResult {
         let instrument = self.spot_instrument_of(&set.symbol)?;
         if !is_valid_rules(&set.rules) {
@@ -123,11 +123,7 @@ impl Engine {
         Ok(())
     }
 
-    pub(crate) fn set_calendar(
-        &mut self,
-        set: &SetCalendar,
-        out: &mut impl EventSink,
-    ) -> CheckResult {
+    pub(crate) fn set_calendar(&mut self, set: &SetCalendar, out: &mut EventBuffer) -> CheckResult {
         let instrument = self.spot_instrument_of(&set.symbol)?;
         let entries = set.entries;
         if !is_valid_calendar(&entries) {
@@ -172,7 +168,7 @@ impl Engine {
     }
 
     /// Emits the trading rules, calendars, histories, delistings, risk limits and kill switches that are set.
-    pub(crate) fn describe_regulation(&self, out: &mut impl EventSink) {
+    pub(crate) fn describe_regulation(&self, out: &mut EventBuffer) {
         let venue = &self.venue;
         for market in &venue.markets {
             let instrument = market.id;

@@ -151,10 +151,10 @@ fn play(tape: &Tape, watch: &mut Stopwatch) -> (u64, u64) {
             }
         }
         watch.stop(chunk.len());
-        exchange.log.trades.clear();
+        exchange.log.totals().trades.clear();
     }
     exchange.engine().check_invariants();
-    let hash = exchange.log.hash().expect("the log of an engine has a hash");
+    let hash = exchange.log.totals().hash.expect("the log of an engine has a hash").0;
     (hash, exchange.engine().state_hash())
 }
 

@@ -149,12 +149,12 @@ fn mark_update_ns(positions: usize, rounds: usize) -> Result<u64> {
         let line = |step: usize| format!("futures prices pin mark={}", 995 + step % 10);
         let updates = (0..MARK_UPDATES).map(|step| script.command(&line(step)));
         let updates = updates.collect::<Result<Vec<Command>>>()?;
-        let (events_before, began) = (exchange.log.events, Instant::now());
+        let (events_before, began) = (exchange.log.totals().events, Instant::now());
         updates.iter().for_each(|command| exchange.apply(command));
         times.push(began.elapsed().as_nanos() as u64 / MARK_UPDATES as u64);
         // Each has three events, and at most one has a state hash too.
-        let events = (exchange.log.events - events_before) as usize;
-        if exchange.log.rejected.is_some() || events > 3 * MARK_UPDATES + 1 {
+        let events = (exchange.log.totals().events - events_before) as usize;
+        if exchange.log.totals().rejected.is_some() || events > 3 * MARK_UPDATES + 1 {
             return Err("a mark update was rejected, or liquidated a position".into());
         }
     }
@@ -181,7 +181,7 @@ impl Script {
             (Script { parser, slots: random_market::slots() }, Exchange::default());
         for line in lines {
             exchange.apply(&script.command(line)?);
-            if let Some((_, reason)) = exchange.log.rejected {
+            if let Some((_, reason)) = exchange.log.totals().rejected {
                 return Err(format!("{line}: {reason}").into());
             }
         }
@@ -231,8 +231,8 @@ impl Subject for Orders {
     }
 
     fn settle(&mut self, outcome: &mut Outcome) -> Result<(), RejectedOperation> {
-        self.translator.add(&mut self.exchange.log.trades, outcome);
-        match self.exchange.log.rejected.take() {
+        self.translator.add(&mut self.exchange.log.totals().trades, outcome);
+        match self.exchange.log.totals().rejected.take() {
             // After a prevented self-trade, a few cancels find their order closed.
             None | Some((_, RejectReason::UnknownOrder)) => Ok(()),
             Some((_, reason)) => Err(RejectedOperation(0, format!("it or a later one: {reason}"))),

@@ -67,31 +67,20 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
     findings
 }
 
-/// Crates that use the engine and are never released.
-const TESTS_ONLY: &[&str] = &["rule-tests", "fuzz"];
-
-/// Finds crates in whose release builds the engine's arithmetic would wrap. Generic and inlined code is
-/// compiled where it is used, and loses its overflow checks if that crate has none.
-pub(crate) fn unchecked_engines(files: &[File]) -> Vec<Finding> {
-    let manifests = files.iter().filter(|file| file.name() == "Cargo.toml");
-    let manifests: Vec<(&File, Table)> =
-        manifests.filter_map(|file| Some((file, file.text.parse().ok()?))).collect();
-    let Some((_, root)) = manifests.iter().find(|(file, _)| file.path == "Cargo.toml") else {
-        return Vec::new();
+/// Finds out whether the engine's arithmetic would wrap in a release build.
+pub(crate) fn unchecked_engine(files: &[File]) -> Vec<Finding> {
+    let Some(root) = files.iter().find(|file| file.path == "Cargo.toml") else { return Vec::new() };
+    let manifest: Table = root.text.parse().unwrap_or_default();
+    let has_checks = |name: &str| {
+        let overrides = manifest.get("profile")?.get("release")?.get("package")?.get(name)?;
+        overrides.get("overflow-checks")?.as_bool()
     };
-    let is_checked = |name: &str| {
-        let of_package = root.get("profile")?.get("release")?.get("package")?.get(name)?;
-        of_package.get("overflow-checks")?.as_bool()
+    let unchecked =
+        ["engine", "protocol"].into_iter().filter(|name| has_checks(name) != Some(true));
+    let finding = |name| {
+        root.finding(0, format!("`{name}` needs `overflow-checks` in [profile.release.package]"))
     };
-    let unchecked = |(file, table): &(&File, Table)| {
-        let name = table.get("package")?.get("name")?.as_str()?;
-        let uses = table.get("dependencies").is_some_and(|it| it.get("engine").is_some());
-        let has_sums =
-            (uses || ["engine", "protocol"].contains(&name)) && !TESTS_ONLY.contains(&name);
-        let what = format!("`{name}` needs `overflow-checks` in [profile.release.package]");
-        (has_sums && is_checked(name) != Some(true)).then(|| file.finding(0, what))
-    };
-    manifests.iter().filter_map(unchecked).collect()
+    unchecked.map(finding).collect()
 }
 
 #[cfg(test)]
@@ -124,21 +113,11 @@ mod tests {
     }
 
     #[test]
-    fn a_crate_that_compiles_the_engine_without_checked_sums_is_found() {
-        let root = "[profile.release.package]\nchecked = { overflow-checks = true }\n";
-        let manifest = |name: &str, dependency: &str| {
-            let text = format!("[package]\nname = \"{name}\"\n[dependencies]\n{dependency} = 1\n");
-            File::new(&format!("{name}/Cargo.toml"), &text)
-        };
-        let files = [
-            File::new("Cargo.toml", root),
-            manifest("checked", "engine"),
-            manifest("wraps", "engine"),
-            manifest("apart", "store"),
-        ];
+    fn an_engine_without_checked_sums_is_found() {
+        let root = "[profile.release.package]\nprotocol = { overflow-checks = true }\n";
         let expected =
-            "wraps/Cargo.toml:1: `wraps` needs `overflow-checks` in [profile.release.package]";
-        assert_eq!(messages(unchecked_engines(&files)), [expected]);
+            "Cargo.toml:1: `engine` needs `overflow-checks` in [profile.release.package]";
+        assert_eq!(messages(unchecked_engine(&[File::new("Cargo.toml", root)])), [expected]);
     }
 
     #[test]

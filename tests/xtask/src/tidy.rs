@@ -93,7 +93,7 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     findings.extend(structure::unused_dependencies(files));
     findings.extend(cycles::cycles(files));
     findings.extend(structure::top_level(files));
-    findings.extend(structure::unchecked_engines(files));
+    findings.extend(structure::unchecked_engine(files));
     findings
 }
 

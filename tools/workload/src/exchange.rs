@@ -49,7 +49,7 @@ impl Exchange {
         let sequence = self.engine.last_sequence().next();
         let stamp = Stamp(START_NS.wrapping_add(STEP_NS.wrapping_mul(sequence.0)));
         let input = Sequenced { sequence, stamp, command };
-        self.engine.apply(&input, &mut self.log);
+        self.engine.apply(&input, &mut self.log.pending);
         self.log.end_command();
     }
 

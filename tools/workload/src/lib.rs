@@ -28,7 +28,7 @@ pub use chunk::{CHUNK, Chunk, ChunkCallback, Operations};
 pub use error::Error;
 pub use exchange::{Exchange, Translator};
 pub use file::OperationFile;
-pub use log::MemoryLog;
+pub use log::{MemoryLog, Totals};
 pub use operation::{BUY, Kind, Operation, Outcome, SELL};
 pub use replay::{BookOnly, FullEngine, RejectedOperation, Subject, replay};
 pub use stopwatch::{QUANTILE_NAMES, Stopwatch, Timing, clock_ns};
@@ -48,13 +48,13 @@ fn measure(path: &Path, book_only: bool, out: &mut dyn Write) -> Result<()> {
     match book_only {
         true => {
             writeln!(out, "book alone; events encoded")?;
-            let book = run_twice(&mut file, BookOnly::default, out)?;
-            print_events(&book.log, out)
+            let mut book = run_twice(&mut file, BookOnly::default, out)?;
+            print_events(book.log.totals(), out)
         }
         false => {
             writeln!(out, "engine with accounts, holds and fees; events encoded and hashed")?;
-            let engine = run_twice(&mut file, FullEngine::default, out)?;
-            print_events(&engine.exchange.log, out)?;
+            let mut engine = run_twice(&mut file, FullEngine::default, out)?;
+            print_events(engine.exchange.log.totals(), out)?;
             engine.exchange.engine().check_invariants();
             let state = engine.exchange.engine().state_hash();
             writeln!(out, "conserved: what was deposited is there; state {state:016x}")?;
@@ -63,9 +63,9 @@ fn measure(path: &Path, book_only: bool, out: &mut dyn Write) -> Result<()> {
     }
 }
 
-fn print_events(log: &MemoryLog, out: &mut dyn Write) -> Result<()> {
-    let hash = log.hash().map_or_else(String::new, |hash| format!(", hash {hash:016x}"));
-    writeln!(out, "events {} of {} bytes{hash}", log.events, log.bytes())?;
+fn print_events(log: &Totals, out: &mut dyn Write) -> Result<()> {
+    let hash = log.hash.map_or_else(String::new, |hash| format!(", hash {:016x}", hash.0));
+    writeln!(out, "events {} of {} bytes{hash}", log.events, log.bytes)?;
     Ok(())
 }
 

@@ -112,9 +112,9 @@ impl Subject for FullEngine {
     }
 
     fn settle(&mut self, outcome: &mut Outcome) -> Result<(), RejectedOperation> {
-        let log = &mut self.exchange.log;
+        let before = std::mem::replace(&mut self.settled, self.exchange.log.commands);
+        let log = self.exchange.log.totals();
         self.translator.add(&mut log.trades, outcome);
-        let before = std::mem::replace(&mut self.settled, log.commands);
         match log.rejected.take() {
             Some((command, reason)) => {
                 Err(RejectedOperation((command - before) as usize, reason.to_string()))
@@ -156,17 +156,17 @@ impl Subject for BookOnly {
 
     #[inline]
     fn apply(&mut self, operation: &engine::Operation) {
-        let events = self.log.events;
-        self.book.apply(operation, &mut self.log);
+        let events = self.log.pending.count();
+        self.book.apply(operation, &mut self.log.pending);
         // A cancel or a replace changes a level, so one without events referred to no open order.
-        if self.log.events == events && is_about_an_order(operation) {
+        if self.log.pending.count() == events && is_about_an_order(operation) {
             self.idle.get_or_insert(self.log.commands);
         }
         self.log.end_command();
     }
 
     fn settle(&mut self, outcome: &mut Outcome) -> Result<(), RejectedOperation> {
-        for (maker, quantity) in self.log.trades.drain(..) {
+        for (maker, quantity) in self.log.totals().trades.drain(..) {
             outcome.add(maker, quantity / LOT);
         }
         let before = std::mem::replace(&mut self.settled, self.log.commands);

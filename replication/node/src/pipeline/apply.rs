@@ -157,11 +157,12 @@ impl Apply {
         let limit = halt.limit(limit, engine.last_sequence().0)?;
         let Some(frame) = commands.next(limit).context("command log")? else { return Ok(false) };
         panics::recording_in(halt.data.as_ref(), || {
-            apply_each(engine, &frame, &halt.skips, |engine, input| {
-                events.begin_command(input.sequence.0, input.stamp.0);
-                engine.apply(input, events);
-                Ok(events.end_command()?)
-            })
+            apply_each(
+                engine,
+                &frame,
+                &halt.skips,
+                |engine, input| Ok(events.apply(engine, input)?),
+            )
         })?;
         Ok(true)
     }

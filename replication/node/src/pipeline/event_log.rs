@@ -1,13 +1,12 @@
-//! The event log as the engine's sink: events are encoded in place into frames, hashed, and
+//! The writer of the event log: the engine's events are hashed, put into frames, and
 //! published at the ends of commands. While a node recovers, the events that replay gives are
 //! compared with those that are there.
 
 use std::hint::cold_path;
 use std::sync::Arc;
 
-use engine::EventSink;
-use protocol::record::{encode_into, encoded_length};
-use protocol::{EventRecord, RollingHash};
+use engine::{Engine, EventBuffer};
+use protocol::{RollingHash, Sequenced};
 use store::reader::ReadFrom;
 use store::segment::LogKind;
 use store::{
@@ -15,32 +14,29 @@ use store::{
 };
 
 use super::background_sync::{self, BackgroundSync};
+use super::hashing::HASHED_BYTES;
 use crate::recovery::comparison::{Comparison, Divergence};
 
 /// A batch is written when it is this long, even when more is to be applied.
 const BATCH_BYTES_MAX: usize = 64 << 10;
 
-/// Events are hashed in chunks of this size. They are still in the L1 cache then, and the events of one
-/// command are too few to hash efficiently.
-const HASHED_BYTES: usize = 8 << 10;
-
 /// With more unsynced segments than these, the background sync is too slow and the writer syncs by itself.
 const UNSYNCED_SEGMENTS_MAX: usize = 64;
 
-/// **Invariants:** `hash` covers the first `hashed` bytes of the open frame and every event before it;
-/// the open frame holds events of commands
-/// `first_sequence ..= sequence` and has room for `room` bytes more, and none is open when that is 0.
+/// **Invariants:** the open frame holds events of commands `first_sequence ..= sequence` and has room for
+/// `room` bytes more, and none is open when that is 0. Between commands, `pending` fits into that room.
+/// `hash` covers the open frame and every event before it.
 /// While events are compared no frame is open, and `hash` covers all of the frame that they are compared with.
 pub struct EventLog {
     writer: Writer,
     hash: RollingHash,
-    hashed: usize,
+    /// The newest events, which are in neither the open frame nor the hash.
+    pending: EventBuffer,
     room: usize,
     /// Set during recovery, until the replay has reached the end of the existing events.
     comparison: Option<Comparison>,
-    /// The wrapping count of all events, and its value when the open frame began.
+    /// The number of events in the open frame.
     count: u32,
-    count_before: u32,
     first_sequence: u64,
     /// The command being applied, its stamp, and the last one completed.
     sequence: u64,
@@ -54,11 +50,10 @@ impl EventLog {
         EventLog {
             writer,
             hash: RollingHash(hash),
-            hashed: 0,
+            pending: EventBuffer::default(),
             room: 0,
             comparison: None,
             count: 0,
-            count_before: 0,
             first_sequence: 0,
             sequence: completed,
             stamp: 0,
@@ -100,7 +95,7 @@ impl EventLog {
     /// The hash over all events so far. Between commands only.
     pub fn hash(&self) -> u64 {
         let mut hash = self.hash;
-        hash.add(self.unhashed());
+        hash.add(self.pending.bytes());
         hash.0
     }
 
@@ -108,40 +103,96 @@ impl EventLog {
         self.writer.tail().position
     }
 
-    pub(crate) fn begin_command(&mut self, sequence: u64, stamp: u64) {
-        (self.sequence, self.stamp) = (sequence, stamp);
+    /// Applies a command, and logs its events or compares them with those of the log.
+    #[inline]
+    pub(crate) fn apply(
+        &mut self,
+        engine: &mut Engine,
+        input: &Sequenced<'_>,
+    ) -> Result<(), Divergence> {
+        self.sequence = input.sequence.0;
+        self.stamp = input.stamp.0;
+        engine.apply(input, &mut self.pending);
+        if self.pending.length() >= self.room {
+            cold_path();
+            if self.comparison.is_some() {
+                return self.compare_pending();
+            }
+            self.make_room();
+        } else if self.pending.length() >= HASHED_BYTES {
+            self.write_pending();
+        }
+        self.completed = self.sequence;
+        Ok(())
     }
 
-    /// The command's events are complete.
-    #[inline]
-    pub(crate) fn end_command(&mut self) -> Result<(), Divergence> {
+    fn compare_pending(&mut self) -> Result<(), Divergence> {
         self.completed = self.sequence;
-        let Some(comparison) = &mut self.comparison else {
-            if self.unhashed().len() >= HASHED_BYTES {
-                self.hash_events();
-            }
-            return Ok(());
-        };
-        let over = comparison.end_command(self.completed, &mut self.hash)?;
-        if over {
+        let Some(comparison) = &mut self.comparison else { return Ok(()) };
+        comparison.reserve(self.pending.length()).copy_from_slice(self.pending.bytes());
+        self.pending.clear();
+        let is_over = comparison.end_command(self.completed, &mut self.hash)?;
+        if is_over {
             self.comparison = None;
         }
         Ok(())
     }
 
+    /// Begins a frame if none is open, and further ones for the pending events that do not fit.
+    #[inline(never)]
+    fn make_room(&mut self) {
+        // A command that was executed before has no events, and an empty frame is not valid.
+        if self.pending.count() == 0 {
+            return;
+        }
+        if self.room == 0 {
+            self.begin_frame();
+        }
+        if self.pending.length() < self.room {
+            return;
+        }
+        let mut pending = std::mem::take(&mut self.pending);
+        for record in pending.records() {
+            if record.bytes.len() >= self.room {
+                self.finish_frame(FrameFlags::default());
+                self.begin_frame();
+            }
+            self.write(record.bytes, 1);
+        }
+        pending.clear();
+        self.pending = pending;
+    }
+
+    /// Moves the pending events into the open frame. Doing that after each command would stall on the stores that
+    /// have just encoded them.
+    fn write_pending(&mut self) {
+        let mut pending = std::mem::take(&mut self.pending);
+        self.write(pending.bytes(), pending.count());
+        pending.clear();
+        self.pending = pending;
+    }
+
+    fn write(&mut self, records: &[u8], count: u32) {
+        assert!(records.len() < self.room, "the events fit into the open frame");
+        self.hash.add(records);
+        self.writer.extend(records.len()).copy_from_slice(records);
+        self.room -= records.len();
+        self.count += count;
+    }
+
     /// Ends the open frame where a command ends.
     fn end_frame(&mut self) {
         if self.room > 0 {
+            self.write_pending();
             self.finish_frame(FrameFlags::ENDS_COMMAND);
         }
     }
 
     fn finish_frame(&mut self, flags: FrameFlags) {
-        self.hash_events();
         let meta = FrameMeta {
             kind: FrameKind::Events,
             flags: FrameFlags(flags.0 | FrameFlags::HASHED.0),
-            count: self.count.wrapping_sub(self.count_before),
+            count: self.count,
             term: 0,
             first_sequence: self.first_sequence,
             last_sequence: self.completed,
@@ -149,25 +200,7 @@ impl EventLog {
             hash: self.hash.0,
         };
         self.writer.resume().finish(&meta);
-        (self.hashed, self.room) = (0, 0);
-    }
-
-    /// Events of the open frame that are not in the hash.
-    fn unhashed(&self) -> &[u8] {
-        match self.room {
-            0 => &[],
-            _ => &self.writer.open_payload()[self.hashed..],
-        }
-    }
-
-    /// Hashes the events encoded since the last call. Hashing each event at once would stall on the stores that
-    /// encoded it.
-    fn hash_events(&mut self) {
-        let mut hash = self.hash;
-        let events = self.unhashed();
-        hash.add(events);
-        self.hashed += events.len();
-        self.hash = hash;
+        self.room = 0;
     }
 
     /// Is there so much to write that readers should not wait for more?
@@ -207,38 +240,9 @@ impl EventLog {
         self.writer.syncer()
     }
 
-    /// Reserves the buffer into which the next event is encoded.
-    #[inline(always)]
-    fn reserve(&mut self, length: usize) -> &mut [u8] {
-        if length >= self.room {
-            cold_path();
-            return self.reserve_slow(length);
-        }
-        self.reserve_in_frame(length)
-    }
-
-    #[inline(always)]
-    fn reserve_in_frame(&mut self, length: usize) -> &mut [u8] {
-        self.room -= length;
-        self.writer.extend(length)
-    }
-
-    /// The slow path: no frame is open, or it is full.
-    #[inline(never)]
-    fn reserve_slow(&mut self, length: usize) -> &mut [u8] {
-        if self.comparison.is_none() {
-            self.begin_frame();
-            return self.reserve_in_frame(length);
-        }
-        self.comparison.as_mut().map(|it| it.reserve(length)).unwrap_or_default()
-    }
-
-    #[cold]
     fn begin_frame(&mut self) {
-        if self.room > 0 {
-            self.finish_frame(FrameFlags::default());
-        }
-        (self.first_sequence, self.count_before) = (self.sequence, self.count);
+        self.first_sequence = self.sequence;
+        self.count = 0;
         // One more than what fits, because 0 means that no frame is open.
         self.room = self.payload_length_max() + 1;
         self.writer.begin();
@@ -247,18 +251,5 @@ impl EventLog {
     fn payload_length_max(&self) -> usize {
         // A frame is at most as long as a batch, so that readers in other processes get it soon enough.
         self.writer.payload_length_max().min(BATCH_BYTES_MAX)
-    }
-}
-
-impl EventSink for EventLog {
-    #[inline(always)]
-    fn append<E: EventRecord>(&mut self, event: E) {
-        encode_into(&event, self.reserve(encoded_length::<E>()));
-        self.count = self.count.wrapping_add(1);
-    }
-
-    #[inline(always)]
-    fn count(&self) -> u32 {
-        self.count
     }
 }

@@ -46,9 +46,7 @@ impl Printer {
         out: &mut dyn Write,
     ) -> Result<()> {
         out.write_all(self.format_command(input).as_bytes())?;
-        let mut events = Vec::new();
-        engine.apply_to_vec(input, &mut events);
-        hash.add_all(&events);
+        let events = hash.apply_and_decode(engine, input);
         for event in &events {
             out.write_all(self.format_event(event).as_bytes())?;
         }
