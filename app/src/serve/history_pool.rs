@@ -7,12 +7,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use accounts::{Fill, Order, OrderList};
+use accounts::{Owner, Page};
 use anyhow::{Context, Result};
 use bus::{Fingerprint, LogMatch, Readers};
 use config::local::ReportSettings;
-use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
+use gateway_core::state::link::{HistoryCallback, HistoryPoint};
 use gateway_core::state::{HistoryError, HistoryLink, HistoryStore};
-use history::read::history::{self as stored, History};
+use history::read::history::History;
 use history::{Target, read};
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
@@ -205,15 +206,6 @@ impl QueryConnection<'_> {
     }
 }
 
-fn owner(it: &Owner) -> stored::Owner {
-    stored::Owner { account: it.account, name: it.name, symbol: it.symbol }
-}
-
-fn page(it: &Page) -> stored::Page {
-    let Page { from, start, end, is_from_start, limit } = *it;
-    stored::Page { from, start, end, is_from_start, limit }
-}
-
 impl HistoryStore for QueryConnection<'_> {
     fn wait_for(
         &mut self,
@@ -226,37 +218,32 @@ impl HistoryStore for QueryConnection<'_> {
         }
     }
 
-    fn orders(&mut self, of: &Owner, requested: &Page) -> Result<Vec<Order>, HistoryError> {
-        self.read(|it| it.orders(&owner(of), &page(requested)))
+    fn orders(&mut self, of: &Owner, page: &Page) -> Result<Vec<Order>, HistoryError> {
+        self.read(|it| it.orders(of, page))
     }
 
     fn order_lists(
         &mut self,
         of: (AccountId, AccountName),
-        requested: &Page,
+        page: &Page,
     ) -> Result<Vec<(OrderList, Symbol)>, HistoryError> {
-        self.read(|it| it.order_lists(of, &page(requested)))
+        self.read(|it| it.order_lists(of, page))
     }
 
-    fn fills(
-        &mut self,
-        of: &Owner,
-        order: u64,
-        requested: &Page,
-    ) -> Result<Vec<Fill>, HistoryError> {
-        self.read(|it| it.fills(&owner(of), order, &page(requested)))
+    fn fills(&mut self, of: &Owner, order: u64, page: &Page) -> Result<Vec<Fill>, HistoryError> {
+        self.read(|it| it.fills(of, order, page))
     }
 
-    fn trades(&mut self, of: Symbol, requested: &Page) -> Result<Vec<TradeRow>, HistoryError> {
-        self.read(|it| it.trades(of, &page(requested)))
+    fn trades(&mut self, of: Symbol, page: &Page) -> Result<Vec<TradeRow>, HistoryError> {
+        self.read(|it| it.trades(of, page))
     }
 
     fn aggregate_trades(
         &mut self,
         of: Symbol,
-        requested: &Page,
+        page: &Page,
     ) -> Result<Vec<AggregateTrade>, HistoryError> {
-        self.read(|it| it.aggregate_trades(of, &page(requested)))
+        self.read(|it| it.aggregate_trades(of, page))
     }
 
     fn first_trade(&mut self, of: Symbol) -> Result<Option<Stamp>, HistoryError> {

@@ -7,27 +7,25 @@ use std::time::{Duration, Instant};
 
 use bus::Readers;
 use fanout::FanoutMetrics;
-use gateway_core::latency::NodeStageTimes;
 use gateway_core::state::access::TokenGuard;
-use gateway_core::state::cluster::{ClusterState, MemberHealth, MemberReport, MemberState};
 use gateway_core::state::host::{
-    Cluster, EventStore, ExplainError, FanoutState, FanoutStatus, Host, MirrorControl, NodeFaults,
-    NodeState, NodeStatus, PerformanceQuery, ReportState, Secrets, StageTimer,
+    Cluster, EventStore, ExplainError, FanoutStatus, Host, MirrorControl, NodeFaults, NodeState,
+    NodeStatus, PerformanceQuery, ReportState, Secrets, StageTimer,
 };
 use inspect::explain;
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity};
 use mirror::MirrorStatus;
 use node::seal::Sealer;
-use node::{CommandTimes, Health, NodeHandle, StageTimes};
+use node::{NodeHandle, StageTimes};
 use protocol::{ApiKey, Sequence};
-use replication::{MemberStatus, NodeId, Status};
+use replication::NodeId;
 use ring::rand::{SecureRandom, SystemRandom};
+use status::{ClusterState, CommandTimes, FanoutState};
 use store::{CursorKind, Disk, descriptors};
 
 use super::itch_feed::ItchMetrics;
 use super::link::{NodeLink, now};
 use super::performance::PerformanceReader;
-use super::publishing;
 use super::start::Startup;
 
 /// The host of a gateway whose node runs. `times` is `None` if latency is not measured, and `fanout` is
@@ -242,10 +240,8 @@ impl StageTimer for SharedTimes {
         self.0.zero()
     }
 
-    fn stage_times(&self, sequence: Sequence) -> NodeStageTimes {
-        let CommandTimes { sequenced, committed, applied, published, ahead } =
-            self.0.of(sequence.0);
-        NodeStageTimes { sequenced, committed, applied, published, ahead }
+    fn stage_times(&self, sequence: Sequence) -> CommandTimes {
+        self.0.of(sequence.0)
     }
 }
 
@@ -257,58 +253,7 @@ struct Member {
 
 impl Cluster for Member {
     fn state(&self) -> Option<ClusterState> {
-        let node = &self.node;
-        let view = node.cluster_view()?;
-        let Status { leadership, committed, has_vote, .. } = view.status;
-        let others = node.others();
-        let health_of = |node| {
-            let Health { clock_offset, version, venue, span, is_equal, .. } = others.get(&node)?;
-            Some(MemberReport {
-                last: span.last_index,
-                clock_apart_us: clock_offset / 1_000,
-                version: version.clone(),
-                venue: *venue,
-                state: *is_equal,
-            })
-        };
-        let applied = node.cursors.load(CursorKind::Applied).sequence;
-        let own = node::NodeStatus {
-            executed: applied,
-            halted_at: node.halted_at().unwrap_or(0),
-            log_end: (view.status.tail_term, view.status.tail.index),
-            is_disk_full: node.is_low_on_space(),
-            is_disk_hung: node.is_disk_hung(),
-            is_data_missing: node.is_data_missing(),
-            ..node::NodeStatus::default()
-        };
-        let status_of = |node| if node == view.own { Some(&own) } else { view.statuses.get(&node) };
-        let member = |it: &MemberStatus| MemberState {
-            node: it.node.0,
-            has_vote: it.has_vote,
-            is_linked: it.is_linked,
-            is_encrypted: it.is_linked && view.encrypted.contains(&it.node),
-            matched: it.matched_index,
-            rejection: it.rejection,
-            report: health_of(it.node),
-            health: status_of(it.node).map(member_health),
-        };
-        Some(ClusterState {
-            node: self.number,
-            leader: leadership.leader.map(|leader| leader.0),
-            term: leadership.term,
-            has_vote,
-            elections: view.elections,
-            last_pause: view.last_pause,
-            committed: (committed.index, committed.sequence),
-            applied,
-            members: view.members.iter().map(member).collect(),
-            rejections: view.lasting_rejections().map(|(node, reason)| (node.0, reason)).collect(),
-            split_from: view.split_from().map(|it| it.0),
-            is_duplicate: view.is_duplicate,
-            encryption: view.encryption.as_str(),
-            election_timeout: view.election_timeout,
-            clock_error_ms: view.clock_error / 1_000_000,
-        })
+        self.node.cluster_state(self.number)
     }
 
     fn hand_over(&self, to: u32) {
@@ -344,17 +289,6 @@ impl Cluster for Member {
     }
 }
 
-fn member_health(status: &node::NodeStatus) -> MemberHealth {
-    let disk_fault =
-        status.is_data_missing.then_some("missing").or(status.is_disk_hung.then_some("stalled"));
-    MemberHealth {
-        log_end: status.log_end,
-        executed: status.executed,
-        halted_at: Some(status.halted_at).filter(|sequence| *sequence > 0),
-        disk_fault: disk_fault.or(status.is_disk_full.then_some("full")),
-    }
-}
-
 /// The mirrors, and the number of clients' requests to move their clock.
 struct MirrorThread(Arc<MirrorStatus>, Arc<AtomicU64>);
 
@@ -385,6 +319,6 @@ struct FanoutThread(Arc<FanoutMetrics>);
 
 impl FanoutStatus for FanoutThread {
     fn state(&self) -> FanoutState {
-        publishing::state(&self.0)
+        self.0.state()
     }
 }

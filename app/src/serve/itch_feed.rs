@@ -2,17 +2,17 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering::Relaxed;
 
 use anyhow::{Result, ensure};
 use bus::Readers;
 use config::Durability;
-use gateway_core::state::host::{ItchState, ItchStatus};
+use gateway_core::state::host::ItchStatus;
 use itch::publisher::{Exchange, Handle, Log, Options, Publisher, Sockets, StartPoint};
 use itch::receiver::Addresses;
 use node::NodeHandle;
 use node::offline::Folder;
 use replication::NodeId;
+use status::ItchState;
 use tracing::warn;
 
 use super::start::Startup;
@@ -146,28 +146,6 @@ pub(super) struct ItchMetrics(pub(super) Handle);
 
 impl ItchStatus for ItchMetrics {
     fn state(&self) -> ItchState {
-        let it = self.0.metrics();
-        ItchState {
-            is_sending: it.is_sending.load(Relaxed),
-            sequence: it.sequence.load(Relaxed),
-            last_message: it.last_message.load(Relaxed),
-            left_out: it.left_out.load(Relaxed),
-            packets: vec![
-                ("sent", it.packets.load(Relaxed)),
-                ("dropped", it.dropped_packets.load(Relaxed)),
-                ("failed", it.failed_packets.load(Relaxed)),
-            ],
-            requests: vec![
-                ("resent", it.resent.load(Relaxed)),
-                ("malformed", it.malformed.load(Relaxed)),
-                ("too_old", it.too_old.load(Relaxed)),
-                ("too_new", it.too_new.load(Relaxed)),
-                ("too_frequent", it.too_frequent.load(Relaxed)),
-            ],
-            snapshots: vec![
-                ("sent", it.snapshots.load(Relaxed)),
-                ("failed", it.failed_snapshots.load(Relaxed)),
-            ],
-        }
+        self.0.metrics().state()
     }
 }

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use anyhow::{Context, Result, ensure};
 use binance_streams::Relay;
@@ -12,7 +11,6 @@ use config::local::{FanoutSettings, Local};
 use fanout::{Exchange, Fanout, FanoutMetrics, StartPoint};
 use feed::escaped::Escaped;
 use feed::shell::net::{NetOptions, tls_config};
-use gateway_core::state::host::FanoutState;
 use gateway_core::{Host, Options};
 use marketdata::{History, Market};
 use node::NodeHandle;
@@ -85,17 +83,6 @@ pub(super) fn start(
         log_id,
     };
     Fanout::start(Box::new(log), options, metrics).context("cannot start a thread")
-}
-
-/// The fan-out's metrics, as `/metrics` shows them.
-pub(super) fn state(metrics: &FanoutMetrics) -> FanoutState {
-    FanoutState {
-        is_publishing: metrics.is_publishing.load(Ordering::Relaxed),
-        is_connected: metrics.is_connected.load(Ordering::Relaxed),
-        sequence: metrics.sequence.load(Ordering::Relaxed),
-        messages: metrics.messages.load(Ordering::Relaxed),
-        failures: metrics.failures.load(Ordering::Relaxed),
-    }
 }
 
 impl Exchange for FanoutSource {

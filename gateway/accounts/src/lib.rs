@@ -19,6 +19,7 @@ mod lists;
 mod lookahead;
 mod order;
 mod packed;
+mod page;
 mod prefetch;
 mod retention;
 mod set_back;
@@ -32,6 +33,7 @@ pub use futures::algos::AlgoOrder;
 pub use futures::margin::{MarginSummary, OpenNotionals, PositionFigures};
 pub use lists::{Leg, Lists, OrderList};
 pub use order::Order;
+pub use page::{Owner, Page};
 pub use retention::Kept;
 pub use set_back::set_time_back;
 

@@ -18,12 +18,14 @@ mod position;
 mod publisher;
 mod window;
 
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use async_nats::rustls::ClientConfig;
 use bus::EventReader;
 use marketdata::Market;
 use protocol::{Sequence, Stamp};
+use status::FanoutState;
 
 pub use address::Address;
 pub use publisher::Fanout;
@@ -93,6 +95,18 @@ pub struct FanoutMetrics {
     pub messages: AtomicU64,
     /// Connections and messages that failed.
     pub failures: AtomicU64,
+}
+
+impl FanoutMetrics {
+    pub fn state(&self) -> FanoutState {
+        FanoutState {
+            is_publishing: self.is_publishing.load(Relaxed),
+            is_connected: self.is_connected.load(Relaxed),
+            sequence: self.sequence.load(Relaxed),
+            messages: self.messages.load(Relaxed),
+            failures: self.failures.load(Relaxed),
+        }
+    }
 }
 
 /// Whether this is a valid name for a JetStream stream.

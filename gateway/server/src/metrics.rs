@@ -11,8 +11,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::latency::{STAGES, Totals};
-use gateway_core::state::cluster::ClusterState;
-use gateway_core::state::host::{FanoutState, ItchState, NodeState, ReportState};
+use gateway_core::state::host::{NodeState, ReportState};
 use gateway_core::state::venues::LogState;
 use gateway_core::state::{NodeFaults, Views};
 use gateway_core::wire::http;
@@ -23,6 +22,8 @@ use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 use protocol::{Command, FeedState};
+use status::ClusterState;
+use status::{FanoutState, ItchState};
 
 const PREFIX: &str = "outcry";
 /// The content types of the Prometheus text format and of OpenMetrics.

@@ -43,7 +43,7 @@ pub use pipeline::ingest::Ingest;
 pub use pipeline::skips::Skips;
 pub use pipeline::stage::{OnPublished, OnSnapshot, Threads};
 pub use pipeline::threads::RunningNode;
-pub use pipeline::times::{CommandTimes, StageTimes};
+pub use pipeline::times::StageTimes;
 pub use recovery::command_log::begin_cluster;
 pub use recovery::comparison::Divergence;
 pub use recovery::recover::RecoveryReport;

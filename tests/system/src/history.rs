@@ -4,13 +4,14 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use accounts::{Fill, Order, OrderList};
+use accounts::{Owner, Page};
 use binance_api::endpoint::{Call, Caller, Handler};
 use binance_api::history_query::HistoryResponse;
 use binance_api::params::Params;
 use binance_spot::SPOT as ENDPOINTS;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::Apis;
-use gateway_core::state::link::{HistoryCallback, HistoryPoint, Owner, Page};
+use gateway_core::state::link::{HistoryCallback, HistoryPoint};
 use gateway_core::state::{HistoryError, HistoryLink, HistoryStore, SharedState, publish_event};
 use gateway_core::testing::host;
 use gateway_core::{Options, Views};

@@ -25,6 +25,7 @@ const ROWS: &[Row] = &[
     row("common/websocket", "websocket", "protocol"),
     row("common/json-scan", "json-scan", ""),
     row("common/methods", "methods", ""),
+    row("common/status", "status", ""),
     row("common/fix", "fix", "protocol"),
     row("common/sbe", "sbe", "protocol fix"),
     row("common/store", "store", "protocol platform"),
@@ -36,12 +37,12 @@ const ROWS: &[Row] = &[
     row(
         "replication/node",
         "node",
-        "protocol platform cli-support store bus story engine sequencer replication",
+        "protocol platform cli-support status store bus story engine sequencer replication",
     ),
     row("marketdata/views", "marketdata", "protocol"),
     row("marketdata/feed", "feed", "protocol json-scan store bus marketdata"),
     row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
-    row("marketdata/itch", "itch", "protocol platform cli-support tls store bus marketdata"),
+    row("marketdata/itch", "itch", "protocol platform cli-support tls status store bus marketdata"),
     row(
         "marketdata/recordings",
         "recordings",
@@ -52,7 +53,7 @@ const ROWS: &[Row] = &[
     row(
         "gateway/core",
         "gateway-core",
-        "protocol platform tls websocket json-scan methods marketdata accounts",
+        "protocol platform tls websocket json-scan methods status marketdata accounts",
     ),
     row(
         "gateway/binance/streams",
@@ -87,9 +88,9 @@ const ROWS: &[Row] = &[
     row(
         "gateway/server",
         "gateway",
-        "protocol methods marketdata accounts gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix",
+        "protocol methods status marketdata accounts gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway-fix",
     ),
-    row("gateway/fanout", "fanout", "protocol bus marketdata binance-streams"),
+    row("gateway/fanout", "fanout", "protocol status bus marketdata binance-streams"),
     row("clients/sdk", "sdk", "protocol platform tls"),
     row("clients/bots", "bots", "protocol tls sdk"),
     row("tools/load", "load", "protocol platform tls websocket fix sdk"),

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use accounts::Page;
 use gateway_core::error::ApiError;
-use gateway_core::state::link::{HistoryPoint, Page};
+use gateway_core::state::link::HistoryPoint;
 use gateway_core::state::{HistoryStore, Views};
 use protocol::Stamp;
 

@@ -1,12 +1,12 @@
 //! Parsing of the parameters that several endpoints have.
 
 use accounts::Account;
+use accounts::Page;
 use binance_api::endpoint::Call;
 use binance_api::market_data::{from, until};
 use binance_api::params::Params;
 use gateway_core::error::ApiError;
 use gateway_core::state::Views;
-use gateway_core::state::link::Page;
 use marketdata::Market;
 use marketdata::{Contract, Instrument};
 use protocol::command::ClientOrderId;

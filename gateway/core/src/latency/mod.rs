@@ -15,7 +15,7 @@ mod traces;
 mod windows;
 
 pub use bursts::{Burst, Bursts};
-pub use trace::{LatencyTrace, NodeStageTimes, RequestTiming, STAGES, Span, TraceStart};
+pub use trace::{LatencyTrace, RequestTiming, STAGES, Span, TraceStart};
 pub use windows::{LatencyStats, Quantiles, Totals, Window};
 
 use std::fmt;
@@ -24,6 +24,7 @@ use std::time::Instant;
 
 use protocol::{AccountId, OrderId, SECOND_NS};
 use rustc_hash::FxHashMap;
+use status::CommandTimes;
 use tokio::sync::Notify;
 
 use traces::Traces;
@@ -40,7 +41,7 @@ const DIGITS: u8 = 2;
 const ACCOUNT_DIGITS: u8 = 1;
 
 /// Returns when the command with this sequence passed the node's stages, if that was recent.
-pub type NodeTimes = Box<dyn Fn(u64) -> NodeStageTimes + Send + Sync>;
+pub type NodeTimes = Box<dyn Fn(u64) -> CommandTimes + Send + Sync>;
 
 /// The latency measurements since the start.
 #[derive(Default)]
@@ -259,7 +260,7 @@ impl Aggregates {
             }
         }
         for measured in taken.written.drain(..) {
-            let passed = node.map_or(NodeStageTimes::default(), |passed| passed(measured.sequence));
+            let passed = node.map_or(CommandTimes::default(), |passed| passed(measured.sequence));
             let trace = LatencyTrace::new(&measured, passed);
             self.all.add(&trace);
             if let Some(windows) = self.of(trace.account, trace.ended() / SECOND_NS) {
@@ -301,7 +302,7 @@ mod tests {
         let zero = Instant::now().checked_sub(Duration::from_secs(10)).unwrap();
         let at = |ms: u64| Some(10 * SECOND_NS + ms * 1_000_000);
         // A slow node, with times of its own.
-        let passed = move |sequence: u64| NodeStageTimes {
+        let passed = move |sequence: u64| CommandTimes {
             sequenced: at(10_000 * sequence),
             committed: at(10_000 * sequence + 3),
             applied: None,

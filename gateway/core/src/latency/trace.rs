@@ -1,6 +1,7 @@
 //! The latency trace of one request: when it passed each stage, in 64 bytes.
 
 use protocol::AccountId;
+use status::CommandTimes;
 
 /// The names of the stages, each for the point at which it ends.
 pub const STAGES: [&str; 7] =
@@ -72,17 +73,6 @@ impl RequestTiming {
     }
 }
 
-/// The node's times for a command, in nanoseconds since the same start, as far as they are known.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct NodeStageTimes {
-    pub sequenced: Option<u64>,
-    pub committed: Option<u64>,
-    pub applied: Option<u64>,
-    pub published: Option<u64>,
-    /// Commands before it that were published together with it.
-    pub ahead: u64,
-}
-
 /// **Invariants:** the known values of `at` never decrease from stage to stage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LatencyTrace {
@@ -113,10 +103,10 @@ impl LatencyTrace {
         at: [Span::UNKNOWN; STAGES.len()],
     };
 
-    pub(super) fn new(measured: &RequestTiming, passed: NodeStageTimes) -> LatencyTrace {
+    pub(super) fn new(measured: &RequestTiming, passed: CommandTimes) -> LatencyTrace {
         let RequestTiming { trace_start, sequence, account, order, orders, written } = *measured;
         let TraceStart { received, parsed, queued } = trace_start;
-        let NodeStageTimes { sequenced, committed, applied, published, ahead } = passed;
+        let CommandTimes { sequenced, committed, applied, published, ahead } = passed;
         let ahead = u32::try_from(ahead).unwrap_or(u32::MAX);
         let [sequenced, committed, applied, published] = [sequenced, committed, applied, published]
             .map(|it| it.map_or(Span::UNKNOWN, |at| Span::of(at.saturating_sub(received))));
@@ -166,10 +156,10 @@ mod tests {
         let (parsed, queued) = (Span::of(1_600), Span::of(3_200));
         let trace_start = TraceStart { received: 1_000, parsed, queued };
         // The node was quicker than our clock, and the order came through a follower.
-        let passed = NodeStageTimes {
+        let passed = CommandTimes {
             committed: Some(4_000),
             published: Some(20_200),
-            ..NodeStageTimes::default()
+            ..CommandTimes::default()
         };
         let measured = RequestTiming::new(trace_start, AccountId(3), (9, 1), 5).written(21_800);
         let trace = LatencyTrace::new(&measured, passed);

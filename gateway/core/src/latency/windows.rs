@@ -248,7 +248,8 @@ mod tests {
     use protocol::AccountId;
 
     use super::*;
-    use crate::latency::{NodeStageTimes, RequestTiming, Span, TraceStart};
+    use crate::latency::{RequestTiming, Span, TraceStart};
+    use status::CommandTimes;
 
     const SECOND_NS: u64 = protocol::SECOND_NS;
 
@@ -257,7 +258,7 @@ mod tests {
         let (parsed, queued) = (Span::default(), Span::default());
         let trace_start = TraceStart { received: at, parsed, queued };
         let measured = RequestTiming::new(trace_start, AccountId(1), (0, 0), 1).written(at + took);
-        LatencyTrace::new(&measured, NodeStageTimes::default())
+        LatencyTrace::new(&measured, CommandTimes::default())
     }
 
     #[test]

@@ -6,11 +6,10 @@ use std::time::{Duration, Instant};
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity};
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
+use status::{ClusterState, CommandTimes, FanoutState, ItchState};
 
 use super::access::TokenGuard;
-use super::cluster::ClusterState;
 use super::rejections::RejectionCount;
-use crate::latency::NodeStageTimes;
 
 /// The process around the gateway: secrets, randomness, and the state of the node.
 pub struct Host {
@@ -138,7 +137,7 @@ pub trait StageTimer: Send + Sync {
     fn times_since(&self) -> Instant;
 
     /// Returns when a command passed the node's stages, if that was recent.
-    fn stage_times(&self, sequence: Sequence) -> NodeStageTimes;
+    fn stage_times(&self, sequence: Sequence) -> CommandTimes;
 }
 
 /// The nodes that share this node's log.
@@ -244,32 +243,6 @@ impl EventStore for NotStarted {
     fn reports(&self) -> Vec<ReportState> {
         Vec::new()
     }
-}
-
-/// The status of the fan-out.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct FanoutState {
-    /// Whether this node is the publisher.
-    pub is_publishing: bool,
-    pub is_connected: bool,
-    /// The last command whose events are published.
-    pub sequence: u64,
-    pub messages: u64,
-    pub failures: u64,
-}
-
-/// The status of the ITCH feed.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ItchState {
-    pub is_sending: bool,
-    /// The last command that was translated.
-    pub sequence: u64,
-    pub last_message: u64,
-    pub left_out: u64,
-    /// Counts by result.
-    pub packets: Vec<(&'static str, u64)>,
-    pub requests: Vec<(&'static str, u64)>,
-    pub snapshots: Vec<(&'static str, u64)>,
 }
 
 /// A history database that lags more than this needs attention, because the log grows meanwhile.

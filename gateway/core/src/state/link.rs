@@ -2,13 +2,13 @@
 
 use std::sync::atomic::{AtomicBool, Ordering, fence};
 
-use accounts::{Fill, Order, OrderList};
+use accounts::{Fill, Order, OrderList, Owner, Page};
 use marketdata::orders::OrderBooks;
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
 use protocol::event::CommandBegan;
 use protocol::instrument::Symbol;
-use protocol::{AccountId, Command, Event, FeedEvent, InstrumentId, Origin, Sequence, Stamp};
+use protocol::{AccountId, Command, Event, FeedEvent, Origin, Sequence, Stamp};
 use tokio::sync::Notify;
 
 /// A reader of the event log.
@@ -158,34 +158,6 @@ pub trait HistoryStore {
         interval: Interval,
         span: (Stamp, Stamp),
     ) -> Result<(Option<protocol::Price>, Vec<Bar>), HistoryError>;
-}
-
-/// An account on an instrument.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Owner {
-    pub account: AccountId,
-    pub name: AccountName,
-    pub instrument: InstrumentId,
-    pub symbol: Symbol,
-}
-
-/// A range of rows, which are sorted by ascending id.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Page {
-    /// The lowest id; 0 for no limit.
-    pub from: u64,
-    /// The time range, both ends included.
-    pub start: Stamp,
-    pub end: Stamp,
-    /// Whether to return the first `limit` rows or the last ones.
-    pub is_from_start: bool,
-    pub limit: usize,
-}
-
-impl Page {
-    pub fn holds(&self, id: u64, stamp: Stamp) -> bool {
-        id >= self.from && stamp >= self.start && stamp <= self.end
-    }
 }
 
 /// A point in the log. It covers all commands with earlier stamps, or all up to the sequence, whichever is

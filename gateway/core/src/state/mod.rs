@@ -10,7 +10,6 @@
 pub mod access;
 mod apis;
 pub mod checkpoints;
-pub mod cluster;
 pub mod console;
 pub mod controls;
 pub mod counts;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use gateway_core::error::ApiError;
 use gateway_core::json::Json;
 use gateway_core::state::Host;
-use gateway_core::state::cluster::ClusterState;
 use serde::Deserialize;
+use status::ClusterState;
 
 use super::request::{Admin, AdminResult, object, rejection};
 

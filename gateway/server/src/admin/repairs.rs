@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use gateway_core::state::Host;
-use gateway_core::state::cluster::MemberState;
 use serde::Deserialize;
+use status::MemberState;
 
 use super::cluster::{state_of, wait_until};
 use super::request::{AdminResult, object, read_body, rejection};

@@ -9,9 +9,9 @@ use binance_api::Api;
 use gateway_core::json::Json;
 use gateway_core::options::Options;
 use gateway_core::state::ViewCore;
-use gateway_core::state::cluster::{ClusterState, MemberState};
 use gateway_faults::Faults;
 use protocol::{InstrumentStatus, Record, Stamp, command::Tick};
+use status::{ClusterState, MemberState};
 
 /// The sampling interval. Each sample counts the commands since the previous one.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

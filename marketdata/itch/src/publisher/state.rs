@@ -1,9 +1,12 @@
 //! The state that the feed's threads share.
 
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bus::Waker;
+
+use status::ItchState;
 
 use crate::resend::ResendBuffer;
 use crate::translator::Translator;
@@ -60,6 +63,33 @@ pub struct Metrics {
     /// Connections of the snapshot service, by their result.
     pub snapshots: AtomicU64,
     pub failed_snapshots: AtomicU64,
+}
+
+impl Metrics {
+    pub fn state(&self) -> ItchState {
+        ItchState {
+            is_sending: self.is_sending.load(Relaxed),
+            sequence: self.sequence.load(Relaxed),
+            last_message: self.last_message.load(Relaxed),
+            left_out: self.left_out.load(Relaxed),
+            packets: vec![
+                ("sent", self.packets.load(Relaxed)),
+                ("dropped", self.dropped_packets.load(Relaxed)),
+                ("failed", self.failed_packets.load(Relaxed)),
+            ],
+            requests: vec![
+                ("resent", self.resent.load(Relaxed)),
+                ("malformed", self.malformed.load(Relaxed)),
+                ("too_old", self.too_old.load(Relaxed)),
+                ("too_new", self.too_new.load(Relaxed)),
+                ("too_frequent", self.too_frequent.load(Relaxed)),
+            ],
+            snapshots: vec![
+                ("sent", self.snapshots.load(Relaxed)),
+                ("failed", self.failed_snapshots.load(Relaxed)),
+            ],
+        }
+    }
 }
 
 pub(super) fn count(counter: &AtomicU64) {

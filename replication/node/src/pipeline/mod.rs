@@ -11,6 +11,7 @@
 
 pub(crate) mod apply;
 mod background_sync;
+mod cluster_state;
 mod disk_full;
 pub(crate) mod event_log;
 pub(crate) mod executed;

@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use replication::Status;
 use rustix::time::{ClockId, clock_gettime};
+use status::CommandTimes;
 use store::Times;
 use store::runtime::times;
 
@@ -30,18 +31,6 @@ struct Stages {
     committed: Times<1>,
     /// When commands were applied, and when they were published.
     applied: Times<2>,
-}
-
-/// The timestamps of one command, as far as this node knows them.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct CommandTimes {
-    /// Only the leader assigns sequence numbers.
-    pub sequenced: Option<u64>,
-    pub committed: Option<u64>,
-    pub applied: Option<u64>,
-    pub published: Option<u64>,
-    /// Commands before it that were published together with it.
-    pub ahead: u64,
 }
 
 impl StageTimes {

@@ -5,7 +5,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use accounts::{Fill, Order, OrderList};
+use accounts::{Fill, Order, OrderList, Owner, Page};
 use bus::Fingerprint;
 use marketdata::{AggregateTrade, Bar, Interval, TradeRow};
 use protocol::command::AccountName;
@@ -28,27 +28,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const TRADES_AT_ONCE: usize = 4_000;
 /// The largest number that a column of ids or times holds.
 const COLUMN_MAX: u64 = i64::MAX as u64;
-
-/// A request for some rows of a list that is sorted by id.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Page {
-    /// The lowest id, or 0 for any.
-    pub from: u64,
-    /// The first and the last time.
-    pub start: Stamp,
-    pub end: Stamp,
-    /// Whether the first `limit` rows are returned. Otherwise the last ones are.
-    pub is_from_start: bool,
-    pub limit: usize,
-}
-
-/// An account on an instrument.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Owner {
-    pub account: AccountId,
-    pub name: AccountName,
-    pub symbol: Symbol,
-}
 
 /// Reads the tables for the API.
 pub struct History {

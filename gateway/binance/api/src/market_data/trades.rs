@@ -1,9 +1,10 @@
 //! Trades and aggregate trades from the views and the history database.
 
+use accounts::Page;
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::Views;
-use gateway_core::state::link::{HistoryPoint, Page};
+use gateway_core::state::link::HistoryPoint;
 use marketdata::{AggregateTrade, Instrument, TradeRow, Trades};
 use protocol::{AggregateTradeId, Stamp, TradeId};
 

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use accounts::{Fill, Order, OrderList};
+use accounts::{Owner, Page};
 use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::state::Views;
-use gateway_core::state::link::{Owner, Page};
 use protocol::command::AccountName;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::rules::DISCOUNT_ASSET;

@@ -1,4 +1,4 @@
-//! The status of the cluster, as the gateway sees it.
+//! The status of the cluster, and what an operator should do about it.
 
 use std::time::Duration;
 

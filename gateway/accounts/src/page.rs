@@ -1,0 +1,33 @@
+//! What a query asks of the history: whose rows, and which of them.
+
+use protocol::command::AccountName;
+use protocol::instrument::Symbol;
+use protocol::{AccountId, InstrumentId, Stamp};
+
+/// An account on an instrument.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Owner {
+    pub account: AccountId,
+    pub name: AccountName,
+    pub instrument: InstrumentId,
+    pub symbol: Symbol,
+}
+
+/// A range of rows, which are sorted by ascending id.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Page {
+    /// The lowest id; 0 for no limit.
+    pub from: u64,
+    /// The time range, both ends included.
+    pub start: Stamp,
+    pub end: Stamp,
+    /// Whether to return the first `limit` rows or the last ones.
+    pub is_from_start: bool,
+    pub limit: usize,
+}
+
+impl Page {
+    pub fn holds(&self, id: u64, stamp: Stamp) -> bool {
+        id >= self.from && stamp >= self.start && stamp <= self.end
+    }
+}
