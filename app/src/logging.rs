@@ -27,6 +27,7 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
 /// The crates whose events are written. A test compares this list with the manifests.
 const OWN_CRATES: &[&str] = &[
+    "backtest",
     "cli_support",
     "config",
     "gateway",

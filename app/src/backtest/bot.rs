@@ -14,12 +14,12 @@ use platform::faketime;
 use pnl::text::exact;
 use protocol::Amount;
 
-use super::clock::Schedule;
 use super::options::Backtest;
-use super::plan::{Pace, Plan};
-use super::skip_idle::{Controller, IdleSkipper};
 use super::venue::Recorded;
 use crate::serve::embedded::Handles;
+use backtest::clock::Schedule;
+use backtest::plan::{Pace, Plan};
+use backtest::skip_idle::{Controller, IdleSkipper};
 
 /// The time between SIGTERM and SIGKILL.
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
@@ -60,9 +60,14 @@ impl Bot {
             .activity
             .watch(Box::new(move || waiting.iter().for_each(Schedule::begin)));
         let patience = Duration::from_secs(options.patience.into());
-        let controller = (plan.pace == Pace::SkipIdle)
-            .then(|| Controller::new(exchange, folder, patience, &mut environment))
-            .transpose()?;
+        let controller = if plan.pace == Pace::SkipIdle {
+            let gateway = Arc::clone(&exchange.gateway);
+            let player = Arc::clone(&exchange.player);
+            let port = exchange.address.port();
+            Some(Controller::new(gateway, player, port, folder, patience, &mut environment)?)
+        } else {
+            None
+        };
         let command = options.isolation.command(&options.command, &environment)?;
         let process = BotProcess::start_printing_to(&command, &environment, destination(options))?;
         schedule.iter().for_each(|it| _ = it.bot_started.set(Instant::now()));

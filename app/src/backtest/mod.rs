@@ -2,15 +2,10 @@
 //! (docs/reference/backtest.md).
 
 mod bot;
-mod clock;
 mod options;
-mod plan;
 mod results;
-mod review;
 mod run;
-mod skip_idle;
 mod venue;
-mod watch;
 
 use std::fs::{self, File};
 use std::io::{BufWriter, Write, stderr};
@@ -24,12 +19,20 @@ use backtest::{Mode, Outcome, Problem, html, write_json};
 use certify::report_file::check_writable;
 use cli_support::Signals;
 
+use backtest::plan::{PaceFlags, Plan};
 pub use options::Backtest;
-use plan::Plan;
 
 /// Runs the backtest, and returns the exit code.
 pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> Result<u8> {
-    let mut plan = Plan::of(&options.markets, options.skip_idle)?;
+    let markets = &options.markets;
+    ensure!(!markets.loops, "--loop never ends, so it has no result: use it with `outcry serve`");
+    ensure!(!markets.mirror_bots, "a backtest has no other bots: leave --mirror-bots out");
+    let mut plan = Plan::of(&PaceFlags {
+        skip_idle: options.skip_idle,
+        lockstep: markets.lockstep,
+        speed: markets.speed,
+        now: markets.now,
+    })?;
     options.isolation.check()?;
     check_paths(options)?;
     crate::logging::hide_info();

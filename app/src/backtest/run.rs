@@ -17,13 +17,14 @@ use protocol::{MILLISECOND_NS, Stamp};
 
 use super::bot::Bot;
 use super::options::Backtest;
-use super::plan::{Pace, Plan};
 use super::results::Results;
-use super::review::revalue;
+use super::venue;
 use super::venue::Recorded;
-use super::watch::{Ending, Observation, Watch, announce};
-use super::{clock, venue};
 use crate::serve::embedded::{EmbeddedExchange, Handles};
+use backtest::clock;
+use backtest::plan::{Pace, Plan};
+use backtest::review::revalue;
+use backtest::watch::{Ending, Observation, Watch, announce};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -161,7 +162,15 @@ impl Run<'_> {
             revaluation: None,
             symbols: exchange.instruments.iter().map(|it| it.symbol.to_string()).collect(),
         };
-        Ok(Outcome { revaluation: revalue(exchange, &outcome), ..outcome })
+        Ok(Outcome {
+            revaluation: revalue(
+                &exchange.recording,
+                &exchange.listings,
+                &exchange.instruments,
+                &outcome,
+            ),
+            ..outcome
+        })
     }
 }
 

@@ -16,12 +16,12 @@ use protocol::synthetic::BookShape;
 use protocol::{Amount, InstrumentDefinition, SCALE};
 
 use super::options::Backtest;
-use super::plan::{Pace, Plan};
 use crate::cli;
 use crate::markets::Markets;
 use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
 use crate::serve::serve_embedded;
+use backtest::plan::{Pace, Plan};
 
 /// The owner of `KEY_A`.
 pub(super) const ACCOUNT: &str = "demo-a";

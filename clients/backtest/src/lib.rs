@@ -1,15 +1,20 @@
-//! The parts of `outcry backtest` that need no exchange: the bot's clock, the watch on its requests, the
-//! progress bar, and the result as text, JSON and HTML (docs/reference/backtest.md).
+//! The parts of `outcry backtest` that do not start an exchange: the pace of a run, the clocks of the bot and of the
+//! market, the watch on both, and the result as text, JSON and HTML (docs/reference/backtest.md).
 
+pub mod clock;
 pub mod faketime;
 mod html;
 mod json;
 mod outcome;
+pub mod plan;
 pub mod progress;
 pub mod requests;
 mod revaluation;
+pub mod review;
+pub mod skip_idle;
 #[cfg(test)]
 mod tests;
+pub mod watch;
 
 pub use html::html;
 pub use json::write_json;

@@ -108,9 +108,14 @@ const ROWS: &[Row] = &[
         "certify",
         "protocol platform cli-support methods fix sbe sdk html-page",
     ),
-    row("clients/backtest", "backtest", "protocol platform cli-support pnl html-page certify"),
+    row(
+        "clients/backtest",
+        "backtest",
+        "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page certify",
+    ),
     row("tools/drill", "drill", ANY_ABOVE),
     row("app/config", "config", ANY_ABOVE),
+    row("tools/doctor", "doctor", "platform tls gateway-core config"),
     row("app", "outcry", ANY_ABOVE),
     row("tests/support", TEST_SUPPORT, "sdk"),
     row("tests/rules", "rule-tests", "protocol story engine random-market test-support"),
@@ -156,11 +161,11 @@ const ENGINE_FEATURES_REJECTED: &[&str] = &["default", "std", "default-hasher", 
 const ONLY_IN: &[(&str, &str)] = &[
     (
         "serde_json",
-        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan",
+        "outcry config gateway-core binance-streams binance-api binance-spot binance-futures gateway-faults gateway feed history sdk bots load top test-support bench xtask inspect recordings certify drill soak pnl backtest sbe json-scan doctor",
     ),
     (
         "anyhow",
-        "outcry config xtask bus colo cli-support node inspect certify drill workload recordings mirror itch simulation soak",
+        "outcry config xtask bus colo cli-support node inspect certify drill workload recordings mirror itch simulation soak backtest doctor",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.

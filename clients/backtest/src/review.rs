@@ -2,18 +2,23 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use backtest::{Outcome, Revaluation};
+use crate::{Outcome, Revaluation};
 use cli_support::progress::Progress;
-use feed::update::Change;
+use feed::update::{Change, Listing};
 use pnl::FillRow;
-use protocol::{MILLISECOND_NS, Stamp};
-use recordings::step_time;
-
-use crate::serve::embedded::Handles;
+use protocol::{InstrumentDefinition, MILLISECOND_NS, Stamp};
+use recordings::{Recording, step_time};
 
 /// Returns `None` unless candles were played. Damage ends the reading where it has ended the run.
-pub(super) fn revalue(exchange: &Handles, outcome: &Outcome) -> Option<Revaluation> {
-    exchange.listings.iter().find(|it| it.candle_ns > 0)?;
+pub fn revalue(
+    recording: &Recording,
+    listings: &[Listing],
+    instruments: &[InstrumentDefinition],
+    outcome: &Outcome,
+) -> Option<Revaluation> {
+    if listings.iter().all(|listing| listing.candle_ns == 0) {
+        return None;
+    }
     let mut fills = BTreeMap::<&str, VecDeque<&FillRow>>::new();
     for fill in &outcome.history.fills {
         fills.entry(outcome.symbol(fill.instrument)).or_default().push_back(fill);
@@ -21,14 +26,13 @@ pub(super) fn revalue(exchange: &Handles, outcome: &Outcome) -> Option<Revaluati
     let shift_ns = outcome.shift_ms * MILLISECOND_NS.cast_signed();
     let played = |time: Stamp| Stamp(time.0.saturating_add_signed(shift_ns));
     let last = outcome.history.fills.last().map_or(outcome.summary.from, |it| it.time);
-    let updates = exchange.recording.recorded_updates().ok()?.flatten();
+    let updates = recording.recorded_updates().ok()?.flatten();
     let (mut all, mut progress) = (None, Progress::new("revaluing the fills", true));
     for (update, count) in updates.take_while(|it| played(it.time) <= last).zip(1..) {
         progress.count(count, "steps");
         let Some(Change::Candle(candle)) = update.changes.last() else { continue };
         let all: &mut Revaluation = all.get_or_insert_default();
-        let Some(fills) = fills.get_mut(exchange.instruments[update.listing].symbol.as_str())
-        else {
+        let Some(fills) = fills.get_mut(instruments[update.listing].symbol.as_str()) else {
             continue;
         };
         let generated = played(step_time(update.time, candle.until, 1))..=played(candle.until);

@@ -9,9 +9,9 @@ use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use crate::Problem;
+use crate::progress::notice;
 use anyhow::{Context, Result};
-use backtest::Problem;
-use backtest::progress::notice;
 use certify::bot::{BotProcess, Environment};
 use gateway_core::Gateway;
 use gateway_core::wire::pacing::Pacing;
@@ -20,8 +20,6 @@ use mirror::{ClockFollower, MirrorStatus};
 use platform::process_tree::ProcessTree;
 use platform::virtual_clock::VirtualClock;
 use protocol::{MILLISECOND_NS, Stamp};
-
-use crate::serve::embedded::Handles;
 
 const GATEWAY_THREADS: &[&str] = &["orders", "views", "writer"];
 /// A working bot is checked again after a quarter of the time that it has worked, within these limits.
@@ -39,13 +37,13 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 const BLOCKED_TIME: Duration = Duration::from_secs(1);
 
 /// How a run has ended, and the warnings about it.
-pub(super) type Report = (Option<Problem>, BTreeSet<String>);
+pub type Report = (Option<Problem>, BTreeSet<String>);
 
 /// The thread. It goes on after the run, with the bot's clock at real speed, so that the bot can shut down.
-pub(super) struct IdleSkipper {
+pub struct IdleSkipper {
     thread: Option<JoinHandle<()>>,
     flags: Arc<Flags>,
-    pub(super) reports: Receiver<Report>,
+    pub reports: Receiver<Report>,
 }
 
 #[derive(Default)]
@@ -54,7 +52,7 @@ struct Flags {
     is_dropped: AtomicBool,
 }
 
-pub(super) struct Controller {
+pub struct Controller {
     gateway: Arc<Gateway>,
     player: Arc<MirrorStatus>,
     clock: Arc<VirtualClock>,
@@ -84,20 +82,17 @@ enum Step {
 
 impl Controller {
     /// Prepares the exchange and the environment for a bot that has not been started yet.
-    pub(super) fn new(
-        exchange: &Handles,
+    pub fn new(
+        gateway: Arc<Gateway>,
+        player: Arc<MirrorStatus>,
+        port: u16,
         folder: &Path,
         patience: Duration,
         environment: &mut Environment,
     ) -> Result<Controller> {
-        let start = exchange.player.clock().context("the recording is not played")?;
-        let clock = Arc::new(VirtualClock::create(
-            folder,
-            whole_milliseconds(start.time),
-            exchange.address.port(),
-        )?);
+        let start = player.clock().context("the recording is not played")?;
+        let clock = Arc::new(VirtualClock::create(folder, whole_milliseconds(start.time), port)?);
         clock.variables().iter().for_each(|(name, value)| environment.set(name, value));
-        let (gateway, player) = (Arc::clone(&exchange.gateway), Arc::clone(&exchange.player));
         gateway.scheduler.pacer.enable();
         player.follower.get_or_init(|| {
             Box::new(Follower {
@@ -122,7 +117,7 @@ impl Controller {
         })
     }
 
-    pub(super) fn start(self, bot: &BotProcess) -> Result<IdleSkipper> {
+    pub fn start(self, bot: &BotProcess) -> Result<IdleSkipper> {
         let (flags, ids, (sender, reports)) =
             (Arc::clone(&self.flags), (bot.id(), bot.guard_id()), channel());
         let thread = thread::Builder::new()
@@ -304,7 +299,7 @@ impl Controller {
 
 impl IdleSkipper {
     /// Makes sure that it sends no more clock requests. Returns the warnings that have not been reported yet.
-    pub(super) fn stop_market(&self) -> BTreeSet<String> {
+    pub fn stop_market(&self) -> BTreeSet<String> {
         self.flags.is_market_stopped.store(true, Ordering::Release);
         self.reports.recv().unwrap_or_default().1
     }

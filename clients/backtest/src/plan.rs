@@ -3,20 +3,18 @@
 
 use std::path::PathBuf;
 
+use crate::Mode;
 use anyhow::{Result, anyhow, ensure};
-use backtest::Mode;
 use marketdata::mirror::Speed;
 use platform::{faketime, require_linux};
 use pnl::text::exact;
 use protocol::Amount;
 
-use crate::markets::Markets;
-
 const ALTERNATIVES: &str = "use --speed 1, or let the bot move the clock with --lockstep";
 
 /// How one start of the exchange and the bot is run.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Pace {
+pub enum Pace {
     /// The same as `Lockstep`, until the bot has shown whether it moves the clock.
     Undecided,
     Lockstep,
@@ -26,33 +24,36 @@ pub(super) enum Pace {
     RealTime,
 }
 
+/// The flags of the command line that choose the pace.
+pub struct PaceFlags {
+    pub skip_idle: bool,
+    pub lockstep: bool,
+    pub speed: Option<Speed>,
+    pub now: bool,
+}
+
 #[derive(Debug, Clone)]
-pub(super) struct Plan {
-    pub(super) pace: Pace,
+pub struct Plan {
+    pub pace: Pace,
     /// It completes "…, because".
-    pub(super) reason: String,
+    pub reason: String,
 }
 
 impl Plan {
-    pub(super) fn of(markets: &Markets, skips_idle: bool) -> Result<Plan> {
-        ensure!(
-            !markets.loops,
-            "--loop never ends, so it has no result: use it with `outcry serve`"
-        );
-        ensure!(!markets.mirror_bots, "a backtest has no other bots: leave --mirror-bots out");
-        let (pace, reason) = match markets.speed {
-            _ if skips_idle => {
+    pub fn of(flags: &PaceFlags) -> Result<Plan> {
+        let (pace, reason) = match flags.speed {
+            _ if flags.skip_idle => {
                 require_linux("--skip-idle", ALTERNATIVES)?;
                 (Pace::SkipIdle, "--skip-idle was given".to_owned())
             }
-            _ if markets.lockstep => (Pace::Lockstep, "--lockstep was given".to_owned()),
+            _ if flags.lockstep => (Pace::Lockstep, "--lockstep was given".to_owned()),
             Some(Speed::MAX) => {
                 return Err(anyhow!(
                     "--speed max: an unmodified bot needs a number, such as --speed 60, and a bot that \
                      moves the clock itself needs no --speed"
                 ));
             }
-            None if !markets.now => return Ok(Plan { pace: Pace::Undecided, ..Plan::lockstep() }),
+            None if !flags.now => return Ok(Plan { pace: Pace::Undecided, ..Plan::lockstep() }),
             None => (Pace::RealTime, "--now was given without --speed".to_owned()),
             Some(Speed::REAL) => (Pace::RealTime, "--speed 1 was given".to_owned()),
             Some(speed) => {
@@ -80,18 +81,18 @@ impl Plan {
         }
     }
 
-    pub(super) fn lockstep() -> Plan {
+    pub fn lockstep() -> Plan {
         Plan { pace: Pace::Lockstep, reason: "the bot moves the clock itself".to_owned() }
     }
 
-    pub(super) fn real_time() -> Plan {
+    pub fn real_time() -> Plan {
         let reason =
             "the bot does not move the clock, and no --speed was given; --skip-idle is much faster"
                 .to_owned();
         Plan { pace: Pace::RealTime, reason }
     }
 
-    pub(super) const fn mode(&self) -> Mode {
+    pub const fn mode(&self) -> Mode {
         match self.pace {
             Pace::Undecided | Pace::Lockstep => Mode::Lockstep,
             Pace::SkipIdle => Mode::SkipIdle,
@@ -101,7 +102,7 @@ impl Plan {
     }
 
     /// The speed at which this program moves the clock; `None` if it waits for the bot.
-    pub(super) const fn speed(&self) -> Option<Speed> {
+    pub const fn speed(&self) -> Option<Speed> {
         match self.pace {
             Pace::Undecided | Pace::Lockstep | Pace::SkipIdle => None,
             Pace::Accelerated(speed, _) => Some(speed),

@@ -5,8 +5,8 @@ use std::sync::mpsc::sync_channel;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use crate::faketime::BotClock;
 use anyhow::{Context, Result, anyhow};
-use backtest::faketime::BotClock;
 use feed::shell::clock::now_ns;
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Speed};
 use mirror::MirrorStatus;
@@ -16,28 +16,24 @@ use tracing::warn;
 /// The timeout for the player to pause or to make a step.
 const PLAYER_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub(super) struct Schedule {
+pub struct Schedule {
     player: Arc<MirrorStatus>,
     speed: Speed,
     /// `None` if the bot has the system's clock.
     bot_clock: Option<BotClock>,
-    pub(super) bot_started: OnceLock<Instant>,
+    pub bot_started: OnceLock<Instant>,
     /// When the clock began to run at its speed, and from which time.
     began: OnceLock<(Instant, Stamp)>,
 }
 
 impl Schedule {
-    pub(super) fn new(
-        player: &Arc<MirrorStatus>,
-        speed: Speed,
-        bot_clock: Option<BotClock>,
-    ) -> Schedule {
+    pub fn new(player: &Arc<MirrorStatus>, speed: Speed, bot_clock: Option<BotClock>) -> Schedule {
         let (bot_started, began) = (OnceLock::new(), OnceLock::new());
         Schedule { player: Arc::clone(player), speed, bot_clock, bot_started, began }
     }
 
     /// Starts both clocks. The bot must not have a response yet, or its next sleep would last at real speed.
-    pub(super) fn begin(self: &Arc<Schedule>) {
+    pub fn begin(self: &Arc<Schedule>) {
         let Some(clock) = self.player.clock() else { return };
         let elapsed = self.bot_started.get().map_or(Duration::ZERO, Instant::elapsed);
         let bot_time = match &self.bot_clock {
@@ -70,7 +66,7 @@ impl Schedule {
     }
 
     /// How far the clock is behind its schedule, in real time and in market time.
-    pub(super) fn lag(&self, clock: &ClockState) -> (Duration, Duration) {
+    pub fn lag(&self, clock: &ClockState) -> (Duration, Duration) {
         let Some((began, from)) = self.began.get() else { return Default::default() };
         let (speed, scale) = (u128::from(self.speed.0), u128::from(SCALE));
         // The clock is not late while nothing is due.
@@ -84,7 +80,7 @@ impl Schedule {
 }
 
 /// Sends `pause` or `step`, and waits for the clock's state after it.
-pub(super) fn request(player: &MirrorStatus, action: &str) -> Result<ClockState> {
+pub fn request(player: &MirrorStatus, action: &str) -> Result<ClockState> {
     let (sender, response) = sync_channel(1);
     let request = ClockRequest::new(action, None, (None, None)).map_err(|why| anyhow!(why))?;
     player.move_clock(request, Box::new(move |state| drop(sender.send(state))));

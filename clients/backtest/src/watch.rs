@@ -3,13 +3,13 @@
 use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
-use backtest::progress::notice;
-use backtest::requests::RequestWatch;
-use backtest::{Mode, Problem, span_text};
+use crate::progress::notice;
+use crate::requests::RequestWatch;
+use crate::{Mode, Problem, span_text};
 use marketdata::mirror::ClockState;
 use protocol::Stamp;
 
-use super::plan::{Pace, Plan};
+use crate::plan::{Pace, Plan};
 
 /// A bot that has not moved the clock this long after its first request is taken as unmodified.
 const UNDECIDED_MAX: Duration = Duration::from_secs(5);
@@ -26,25 +26,25 @@ const LAG_MAX: (Duration, Duration) = (Duration::from_secs(1), Duration::from_se
 const LAG_WARNING: Duration = Duration::from_secs(60);
 
 /// The state of a run at one moment.
-pub(super) struct Observation {
-    pub(super) now: Instant,
-    pub(super) exit: Option<ExitStatus>,
-    pub(super) clock: ClockState,
-    pub(super) requests: u64,
-    pub(super) clock_requests: u64,
-    pub(super) has_admin_requests: bool,
+pub struct Observation {
+    pub now: Instant,
+    pub exit: Option<ExitStatus>,
+    pub clock: ClockState,
+    pub requests: u64,
+    pub clock_requests: u64,
+    pub has_admin_requests: bool,
     /// In real time and in market time.
-    pub(super) lag: (Duration, Duration),
+    pub lag: (Duration, Duration),
 }
 
-pub(super) enum Ending {
+pub enum Ending {
     /// The run is void, and is started again with this plan.
     Restart(Plan),
     Finish(Option<Problem>),
 }
 
-pub(super) struct Watch {
-    pub(super) plan: Plan,
+pub struct Watch {
+    pub plan: Plan,
     patience: Duration,
     requests: RequestWatch,
     /// The clock's time, and since when it has stood there.
@@ -55,11 +55,11 @@ pub(super) struct Watch {
     lag_max: Duration,
     is_too_slow: bool,
     has_shown_notice: bool,
-    pub(super) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 impl Watch {
-    pub(super) fn new(plan: Plan, patience: Duration, now: Instant) -> Watch {
+    pub fn new(plan: Plan, patience: Duration, now: Instant) -> Watch {
         Watch {
             plan,
             patience,
@@ -74,7 +74,7 @@ impl Watch {
     }
 
     /// Returns `None` while the run goes on.
-    pub(super) fn observe(&mut self, seen: &Observation) -> Option<Ending> {
+    pub fn observe(&mut self, seen: &Observation) -> Option<Ending> {
         self.requests.observe(seen.requests, seen.now);
         if seen.clock.is_running || seen.clock.time != self.standing.0 {
             self.standing = (seen.clock.time, seen.now);
@@ -179,7 +179,7 @@ impl Watch {
     }
 
     /// Returns the warnings, and the problem of a machine that was too slow.
-    pub(super) fn finish(mut self) -> (Vec<String>, Option<Problem>) {
+    pub fn finish(mut self) -> (Vec<String>, Option<Problem>) {
         let (market, is_too_slow) = (self.lag_max, self.is_too_slow);
         if !is_too_slow && market > LAG_WARNING {
             let lag = span_text(market);
@@ -190,7 +190,7 @@ impl Watch {
     }
 }
 
-pub(super) fn announce(plan: &Plan) {
+pub fn announce(plan: &Plan) {
     notice(&format!("{} mode, because {}", plan.mode().as_str(), plan.reason));
 }
 
