@@ -7,6 +7,7 @@
 //! docs/reference/configuration.md lists every key.
 
 mod admin_changes;
+pub mod certificate;
 mod changes;
 pub mod contract;
 mod contract_table;

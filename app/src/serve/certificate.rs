@@ -1,16 +1,16 @@
 //! The gateway's TLS certificate: loading at the start, reloading at SIGHUP, and warnings before it expires.
 
-use std::fs::File;
 use std::io::{ErrorKind, Read};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, bail};
+use config::Config;
+use config::certificate::source;
 use config::local::Local;
-use config::{Config, credential};
 use signal_hook::consts::SIGHUP;
-use tls::{Acceptor, Certificates, Mode, Source};
+use tls::{Acceptor, Certificates, Mode};
 use tracing::{error, info, warn};
 
 use super::threads::spawn;
@@ -27,24 +27,6 @@ pub(crate) fn apply_demo_defaults(config: &mut Config) {
         config.local.tls.mode = Mode::Both;
     }
     config.local.tls.names.extend(BINANCE_NAMES.map(str::to_owned));
-}
-
-/// The configured source of the certificate, whatever the mode is.
-pub(crate) fn source(local: &Local) -> Result<Source> {
-    let readable = |path: &PathBuf| {
-        File::open(path).err().and_then(|_| credential(path)).unwrap_or_else(|| path.clone())
-    };
-    Ok(match (local.tls.certificate.as_ref().map(readable), local.tls.key.as_ref().map(readable)) {
-        (Some(certificate), key) => {
-            Source::Files { key: key.unwrap_or_else(|| certificate.clone()), certificate }
-        }
-        (None, Some(_)) => bail!("tls.key is set without tls.certificate: set both, or neither"),
-        (None, None) => {
-            let address = Some(local.listen.ip()).filter(|it| !it.is_unspecified());
-            let names = local.tls.names.iter().cloned().chain(address.map(|it| it.to_string()));
-            Source::LocalCa { data: local.data_directory.clone(), names: names.collect() }
-        }
-    })
 }
 
 /// The absolute path of the local CA's certificate, if the server uses it.

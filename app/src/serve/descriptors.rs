@@ -2,17 +2,9 @@
 //! clients must not use up the descriptors that the log needs for its next segment.
 
 use gateway_core::Options;
-use gateway_core::wire::listener::SPARE_CONNECTIONS;
+use gateway_core::wire::listener::files_needed;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tracing::warn;
-
-/// Descriptors for everything but clients: segments, snapshots, rings, feeds, other nodes, the demo's bots.
-const OWN_FILES: usize = 192;
-
-/// The number of descriptors that the exchange needs with this many sockets.
-pub(crate) fn files_needed(sockets: usize) -> usize {
-    sockets.saturating_add(SPARE_CONNECTIONS + OWN_FILES)
-}
 
 /// Raises the process's limit as far as needed and allowed, and caps the sockets at what is left.
 pub(super) fn limit_sockets(options: &mut Options) {
@@ -42,7 +34,7 @@ fn files_max(needed: usize) -> usize {
 
 /// At least a quarter of the limit, so that some clients are served in any case.
 fn sockets_max(files: usize, wanted: usize) -> usize {
-    let left = files.saturating_sub(SPARE_CONNECTIONS + OWN_FILES);
+    let left = files.saturating_sub(files_needed(0));
     wanted.min(left.max(files / 4)).max(1)
 }
 

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use crate::Mode;
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Result, anyhow};
 use marketdata::mirror::Speed;
 use platform::{faketime, require_linux};
 use pnl::text::exact;

@@ -30,6 +30,14 @@ use crate::wire::quotes::RequestLine;
 /// Connections above `server.sockets_max`, only for `/healthz`, `/readyz` and the admin API. They are freed
 /// quickly: the request must arrive at once, and the connection closes after its response.
 pub const SPARE_CONNECTIONS: usize = 32;
+
+/// Descriptors for everything but clients: segments, snapshots, rings, feeds, other nodes, the demo's bots.
+const OWN_FILES: usize = 192;
+
+/// The number of descriptors that the exchange needs with this many sockets.
+pub fn files_needed(sockets: usize) -> usize {
+    sockets.saturating_add(SPARE_CONNECTIONS + OWN_FILES)
+}
 const SPARE_TIME: Duration = Duration::from_secs(1);
 /// A client that reads nothing of its pending output for this long is disconnected.
 pub const WRITE_STALL_MAX: Duration = Duration::from_secs(5);

@@ -9,7 +9,7 @@ use config::{Durability, Local};
 use rustix::process::{Resource, getrlimit, getuid};
 
 use super::measure::Measurements;
-use crate::serve::descriptors::files_needed;
+use gateway_core::wire::listener::files_needed;
 
 /// Shared memory must have room for this many rings and segments.
 const SHARES: u64 = 4;

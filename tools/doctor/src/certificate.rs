@@ -6,7 +6,7 @@ use config::local::Local;
 use tls::{Certificates, Mode, Source};
 
 use super::machine::{Finding, Fix};
-use crate::serve::certificate::source;
+use config::certificate::source;
 
 pub(super) fn check(local: &Local, now: SystemTime) -> Finding {
     let problem = |seen: String, cost, advice: &str| {

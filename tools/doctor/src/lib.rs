@@ -16,10 +16,9 @@ use std::process::Command;
 use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
+use config::Local;
 use serde_json::{Value, json};
 
-use crate::cli;
-use crate::commands::load;
 use machine::{Finding, Fix, Machine, State};
 
 type Check = fn(&Machine) -> Finding;
@@ -46,26 +45,27 @@ const CHECKS: &[(&str, Check)] = &[
     ("TLS certificate", |machine| machine.certificate.clone()),
 ];
 
-/// False when something costs latency or safety here.
-pub fn doctor(args: &cli::Doctor, out: &mut dyn Write) -> Result<bool> {
-    let local = load(&args.settings, None)?.local;
-    if let Err(error) =
-        platform::require_linux("checking the kernel", "use Linux where latency matters")
-    {
-        tracing::warn!("{error}");
-    }
+/// Runs the checks and prints their findings. With `applies_fixes` it first fixes what it can. Returns `false` if
+/// something costs latency or safety here.
+pub fn doctor(
+    local: &Local,
+    applies_fixes: bool,
+    is_json: bool,
+    out: &mut dyn Write,
+) -> Result<bool> {
     let run_checks = || -> Result<Vec<Finding>> {
-        let machine = Machine::this(&local, certificate::check(&local, SystemTime::now()))?;
+        let machine = Machine::this(local, certificate::check(local, SystemTime::now()))?;
         Ok(CHECKS.iter().map(|(_, check)| check(&machine)).collect())
     };
     let mut findings = run_checks()?;
-    if args.apply {
+    if applies_fixes {
         apply(&findings)?;
         findings = run_checks()?;
     }
-    match args.json {
-        true => writeln!(out, "{:#}", document(&findings))?,
-        false => table(&findings, out)?,
+    if is_json {
+        writeln!(out, "{:#}", document(&findings))?;
+    } else {
+        table(&findings, out)?;
     }
     Ok(costly(&findings) == 0)
 }

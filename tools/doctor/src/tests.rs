@@ -222,7 +222,7 @@ fn a_certificate_is_found_before_it_expires_and_is_left_unchanged() {
     let after =
         |days: u64| super::certificate::check(&local, now + Duration::from_secs(days * 86_400));
     assert_eq!(after(0), Finding::fine("the first start makes it"));
-    let source = crate::serve::certificate::source(&local).unwrap();
+    let source = config::certificate::source(&local).unwrap();
     tls::Certificates::open(source).unwrap().load(now).unwrap();
     let ca = fs::read(tls::ca_file(data.path())).unwrap();
     assert_eq!(
