@@ -7,7 +7,7 @@ use std::io::Write;
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::cli::Settings;
+use crate::arguments::Settings;
 use crate::contact::AdminClient;
 
 /// Prints one line per node, and then what the loss of one more node would mean.

@@ -18,7 +18,7 @@ use protocol::command::OrderRequest;
 use protocol::{OrderId, Quantity, SCALE, Side};
 use sdk::{Process, this_program};
 
-use crate::cli;
+use crate::arguments;
 use crate::serve::demo::QUIET_SYMBOL;
 
 /// Orders in flight in the throughput test. The demo allows 200 open orders per account.
@@ -28,7 +28,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
-pub fn run(args: &cli::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
+pub fn run(args: &arguments::BenchColo, signals: &Signals, out: &mut dyn Write) -> Result<()> {
     let folder = tempfile::tempdir().context("cannot make a folder for the exchange")?;
     let memory = platform::memory_folder("outcry-bench-")?;
     let _exchange = start_exchange(folder.path(), memory.path(), &args.set)?;

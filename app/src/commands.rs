@@ -20,13 +20,13 @@ use random_market::Shape;
 use replication::{Clock, Durability, SystemClock};
 use simulation::{Lockstep, Planner, ResponseWriter, Simulation, Summary, run};
 
-use crate::cli;
+use crate::arguments;
 
 /// With fewer allowed cores than this all stages share one thread.
 const CORES_TO_SPLIT: usize = 4;
 
 /// `simulate`.
-pub fn simulate(args: &cli::Simulate, signals: &Signals) -> Result<Summary> {
+pub fn simulate(args: &arguments::Simulate, signals: &Signals) -> Result<Summary> {
     let config = load(&args.settings, args.durability.as_deref())?;
     let local = &config.local;
     let shape =
@@ -70,7 +70,7 @@ pub(crate) fn planner(config: &Config) -> Planner {
 
 /// `cluster begin`.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
-pub fn begin_cluster(settings: &cli::Settings) -> Result<()> {
+pub fn begin_cluster(settings: &arguments::Settings) -> Result<()> {
     let config = load(settings, None)?;
     let options = node_options(&config.local)?;
     if let Some(cluster) = &options.cluster_config {
@@ -83,12 +83,12 @@ pub fn begin_cluster(settings: &cli::Settings) -> Result<()> {
 }
 
 /// `config plan` and `config show`.
-pub fn config(command: &cli::Config, out: &mut dyn Write) -> Result<()> {
+pub fn config(command: &arguments::Config, out: &mut dyn Write) -> Result<()> {
     match command {
-        cli::Config::Show { settings, origin } => {
+        arguments::Config::Show { settings, origin } => {
             load(settings, None)?.show(*origin, out)?;
         }
-        cli::Config::Plan(settings) => {
+        arguments::Config::Plan(settings) => {
             let config = load(settings, None)?;
             let data = &config.local.data_directory;
             let mut engine = engine_of(data)?;
@@ -114,8 +114,8 @@ pub fn config(command: &cli::Config, out: &mut dyn Write) -> Result<()> {
 
 /// `instruments import`. Returns false if a symbol was rejected.
 #[allow(clippy::print_stderr, reason = "the command's output, not a log line")]
-pub fn instruments(command: &cli::Instruments, out: &mut dyn Write) -> Result<bool> {
-    let cli::Instruments::Import { file, out: toml, json } = command;
+pub fn instruments(command: &arguments::Instruments, out: &mut dyn Write) -> Result<bool> {
+    let arguments::Instruments::Import { file, out: toml, json } = command;
     let imported = import(file)?;
     if *json {
         // Only the JSON document goes to standard output; the summary goes to standard error.
@@ -140,7 +140,7 @@ fn engine_of(data: &Path) -> Result<Engine> {
     }
 }
 
-pub(crate) fn load(settings: &cli::Settings, durability: Option<&str>) -> Result<Config> {
+pub(crate) fn load(settings: &arguments::Settings, durability: Option<&str>) -> Result<Config> {
     let mut flags = Vec::new();
     for set in &settings.set {
         let (key, value) =
@@ -233,11 +233,11 @@ mod tests {
         let common = ["--config", example.to_str().unwrap(), "--data", data.to_str().unwrap()];
         let all = ["outcry"].iter().chain(arguments).chain(&common);
         let mut out = Vec::new();
-        match cli::Cli::parse_from(all).command {
-            cli::Command::Simulate(args) => {
+        match crate::cli::Cli::parse_from(all).command {
+            crate::cli::Command::Simulate(args) => {
                 simulate(&args, &Signals::default()).unwrap();
             }
-            cli::Command::Config(command) => config(&command, &mut out).unwrap(),
+            crate::cli::Command::Config(command) => config(&command, &mut out).unwrap(),
             _ => panic!("not a command of this test"),
         }
         String::from_utf8(out).unwrap()
@@ -261,7 +261,7 @@ mod tests {
     fn a_start_whose_command_the_engine_rejects_fails_and_names_it() {
         let folder = tempfile::tempdir().unwrap();
         let settings =
-            cli::Settings { config: None, data: Some(folder.path().into()), set: vec![] };
+            arguments::Settings { config: None, data: Some(folder.path().into()), set: vec![] };
         let options = node_options(&load(&settings, None).unwrap().local).unwrap();
         let simulation = |name: &'static str| Simulation {
             seed: 1,

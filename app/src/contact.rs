@@ -11,7 +11,7 @@ use config::local::Local;
 use sdk::{Rest, cluster};
 use serde_json::Value;
 
-use crate::cli::{CLUSTER_DEMO_ENV, Settings};
+use crate::arguments::{CLUSTER_DEMO_ENV, Settings};
 use crate::commands::load;
 use crate::data_folder;
 

@@ -5,11 +5,11 @@ use std::io::Write;
 use anyhow::Result;
 use tracing::warn;
 
-use crate::cli;
+use crate::arguments;
 use crate::commands::load;
 
 /// Returns `false` if something costs latency or safety here.
-pub fn doctor(args: &cli::Doctor, out: &mut dyn Write) -> Result<bool> {
+pub fn doctor(args: &arguments::Doctor, out: &mut dyn Write) -> Result<bool> {
     let local = load(&args.settings, None)?.local;
     if let Err(error) =
         platform::require_linux("checking the kernel", "use Linux where latency matters")

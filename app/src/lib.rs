@@ -2,6 +2,7 @@
 //! contains no domain logic.
 
 pub mod admin;
+pub mod arguments;
 pub mod backtest;
 pub mod bench_colo;
 pub mod bundle;

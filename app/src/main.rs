@@ -15,7 +15,8 @@ use cli_support::escape::{EscapingWriter, escaped};
 use inspect::explain::{self, ExplainOptions};
 use inspect::state::StateFilter;
 use inspect::{diff, state, verify};
-use outcry::cli::{Bench, Capture, Cli, Cluster, ClusterCommand, Command, Drill, Run};
+use outcry::arguments::{Bench, Capture, Cluster, ClusterCommand, Drill, Run};
+use outcry::cli::{Cli, Command};
 use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
 use outcry::{

@@ -10,7 +10,7 @@ use replication::SystemClock;
 use store::leftovers;
 use store::segment::LogKind;
 
-use crate::cli::Settings;
+use crate::arguments::Settings;
 use crate::commands::{load, node_options};
 
 /// Regenerates a damaged event log from the commands. A damaged command log is an error.

@@ -11,7 +11,7 @@ use cli_support::open::Variables;
 use sdk::Rest;
 use top::ExchangeAddress;
 
-use crate::cli;
+use crate::arguments;
 use crate::contact::{demo_bases, demo_env, demo_file, first_alive};
 
 /// The variable with the admin token, used if no file has it. It is the same as the server's setting.
@@ -21,7 +21,7 @@ const READY_WITHIN: Duration = Duration::from_secs(4);
 
 /// Shows the exchange until the user quits, or prints it once as plain text if there is no terminal. Returns
 /// false if the exchange does not respond.
-pub fn top(args: &cli::Top, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
+pub fn top(args: &arguments::Top, signals: &Signals, out: &mut dyn Write) -> Result<bool> {
     let target = find_target(args)?;
     if args.ready {
         return Ok(ready(&target.base, out)?);
@@ -52,9 +52,11 @@ fn ready(base: &str, out: &mut dyn Write) -> io::Result<bool> {
 
 /// Finds the address and the token. A file's token is sent only to that file's exchange, unless the user
 /// named the file with `--env`.
-fn find_target(args: &cli::Top) -> Result<ExchangeAddress> {
-    let file =
-        args.env.clone().unwrap_or_else(|| demo_file([demo_env(), cli::CLUSTER_DEMO_ENV.into()]));
+fn find_target(args: &arguments::Top) -> Result<ExchangeAddress> {
+    let file = args
+        .env
+        .clone()
+        .unwrap_or_else(|| demo_file([demo_env(), arguments::CLUSTER_DEMO_ENV.into()]));
     let variables = Variables::read(&file);
     let (values, url) = match (variables, &args.url) {
         (Ok(values), url) => (Some(values), url.clone()),
@@ -97,8 +99,8 @@ mod tests {
         let file = folder.path().join("demo.env");
         fs::write(&file, "BASE_HTTP=http://127.0.0.1:7001\nADMIN_TOKEN=secret\n").unwrap();
         let ask = |url: Option<&str>, env: Option<&std::path::Path>| {
-            find_target(&cli::Top {
-                trust: cli::Trust::default(),
+            find_target(&arguments::Top {
+                trust: arguments::Trust::default(),
                 url: url.map(str::to_owned),
                 env: env.map(Into::into),
                 ready: false,

@@ -16,7 +16,7 @@ use protocol::synthetic::BookShape;
 use protocol::{Amount, InstrumentDefinition, SCALE};
 
 use super::options::Backtest;
-use crate::cli;
+use crate::arguments;
 use crate::markets::Markets;
 use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
@@ -39,8 +39,8 @@ pub(super) fn start(
     let mut set = vec![format!("data.runtime_directory={}", runtime.display())];
     set.push("demo.extras=none".to_owned());
     set.extend(options.set.iter().cloned());
-    let serve = cli::Serve {
-        settings: cli::Settings {
+    let serve = arguments::Serve {
+        settings: arguments::Settings {
             config: options.config.clone(),
             data: Some(data.to_owned()),
             set,

@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use toml::{Table, Value};
 
 use super::nodes::Nodes;
-use crate::cli::Settings;
+use crate::arguments::Settings;
 use crate::commands::load;
 use crate::serve::certificate::{BINANCE_NAMES, apply_demo_defaults};
 use crate::serve::demo_tls;

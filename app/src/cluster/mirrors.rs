@@ -5,7 +5,7 @@ use config::Instrument;
 use drill::MirrorFlags;
 
 use super::nodes::Nodes;
-use crate::cli::Settings;
+use crate::arguments::Settings;
 use crate::feed::mirroring;
 use crate::markets::instruments;
 

@@ -26,7 +26,7 @@ use sdk::{ReservedPort, Rest, Signal};
 use toml::Table;
 use tracing::{info, warn};
 
-use crate::cli;
+use crate::arguments;
 use crate::logging::banner;
 use crate::serve::bots::Bots;
 use crate::serve::{demo, web_ui};
@@ -44,7 +44,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const RESTART_DELAY: Duration = Duration::from_secs(3);
 
 /// Runs the nodes until a stop signal.
-pub fn demo(args: &cli::Cluster, signals: &Signals) -> Result<()> {
+pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     let began = Instant::now();
     let running = || {
         ensure!(!signals.stop.load(Ordering::Acquire), "stopped while it was starting");
@@ -99,7 +99,7 @@ fn listed_contracts(address: &str) -> Vec<String> {
 }
 
 /// One port for each node: those from `--listen` on, or the usual ones, or else free ones.
-fn client_ports(args: &cli::Cluster) -> Result<Vec<ReservedPort>> {
+fn client_ports(args: &arguments::Cluster) -> Result<Vec<ReservedPort>> {
     match &args.listen {
         Some(text) => ports_from(text, args.nodes),
         None => ports_from(FIRST_PORT, args.nodes).or_else(|_| ports_from("0", args.nodes)),
@@ -146,8 +146,10 @@ fn prepare(
     };
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;
-    let config =
-        crate::commands::load(&cli::Settings { config: None, data: None, set: Vec::new() }, None)?;
+    let config = crate::commands::load(
+        &arguments::Settings { config: None, data: None, set: Vec::new() },
+        None,
+    )?;
     let has_fix = config.local.demo_extras.fix;
     if has_tls || has_fix {
         venue.add_ed25519_key()?;

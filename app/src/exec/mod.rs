@@ -21,7 +21,7 @@ use platform::{detach, linux};
 
 use self::relay::Relay;
 use self::target::{Target, Variables};
-use crate::cli::Exec;
+use crate::arguments::Exec;
 
 /// The exit codes of a command that was not started, as `env` has them.
 const NOT_ISOLATED: u8 = 125;

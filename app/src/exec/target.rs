@@ -13,7 +13,7 @@ use certify::isolation::BotAccess;
 use sdk::{Process, this_program};
 use tempfile::TempDir;
 
-use crate::cli::Settings;
+use crate::arguments::Settings;
 use crate::commands::load;
 use crate::contact::reachable;
 

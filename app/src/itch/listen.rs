@@ -12,7 +12,7 @@ use tracing::{info, warn};
 
 use super::args::Listen;
 use super::{addresses, print};
-use crate::cli::CLUSTER_DEMO_ENV;
+use crate::arguments::CLUSTER_DEMO_ENV;
 use crate::contact::{demo_env, demo_file};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

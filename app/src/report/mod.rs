@@ -18,7 +18,7 @@ use store::segment::LogKind;
 use store::{CursorKind, Cursors, Disk, Lock, Reporter};
 use tracing::{info, warn};
 
-use crate::cli;
+use crate::arguments;
 use crate::commands::load;
 
 /// The report's name as a reader of the log.
@@ -29,7 +29,7 @@ const PROGRESS_BYTES_MIN: u64 = 64 << 20;
 
 /// Follows the exchange of a data folder, or reads the logs of a stopped one to their end. `None` with
 /// `--forget`, which writes nothing.
-pub fn run(args: &cli::RunReport, signals: &Signals) -> Result<Option<ReportStats>> {
+pub fn run(args: &arguments::RunReport, signals: &Signals) -> Result<Option<ReportStats>> {
     let local = load(&args.settings, None)?.local;
     let mut settings = local.report;
     settings.url = args.url.clone().unwrap_or(settings.url);

@@ -25,7 +25,7 @@ use super::start::Startup;
 use super::supervisor::DURABILITIES;
 use super::views::ReadModels;
 use super::{demo, host, modes, views};
-use crate::cli;
+use crate::arguments;
 use crate::logging::banner;
 
 /// How often signals, the node and the shared files are checked.
@@ -37,12 +37,12 @@ const NODE_START_TIMEOUT: Duration = Duration::from_secs(3);
 const DOWNTIME_MAX: Duration = Duration::from_secs(8);
 
 /// Serves until a stop signal.
-pub fn run_gateway(args: &cli::RunGateway, signals: &Signals) -> Result<()> {
+pub fn run_gateway(args: &arguments::RunGateway, signals: &Signals) -> Result<()> {
     let mut start = Startup::read(&args.serve, true)?;
     start.config.local.gateway.role = match args.role {
-        cli::Role::All => Role::All,
-        cli::Role::Api => Role::Api,
-        cli::Role::Streams => Role::Streams,
+        arguments::Role::All => Role::All,
+        arguments::Role::Api => Role::Api,
+        arguments::Role::Streams => Role::Streams,
     };
     ensure!(
         start.is_single_node(),

@@ -9,15 +9,15 @@ use cli_support::atomic_file::{DEFAULT_MODE, write_atomically};
 use config::Local;
 
 use super::certificate::ca_file;
-use crate::cli;
+use crate::arguments;
 
 /// Removes the file, so that nobody who waits for it finds that of a process that has exited.
-pub(super) fn remove_ready_file(args: &cli::Serve) {
+pub(super) fn remove_ready_file(args: &arguments::Serve) {
     let _ = args.ready_file.as_ref().map(fs::remove_file);
 }
 
 pub(super) fn write_ready_file(
-    args: &cli::Serve,
+    args: &arguments::Serve,
     local: &Local,
     address: Option<SocketAddr>,
 ) -> Result<()> {

@@ -19,7 +19,7 @@ use protocol::{InstrumentDefinition, Stamp};
 use recordings::Recording;
 use tracing::{info, warn};
 
-use crate::cli;
+use crate::arguments;
 use crate::feed::rules::{self, WatchedSymbol};
 use crate::feed::{history, mirroring};
 use crate::logging::banner;
@@ -57,7 +57,7 @@ impl Sources {
     /// Adds the markets' instruments to the demo, or else to the configuration. Configured definitions are kept,
     /// except that a recording sets their reference price.
     pub(super) fn open(
-        (args, markets): (&cli::Serve, &Markets),
+        (args, markets): (&arguments::Serve, &Markets),
         config: &mut Config,
         demo: Option<&mut Config>,
         signals: &Signals,
@@ -247,7 +247,7 @@ fn open_recording(
     Replay::prepare(recording, markets, PastLimits { trades, candles }, signals)
 }
 
-fn prepare_recorded(args: &cli::Serve, markets: &Markets, config: &mut Config) -> Result<()> {
+fn prepare_recorded(args: &arguments::Serve, markets: &Markets, config: &mut Config) -> Result<()> {
     let is_named = config.is_given("data.directory");
     let local = &mut config.local;
     let is_used = |data: &Path| Folder::open(data).is_ok();

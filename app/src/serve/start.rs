@@ -17,7 +17,7 @@ use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, demo, descriptors, publishing, web_ui};
-use crate::cli;
+use crate::arguments;
 use crate::commands::load;
 
 /// An admin token with fewer characters gives a warning.
@@ -25,7 +25,7 @@ const TOKEN_LENGTH_MIN: usize = 16;
 
 /// The inputs of start-up.
 pub(super) struct Startup<'a> {
-    pub(super) args: &'a cli::Serve,
+    pub(super) args: &'a arguments::Serve,
     pub(super) has_gateway: bool,
     pub(super) config: Config,
     pub(super) demo: Option<Config>,
@@ -52,7 +52,7 @@ pub(super) struct Startup<'a> {
 }
 
 impl<'a> Startup<'a> {
-    pub(super) fn read(args: &'a cli::Serve, has_gateway: bool) -> Result<Startup<'a>> {
+    pub(super) fn read(args: &'a arguments::Serve, has_gateway: bool) -> Result<Startup<'a>> {
         let mut settings = args.settings.clone();
         if let Some(listen) = &args.listen {
             settings.set.push(format!("server.listen={listen}"));

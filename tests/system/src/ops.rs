@@ -4,7 +4,8 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use clap::Parser;
-use outcry::cli::{Bench, Cli, Command};
+use outcry::arguments::Bench;
+use outcry::cli::{Cli, Command};
 
 /// An operation's bytes: kind, side, id, price, quantity.
 type Record = (u8, u8, u64, i64, u64);

@@ -1,4 +1,5 @@
-//! Finds files of a crate that depend on each other in a cycle, at any depth of folders.
+//! Finds files of a crate that depend on each other in a cycle, at any depth of folders. In `app`, where each
+//! top-level module is a command or serves several, it also finds such cycles of these modules.
 //!
 //! A file depends on the file that defines a name it uses; re-exports and glob imports are followed to that
 //! file. Declaring a module and re-exporting from it are no dependencies. Tests do not count, nor do method
@@ -9,6 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::files::{File, Finding};
 use crate::imports::Names;
 
+const APP_SOURCE: &str = "app/src/";
+
 /// A module by its path from the crate's root.
 type ModulePath<'a> = Vec<&'a str>;
 /// For each file: the files it depends on, each with one name that it uses from there.
@@ -17,8 +20,32 @@ type Graph<'a> = BTreeMap<&'a str, BTreeMap<&'a str, &'a str>>;
 pub(crate) fn cycles(files: &[File]) -> Vec<Finding> {
     let is_root =
         |file: &&File| ["/src/lib.rs", "/src/main.rs"].iter().any(|it| file.path.ends_with(it));
-    let graphs = files.iter().filter(is_root).map(|root| Crate::read(root, files).graph());
-    graphs.flat_map(|graph| findings(&graph)).collect()
+    let mut found = Vec::new();
+    for root in files.iter().filter(is_root) {
+        let graph = Crate::read(root, files).graph();
+        found.extend(findings(&graph, "files"));
+        if root.path.starts_with(APP_SOURCE) {
+            found.extend(findings(&of_top_level_modules(&graph), "modules"));
+        }
+    }
+    found
+}
+
+/// Merges the files of each top-level module of `app`.
+fn of_top_level_modules<'a>(graph: &Graph<'a>) -> Graph<'a> {
+    let module_of = |path: &'a str| {
+        let name_length = path[APP_SOURCE.len()..].find(['/', '.']).unwrap_or(0);
+        &path[..APP_SOURCE.len() + name_length]
+    };
+    let mut merged = Graph::new();
+    for (file, used) in graph {
+        for (other, name) in used {
+            if module_of(file) != module_of(other) {
+                merged.entry(module_of(file)).or_default().entry(module_of(other)).or_insert(name);
+            }
+        }
+    }
+    merged
 }
 
 struct Crate<'a> {
@@ -132,7 +159,7 @@ impl<'a> Crate<'a> {
 }
 
 /// One finding for each group of files that can all reach each other, with the dependencies inside it.
-fn findings(graph: &Graph<'_>) -> Vec<Finding> {
+fn findings(graph: &Graph<'_>, nodes: &str) -> Vec<Finding> {
     let reach: BTreeMap<_, _> = graph.keys().map(|file| (*file, reachable(graph, file))).collect();
     let group_of = |file: &&str| -> Vec<&str> {
         let comes_back = |other: &&str| reach.get(other).is_some_and(|it| it.contains(file));
@@ -141,7 +168,7 @@ fn findings(graph: &Graph<'_>) -> Vec<Finding> {
     let groups: BTreeSet<_> = graph.keys().map(group_of).filter(|it| !it.is_empty()).collect();
     let short = |path: &str| path.rsplit("/src/").next().unwrap_or(path).to_owned();
     let finding = |group: &Vec<&str>| {
-        let mut what = format!("{} files depend on each other in a cycle:", group.len());
+        let mut what = format!("{} {nodes} depend on each other in a cycle:", group.len());
         for file in group {
             let inside = graph[file].iter().filter(|(other, _)| group.contains(other));
             let uses: Vec<_> =
@@ -202,6 +229,21 @@ mod tests {
             ("b.rs", "pub struct B; mod inline { fn f(_: super::super::A) {} }"),
         ];
         assert_eq!(found(&files), ["a.rs uses b.rs (B)", "b.rs uses a.rs (A)"]);
+    }
+
+    #[test]
+    fn modules_of_the_program_that_use_each_other_through_different_files_are_found() {
+        let files = [
+            ("lib.rs", "mod backtest; mod cli;"),
+            ("cli.rs", "use crate::backtest::Options; pub struct Serve;"),
+            ("backtest/mod.rs", "mod options; mod venue; pub use options::Options;"),
+            ("backtest/options.rs", "pub struct Options;"),
+            ("backtest/venue.rs", "use crate::cli::Serve;"),
+        ];
+        let files = files.map(|(path, text)| File::new(&format!("{APP_SOURCE}{path}"), text));
+        let found = Vec::from_iter(cycles(&files).into_iter().map(|finding| finding.what));
+        let expected = "2 modules depend on each other in a cycle:\n    backtest uses cli (Serve)\n    cli uses backtest (Options)";
+        assert_eq!(found, [expected]);
     }
 
     #[test]

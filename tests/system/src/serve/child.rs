@@ -13,7 +13,8 @@ use std::sync::LazyLock;
 use std::thread;
 
 use clap::Parser;
-use outcry::cli::{self, Cli};
+use outcry::arguments::{self};
+use outcry::cli::Cli;
 use sdk::{ReservedPort, Signal};
 use serde_json::Value;
 use test_support::{TIMEOUT, until};
@@ -196,17 +197,18 @@ impl Setting {
     }
 
     /// The settings with which other commands work on the same folder and configuration.
-    pub(super) fn settings(&self) -> cli::Settings {
+    pub(super) fn settings(&self) -> arguments::Settings {
         let arguments =
             ["outcry", "serve"].into_iter().chain(self.arguments.iter().map(String::as_str));
-        let cli::Command::Serve { serve: args, .. } = Cli::parse_from(arguments).command else {
+        let outcry::cli::Command::Serve { serve: args, .. } = Cli::parse_from(arguments).command
+        else {
             panic!("not the settings of a server")
         };
         args.settings
     }
 
     /// Like `settings`, for commands that connect to the node at this `HOST:PORT`.
-    pub(super) fn settings_at(&self, address: &str) -> cli::Settings {
+    pub(super) fn settings_at(&self, address: &str) -> arguments::Settings {
         self.clone().set("server.listen", address.trim_start_matches("http://")).settings()
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use node::seal::Sealer;
 use node::venue::{VenueState, set_up};
 use node::{Node, RunningNode};
-use outcry::{cli, commands};
+use outcry::{arguments, commands};
 use protocol::command::{RemoveKey, SetInstrumentStatus};
 use protocol::{Command, Envelope, InstrumentStatus, Text};
 use replication::{Durability, SystemClock};
@@ -80,7 +80,8 @@ fn only_the_fields_that_the_file_has_changed_are_applied() {
     assert!(key_works(&server, "first-secret"));
     decide(&server);
     server.stop();
-    let plan = output(|out| commands::config(&cli::Config::Plan(setting.settings()), out)).unwrap();
+    let plan =
+        output(|out| commands::config(&arguments::Config::Plan(setting.settings()), out)).unwrap();
     let (proposed, kept) = plan.split_once("not applied").unwrap();
     assert_eq!(proposed, "nothing to propose\n");
     assert!(kept.contains("+ key carol-key") && kept.contains("status  HALT → TRADING"), "{plan}");

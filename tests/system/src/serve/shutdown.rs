@@ -6,7 +6,7 @@ use std::path::Path;
 
 use clap::Parser;
 use cli_support::Signals;
-use outcry::cli::{self, Cli};
+use outcry::cli::Cli;
 use rustix::fs::{CWD, Mode, mkfifoat};
 use serde_json::json;
 use test_support::until;
@@ -119,7 +119,9 @@ fn simulate(setting: &Setting, venue: &Path, commands: &str) {
     let line = ["outcry", "simulate", "--lockstep", "--commands", commands, "--set", &shared];
     let folders = ["--data", data.to_str().unwrap(), "--config", venue.to_str().unwrap()];
     let line = line.into_iter().chain(folders);
-    let cli::Command::Simulate(args) = Cli::parse_from(line).command else { unreachable!() };
+    let outcry::cli::Command::Simulate(args) = Cli::parse_from(line).command else {
+        unreachable!()
+    };
     outcry::commands::simulate(&args, &Signals::default()).unwrap();
 }
 

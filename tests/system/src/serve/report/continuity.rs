@@ -13,7 +13,8 @@ use history::read::output::OutputFormat;
 use history::read::{self, Error};
 use history::tables::{ORDERS, PROGRESS, TRADES};
 use history::{ReportStats, Target};
-use outcry::cli::{Cli, Command, Run};
+use outcry::arguments::Run;
+use outcry::cli::{Cli, Command};
 
 use super::postgres::Postgres;
 use super::tables::{check_equal, check_ledger, rows, target};

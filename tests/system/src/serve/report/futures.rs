@@ -10,7 +10,8 @@ use history::Target;
 use history::read::output::OutputFormat;
 use inspect::explain::{ExplainOptions, explain};
 use inspect::state::{StateFilter, state};
-use outcry::cli::{Cli, Command, Run};
+use outcry::arguments::Run;
+use outcry::cli::{Cli, Command};
 use serde_json::{Value, json};
 
 use super::postgres::Postgres;

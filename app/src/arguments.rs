@@ -1,0 +1,430 @@
+//! The arguments of the subcommands. [`cli`](crate::cli) puts them together.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use certify::isolation::BotAccess;
+use clap::{Args, Subcommand, ValueEnum};
+
+use cli_support::open::path_parser;
+
+use drill::{DrillBot, Failover};
+
+/// The file to which `cluster --demo` writes its addresses and keys.
+pub(crate) const CLUSTER_DEMO_ENV: &str = "./outcry-cluster/demo.env";
+
+#[derive(Debug, Clone, Args)]
+#[command(mut_arg("data", |it| it.help("Data folder of a running exchange; default: a temporary demo")))]
+pub struct Exec {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Address of a running exchange, as in http://127.0.0.1:9000; the keys come from the environment
+    #[arg(long, value_name = "URL", conflicts_with_all = ["data", "config", "set"])]
+    pub url: Option<String>,
+    #[command(flatten)]
+    pub access: BotAccess,
+    /// Only check that this system allows the namespaces
+    #[arg(long, exclusive = true)]
+    pub check: bool,
+    /// Command that starts the bot; it gets KEY_A, SECRET_A and the other variables of demo.env
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    pub command: Vec<OsString>,
+}
+
+/// Local settings that most commands take.
+#[derive(Debug, Clone, Args)]
+pub struct Settings {
+    /// Configuration file (TOML)
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub config: Option<PathBuf>,
+    /// Data folder
+    #[arg(long, value_name = "DIR", value_parser = path_parser())]
+    pub data: Option<PathBuf>,
+    /// Override a setting, as in `--set log.durability=sync`; may be repeated
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+}
+
+/// The certificates that a client trusts.
+#[derive(Debug, Clone, Default, Args)]
+pub struct Trust {
+    /// PEM file with a CA to trust for TLS, in addition to the public ones, OUTCRY_CA_FILE, and CA_FILE of
+    /// demo.env
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub ca_file: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub struct Serve {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Start a demo exchange: four symbols, two accounts with API keys, and bots that trade
+    #[arg(long)]
+    pub demo: bool,
+    /// Run the demo without its bots, so that only your orders move the market
+    #[arg(long, requires = "demo")]
+    pub no_bots: bool,
+    /// Address to listen on: ADDRESS:PORT, or a PORT on 127.0.0.1; port 0 picks a free port
+    #[arg(long, value_name = "ADDR")]
+    pub listen: Option<String>,
+    /// Random seed of the demo's bots, its past candles and the prices inside recorded candles; with --lockstep, of all generated values
+    #[arg(long, default_value_t = 7)]
+    pub seed: u64,
+    /// Add the fault rules of a scenario of `outcry certify`, such as timeout-placed
+    #[arg(long, value_name = "NAME")]
+    pub scenario: Option<String>,
+    /// Delay orders and cancels, as in 30ms; with --market, in market time
+    #[arg(long, value_name = "TIME", value_parser = gateway_faults::parse_latency)]
+    pub latency: Option<Duration>,
+    /// Write this file when the server is ready: {"pid":…,"http":"http://…","ws":"ws://…"}
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub ready_file: Option<PathBuf>,
+    /// Stop when standard input is closed, for example when the parent process exits
+    #[arg(long)]
+    pub with_parent: bool,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Run {
+    /// Run sequencer, replication and matching engine; gateways and co-located clients attach to it
+    Node(RunNode),
+    /// Run a gateway for the node of a data folder; gateways can start and stop at any time
+    Gateway(RunGateway),
+    /// Write orders, trades and balances to the history database
+    ///
+    /// Follows a running exchange. If the exchange is stopped, reads its logs to the end and exits.
+    Report(RunReport),
+}
+
+#[derive(Debug, Args)]
+pub struct RunNode {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Use the demo's symbols and accounts; `run gateway --demo` adds the bots and writes the API
+    /// keys to demo.env
+    #[arg(long)]
+    pub demo: bool,
+    /// Write this file when the node accepts commands: {"pid":…}
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub ready_file: Option<PathBuf>,
+    /// Stop when standard input is closed, for example when the parent process exits
+    #[arg(long)]
+    pub with_parent: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct RunGateway {
+    #[command(flatten)]
+    pub serve: Serve,
+    /// Which APIs this gateway serves
+    #[arg(long, value_enum, default_value_t = Role::All)]
+    pub role: Role,
+    /// Producer slot at the node, 2 to 25; default: the first free one
+    #[arg(long)]
+    pub slot: Option<u8>,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum Role {
+    /// All APIs and the web UI
+    All,
+    /// REST, WebSocket API and admin API
+    Api,
+    /// Market data streams
+    Streams,
+}
+
+#[derive(Debug, Args)]
+pub struct RunReport {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Database URL, in the format of the setting `report.url`
+    #[arg(long, value_name = "URL")]
+    pub url: Option<String>,
+    /// Unregister this database and exit, so that log retention no longer waits for it
+    #[arg(long)]
+    pub forget: bool,
+}
+
+#[derive(Debug, Args)]
+#[command(arg_required_else_help = true, args_conflicts_with_subcommands = true)]
+pub struct Cluster {
+    /// Run the demo exchange as a cluster on this machine, and restart any node that exits
+    #[arg(long, required = true)]
+    pub demo: bool,
+    /// Number of nodes
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(2..=7))]
+    pub nodes: u8,
+    /// Folder for the data and log files of all nodes
+    #[arg(long, value_name = "DIR", default_value = "./outcry-cluster")]
+    #[arg(value_parser = path_parser())]
+    pub data: PathBuf,
+    /// Port of node 1, optionally with a loopback address; the other nodes use the following ports.
+    /// Default: 8081, or free ports if one of those is in use
+    #[arg(long, value_name = "ADDR")]
+    pub listen: Option<String>,
+    /// Do not restart a node that exits
+    #[arg(long)]
+    pub leave_dead: bool,
+    /// Random seed of the demo's bots and past candles
+    #[arg(long, default_value_t = 7)]
+    pub seed: u64,
+    #[command(flatten)]
+    pub mirrors: drill::MirrorFlags,
+    #[command(subcommand)]
+    pub command: Option<ClusterCommand>,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum ClusterCommand {
+    /// Make a new or existing data folder the first node of a cluster
+    Begin(Settings),
+    /// Show the status of all nodes, as reported by the configured node or a running demo
+    Status(Settings),
+    /// Transfer leadership to another node
+    Lead {
+        /// Number of the new leader
+        node: u8,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Remove a node that is down from the cluster
+    Remove {
+        /// Number of the node to remove
+        node: u8,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Recover from the loss of a majority, starting from the node with the longest log
+    Recover {
+        /// Proceed even if a node does not respond; data that only that node has is lost
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        settings: Settings,
+    },
+    /// Skip a command that makes the engine panic; also works on a single node
+    Skip {
+        /// Sequence number of the command, as logged by the halted node
+        sequence: u64,
+        #[command(flatten)]
+        settings: Settings,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Drill {
+    /// Start a cluster, inject faults while trading, and check that no acknowledged order is lost
+    ///
+    /// Exits with 1 if a guarantee is violated.
+    Failover(Failover),
+    /// Run your bot against a cluster while its nodes fail
+    ///
+    /// Exits with 1 if the bot does not handle the failures correctly.
+    Bot(DrillBot),
+}
+
+#[derive(Debug, Args)]
+pub struct Load {
+    /// File with addresses and API keys: the `demo.env` of a running `serve --demo`; default: that of
+    /// the newest run here
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub env: Option<PathBuf>,
+    /// API through which the orders are sent; `fix` uses FIX_OE of that file
+    #[arg(long, default_value = "websocket", value_parser = ["websocket", "fix"])]
+    pub via: String,
+    /// Type of the keys with `--via fix`: `hmac` for standard FIX 4.4 (default), `ed25519` for Binance FIX
+    #[arg(long, value_name = "TYPE", value_parser = ["hmac", "ed25519"])]
+    pub key_type: Option<String>,
+    /// Connect with TLS, to BASE_HTTPS and BASE_WSS of that file, and to FIX_OE
+    #[arg(long)]
+    pub tls: bool,
+    #[command(flatten)]
+    pub trust: Trust,
+    /// Orders and cancels per second, over all connections
+    #[arg(long, default_value_t = 10_000)]
+    pub rate: u64,
+    /// Duration of the measurement, in seconds
+    #[arg(long, default_value_t = 10)]
+    pub seconds: u64,
+    /// Warm-up before the measurement, in seconds
+    #[arg(long, default_value_t = 1)]
+    pub warm_up: u64,
+    /// Number of connections; each uses its own account
+    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=64))]
+    pub connections: u16,
+    /// Send each order in a separate socket write, as most bots do, instead of batching the orders
+    /// that are due
+    #[arg(long)]
+    pub spread: bool,
+    /// Maximum number of orders waiting for a response
+    #[arg(long, value_name = "N", default_value_t = load::IN_FLIGHT_MAX as u32)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=1 << 20))]
+    pub in_flight: u32,
+    /// Symbol to trade; may be repeated; default: all symbols, up to four
+    #[arg(long, value_name = "SYMBOL")]
+    pub symbol: Vec<String>,
+    /// Random seed of the generated orders
+    #[arg(long, default_value_t = 7)]
+    pub seed: u64,
+    /// Append a line to this file for each response, before it is counted
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub recorder: Option<PathBuf>,
+    /// End the run without an error if a connection is lost
+    #[arg(long)]
+    pub tolerate_disconnect: bool,
+    /// Do not cancel open orders at the end
+    #[arg(long)]
+    pub leave_open: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct Top {
+    /// URL of the exchange, as http://HOST:PORT or https://HOST:PORT; default: the one in the --env file
+    #[arg(long)]
+    pub url: Option<String>,
+    #[command(flatten)]
+    pub trust: Trust,
+    /// Print in one line whether the exchange is ready; exit with 1 if it is not
+    #[arg(long)]
+    pub ready: bool,
+    /// demo.env file with the address and admin token; default: that of a demo or demo cluster in
+    /// the current folder. Without one, the token is read from OUTCRY_ADMIN_TOKEN
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub env: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub struct Doctor {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Print JSON
+    #[arg(long)]
+    pub json: bool,
+    /// Run the suggested commands; requires root
+    #[arg(long)]
+    pub apply: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct Simulate {
+    #[command(flatten)]
+    pub settings: Settings,
+    /// Durability of the log: memory, async or sync
+    #[arg(long)]
+    pub durability: Option<String>,
+    /// Random seed of the generated orders
+    #[arg(long, default_value_t = 7)]
+    pub seed: u64,
+    /// Stop when the log has this many commands, including those that set up the exchange
+    #[arg(long, default_value_t = 2_000_000)]
+    pub commands: u64,
+    /// Number of order producers; each has its own queue
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=16))]
+    pub producers: u8,
+    /// Number of instruments
+    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=1000))]
+    pub instruments: u32,
+    /// Number of accounts
+    #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    pub accounts: u32,
+    /// Commands per second, over all producers; 0 means no limit
+    #[arg(long, default_value_t = 0)]
+    pub rate: u64,
+    /// Use one thread and simulated time, so that the same seed gives the same hashes on any
+    /// machine (with the same market, producers, frame size and ring size)
+    #[arg(long)]
+    pub lockstep: bool,
+    /// Print a line for each response: sequence, events hash, slot, incarnation, number, order
+    #[arg(long)]
+    pub answers: bool,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Config {
+    /// Show the changes that the next start would make to the exchange
+    Plan(Settings),
+    /// Show the effective value of every setting
+    Show {
+        #[command(flatten)]
+        settings: Settings,
+        /// Also show where each value comes from
+        #[arg(long)]
+        origin: bool,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Instruments {
+    /// Import a Binance exchangeInfo response, in the current or an older format
+    Import {
+        /// File with the exchangeInfo response
+        #[arg(value_parser = path_parser())]
+        file: PathBuf,
+        /// Write the instruments to this file as TOML
+        #[arg(long, value_name = "FILE", value_parser = path_parser())]
+        out: Option<PathBuf>,
+        /// Print the instruments as JSON, like `symbols` in exchangeInfo
+        #[arg(long)]
+        json: bool,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Capture {
+    /// Replay NASDAQ data from LOBSTER
+    Lobster {
+        /// Message file, or a .zip with both the message and the orderbook file
+        #[arg(value_parser = path_parser())]
+        messages: PathBuf,
+        /// Orderbook file
+        #[arg(value_parser = path_parser())]
+        book: Option<PathBuf>,
+    },
+    /// Replay Bitstamp order events
+    Bitstamp {
+        /// Log file with one event per line
+        #[arg(value_parser = path_parser())]
+        log: PathBuf,
+    },
+    /// Replay CME market-by-order data, exported by Databento as CSV
+    CmeMbo {
+        /// CSV files of one instrument, in chronological order
+        #[arg(required = true, value_name = "CSV", value_parser = path_parser())]
+        files: Vec<PathBuf>,
+    },
+}
+
+#[derive(Debug, Subcommand)]
+pub enum Bench {
+    /// Run a workload file through the engine; print throughput, latency percentiles, trades,
+    /// volume and hash
+    Engine(BenchEngine),
+    /// Start an exchange and compare order latency over shared memory and over the WebSocket API
+    Colo(BenchColo),
+}
+
+#[derive(Debug, Args)]
+pub struct BenchColo {
+    /// Orders per round; each one is also canceled
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    pub orders: u64,
+    /// Number of rounds
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..))]
+    pub rounds: u8,
+    /// Override a setting of the exchange, as in `--set log.durability=async`; by default its logs
+    /// are kept in memory
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    pub set: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct BenchEngine {
+    /// Workload file, in the format OPSF0001
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub ops: PathBuf,
+    /// Measure only the order book, without accounts, balances and fees
+    #[arg(long)]
+    pub book_only: bool,
+}
