@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use binance_api::endpoint::{Endpoint, Handler, Security};
 use binance_api::request;
 use binance_streams::Name;
-use gateway::description::{ASYNCAPI_TEXT, OPENAPI_TEXT};
+use gateway::description::{asyncapi, openapi};
 use methods::{Method, Route};
 use serde_json::{Map, Value};
 
@@ -86,14 +86,14 @@ fn every_route_is_described_and_no_other() {
         }
     }
     there.extend(["POST", "PUT", "DELETE"].map(|verb| format!("{verb} {LISTEN_KEYS}")));
-    let description = parsed(OPENAPI_TEXT);
+    let description = parsed(&openapi());
     let described = operations(&description).into_iter();
     same(described.map(|(verb, path, _)| format!("{verb} {}", plain(&path))).collect(), there);
 }
 
 #[test]
 fn requests_have_the_parameters_that_are_described() {
-    let description = parsed(OPENAPI_TEXT);
+    let description = parsed(&openapi());
     let operations = operations(&description);
     for (Route { verb, path }, endpoint) in rest_endpoints() {
         let found = operations.iter().find(|it| it.0 == verb && it.1 == path);
@@ -119,7 +119,7 @@ fn requests_have_the_parameters_that_are_described() {
 
 #[test]
 fn every_method_of_the_socket_is_described_and_no_other() {
-    let (description, rest) = (parsed(ASYNCAPI_TEXT), parsed(OPENAPI_TEXT));
+    let (description, rest) = (parsed(&asyncapi()), parsed(&openapi()));
     let messages = object(&description["channels"]["requests"]["messages"]);
     let methods: Vec<_> = binance_spot::SPOT.endpoints().map(|endpoint| endpoint.method).collect();
     for (name, route) in methods.iter().filter_map(|method| method.name().zip(method.spot_route()))
@@ -137,7 +137,7 @@ fn every_method_of_the_socket_is_described_and_no_other() {
 
 #[test]
 fn every_stream_is_described_and_no_other() {
-    let description = parsed(ASYNCAPI_TEXT);
+    let description = parsed(&asyncapi());
     let messages = object(&description["channels"]["streams"]["messages"]).values();
     let names = messages.filter_map(|it| it["x-streams"].as_array()).flatten();
     let described: BTreeSet<String> = names.map(|it| it.as_str().unwrap().to_owned()).collect();
@@ -157,7 +157,7 @@ fn every_stream_is_described_and_no_other() {
 
 #[test]
 fn every_futures_method_and_stream_is_described_and_no_other() {
-    let (channels, table) = (&parsed(ASYNCAPI_TEXT)["channels"], &binance_futures::FUTURES);
+    let (channels, table) = (&parsed(&asyncapi())["channels"], &binance_futures::FUTURES);
     let requests = object(&channels["futuresRequests"]["messages"]).values();
     let described = requests.filter_map(|it| {
         let method = it["payload"]["properties"]["method"]["const"].as_str()?;
@@ -196,7 +196,7 @@ fn references_lead_to_what_is_there() {
             _ => {}
         }
     }
-    let (rest, sockets) = (parsed(OPENAPI_TEXT), parsed(ASYNCAPI_TEXT));
+    let (rest, sockets) = (parsed(&openapi()), parsed(&asyncapi()));
     check(&rest, &rest, &sockets);
     check(&sockets, &sockets, &rest);
     let known = VERBS.map(|verb| verb.to_uppercase());

@@ -1,5 +1,13 @@
-//! The machine-readable API descriptions, `/openapi.yaml` and `/asyncapi.yaml`. Their parts are beside this
-//! file, and each is valid YAML by itself. `tests/system/src/description.rs` checks them against the code.
+//! The machine-readable API descriptions, `/openapi.yaml` and `/asyncapi.yaml`.
+//!
+//! The operations of spot and futures are generated from the endpoint tables. The other parts are YAML files, and
+//! each is valid by itself. `tests/system/src/description.rs` checks the result against the code.
+
+mod futures;
+mod generate;
+mod operation;
+mod parameters;
+mod spot;
 
 use std::sync::LazyLock;
 
@@ -14,50 +22,46 @@ use crate::web_ui::files::File;
 const YAML: &str = "application/yaml";
 
 macro_rules! parts {
-    ($($name:literal,)*) => { concat!($(include_str!(concat!($name, ".yaml"))),*) };
+    ($($name:literal),* $(,)?) => { concat!($(include_str!(concat!($name, ".yaml"))),*) };
 }
 
-/// REST, the admin API, and the other HTTP routes.
-pub const OPENAPI_TEXT: &str = parts![
-    "openapi/head",
-    "openapi/market",
-    "openapi/orders",
-    "openapi/lists",
-    "openapi/account",
-    "openapi/futures-market",
-    "openapi/futures-orders",
-    "openapi/futures-account",
-    "openapi/server",
-    "openapi/admin",
-    "openapi/listings",
-    "openapi/mirrors",
-    "openapi/faults",
-    "openapi/components",
-    "openapi/market-responses",
-    "openapi/trading-responses",
-    "openapi/futures-schemas",
-    "openapi/admin-schemas",
-    "openapi/fault-schemas",
-    "mirror-schemas",
-];
-/// The WebSocket API, market streams and user data.
-pub const ASYNCAPI_TEXT: &str = parts![
-    "asyncapi/head",
-    "asyncapi/streams",
-    "asyncapi/requests",
-    "asyncapi/futures-streams",
-    "asyncapi/futures-requests",
-    "asyncapi/events",
-    "asyncapi/futures-events",
-    "mirror-schemas",
-];
-
-pub(crate) static OPENAPI: LazyLock<File> = LazyLock::new(|| file(OPENAPI_TEXT));
-pub(crate) static ASYNCAPI: LazyLock<File> = LazyLock::new(|| file(ASYNCAPI_TEXT));
-
-fn file(text: &'static str) -> File {
-    File::new(YAML, Bytes::from_static(text.as_bytes()))
+/// Returns the description of REST, the admin API, and the other HTTP routes.
+pub fn openapi() -> String {
+    let other_parts = parts![
+        "openapi/server",
+        "openapi/admin",
+        "openapi/listings",
+        "openapi/mirrors",
+        "openapi/faults",
+        "openapi/components",
+        "openapi/market-responses",
+        "openapi/trading-responses",
+        "openapi/futures-schemas",
+        "openapi/admin-schemas",
+        "openapi/fault-schemas",
+        "mirror-schemas",
+    ];
+    [parts!["openapi/head"], &generate::paths(), other_parts].concat()
 }
+
+/// Returns the description of the WebSocket API, market streams and user data.
+pub fn asyncapi() -> String {
+    let other_parts = parts![
+        "asyncapi/sessions",
+        "asyncapi/futures-streams",
+        "asyncapi/futures-requests",
+        "asyncapi/events",
+        "asyncapi/futures-events",
+        "mirror-schemas",
+    ];
+    [parts!["asyncapi/head", "asyncapi/streams"], &generate::socket_messages(), other_parts]
+        .concat()
+}
+
+pub(crate) static OPENAPI: LazyLock<File> =
+    LazyLock::new(|| File::new(YAML, Bytes::from(openapi())));
+pub(crate) static ASYNCAPI: LazyLock<File> =
+    LazyLock::new(|| File::new(YAML, Bytes::from(asyncapi())));
 
 /// Serves one of the descriptions. Any origin may read it, because nothing in it is secret.
 pub(crate) fn handle(file: &File, headers: &HeaderMap) -> Response {
