@@ -365,7 +365,7 @@ mod tests {
 
     #[test]
     fn no_bytes_make_the_parser_panic() {
-        let mut random = crate::sim::Random::new(11);
+        let mut random = protocol::random::Random::new(11);
         for _ in 0..20_000 {
             let mut bytes = frame(7);
             for _ in 0..=random.below(3) {

@@ -453,7 +453,7 @@ mod model_tests {
 #[cfg(not(loom))]
 mod tests {
     use super::*;
-    use crate::sim::Random;
+    use protocol::random::Random;
 
     fn taken(consumer: &mut Consumer) -> Vec<Vec<u8>> {
         let mut records = Vec::new();

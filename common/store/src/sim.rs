@@ -10,7 +10,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-pub use protocol::random::Random;
+use protocol::random::Random;
 
 use crate::map::{Map, MapMut};
 use crate::storage::{Storage, StorageFile};

@@ -1,5 +1,5 @@
 //! The store's file operations. There are as few as possible, so that tests can replace the disk and simulate
-//! power failures ([`crate::sim::SimDisk`]).
+//! power failures (`SimDisk`).
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io;

@@ -18,6 +18,7 @@ pub mod latency;
 pub mod mirror;
 pub mod options;
 pub mod state;
+#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod wire;
 

@@ -19,6 +19,7 @@ mod ladder;
 pub mod log;
 mod message;
 pub mod multiplier;
+#[cfg(any(test, feature = "testing"))]
 pub mod naive;
 pub mod normalizer;
 mod scan;

@@ -33,9 +33,9 @@
 
 use std::collections::BTreeMap;
 
+use protocol::random::Random;
 use raft::eraftpb::MessageType;
 use raft::{RawNode, Ready, StateRole};
-use store::sim::Random;
 use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Tail};
 
 use crate::clock::ClockReading;

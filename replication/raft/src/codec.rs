@@ -308,7 +308,7 @@ impl<'a> Fields<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use store::sim::Random;
+    use protocol::random::Random;
 
     fn append() -> Message {
         let mut message = Message { msg_type: MessageType::MsgAppend, ..Message::default() };

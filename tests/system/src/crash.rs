@@ -18,10 +18,10 @@ use cli_support::Signals;
 use node::Node;
 use node::offline::Folder;
 use protocol::event::CommandAnswered;
+use protocol::random::Random;
 use replication::{Durability, SystemClock};
 use simulation::{ResponseLine, run};
 use store::segment::LogKind;
-use store::sim::Random;
 use test_support::{TIMEOUT, pause};
 
 use crate::support::{for_each_event, on_disk, small};

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use cli_support::Signals;
 use node::Node;
 use node::offline::Folder;
+use protocol::random::Random;
 use replication::{Durability, SystemClock, VirtualClock};
 use simulation::Lockstep;
 use store::SimDisk;
-use store::sim::Random;
 
 use crate::support::{on_disk, simulated, small};
 

@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex};
 
 use node::{Node, NodeOptions};
 use protocol::event::CommandBegan;
+use protocol::random::Random;
 use replication::{Durability, VirtualClock};
 use simulation::{Lockstep, ResponseLine};
 use store::SimDisk;
-use store::sim::Random;
 
 use crate::support::{for_each_event, simulated, small};
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use store::sim::Random;
+use protocol::random::Random;
 use store::{
     Error, FrameFlags, FrameKind, FrameMeta, Identity, LogKind, LogOptions, ReadFrom, Reader,
     Recovery, SimDisk, Spares, Storage, Writer,

@@ -2,7 +2,7 @@
 
 use std::mem::forget;
 
-use store::sim::Random;
+use protocol::random::Random;
 use store::{
     Caching, Disk, Error, FrameCache, LogKind, LogOptions, ReadFrom, Reader, SimDisk, Writer,
 };

@@ -3,7 +3,7 @@
 //! After every crash the log must be a prefix of the frames appended and not truncated since, and must
 //! include everything that was synced.
 
-use store::sim::Random;
+use protocol::random::Random;
 use store::{Caching, FrameCache, LogOptions, SimDisk, Writer};
 
 use crate::bench::*;

@@ -18,6 +18,7 @@ mod sbe_reports;
 mod sender;
 mod session;
 mod sessions;
+#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]
 mod tests;

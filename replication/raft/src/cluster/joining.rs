@@ -7,13 +7,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use protobuf::Message as _;
+use protocol::random::Random;
 use raft::eraftpb::{
     ConfChange, ConfChangeType, ConfState, Entry, EntryType, HardState, Message, MessageType,
 };
 use raft::{Config, RawNode};
 use store::recovery::Recovery;
 use store::segment::{self, LogKind};
-use store::sim::Random;
 use store::{ClusterFacts, Error, HardStateFacts, HardStateFile, Members, ProcessStart, Storage};
 
 use super::links::log_end;

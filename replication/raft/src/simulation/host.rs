@@ -482,7 +482,7 @@ impl Host {
         while let Some(frame) = reader.next(limit).map_err(|error| format!("engine: {error}"))? {
             let (header, mut outcome) = (frame.header, Vec::new());
             let mut checksum =
-                store::sim::Random::new(header.stamp ^ header.term.max(1).rotate_left(20));
+                protocol::random::Random::new(header.stamp ^ header.term.max(1).rotate_left(20));
             let words =
                 frame.payload.chunks(8).map(|word| word.iter().map(|b| u64::from(*b)).sum());
             let checksum = words

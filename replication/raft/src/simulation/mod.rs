@@ -13,7 +13,7 @@ mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use store::sim::Random;
+use protocol::random::Random;
 
 use crate::fault_injection::{Fault, FaultInjector};
 use crate::{Durability, NodeId, Replication};

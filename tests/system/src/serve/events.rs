@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
+use protocol::random::Random;
 use serde_json::Value;
-use store::sim::Random;
 
 use super::child::Setting;
 use super::http::Http;

@@ -9,9 +9,9 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use protocol::random::Random;
 use sdk::Credentials;
 use serde_json::{Value, json};
-use store::sim::Random;
 use test_support::{pause, until};
 
 use super::api::{Trader, balances, rows, units};

@@ -4,13 +4,13 @@ use std::time::Duration;
 use bus::{ExecutionTracker, Slot, Waker};
 use protocol::command::*;
 use protocol::instrument::{AssetName, Symbol};
+use protocol::random::Random;
 use protocol::*;
 use replication::{
     ClockReading, CommandLogOptions, Durability, LeadError, MemberStatus, NodeId, SingleNode,
     VirtualClock,
 };
 use store::segment::Identity;
-use store::sim::Random;
 use store::{Error, SimDisk};
 
 use super::*;

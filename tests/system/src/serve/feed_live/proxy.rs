@@ -12,10 +12,10 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use protocol::random::Random;
 use sdk::is_timeout;
 use sdk::tungstenite::{self, Message, WebSocket};
 use serde_json::Value;
-use store::sim::Random;
 use test_support::{TIMEOUT, pause, until};
 
 /// How long a relay waits for one side before it polls the other.

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use node::offline::Folder;
+use protocol::random::Random;
 use protocol::{Event, RejectReason};
 use store::segment::LogKind;
-use store::sim::Random;
 use test_support::{pause, until};
 
 use super::SYMBOL;

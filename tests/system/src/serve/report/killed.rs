@@ -13,9 +13,9 @@ use std::time::Duration;
 use node::Node;
 use node::offline::Folder;
 use protocol::event::{InstrumentDefined, Trade};
+use protocol::random::Random;
 use replication::{Durability, SystemClock};
 use store::segment::LogKind;
-use store::sim::Random;
 use test_support::{TIMEOUT, pause, until};
 
 use super::postgres::Postgres;
