@@ -1,5 +1,5 @@
-//! Checks of the tree's structure: the top-level folders, unused dependencies, overflow checks for the engine,
-//! and the length of files.
+//! Checks of the tree's structure: the top-level folders, unused dependencies, unit tests that do not run,
+//! overflow checks for the engine, and the length of files.
 
 use std::collections::BTreeSet;
 
@@ -67,6 +67,22 @@ pub(crate) fn unused_dependencies(files: &[File]) -> Vec<Finding> {
     findings
 }
 
+/// Finds unit tests that cargo would not run, because the manifest of their crate says that there are none.
+pub(crate) fn unit_tests_off(files: &[File]) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for manifest in files.iter().filter(|file| file.text.contains("[lib]\ntest = false\n")) {
+        let Some(folder) = manifest.path.strip_suffix("Cargo.toml") else { continue };
+        let source = format!("{folder}src/");
+        for file in files.iter().filter(|file| file.path.starts_with(&source)) {
+            if let Some(at) = file.code.find("#[cfg(test)]") {
+                let what = format!("remove `test = false` from {}", manifest.path);
+                findings.push(file.finding(at, what));
+            }
+        }
+    }
+    findings
+}
+
 /// Finds out whether the engine's arithmetic would wrap in a release build.
 pub(crate) fn unchecked_engine(files: &[File]) -> Vec<Finding> {
     let Some(root) = files.iter().find(|file| file.path == "Cargo.toml") else { return Vec::new() };
@@ -103,6 +119,18 @@ mod tests {
         let expected =
             ["a/Cargo.toml:3: nothing uses `idle`", "a/Cargo.toml:5: nothing uses `inner`"];
         assert_eq!(messages(unused_dependencies(&files)), expected);
+    }
+
+    #[test]
+    fn a_unit_test_that_would_not_run_is_found() {
+        let files = [
+            File::new("a/Cargo.toml", "[lib]\ntest = false\n"),
+            File::new("a/src/lib.rs", "#[cfg(test)]\nmod tests;\n"),
+            File::new("b/Cargo.toml", "[lib]\ndoctest = false\n"),
+            File::new("b/src/lib.rs", "#[cfg(test)]\nmod tests;\n"),
+        ];
+        let expected = "a/src/lib.rs:1: remove `test = false` from a/Cargo.toml";
+        assert_eq!(messages(unit_tests_off(&files)), [expected]);
     }
 
     #[test]

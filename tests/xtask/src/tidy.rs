@@ -94,6 +94,7 @@ fn check_tree(files: &[File]) -> Vec<Finding> {
     findings.extend(cycles::cycles(files));
     findings.extend(structure::top_level(files));
     findings.extend(structure::unchecked_engine(files));
+    findings.extend(structure::unit_tests_off(files));
     findings
 }
 
