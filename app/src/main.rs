@@ -41,6 +41,10 @@ fn main() -> ExitCode {
     let command = Cli::parse().command;
     // For these, 1 means that the bot has failed or that its run is incomplete.
     let runs_bot = matches!(command, Command::Certify(_) | Command::Backtest(_));
+    let measures_time = matches!(command, Command::Drill(_) | Command::Load(_) | Command::Bench(_));
+    if measures_time && let Some(notice) = logging::SLOW_BUILD_NOTICE {
+        warn!("{notice}");
+    }
     match run(command) {
         Ok(status) => ExitCode::from(status),
         // The reader of our output has closed the pipe, which needs no message.

@@ -183,6 +183,9 @@ fn announce(nodes: &Nodes, leader: usize, env: &Path, took: Duration) {
     let victim = nodes.all.get(leader - 1).and_then(node::Node::id).unwrap_or_default();
     let other = if leader == 1 && count > 1 { 2 } else { 1 };
     banner!("  keys      . {}", env.display());
+    if let Some(notice) = crate::logging::SLOW_BUILD_NOTICE {
+        banner!("  speed     {notice}");
+    }
     banner!("  now kill the one that leads, and see the others trade on:");
     banner!("            kill -9 {victim}");
     banner!(

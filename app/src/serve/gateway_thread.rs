@@ -234,6 +234,9 @@ impl GatewayThread {
         }
         let durability = format!("{:?}", local.durability).to_lowercase();
         banner!("  durability     {durability}, data in {}", start.data().display());
+        if let Some(notice) = crate::logging::SLOW_BUILD_NOTICE {
+            banner!("  speed          {notice}");
+        }
         if !local.listen.ip().is_loopback() {
             banner!(
                 "  remote         other machines can reach it: trading and user data need keys"
