@@ -19,7 +19,7 @@ use crate::markets::{Market, Markets};
 const ORDER_HELP: &str = "Data folder, and an order id (7 or #7) or a client order id; write a numeric client \
                           order id as `id:7`";
 
-/// An exchange simulator with the Binance Spot API, for testing trading bots
+/// An exchange simulator with Binance's Spot and USD-M futures APIs, for testing trading bots
 #[derive(Debug, Parser)]
 #[command(name = "outcry", version, arg_required_else_help = true)]
 #[command(help_template = help::template(Command::augment_subcommands(clap::Command::new("outcry"))))]
@@ -67,6 +67,8 @@ pub enum Command {
     ///
     /// Exits with 1 if it finds one.
     Doctor(Doctor),
+    /// Read or search the manual
+    Docs(manual::Docs),
     /// Run random orders from a seed through sequencer, log and engine
     ///
     /// If it is killed, the next run resumes where it stopped.
@@ -267,7 +269,7 @@ mod tests {
     #[test]
     fn the_help_names_the_api_the_first_command_and_all_others() {
         let help = Cli::try_parse_from(["outcry", "--help"]).unwrap_err().to_string();
-        assert!(help.lines().next().unwrap().contains("Binance Spot API"), "{help}");
+        assert!(help.lines().next().unwrap().contains("Spot and USD-M futures APIs"), "{help}");
         assert!(help.contains("\n  outcry serve --demo\n") && help.contains("--version"), "{help}");
         for command in Cli::command().get_subcommands() {
             let (name, about) = (command.get_name(), command.get_about().unwrap().to_string());

@@ -13,6 +13,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
         &["top", "config", "doctor", "backup", "restore", "verify", "repair", "unarchive", "clean"],
     ),
     ("Benchmark", &["load", "bench", "simulate", "replay-capture"]),
+    ("Help", &["docs"]),
 ];
 
 /// The help template of the top level. `root` supplies the summaries of the commands.
@@ -32,6 +33,7 @@ pub(crate) fn template(root: clap::Command) -> String {
     }
     text + &format!(
         "\n{heading}Options:{heading:#}\n{{options}}\n\n\
-         Run `outcry help <COMMAND>` for the options of a command.\n"
+         Run `outcry help <COMMAND>` for the options of a command, and `outcry docs PAGE` for a page of\n\
+         the manual that a message cites.\n"
     )
 }

@@ -126,6 +126,7 @@ fn run(command: Command) -> Result<u8> {
         Command::Load(args) => load::load(&args, &signals()?, out)?,
         Command::Top(args) => top::top(&args, &signals()?, out)?,
         Command::Doctor(args) => doctor::doctor(&args, out)?,
+        Command::Docs(args) => manual::docs(&args, out).map(|()| true)?,
         Command::Config(config) => commands::config(&config, out).map(|()| true)?,
         Command::Instruments(instruments) => commands::instruments(&instruments, out)?,
         Command::Replay { data, to, story, quiet } => {

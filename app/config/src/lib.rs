@@ -83,7 +83,7 @@ pub fn load(
     };
     let name = path.display().to_string();
     let bytes = read_bounded(path, CONFIG_BYTES_MAX).map_err(|what| {
-        ConfigError::new(&name, what, "a TOML file (docs/reference/configuration.md)")
+        ConfigError::new(&name, what, "a TOML file (see `outcry docs reference/configuration`)")
     })?;
     // For a file of another kind, report that kind instead of a syntax error.
     let kind = Kind::of(&bytes).filter(|kind| *kind != Kind::Configuration);

@@ -40,7 +40,7 @@ type Setup = (PathBuf, Variables, Vec<SocketAddr>);
 
 /// Returns only for `--check`, or if the command was not started.
 pub fn exec(options: &Exec) -> Result<(), (u8, anyhow::Error)> {
-    let alternative = "change its URLs (docs/start/clients.md), or use a Linux container";
+    let alternative = "change its URLs (see `outcry docs start/clients`), or use a Linux container";
     platform::require_linux("isolating a bot", alternative)
         .map_err(|it| (NOT_ISOLATED, it.into()))?;
     if options.check {
@@ -59,7 +59,7 @@ fn enter_namespaces() -> Result<()> {
 
 fn not_isolated(error: io::Error) -> anyhow::Error {
     anyhow!(
-        "the bot was not started, because it cannot be isolated: {error}; or change its URLs (docs/start/clients.md)"
+        "the bot was not started, because it cannot be isolated: {error}; or change its URLs (see `outcry docs start/clients`)"
     )
 }
 

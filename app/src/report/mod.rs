@@ -118,7 +118,7 @@ fn live_readers(data: &Path, file: &NodeFile) -> Result<Readers> {
     let run = runtime_folder(data, file);
     let run = run.with_context(|| {
         format!(
-            "{} is starting, or runs in another container (docs/operate/processes.md): try again",
+            "{} is starting, or runs in another container (see `outcry docs operate/processes`): try again",
             data.display()
         )
     })?;

@@ -209,7 +209,7 @@ impl TrailingStops {
 mod tests {
     use super::*;
 
-    /// The same rule for one order at a time, as docs/rules.md states it.
+    /// The same rule for one order at a time, as docs/internals/rules.md states it.
     fn naive(orders: &mut Vec<(OrderId, Side, u32, u64)>, price: u64) -> Vec<OrderId> {
         let is_due = |side: Side, delta: u32, extreme: u64| match side {
             Side::Sell => delta < 10_000 && price * 10_000 <= extreme * u64::from(10_000 - delta),

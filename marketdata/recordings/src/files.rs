@@ -36,7 +36,7 @@ const RECORDING_ENDINGS: [&str; 8] =
     [".csv", ".zip", ".npz", ".gz", ".zst", ".dbn", ".parquet", ".feather"];
 
 const UNKNOWN: &str = "line 1 begins no recording that is known here: name a table with the columns time, \
-     open, high, low and close, or another format of docs/reference/recordings.md";
+     open, high, low and close, or another format of `outcry docs reference/recordings`";
 
 /// Files grouped by their reader, in the order of their paths.
 #[derive(Default)]

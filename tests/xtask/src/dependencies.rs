@@ -114,6 +114,7 @@ const ROWS: &[Row] = &[
         "protocol platform cli-support marketdata feed mirror recordings gateway-core pnl html-page certify",
     ),
     row("tools/drill", "drill", ANY_ABOVE),
+    row("app/manual", "manual", ""),
     row("app/config", "config", ANY_ABOVE),
     row("tools/doctor", "doctor", "platform tls gateway-core config"),
     row("app", "outcry", ANY_ABOVE),

@@ -63,7 +63,8 @@ pub(super) fn container(machine: &Machine) -> Finding {
     match machine.names(CARDS, "").into_iter().find(is_paired) {
         None => Finding::fine("the container has the host's network"),
         Some(card) => {
-            let advice = "start the container with `--network host`: see docs/operate/tuning.md";
+            let advice =
+                "start the container with `--network host`: see `outcry docs operate/tuning`";
             let cost = "each packet passes through the host's bridge; not measured from here";
             let seen = format!("{card} is behind a bridge");
             Finding::costs(seen, cost, Fix::Manual(advice.to_owned()))

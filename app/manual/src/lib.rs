@@ -1,0 +1,163 @@
+//! `outcry docs`: the manual inside the program, so that the pages that messages cite need no clone or network.
+
+use std::io::Write;
+
+use anyhow::{Result, bail, ensure};
+
+#[derive(Debug, clap::Args)]
+pub struct Docs {
+    /// The page to print, such as `faults`, `reference/faults` or `docs/reference/faults.md`; default: list
+    /// all pages
+    pub page: Option<String>,
+    /// Instead, print the lines of all pages that contain this text, in upper or lower case
+    #[arg(long, value_name = "TEXT", conflicts_with = "page", allow_hyphen_values = true)]
+    pub search: Option<String>,
+}
+
+struct Page {
+    /// Its path below `docs`.
+    path: &'static str,
+    text: &'static str,
+}
+
+macro_rules! page {
+    ($path:literal) => {
+        Page {
+            path: $path,
+            text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/", $path)),
+        }
+    };
+}
+
+static PAGES: &[Page] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
+
+impl Page {
+    fn name(&self) -> &'static str {
+        self.path.trim_end_matches(".md")
+    }
+
+    fn title(&self) -> &'static str {
+        self.text.lines().next().unwrap_or_default().trim_start_matches("# ")
+    }
+}
+
+pub fn docs(args: &Docs, out: &mut dyn Write) -> Result<()> {
+    if let Some(text) = &args.search {
+        return search(text, out);
+    }
+    match &args.page {
+        Some(name) => Ok(out.write_all(find(name)?.text.as_bytes())?),
+        None => list(out),
+    }
+}
+
+fn list(out: &mut dyn Write) -> Result<()> {
+    let width = PAGES.iter().map(|page| page.name().len()).max().unwrap_or(0);
+    for page in PAGES {
+        writeln!(out, "{:width$}  {}", page.name(), page.title())?;
+    }
+    writeln!(out, "\nRun `outcry docs PAGE` to read a page, or `outcry docs --search TEXT`.")?;
+    Ok(())
+}
+
+/// Accepts a page's name with or without its section, a message's citation, or a link of another page.
+fn find(given: &str) -> Result<&'static Page> {
+    let path = given.split('#').next().unwrap_or_default();
+    let name =
+        path.trim_start_matches(['.', '/']).trim_start_matches("docs/").trim_end_matches(".md");
+    let in_any_section = format!("/{name}");
+    let found: Vec<&Page> = PAGES
+        .iter()
+        .filter(|page| page.name() == name || page.name().ends_with(&in_any_section))
+        .collect();
+    match found[..] {
+        [page] => Ok(page),
+        [] if name.starts_with("internals/") => {
+            bail!("the program has no internals: read docs/{name}.md in its source code")
+        }
+        [] => bail!("the manual has no page `{given}`: `outcry docs` lists the pages"),
+        _ => {
+            let names: Vec<&str> = found.iter().map(|page| page.name()).collect();
+            bail!("several pages are called `{given}`: ask for {}", names.join(" or "))
+        }
+    }
+}
+
+fn search(text: &str, out: &mut dyn Write) -> Result<()> {
+    let wanted = text.to_lowercase();
+    let mut is_found = false;
+    for page in PAGES {
+        for line in page.text.lines().filter(|line| line.to_lowercase().contains(&wanted)) {
+            writeln!(out, "{}: {}", page.name(), line.trim())?;
+            is_found = true;
+        }
+    }
+    ensure!(is_found, "no line of the manual contains `{text}`: try a single word");
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    fn run(page: Option<&str>, search: Option<&str>) -> Result<String> {
+        let args = Docs { page: page.map(str::to_owned), search: search.map(str::to_owned) };
+        let mut out = Vec::new();
+        docs(&args, &mut out)?;
+        Ok(String::from_utf8(out)?)
+    }
+
+    #[test]
+    fn a_page_is_found_under_each_of_its_names() {
+        let file = test_support::repository_path("docs/reference/faults.md");
+        let expected = std::fs::read_to_string(file).unwrap();
+        for name in [
+            "faults",
+            "reference/faults",
+            "docs/reference/faults.md",
+            "../reference/faults.md#rules",
+        ] {
+            assert_eq!(run(Some(name), None).unwrap(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn each_listed_name_leads_to_its_page() {
+        let list = run(None, None).unwrap();
+        assert!(PAGES.len() > 50);
+        for (line, page) in list.lines().zip(PAGES) {
+            let name = line.split(' ').next().unwrap();
+            assert_eq!(find(name).unwrap().path, page.path);
+        }
+    }
+
+    #[test]
+    fn a_wrong_name_gets_the_next_step() {
+        let error = |name| run(Some(name), None).unwrap_err().to_string();
+        assert!(error("futures").ends_with("ask for guides/futures or reference/futures"));
+        assert!(error("fault").ends_with("`outcry docs` lists the pages"));
+        assert!(error("../internals/rules.md").contains("docs/internals/rules.md"));
+    }
+
+    #[test]
+    fn a_search_names_the_page_of_each_line() {
+        let found = run(None, Some("ROLLING RESTART")).unwrap();
+        assert!(found.lines().any(|line| line == "operate/cluster: ## Rolling restart"), "{found}");
+        assert!(run(None, Some("no such words")).is_err());
+    }
+
+    #[test]
+    fn every_page_that_the_source_code_cites_is_there() {
+        let citation =
+            "(outcry docs |docs/)(start|guides|concepts|operate|reference)/[a-z-]+(\\.toml)?";
+        let mut grep = Command::new("git");
+        grep.args(["grep", "-ohE", citation, "--", "*.rs"]).current_dir(test_support::root());
+        let cited = String::from_utf8(grep.output().unwrap().stdout).unwrap();
+        assert!(cited.lines().count() > 10, "{cited}");
+        for line in cited.lines() {
+            assert!(find(line.trim_start_matches("outcry docs ")).is_ok(), "{line}");
+        }
+    }
+}
