@@ -166,7 +166,7 @@ const ONLY_IN: &[(&str, &str)] = &[
     ),
     (
         "anyhow",
-        "outcry config xtask bus colo cli-support node inspect certify drill workload recordings mirror itch simulation soak backtest doctor",
+        "outcry config xtask bus colo cli-support node inspect certify drill workload recordings mirror itch simulation soak backtest doctor manual",
     ),
 ];
 /// The third-party packages that a crate outside of `tests/` may have as dev-dependencies.
@@ -285,8 +285,11 @@ fn placement(each: &Crate) -> Option<String> {
 
 fn forbidden_uses(each: &Crate) -> Vec<String> {
     let Some(row) = row_of(each) else { return Vec::new() };
-    let is_test_helper =
-        |it: &&Dependency| it.kind == Kind::Dev && (it.name == TEST_SUPPORT || each.path == APP);
+    // A crate names itself to turn on its feature `testing` for its integration tests.
+    let is_test_helper = |used: &&Dependency| {
+        let is_helper = used.name == TEST_SUPPORT || used.name == each.package;
+        used.kind == Kind::Dev && (is_helper || each.path == APP)
+    };
     let used = each.dependencies.iter().filter(|it| !is_test_helper(it));
     let wrong = used.filter(|it| is_ours(&it.name) && !row.allows(&it.name));
     wrong.map(|it| format!("{}: may not use `{}`", each.path, it.name)).collect()
