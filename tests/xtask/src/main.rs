@@ -11,6 +11,7 @@ mod imports;
 mod package;
 mod release;
 mod sbe;
+mod site;
 mod soak;
 mod soak_cluster;
 mod source;
@@ -38,6 +39,8 @@ usage: cargo xtask <what>
                                processor
   cross [macos] [arm64]        type-checks for Apple silicon; builds for arm64 Linux, and replays the released
                                logs under qemu; installs what that needs
+  docs [--repository URL]      builds the manual as a website, in target/site; links to source files lead
+                               to URL, or else to this checkout
   tidy                         fast checks of text and manifests
   golden                       rewrites the expected results: stories, hashes, tables in the docs
   sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
@@ -95,6 +98,8 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         }
         ["package", kinds @ ..] => package::run(root, Source::Build { target: None }, kinds),
         ["cross", systems @ ..] => call(Command::new(root.join(".ci/cross")).args(systems)),
+        ["docs"] => site::run(root, None),
+        ["docs", "--repository", url] => site::run(root, Some(url)),
         ["tidy"] => tidy::run(root),
         ["golden"] => golden(root),
         ["sbe", schemas] => sbe::run(root, Path::new(schemas)),

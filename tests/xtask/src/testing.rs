@@ -3,6 +3,7 @@
 use crate::cargo::{call, cargo, output, target_folder};
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, thread};
@@ -47,15 +48,25 @@ fn skipped(log: &str) -> String {
     if names.is_empty() { "nothing".into() } else { names.join(", ") }
 }
 
-/// `cargo test`, with the programs that `.ci/tools` installs on its PATH.
-fn cargo_test(root: &Path) -> Result<Command> {
-    let cache = env::var_os("XDG_CACHE_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
-    let cache = cache.or_else(|| Some(env::home_dir()?.join(".cache"))).map(|it| it.join("outcry"));
+/// Where `.ci/tools` installs programs and libraries.
+fn tools_folder() -> Option<PathBuf> {
+    let cache = env::var_os("XDG_CACHE_HOME").filter(|folder| !folder.is_empty());
+    let cache = cache.map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".cache")))?;
+    Some(cache.join("outcry"))
+}
+
+/// Our PATH, followed by the programs that `.ci/tools` installs.
+pub(crate) fn path_with_tools() -> Result<OsString> {
     let path = env::var_os("PATH").unwrap_or_default();
-    let path = env::split_paths(&path).chain(cache.iter().map(|it| it.join("bin")));
+    let installed = tools_folder().map(|folder| folder.join("bin"));
+    Ok(env::join_paths(env::split_paths(&path).chain(installed))?)
+}
+
+fn cargo_test(root: &Path) -> Result<Command> {
     let mut command = cargo(root);
-    command.arg("test").env("PATH", env::join_paths(path)?);
-    let faketime = cache.map(|it| it.join("libfaketimeMT.so.1")).filter(|it| it.exists());
+    command.arg("test").env("PATH", path_with_tools()?);
+    let faketime = tools_folder().map(|folder| folder.join("libfaketimeMT.so.1"));
+    let faketime = faketime.filter(|library| library.exists());
     if let Some(library) = faketime.filter(|_| env::var_os("FAKETIME_LIBRARY").is_none()) {
         command.env("FAKETIME_LIBRARY", library);
     }
