@@ -46,7 +46,7 @@ usage: cargo xtask <what>
   sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
-  bench pipeline|cluster|gateway|peak|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
+  bench futures|pipeline|cluster|gateway|peak|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
                                release benchmarks; further arguments go to the bench
   bench gateway --against BINARY
                                this build beside another one, under six loads
@@ -104,12 +104,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
         ["golden"] => golden(root),
         ["sbe", schemas] => sbe::run(root, Path::new(schemas)),
         ["bench", "engine", ..] => bench_engine(root, &arguments[2..]),
-        [
-            "bench",
-            "pipeline" | "cluster" | "gateway" | "peak" | "readers" | "feed" | "measuring"
-            | "report" | "restart" | "mirror" | "backtest" | "wires" | "operations",
-            ..,
-        ] => run_bench(root, &arguments[1..]),
+        ["bench", _, ..] => run_bench(root, &arguments[1..]),
         ["crash"] => {
             soak::SIMULATOR_KILLS.run(root, None)?;
             soak::SERVER_KILLS.run(root, None)

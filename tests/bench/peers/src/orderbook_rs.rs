@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use workload::{BUY, Kind, Operation, Outcome, Refused, Subject};
+use workload::{BUY, Kind, Operation, Outcome, Rejected, Subject};
 use orderbook_rs::{OrderBook, TradeResult};
 use pricelevel::{Id, OrderUpdate, Price, Quantity, Side, TimeInForce};
 
@@ -51,7 +51,7 @@ impl Subject for Peer {
         }
     }
 
-    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), Refused> {
+    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), Rejected> {
         *outcome = *self.outcome.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(())
     }
