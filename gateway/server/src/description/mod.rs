@@ -47,7 +47,7 @@ pub fn openapi() -> String {
 /// Returns the description of the WebSocket API, market streams and user data.
 pub fn asyncapi() -> String {
     let other_parts = parts![
-        "asyncapi/sessions",
+        "asyncapi/requests",
         "asyncapi/futures-streams",
         "asyncapi/futures-requests",
         "asyncapi/events",

@@ -1,3 +1,18 @@
+      order.life:
+        summary: The audit trail of one of the account's orders
+        x-result: { type: object }
+        payload:
+          required: [params, id]
+          properties:
+            method: { const: order.life }
+            params:
+              required: [signature, timestamp]
+              properties:
+                orderId: { type: integer }
+                origClientOrderId: { type: string }
+                signature: { type: string }
+                timestamp: { $ref: "#/components/schemas/Time" }
+                recvWindow: { type: number }
       session.logon:
         summary: "Logs an account on: later requests need no key and no signature"
         x-result: { $ref: "#/components/schemas/Session" }
