@@ -74,6 +74,15 @@ pub(crate) fn body<'m, 'a>(message: &'m Message<'a>) -> Result<&'m [Field<'a>], 
     Ok(body)
 }
 
+/// Returns the fields of a message's body, without checking its header.
+pub(crate) fn unchecked_body<'m, 'a>(message: &'m Message<'a>) -> &'m [Field<'a>] {
+    let [_begin_string, _body_length, fields @ .., _check_sum] = message.fields.as_slice() else {
+        return &[];
+    };
+    let header_length = fields.iter().take_while(|field| HEADER.has(field.tag)).count();
+    &fields[header_length..]
+}
+
 /// A symbol may also have letters that are not ASCII.
 fn is_printable(field: &Field<'_>) -> bool {
     let is_text = || str::from_utf8(field.value).is_ok_and(|it| !it.contains(char::is_control));

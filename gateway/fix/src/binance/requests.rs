@@ -106,10 +106,11 @@ impl RequestKind {
     }
 }
 
-/// Returns the parameters of an order message, or `None` if it is another message or is not valid.
+/// Returns the parameters of an order message, or `None` if it is another message or its body is not valid.
 pub(crate) fn order_params<'a>(message: &Message<'a>) -> Option<Params<'a>> {
     let kind = RequestKind::of(message.msg_type())?;
-    let (_, params) = kind.translate(layout::body(message).ok()?).ok()?;
+    // The header of a message that came in SBE has no CompIDs.
+    let (_, params) = kind.translate(layout::unchecked_body(message)).ok()?;
     Some(params)
 }
 
