@@ -73,9 +73,11 @@ impl Book {
             write(source.join("src").join(&path[self.folder.len()..]), content)?;
         }
         write(source.join("src/SUMMARY.md"), self.summary(&docs, &files)?)?;
+        // Diagrams and tables need more than mdBook's 750 pixels.
+        write(source.join("wide.css"), ":root { --content-max-width: 940px; }")?;
         let settings = format!(
             "[book]\ntitle = {:?}\n\n[output.html]\nno-section-label = true\nsmart-punctuation = false\n\
-             print.enable = false\n",
+             print.enable = false\nadditional-css = [\"wide.css\"]\n",
             self.title
         );
         write(source.join("book.toml"), settings)
