@@ -60,7 +60,7 @@ const NEW_ORDER: (Names, Names) = (
 );
 const MODIFICATION: (Names, Names) = (
     &["symbol", "side", "quantity"],
-    &["orderId", "origClientOrderId", "price", "priceMatch", "reduceOnly", "modifyId"],
+    &["price", "orderId", "origClientOrderId", "priceMatch", "reduceOnly", "modifyId"],
 );
 const NEW_ALGO_ORDER: (Names, Names) = (
     &["algoType", "symbol", "side", "type"],
@@ -78,9 +78,9 @@ const NEW_ALGO_ORDER: (Names, Names) = (
         "callbackRate",
         "clientAlgoId",
         "selfTradePreventionMode",
-        "newOrderRespType",
         "priceMatch",
         "goodTillDate",
+        "newOrderRespType",
     ],
 );
 
