@@ -1,4 +1,4 @@
-"""Runs the examples of README.md as they are written, except those that build and install the program."""
+"""Runs the examples of README.md as they are written. Only the steps that build and install are left out."""
 
 import re
 
@@ -6,22 +6,30 @@ import pytest
 from support.exchange import demo
 from support.manual import assert_printed, block, blocks
 from support.mock_venue import mock_venue
+from support.paths import ROOT
 from support.wait import until
 
 PAGE = "README.md"
 # A new example on the page fails here, until it has a name and a test.
-SERVE, SECOND_TERMINAL, EXEC, BOT, DRILL, SERVE_FEEDS, IMBALANCE, PYTEST, BACKTEST = (
-    text for _, text in blocks(PAGE, "sh") if not re.search("^(cargo|pip) ", text, re.M)
+SERVE, SECOND_TERMINAL, BOT, DRILL, SERVE_FEEDS, IMBALANCE, EXEC, PYTEST, BACKTEST = (
+    text.replace("cargo run --release -- ", "outcry ")
+    for _, text in blocks(PAGE, "sh")
+    if not re.search("cargo xtask|pip install", text)
 )
 
 
 @pytest.fixture(autouse=True)
-def virtual_environment(terminal):
-    """The terminal has the packages already, so activation has nothing to do."""
-    (terminal.folder / ".venv/bin").mkdir(parents=True)
-    (terminal.folder / ".venv/bin/activate").touch()
-    # The installed wheel registers this plugin itself.
-    terminal.env["PYTEST_PLUGINS"] = "outcry.fixture"
+def built_clone(binary, terminal):
+    """The folder has what a clone has after the first command. Our Python package is not installed."""
+    (terminal.folder / "target/release").mkdir(parents=True)
+    (terminal.folder / "target/release/outcry").symlink_to(binary)
+    (terminal.folder / "packages").symlink_to(ROOT / "packages")
+    del terminal.env["PYTHONPATH"]
+
+
+def test_the_second_terminal_finds_the_program_that_was_built(terminal):
+    with terminal.serve(SERVE):
+        assert terminal.run(SECOND_TERMINAL + "command -v outcry") == f"{terminal.folder}/target/release/outcry\n"
 
 
 def test_ccxt_gets_a_price_at_its_default_url(terminal):
