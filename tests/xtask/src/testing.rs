@@ -105,7 +105,7 @@ mod tests {
     fn ci_runs_the_test_command_of_the_readme() {
         let read = |name| fs::read_to_string(crate::cargo::root().join(name)).unwrap();
         assert!(read("README.md").contains("\ncargo xtask test\n"));
-        assert!(read(".ci/run").contains(" step \"tests\" cargo xtask test;"));
+        assert!(read(".ci/run").contains(" step \"tests\" cargo xtask test\n"));
     }
 
     #[test]
