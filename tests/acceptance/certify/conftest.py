@@ -20,6 +20,8 @@ def pytest_xdist_setupnodes():
 def pytest_collection_modifyitems(items):
     if not os.environ.get("OUTCRY_CERTIFY_RUNS"):
         items[:] = [item for item in items if not item.get_closest_marker("soak")]
+    # Later, such a test would keep its worker idle until all others have ended theirs.
+    items.sort(key=lambda item: item.get_closest_marker("alone") is None)
 
 
 @pytest.fixture(autouse=True)

@@ -35,7 +35,7 @@ DEFECTS = {
     "exit": "bad-gateway",
     "belief": "reports-disordered",
 }
-FEW_DEFECTS = ["hammer", "overdraw"]
+FEW_DEFECTS = ["hammer"]
 FEW_SCENARIOS = "timeout-filled,fill-while-away,depth-gap"
 # For each defect of the futures bot, a scenario and the check that fails in it.
 FUTURES_DEFECTS = {
@@ -60,6 +60,7 @@ PROTOCOLS = {
     "binance": ("timeout-filled", "report-first sequence-gap"),
     "sbe": ("timeout-filled", "sequence-gap"),
 }
+FEW_PROTOCOLS = ["standard", "sbe"]
 PROTOCOL_DEFECTS = [("standard", "resend", "sequence-gap")] + [
     (protocol, *defect)
     for protocol in PROTOCOLS
@@ -111,7 +112,7 @@ def test_the_careful_futures_bot_passes(certify):
     assert_passed(certify(*ASK, "--futures", "--only", FEW_FUTURES_SCENARIOS, "--", "python3", CAREFUL_FUTURES))
 
 
-@pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.parametrize("protocol", PROTOCOLS if RUNS else FEW_PROTOCOLS)
 def test_the_fix_and_sbe_bots_pass(certify, protocol):
     few, untried = PROTOCOLS[protocol]
     assert_passed(certify("--only", few, "--", "python3", PROTOCOL_BOT, protocol), untried.split())

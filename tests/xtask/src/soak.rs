@@ -32,6 +32,8 @@ pub(crate) const PROCESS_KILLS: LongRun =
     system("serve::processes::killed", "OUTCRY_PROCESSES_CRASH_RUNS", 500);
 pub(crate) const DEPTH: LongRun = system("serve::depth", "OUTCRY_DEPTH_SECONDS", 60);
 pub(crate) const FEED: LongRun = system("serve::feed_live", "OUTCRY_FEED_SECONDS", 60);
+const MIRROR: LongRun =
+    system("serve::markets::live::an_exchange_mirrors", "OUTCRY_MIRROR_SECONDS", 60);
 const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPORT_RUNS", 200);
 const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
 const RAFT: Selection = Selection { package: "replication", filter: "no_response_is_lost" };
@@ -53,7 +55,7 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
     for run in [SIMULATOR_KILLS, SERVER_KILLS, PROCESS_KILLS, REPORT_KILLS, FANOUT_KILLS] {
         run.run_with(root, scaled(run.default_count), seed)?;
     }
-    for run in [DEPTH, FEED] {
+    for run in [DEPTH, FEED, MIRROR] {
         run.run_with(root, scaled(run.default_count).max(SECONDS_MIN), seed)?;
     }
     certify(root, Some(scaled(CERTIFY_RUNS)))?;

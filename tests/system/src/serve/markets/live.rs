@@ -20,8 +20,11 @@ use crate::serve::child::{Server, Setting, closed_address};
 use crate::serve::feed_live::proxy::{Faults, Proxy};
 use crate::serve::socket::Socket;
 
-/// Seconds without faults.
-const CALM_SECONDS: u64 = 60;
+/// The variable that sets the seconds without faults.
+const CALM_SECONDS: &str = "OUTCRY_MIRROR_SECONDS";
+const CALM_SECONDS_IN_SUITE: u64 = 5;
+/// The least number of books that are compared by their ids.
+const BOOKS_MIN: usize = 21;
 
 type Book = [Vec<(Price, Amount)>; 2];
 
@@ -80,8 +83,10 @@ impl Watch {
 
     fn stay_calm(&mut self) {
         let mut stream = Socket::open(&self.server.ws, "/ws/btcusdt@mirror");
+        let seconds =
+            std::env::var(CALM_SECONDS).map_or(CALM_SECONDS_IN_SUITE, |text| text.parse().unwrap());
         let began = Instant::now();
-        while began.elapsed().as_secs() < CALM_SECONDS {
+        while began.elapsed().as_secs() < seconds || self.ids.len() < BOOKS_MIN {
             assert_eq!(stream.next()["state"], "following");
             self.count("updates");
         }
@@ -162,7 +167,7 @@ fn an_exchange_mirrors_another_and_never_has_a_wrong_book() {
         &mirror.data(),
         |command| matches!(command, Command::UpdateMirror(it) if it.is_last && it.scope != UpdateScope::Trades),
     );
-    assert!(watch.ids.len() > 20);
+    assert!(watch.ids.len() >= BOOKS_MIN);
     watch.ids.iter().for_each(|(ours, theirs)| assert_eq!(mirrored[ours], truth[theirs]));
     let mut from = 0;
     for (id, book) in &mirrored {
