@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 use core::hint::cold_path;
 
-use protocol::event::CommandAnswered;
+use protocol::event::{CommandAnswered, CommandRefused, Trade};
 use protocol::record::{RecordView, Records, encode_into, encoded_length};
 use protocol::{Event, EventRecord, Record};
 
@@ -20,6 +20,8 @@ pub struct EventBuffer {
     bytes: Vec<u8>,
     length: usize,
     count: u32,
+    /// Where each trade and each rejection begins.
+    outcomes: Vec<usize>,
 }
 
 impl EventBuffer {
@@ -44,6 +46,9 @@ impl EventBuffer {
         encode_into(&event, record);
         self.length = end;
         self.count = self.count.wrapping_add(1);
+        if E::KIND == Trade::KIND || E::KIND == CommandRefused::KIND {
+            self.outcomes.push(start);
+        }
     }
 
     /// Makes room up to `end`, and returns the bytes between the last record and there.
@@ -75,6 +80,14 @@ impl EventBuffer {
         Records::new(self.bytes()).map(|record| record.expect("a record that was encoded here"))
     }
 
+    /// Returns only the trades and rejections. The benchmarks check these, and a walk through all records would add
+    /// a fifth to what they measure.
+    #[inline]
+    pub fn outcomes(&self) -> impl Iterator<Item = RecordView<'_>> {
+        let read = |&offset: &usize| RecordView::read(&self.bytes[offset..], offset);
+        self.outcomes.iter().map(read).map(|record| record.expect("a record that was encoded here"))
+    }
+
     /// Decodes the events, and appends them to `events`.
     pub fn decode_into(&self, events: &mut Vec<Event>) {
         events.reserve(self.count as usize);
@@ -88,8 +101,9 @@ impl EventBuffer {
     pub fn clear(&mut self) {
         self.length = 0;
         self.count = 0;
+        self.outcomes.clear();
         if self.bytes.len() > CAPACITY_KEPT_MAX {
-            self.bytes = Vec::new();
+            *self = EventBuffer::default();
         }
     }
 }

@@ -3,7 +3,8 @@
 
 use engine::EventBuffer;
 use protocol::event::{CommandAnswered, CommandRefused, Trade};
-use protocol::{Record, RejectReason, RollingHash};
+use protocol::record::RecordView;
+use protocol::{RejectReason, RollingHash};
 
 /// Events are read in chunks of this size, as in the node's event log. They are then still in the L1 cache,
 /// and the events of a single command are too short for the hash to reach its speed.
@@ -28,7 +29,7 @@ pub struct Totals {
     pub trades: Vec<(u64, u64)>,
     /// The first command, counted from 0, that was rejected since this was last taken, and the reason.
     pub rejected: Option<(u64, RejectReason)>,
-    answered: u64,
+    commands: u64,
 }
 
 impl Default for MemoryLog {
@@ -63,20 +64,19 @@ impl MemoryLog {
         }
         totals.events += u64::from(self.pending.count());
         totals.bytes += self.pending.length() as u64;
-        for record in self.pending.records() {
-            match record.kind {
-                CommandAnswered::KIND => totals.answered += 1,
-                Trade::KIND => {
-                    let trade: Trade = record.decode().expect("an event of the engine");
-                    totals.trades.push((trade.maker_order.0, trade.quantity.0));
-                }
-                CommandRefused::KIND => {
-                    let refused: CommandRefused = record.decode().expect("an event of the engine");
-                    totals.rejected.get_or_insert((totals.answered, refused.reason));
-                }
-                _ => {}
+        for record in self.pending.outcomes() {
+            if record.is::<Trade>() {
+                let trade: Trade = record.decode().expect("an event of the engine");
+                totals.trades.push((trade.maker_order.0, trade.quantity.0));
+            } else if totals.rejected.is_none() {
+                let refused: CommandRefused = record.decode().expect("an event of the engine");
+                let before =
+                    self.pending.records().take_while(|earlier| earlier.offset < record.offset);
+                let ended = before.filter(RecordView::is::<CommandAnswered>).count() as u64;
+                totals.rejected = Some((totals.commands + ended, refused.reason));
             }
         }
+        totals.commands = self.commands;
         self.pending.clear();
         totals
     }
