@@ -1,8 +1,8 @@
 //! Adapter for lobster, which has limit, market and cancel. An IOC is a limit order whose remainder is
 //! canceled. A replace is a cancel followed by a limit order with the same id.
 
-use workload::{BUY, Kind, Operation, Outcome, Rejected, Subject};
 use lobster::{OrderBook, OrderEvent, OrderType, Side};
+use workload::{BUY, Kind, Operation, Outcome, RejectedOperation, Subject};
 
 #[derive(Default)]
 pub struct Peer {
@@ -39,7 +39,7 @@ impl Subject for Peer {
         }
     }
 
-    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), Rejected> {
+    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), RejectedOperation> {
         *outcome = self.outcome;
         Ok(())
     }

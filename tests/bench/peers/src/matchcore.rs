@@ -6,8 +6,8 @@
 
 use std::collections::HashMap;
 
-use workload::{BUY, Kind, Operation, Outcome, Rejected, Subject};
 use matchcore::*;
+use workload::{BUY, Kind, Operation, Outcome, RejectedOperation, Subject};
 
 pub struct Peer {
     book: OrderBook,
@@ -75,7 +75,7 @@ impl Subject for Peer {
         self.trades.extend(trades.map(|trade| (trade.maker_order_id().0, trade.quantity().0)));
     }
 
-    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), Rejected> {
+    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), RejectedOperation> {
         for (maker, quantity) in self.trades.drain(..) {
             outcome.add(self.ids.get(maker as usize).copied().unwrap_or(0), quantity);
         }

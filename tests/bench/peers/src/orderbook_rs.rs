@@ -3,9 +3,9 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use workload::{BUY, Kind, Operation, Outcome, Rejected, Subject};
 use orderbook_rs::{OrderBook, TradeResult};
 use pricelevel::{Id, OrderUpdate, Price, Quantity, Side, TimeInForce};
+use workload::{BUY, Kind, Operation, Outcome, RejectedOperation, Subject};
 
 pub struct Peer {
     book: OrderBook<()>,
@@ -51,7 +51,7 @@ impl Subject for Peer {
         }
     }
 
-    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), Rejected> {
+    fn settle(&mut self, outcome: &mut Outcome) -> Result<(), RejectedOperation> {
         *outcome = *self.outcome.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(())
     }
