@@ -1,5 +1,5 @@
 //! Tests of stop cascades. A command stops running triggered orders after 10,000 events (docs/internals/rules.md §8).
-//! The event sinks do the counting, so all of them must stop at the same event.
+//! Its event buffer does the counting, so every owner of one must stop at the same event.
 
 use bus::{ExecutionTracker, Slot};
 use node::Node;
