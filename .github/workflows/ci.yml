@@ -53,7 +53,7 @@ jobs:
       - run: cargo test --locked -p platform -p store -p bus -p engine -p rule-tests
       - run: cargo xtask package
       - run: pip install dist/*.whl && outcry --version
-      - run: tests/acceptance/run dist/outcry portable
+      - run: OUTCRY_SOAK=1 tests/acceptance/run dist/outcry portable
       - run: tests/acceptance/run dist/outcry releases -- -k same_hashes
       - name: Name the packages apart from those for Linux
         run: cd dist && mv outcry outcry-macos-arm64 && for it in *.tgz; do mv "$it" "${it%.tgz}-macos-arm64.tgz"; done

@@ -1,7 +1,6 @@
 import fcntl
 import importlib
 import json
-import os
 import subprocess
 import tempfile
 from pathlib import Path
@@ -18,9 +17,7 @@ def pytest_xdist_setupnodes():
 
 
 def pytest_collection_modifyitems(items):
-    if not os.environ.get("OUTCRY_CERTIFY_RUNS"):
-        items[:] = [item for item in items if not item.get_closest_marker("soak")]
-    # Later, such a test would keep its worker idle until all others have ended theirs.
+    # A test that runs alone is first. Later, it would keep its worker idle until the others have ended.
     items.sort(key=lambda item: item.get_closest_marker("alone") is None)
 
 

@@ -10,10 +10,13 @@ import numpy as np
 import pytest
 from lockstep import backtest
 from markets import HOUR, MINUTE, candles, marks_of, merged, walks, write
-from strategies import OTHER, STRATEGIES, SYMBOL, Hour, basis, close_all, pairs
+from strategies import OTHER, STRATEGIES, SYMBOL, Hour, basis, bracket, close_all, pairs
+from support.soak import IS_SOAK
 
 HOURS, MOVES = 480, 60
 STANDARD_ERRORS_MAX = 3
+# One each for stops, marks and related symbols. A long run tries all strategies.
+FEW_STRATEGIES = [bracket, basis, pairs]
 
 
 @pytest.fixture(scope="module")
@@ -42,7 +45,7 @@ def play(binary, folder, market, strategy, minutes):
         return np.diff(balances), test.finish()
 
 
-@pytest.mark.parametrize("strategy", STRATEGIES)
+@pytest.mark.parametrize("strategy", STRATEGIES if IS_SOAK else FEW_STRATEGIES)
 def test_hours_are_no_better_than_minutes(binary, tmp_path, market, strategy):
     (fine, _), (coarse, report) = (play(binary, tmp_path, market, strategy, minutes) for minutes in (1, 60))
     error = (coarse - fine).std() * len(fine) ** 0.5

@@ -42,6 +42,7 @@ def test_a_failover_drill_passes(shell):
     assert "passed" in shell("outcry drill failover --runs 2")
 
 
+@pytest.mark.soak
 def test_the_careful_bot_is_certified(shell):
     assert "passed" in shell("outcry certify --strict --only timeout-placed -- python3 careful_bot.py")
 
@@ -53,6 +54,7 @@ def test_a_lockstep_backtest_has_the_native_result(shell):
     assert portable["fillList"] == native["fillList"]
 
 
+@pytest.mark.soak
 def test_the_tests_of_the_python_fixtures_pass(shell, tmp_path):
     shutil.copytree(ROOT / "packages/python/tests", tmp_path / "tests")
     shell("python3 -m pytest -q tests --ignore tests/test_containers.py")

@@ -8,15 +8,22 @@ import pytest
 
 from support import skips
 from support.packages import node_packages_of
+from support.soak import IS_SOAK
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--binary", help="the outcry program to test")
 
 
-def pytest_configure() -> None:
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "soak: runs only in a long run")
     # As after Ctrl-C, pytest then tears down the fixtures, which stops their servers.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    if not IS_SOAK:
+        items[:] = [item for item in items if not item.get_closest_marker("soak")]
 
 
 @pytest.fixture(scope="session")

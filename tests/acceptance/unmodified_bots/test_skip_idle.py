@@ -1,6 +1,7 @@
 """`outcry backtest --skip-idle` gives a sleeping bot the fills of one in lockstep, or says that it cannot."""
 
 import pytest
+from support.soak import IS_SOAK
 
 NATIVE_BOT = """
 #include <sys/timerfd.h>
@@ -25,9 +26,9 @@ def lockstep_fills(shell, flags=""):
         "--isolate -- node dip.mjs",
     ],
 )
-def test_five_runs_have_the_fills_of_lockstep(shell, bot):
+def test_repeated_runs_have_the_fills_of_lockstep(shell, bot):
     expected = lockstep_fills(shell)
-    for _ in range(5):
+    for _ in range(5 if IS_SOAK else 2):
         result = shell.backtest(f"--skip-idle {bot}")
         assert (result["mode"], result["fillList"]) == ("skip-idle", expected)
 

@@ -62,6 +62,11 @@ pub fn skip(what: &str, reason: &str) {
     assert!(status.is_ok_and(|status| status.success()), "missing: {what}: {reason}");
 }
 
+/// Whether `cargo xtask soak` runs this test, which then takes all of its cases and not just a few.
+pub fn is_soak() -> bool {
+    env::var_os("OUTCRY_SOAK").is_some()
+}
+
 /// The seed of a random test. It is the same in every run unless `OUTCRY_SEED` sets it, as
 /// `cargo xtask soak` does. A test that fails shows it.
 #[allow(clippy::print_stdout, reason = "the test runner shows this when the test fails")]

@@ -16,7 +16,6 @@ use store::SimDisk;
 
 use crate::support::{for_each_event, simulated, small};
 
-const CUTS: u64 = 1_000;
 /// Cuts of one simulation before a new one is started.
 const CUTS_PER_SIMULATION: u64 = 10;
 const ASYNC_INTERVAL_NS: u64 = 20_000_000;
@@ -241,15 +240,20 @@ fn cut_often(durability: Durability, cuts: u64, lie: bool) -> Vec<Loss> {
     losses
 }
 
+/// The number of cuts for each durability.
+fn cuts() -> u64 {
+    if test_support::is_soak() { 2_000 } else { 200 }
+}
+
 #[test]
 fn sync_loses_nothing_acknowledged_when_the_power_goes() {
-    let losses = cut_often(Durability::Sync, CUTS / 2, false);
+    let losses = cut_often(Durability::Sync, cuts(), false);
     assert_eq!(losses.iter().max_by_key(|loss| loss.commands), Some(&Loss::default()));
 }
 
 #[test]
 fn async_loses_at_most_its_interval_and_never_leaves_a_hole() {
-    let losses = cut_often(Durability::Async, CUTS / 2, false);
+    let losses = cut_often(Durability::Async, cuts(), false);
     let longest = losses.iter().map(|loss| loss.nanoseconds).max().unwrap();
     let lost = losses.iter().filter(|loss| loss.commands > 0).count();
     println!("{lost} of {} cuts lost something, at most {longest} ns of it", losses.len());

@@ -67,6 +67,7 @@ usage: cargo xtask <what>
                                the logs
   soak certify [--runs N]      `outcry certify`: the careful bot passes every scenario N times (3), and each
                                bot with a defect fails its check
+  soak suites                  the other acceptance tests that are too long for CI
   soak memory [--minutes M] [--program BINARY]
                                checks that the memory of a demo levels off under accelerated traffic
   soak upgrade [--from BINARY] [--program BINARY]
@@ -122,6 +123,7 @@ fn run(root: &Path, arguments: &[&str]) -> Result<()> {
             soak_cluster::run(root, test, rest)
         }
         ["soak", "certify", rest @ ..] => soak::certify(root, count("--runs", rest)?),
+        ["soak", "suites"] => soak::suites(root),
         ["soak", "--commands", _] => soak::run(root, 100, count("--commands", &arguments[1..])?),
         ["soak", rest @ ..] => soak::run(root, count("--percent", rest)?.unwrap_or(100), None),
         _ => bail!("{USAGE}"),

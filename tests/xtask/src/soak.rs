@@ -36,6 +36,13 @@ const MIRROR: LongRun =
     system("serve::markets::live::an_exchange_mirrors", "OUTCRY_MIRROR_SECONDS", 60);
 const REPORT_KILLS: LongRun = system("serve::report::killed", "OUTCRY_CRASH_REPORT_RUNS", 200);
 const FANOUT_KILLS: LongRun = system("serve::fanout", "OUTCRY_SOAK_FANOUT", 100);
+/// These take more cases with `OUTCRY_SOAK`.
+const ALL_CASES: [LongRun; 3] = [
+    system("power::", "OUTCRY_SOAK", 1),
+    system("explain::random", "OUTCRY_SOAK", 1),
+    system("mirror::recordings", "OUTCRY_SOAK", 1),
+];
+const SUITES_WITH_MORE_CASES: [&str; 3] = ["generated_prices", "portable", "unmodified_bots"];
 const RAFT: Selection = Selection { package: "replication", filter: "no_response_is_lost" };
 const RAFT_SEEDS: u64 = 5_000;
 /// A shorter run of the book tests compares too little, and would fail.
@@ -58,6 +65,10 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
     for run in [DEPTH, FEED, MIRROR] {
         run.run_with(root, scaled(run.default_count).max(SECONDS_MIN), seed)?;
     }
+    for run in ALL_CASES {
+        run.run_with(root, run.default_count, seed)?;
+    }
+    suites(root)?;
     certify(root, Some(scaled(CERTIFY_RUNS)))?;
     fuzz(root, scaled(FUZZ_SECONDS), seed)
 }
@@ -66,14 +77,21 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
 pub(crate) fn certify(root: &Path, runs: Option<u64>) -> Result<()> {
     let runs = runs.unwrap_or(CERTIFY_RUNS);
     println!("── certify: OUTCRY_CERTIFY_RUNS={runs}");
+    call(acceptance(root)?.arg("certify").env("OUTCRY_CERTIFY_RUNS", runs.to_string()))
+}
+
+/// Runs the acceptance tests that are too long for CI, except those of `certify`.
+pub(crate) fn suites(root: &Path) -> Result<()> {
+    println!("── {}: OUTCRY_SOAK=1", SUITES_WITH_MORE_CASES.join(", "));
+    call(acceptance(root)?.args(SUITES_WITH_MORE_CASES).env("OUTCRY_SOAK", "1"))
+}
+
+/// Builds a release, and returns the command that runs acceptance suites on it.
+fn acceptance(root: &Path) -> Result<Command> {
     call(cargo(root).args(["build", "--quiet", "--release", "--package", "outcry"]))?;
     let mut script = Command::new(root.join("tests/acceptance/run"));
-    call(
-        script
-            .arg(target_folder(root).join("release/outcry"))
-            .arg("certify")
-            .env("OUTCRY_CERTIFY_RUNS", runs.to_string()),
-    )
+    script.arg(target_folder(root).join("release/outcry"));
+    Ok(script)
 }
 
 impl LongRun {

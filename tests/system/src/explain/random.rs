@@ -109,7 +109,8 @@ fn check_random(seed: u64, log: RandomLog, commands: usize, one_of: usize) {
 
 #[test]
 fn every_order_of_a_random_market_is_explained_as_its_events_show() {
-    for seed in 1..4 {
+    let seeds = if test_support::is_soak() { 3 } else { 1 };
+    for seed in 1..=seeds {
         let shape = Shape { instruments: 3, accounts: 8, open_orders: 60, bad_per_mille: 20 };
         check_random(seed, RandomLog::new(seed, shape), 1_200, 5);
         check_random(seed, RandomLog::extended(seed, shape), 1_500, 3);

@@ -144,7 +144,9 @@ fn trades(
 
 #[test]
 fn order_by_order_the_trades_are_those_of_the_replay() {
-    for (kind, names) in BY_ORDER {
+    // The first is a whole day, and the second has the same format.
+    let left_out = if test_support::is_soak() { 0 } else { 1 };
+    for (kind, names) in BY_ORDER.into_iter().skip(left_out) {
         let Some((paths, listings, steps)) = open(names) else { continue };
         assert!(
             trades(listings[0].lot, steps) == replayed_trades(kind, &paths).unwrap(),
