@@ -16,11 +16,6 @@ def pytest_xdist_setupnodes():
     importlib.import_module("ccxt.pro")
 
 
-def pytest_collection_modifyitems(items):
-    # A test that runs alone is first. Later, it would keep its worker idle until the others have ended.
-    items.sort(key=lambda item: item.get_closest_marker("alone") is None)
-
-
 @pytest.fixture(autouse=True)
 def machine_lock(request):
     """Gives a test that is marked `alone` the machine for itself. All workers have the same temporary folder."""
