@@ -2,6 +2,7 @@
 //! the suite with larger counts and a fresh seed.
 
 use crate::cargo::{call, cargo, output, target_folder};
+use crate::soak_cluster;
 use crate::testing::Selection;
 use anyhow::{Context, Result, ensure};
 use std::env;
@@ -69,6 +70,8 @@ pub(crate) fn run(root: &Path, percent: u64, commands: Option<u64>) -> Result<()
         run.run_with(root, run.default_count, seed)?;
     }
     suites(root)?;
+    let program = target_folder(root).join("release/outcry");
+    soak_cluster::run(root, "neighbours", &["--program", &program.to_string_lossy()])?;
     certify(root, Some(scaled(CERTIFY_RUNS)))?;
     fuzz(root, scaled(FUZZ_SECONDS), seed)
 }
