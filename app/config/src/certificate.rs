@@ -1,4 +1,4 @@
-//! Where the settings say that the TLS certificate comes from.
+//! The source of the TLS certificate, according to the settings.
 
 use std::fs::File;
 use std::path::PathBuf;

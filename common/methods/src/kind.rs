@@ -1,4 +1,4 @@
-//! What a request does, as far as fault rules and verdicts need to know.
+//! The kinds of requests, such as placing or canceling an order. Fault rules, `certify` and the drills use them.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {

@@ -1,5 +1,5 @@
-//! What the node and the publishers report of themselves. They fill in these types and the gateway shows them, so
-//! neither side depends on the other.
+//! Status types of the node and the publishers. Those fill them in and the gateway serves them, so neither side
+//! depends on the other.
 
 mod cluster;
 mod publishers;

@@ -1,4 +1,4 @@
-//! When a command passed the stages of the node.
+//! Timestamps of a command at each stage of the node.
 
 /// The times of one command, in nanoseconds since a common start, as far as this node knows them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! What a query asks of the history: whose rows, and which of them.
+//! The owner and the pagination of a history query.
 
 use protocol::command::AccountName;
 use protocol::instrument::Symbol;

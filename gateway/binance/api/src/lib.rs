@@ -1,5 +1,5 @@
-//! What Binance's spot and futures APIs share: REST, the WebSocket API, parameters, authentication, rate limits and
-//! responses in JSON or SBE. A product brings a table of endpoints, and its streams.
+//! The request layer of Binance's spot and futures APIs: REST, the WebSocket API, parameters, authentication, rate
+//! limits and responses in JSON or SBE. Spot and futures each supply a table of endpoints, and their streams.
 //!
 //! ```text
 //! rest / socket_api → request → endpoint ─┬→ query → the view thread ──────────────┬→ reply

@@ -1,5 +1,5 @@
-//! The duties that only some APIs have. An API takes one on by implementing its trait, and by joining the list of
-//! its thread's core.
+//! Traits for APIs that publish market data, feeds or latency. Such an API implements the trait, and registers with
+//! the core of its thread.
 
 use std::sync::Arc;
 

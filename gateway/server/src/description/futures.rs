@@ -1,4 +1,4 @@
-//! What the descriptions say of each futures endpoint, beyond what the endpoint table knows.
+//! The operation id, summary and response schema of each futures endpoint.
 
 use methods::Method;
 

@@ -1,4 +1,4 @@
-//! What the descriptions say of an endpoint, beyond what the endpoint table knows.
+//! Types for the parts of an OpenAPI operation that the endpoint tables lack.
 
 use methods::Method;
 
