@@ -232,7 +232,8 @@ pub(crate) fn submit_listen_key(
 ) -> Result<(), ApiError> {
     prepare(core)?;
     let request = listen_key_request(&core.state, action, credentials, params)?;
-    let (streams, mut reply) = (Arc::clone(&api.streams.users), reply());
+    let streams = Arc::clone(&api.streams.users);
+    let mut reply = reply();
     if let Some(socket) = reply.on_socket() {
         socket.pause_reading(true);
         socket.reserve_place();
