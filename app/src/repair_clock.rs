@@ -33,13 +33,20 @@ pub fn repair_clock(data: &Path, out: &mut dyn Write) -> Result<()> {
     };
     let add_views = |new: &Path, facts: &SnapshotFacts, engine: &Engine| {
         let kept = SavedViews::after(data, facts.sequence).context(STOP_CLEANLY)?;
-        let accounts = accounts::set_time_back(kept.parts().accounts.context(STOP_CLEANLY)?, now)?;
+        let files = kept.open_files();
+        ensure!(
+            files.problems.is_empty(),
+            "{}: start the exchange, which rebuilds that history, and stop it with SIGTERM",
+            files.problems.join("; ")
+        );
+        let accounts =
+            accounts::set_time_back(kept.parts().accounts.context(STOP_CLEANLY)?, &files, now)?;
         let mut venue = Vec::new();
         engine.describe(&mut venue);
         // A start takes the parts that are empty from the snapshot.
         let fix_sessions = kept.parts().fix_sessions.unwrap_or_default().to_vec();
         let parts = [Vec::new(), accounts, Vec::new(), Vec::new(), fix_sessions];
-        SavedViews::write(new, facts, parts, &venue)
+        SavedViews::write(new, facts, parts, &venue, None)
     };
     node::restart_from_snapshot((data, &old), set_back, add_views)?;
     writeln!(out, "log time is set back; balances, orders and each account's trades are kept")?;

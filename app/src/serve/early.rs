@@ -9,6 +9,7 @@ use std::thread::JoinHandle;
 
 use anyhow::Result;
 use bus::{EventReader, Readers};
+use history_files::HistoryWriter;
 use node::seal::Sealer;
 use node::venue::VenueState;
 
@@ -33,6 +34,7 @@ impl EarlyViews {
         }
         let host = host::without_node(Sealer::open(start.data()).ok()??);
         let mut models = ReadModels::new(&gateway_options(start), host);
+        models.store_history_with(start.data(), HistoryWriter::new);
         let Rebuild { data, replay_bytes_max, prefers_saved: prefers_kept, .. } =
             start.rebuild(&readers);
         let (data, stop) = (data.to_owned(), Arc::<AtomicBool>::default());

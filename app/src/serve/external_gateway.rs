@@ -137,6 +137,7 @@ fn join(
     let host = host::with_node(start, sealer, (node.clone(), &bus.readers), times, None);
     let (mut models, mut state) =
         (ReadModels::new(&gateway_options(start), host), VenueState::default());
+    models.store_history_with(start.data(), history_files::HistoryWriter::private);
     let readers = bus.readers.named(&format!("gateway in slot {}", producer.number));
     let mut reader = start.rebuild(&readers).begin(&mut models, &mut state)?;
     views::catch_up(&mut reader, &mut models, &mut state, stop)?;

@@ -11,6 +11,7 @@ use bus::{EventReader, FeedReader, Readers, Slot};
 use config::Durability;
 use gateway::Apis;
 use gateway_core::options::Time;
+use gateway_core::state::limits::Limits;
 use gateway_core::state::link::OrderBookSource;
 use gateway_core::state::{EventLogError, SharedState, ViewCore};
 use gateway_core::{Gateway, Options, Role, SocketCounter, WakeSignal};
@@ -36,6 +37,7 @@ use super::port::{Port, StandbyThread};
 use super::sources::is_mirrored;
 use super::start::Startup;
 use super::threads::{joined, spawn};
+use super::view_snapshots::ViewThread;
 use super::views::{ReadModels, stored_order_books};
 use super::{certificate, demo, history_pool, web_ui};
 use crate::contact::reachable;
@@ -64,7 +66,7 @@ impl JoinedGateway {
     /// Divides the read models among the gateway's threads, and gives each its link to the node.
     fn into_apis(self, start: &Startup<'_>, stopping: watch::Receiver<bool>) -> Result<Apis> {
         let JoinedGateway { slot, node, readers, reader, models, wake_signals, .. } = self;
-        let ReadModels { views, limits, fix_sessions, .. } = models;
+        let ReadModels { views, fix_sessions, .. } = models;
         let (slot, position) = (Arc::new(Mutex::new(slot)), reader.position());
         // Only the view thread's reader is registered. It is the last, so it holds the log for the others too.
         let (unregistered, mut links) = (Readers { slots: None, ..readers.clone() }, Vec::new());
@@ -74,8 +76,9 @@ impl JoinedGateway {
             link.reports_hashes = links.is_empty();
             links.push((Box::new(link) as _, signal));
         }
-        let shared =
-            SharedState::new(gateway_options(start), Arc::clone(&views.host), limits, link::now);
+        let options = gateway_options(start);
+        let limits = Limits::after(&options, &views);
+        let shared = SharedState::new(options, Arc::clone(&views.host), limits, link::now);
         let mut shared = shared.map_err(|it| anyhow!(it))?;
         shared.history =
             Some(history_pool::link(start.data(), &start.config.local.report, &node, &readers)?);
@@ -115,6 +118,7 @@ pub(super) struct GatewayThread {
     pub(super) origin: Origin,
     fix_addresses: FixAddresses,
     pub(super) gateway: Weak<Gateway>,
+    pub(super) view_thread: ViewThread,
 }
 
 impl GatewayThread {
@@ -158,6 +162,8 @@ impl GatewayThread {
             address = reachable(address);
         }
         let gateway = Arc::downgrade(&apis.gateway);
+        let queue = Arc::downgrade(&apis.gateway.views().queue);
+        let view_thread = ViewThread { queue, fix: Arc::downgrade(&apis.fix) };
         let thread = spawn("orders", move || run(apis, faults, listener, fix, wake_pipe))?;
         let bots = match (&start.demo, &demo) {
             (Some(venue), Some((keys, _))) if !start.args.no_bots && !start.is_lockstep() => {
@@ -186,6 +192,7 @@ impl GatewayThread {
             origin,
             fix_addresses,
             gateway,
+            view_thread,
         })
     }
 

@@ -1,7 +1,7 @@
 //! Starts the stages of a recovered node: sequencer, replication, order manager and matching engine.
 
 use std::path::PathBuf;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
@@ -9,17 +9,19 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use bus::{Readers, WakePipes};
 use cli_support::Signals;
+use engine::Engine;
 use fanout::FanoutMetrics;
 use gateway_core::{Host, WakeSignal};
 use node::seal::Sealer;
-use node::{Node, RunningNode, StageTimes};
+use node::{Node, RunningNode, SnapshotObserver, StageTimes};
+use store::SnapshotFacts;
 use store::runtime::Watch;
 
 use super::gateway_thread::gateway_options;
 use super::host;
 use super::link::NodeLink;
 use super::start::Startup;
-use super::views::{self, ViewSnapshots};
+use super::view_snapshots::ViewSnapshots;
 use crate::commands::threads;
 
 /// The running stages, and what the other components need to connect to them.
@@ -36,7 +38,7 @@ pub(super) struct Pipeline {
     /// Wake the order threads when events are published.
     pub(super) gateway_signals: Vec<Arc<WakeSignal>>,
     pub(super) fanout_metrics: Option<Arc<FanoutMetrics>>,
-    view_snapshots: Arc<OnceLock<ViewSnapshots>>,
+    view_snapshots: Arc<OnceLock<Arc<ViewSnapshots>>>,
 }
 
 impl Pipeline {
@@ -56,18 +58,15 @@ impl Pipeline {
             shared_files.clone().map(|it| WakePipes::of(&runtime_folder, it)).transpose()?;
         let gateway_signals =
             Vec::from_iter((0..local.gateway.order_threads).map(|_| Arc::default()));
-        let view_snapshots = Arc::<OnceLock<ViewSnapshots>>::default();
+        let view_snapshots = Arc::<OnceLock<Arc<ViewSnapshots>>>::default();
 
         let mut threads = threads(local);
         threads.times =
             local.measures_latency.then(|| StageTimes::open(&runtime_folder)).transpose()?;
         threads.on_published = Some(wake_readers(start, gateway_signals.clone(), wake_pipes));
-        views::hold_log(start.data())?;
-        let (itch, saved_views) = (start.itch.clone(), Arc::clone(&view_snapshots));
-        threads.on_snapshot = Some(Arc::new(move |facts, engine, stop| {
-            itch.iter().for_each(|(itch, _)| itch.request_save());
-            saved_views.get().map_or(Ok(()), |it| it.update(facts, engine, stop))
-        }));
+        let itch = start.itch.as_ref().map(|(itch, _)| itch.clone());
+        threads.on_snapshot =
+            Some(Arc::new(OtherState { itch, views: Arc::clone(&view_snapshots) }));
         let running = RunningNode::start(node, &threads)?;
 
         if local.report.is_enabled {
@@ -91,14 +90,14 @@ impl Pipeline {
     }
 
     /// From now on, each snapshot of the engine also saves the views.
-    pub(super) fn start_view_snapshots(&self, start: &Startup<'_>) -> ViewSnapshots {
-        let create = || ViewSnapshots {
-            data: start.data().to_path_buf(),
-            readers: self.readers.named("history"),
-            options: gateway_options(start),
-            host: Arc::clone(&self.host),
+    pub(super) fn start_view_snapshots(&self, start: &Startup<'_>) -> Arc<ViewSnapshots> {
+        let create = || {
+            let readers = self.readers.named("history");
+            let host = Arc::clone(&self.host);
+            let options = gateway_options(start);
+            Arc::new(ViewSnapshots::new(start.data(), readers, options, host, start.has_gateway))
         };
-        self.view_snapshots.get_or_init(create).clone()
+        Arc::clone(self.view_snapshots.get_or_init(create))
     }
 
     /// One step of waiting for the node's response during start-up.
@@ -110,6 +109,28 @@ impl Pipeline {
     /// Stops the stages after a failed start. A failed stage is the root cause, so its error replaces `error`.
     pub(super) fn abort(self, error: anyhow::Error) -> anyhow::Error {
         self.running.stop().and_then(Node::close).err().unwrap_or(error)
+    }
+}
+
+/// The state that is saved with each snapshot of the engine.
+struct OtherState {
+    itch: Option<itch::publisher::Handle>,
+    views: Arc<OnceLock<Arc<ViewSnapshots>>>,
+}
+
+impl SnapshotObserver for OtherState {
+    fn choose_position(&self, stop: &AtomicBool) -> Option<u64> {
+        self.views.get()?.prepare(stop)
+    }
+
+    fn written(&self, facts: &SnapshotFacts, engine: &Engine, stop: &AtomicBool) -> Result<()> {
+        if let Some(itch) = &self.itch {
+            itch.request_save();
+        }
+        match self.views.get() {
+            Some(views) => views.update(facts, engine, stop),
+            None => Ok(()),
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use anyhow::Result;
 use bus::{EventReader, Slot, Waker};
 use cli_support::Signals;
 use config::START_SLOT;
+use history_files::HistoryWriter;
 use node::Node;
 use node::venue::{self, VenueState};
 use protocol::Command;
@@ -125,6 +126,7 @@ impl GatewaySlot {
         let Pipeline { running, readers, host, sealer, .. } = pipeline;
         let mut pause = || pipeline.pause(signals);
         let mut models = ReadModels::new(&gateway_options(start), Arc::clone(host));
+        models.store_history_with(start.data(), HistoryWriter::new);
         let mut state = VenueState::default();
         slot.set_waker(running.waker());
         let early = early_views.map(|it| it.finish(readers, &mut models, &mut state, pause));

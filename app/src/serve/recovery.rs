@@ -18,6 +18,7 @@ use super::planning::StartupPlan;
 use super::port::{Port, during};
 use super::producers::Producers;
 use super::start::Startup;
+use super::views;
 use super::{cluster, halted};
 use crate::commands::node_options;
 use crate::feed::serving::PreparedFeed;
@@ -60,9 +61,19 @@ impl Startup<'_> {
         let (clock, never) = (self.clock(), Signals::default());
         let signals_of_recovery = if self.embedding.is_some() { &never } else { signals };
         let mut early = None;
-        let on_events = &mut |readers| early = EarlyViews::begin(self, readers);
+        let mut views_folder = None;
+        let on_events = &mut |readers| {
+            // The views of an earlier attempt must release their files first.
+            early = None;
+            if views_folder.insert(views::prepare_folder(self.data())).is_ok() {
+                early = EarlyViews::begin(self, readers);
+            }
+        };
         let (mut node, recovered) = signals_of_recovery
             .recover(|| Node::open_with_early_readers(&options, links, clock, on_events))?;
+        if !views_folder.is_some_and(|result| result.is_ok()) {
+            views::prepare_folder(self.data())?;
+        }
         for warning in &recovered.warnings {
             warn!("{warning}");
         }

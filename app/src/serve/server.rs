@@ -29,7 +29,7 @@ use super::snapshots::SnapshotSchedule;
 use super::sources::Sources;
 use super::start::Startup;
 use super::supervisor::Supervisor;
-use super::views::{self, ViewSnapshots};
+use super::view_snapshots::{SerializedViews, ViewSnapshots};
 use super::{cluster, publishing};
 use crate::feed::serving::RunningFeed;
 use crate::logging::banner;
@@ -61,7 +61,7 @@ pub(super) struct Server {
     /// `None` in a cluster, whose nodes accept no external producers.
     supervisor: Option<Supervisor>,
     pending_changes: Option<PendingChanges>,
-    view_snapshots: ViewSnapshots,
+    view_snapshots: Arc<ViewSnapshots>,
     feed_adapter: Option<RunningFeed>,
     mirrors: Option<MirrorRunner>,
     fanout: Option<Fanout>,
@@ -90,10 +90,15 @@ impl Server {
             };
         let mirrors = mirrors.zip(start.sources.as_ref());
         let mirror_feed = mirrors.as_ref().and_then(|(it, sources)| it.mirror_feed(sources));
+        let view_snapshots = pipeline.start_view_snapshots(start);
+        let client_gateway = start_client_gateway(start, &pipeline, port.zip(gateway))?;
+        if let Some(gateway) = &client_gateway {
+            view_snapshots.set_view_thread(gateway.view_thread.clone());
+        }
         // These start in the order in which they are listed.
         Ok(Server {
-            view_snapshots: pipeline.start_view_snapshots(start),
-            client_gateway: start_client_gateway(start, &pipeline, port.zip(gateway))?,
+            view_snapshots,
+            client_gateway,
             itch_publisher: start_itch_publisher(start, &pipeline, itch)?,
             feed_adapter: feed.map(|it| it.start(mirror_feed)).transpose()?,
             mirrors: mirrors.map(|(it, sources)| it.start(sources)).transpose()?,
@@ -236,16 +241,10 @@ impl Server {
         let saved = match drained {
             Ok(facts) => match &gateway {
                 Some(Apis { gateway, fix, .. }) => {
-                    let views = &mut gateway.views().views;
-                    if views.order_books.is_none() {
-                        views.order_books = self
-                            .view_snapshots
-                            .rebuild_order_books()
-                            .inspect_err(|error| warn!("{error:#}"))
-                            .ok();
-                    }
-                    let models = (&*views, &*gateway.shared.limits(), fix.save_sessions());
-                    views::save(start.data(), &facts, engine, models)
+                    let mut views =
+                        SerializedViews::of(&mut gateway.views().views, fix.save_sessions());
+                    views.order_counts = gateway.shared.limits().save_orders();
+                    self.view_snapshots.save(&facts, engine, views, &false.into())
                 }
                 None => self.view_snapshots.update(&facts, engine, &false.into()),
             },

@@ -2,17 +2,19 @@
 //! that is removed or too far back, from the snapshot in `DIR/views` and the later events. Parts that are
 //! missing there come from a snapshot of the engine.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use accounts::limits::OrderCounts;
 use anyhow::{Context, Result, ensure};
-use bus::{EventReader, LoggedEvent, Readers, SavedViews, ViewParts};
+use bus::{DataDir, EventReader, LoggedEvent, Readers, SavedViews, ViewParts};
 use engine::Engine;
-use gateway_core::state::limits::Limits;
+use gateway_core::state::history_storage::HistoryStorage;
 use gateway_core::state::link::with_commands;
 use gateway_core::{Host, Options, Views};
 use gateway_fix::SessionStore;
+use history_files::{HistoryWriter, SavedFiles};
 use marketdata::orders::OrderBooks;
 use marketdata::{Bucket, Market};
 use protocol::event::{BookChanged, CommandBegan};
@@ -20,43 +22,53 @@ use protocol::rules::RULES_FIX;
 use protocol::{Event, InstrumentId, LevelQuantity, Origin, Sequence, Side, Stamp};
 use store::segment::LogKind;
 use store::{CursorKind, SnapshotFacts};
+use tracing::warn;
 
 use node::offline::{Folder, load};
 use node::venue::VenueState;
 
+use super::history_repair;
 use crate::snapshot_state::{OpenOrderSet, balances, open_orders, order_books, snapshot};
 
 /// A rebuild checks for a stop signal after this many events.
-const EVENTS_PER_POLL: usize = 65_536;
+pub(super) const EVENTS_PER_POLL: usize = 65_536;
 
 /// Everything that a gateway derives from the event log, before its threads divide it among them.
 pub(super) struct ReadModels {
     pub(super) views: Views,
-    pub(super) limits: Limits,
     pub(super) fix_sessions: SessionStore,
     /// The FIX sessions were loaded from a file that includes the commands up to this one.
     fix_sessions_loaded_to: Sequence,
+    options: Options,
 }
 
 impl ReadModels {
     pub(super) fn new(options: &Options, host: Arc<Host>) -> ReadModels {
         ReadModels {
             views: Views::new(options, host),
-            limits: Limits::new(options),
+            options: options.clone(),
             fix_sessions: SessionStore::new(options.fix.resend_messages),
             fix_sessions_loaded_to: Sequence(0),
         }
     }
 
-    fn apply_all(&mut self, events: &[Event], first: &CommandBegan) {
+    /// Returns empty read models with the same limits, whose history stays on the heap.
+    pub(super) fn empty_copy(&self) -> ReadModels {
+        ReadModels::new(&self.options, Arc::clone(&self.views.host))
+    }
+
+    /// Moves the history into files of this data folder from now on. `writer` gets the folder of the views.
+    pub(super) fn store_history_with(&mut self, data: &Path, writer: fn(&Path) -> HistoryWriter) {
+        self.views.history_storage = Some(HistoryStorage::new(writer(&DataDir::views_in(data))));
+    }
+
+    pub(super) fn apply_all(&mut self, events: &[Event], first: &CommandBegan) {
         self.views.accounts.look_ahead(events);
         with_commands(events, first).for_each(|(event, command)| self.apply(event, command));
+        self.views.store_history(events.len());
     }
 
     fn apply(&mut self, event: &Event, command: &CommandBegan) {
-        if Limits::needs(event, &self.views.accounts) {
-            self.limits.apply(event, command.stamp);
-        }
         self.views.apply(event, command);
         if command.sequence > self.fix_sessions_loaded_to {
             self.fix_sessions.apply(event, command, &self.views.accounts, &self.views.market);
@@ -88,10 +100,18 @@ impl Rebuild<'_> {
         if wanted == 0 && !self.prefers_saved {
             return EventReader::from_start(self.readers);
         }
-        let saved = SavedViews::newest(self.data, self.readers);
+        let (saved, files) = self.open_saved_views().unzip();
+        let files = files.unwrap_or_default();
+        if !files.problems.is_empty() && begins_at == 0 {
+            warn!("the history is rebuilt from the log, which has all of it");
+            return EventReader::from_start(self.readers);
+        }
         if let Some(saved) = &saved
-            && load_complete(saved, models, state).is_some()
+            && load_complete(saved, &files, models, state).is_some()
         {
+            if !files.problems.is_empty() {
+                history_repair::repair(&folder, self.readers, saved, models)?;
+            }
             if load_order_books(saved, models).is_none() {
                 self.derive_order_books(&folder, begins_at, &saved.facts, models)?;
             }
@@ -111,9 +131,30 @@ impl Rebuild<'_> {
         };
         restore(&engine, models, state);
         if let Some(saved) = saved.filter(|it| it.facts.events_position >= facts.events_position) {
-            load_parts(&saved, models);
+            load_parts(&saved, &files, models);
         }
         EventReader::from_position(self.readers, facts.events_position)
+    }
+
+    /// Returns the newest saved views whose history files are intact, or else the newest.
+    fn open_saved_views(&self) -> Option<(SavedViews, SavedFiles)> {
+        let mut newest = None;
+        for saved in SavedViews::all_usable(self.data, self.readers) {
+            let files = saved.open_files();
+            if files.problems.is_empty() {
+                if newest.is_some() {
+                    warn!(
+                        "the history is rebuilt from an earlier snapshot and the log, and nothing is missing"
+                    );
+                }
+                return Some((saved, files));
+            }
+            if newest.is_none() {
+                files.problems.iter().for_each(|problem| warn!("{problem}"));
+                newest = Some((saved, files));
+            }
+        }
+        newest
     }
 
     /// Builds the order-by-order books for saved views that lack them. They come from the engine's snapshot of
@@ -164,13 +205,14 @@ fn no_snapshot_reaches(begins_at: u64) -> String {
 /// nothing, if a part is missing.
 fn load_complete(
     saved: &SavedViews,
+    files: &SavedFiles,
     models: &mut ReadModels,
     state: &mut VenueState,
 ) -> Option<()> {
     let parts = saved.parts();
     let venue = parts.venue()?;
-    let market = Market::load(parts.market?, models.views.history).ok()?;
-    let accounts = models.views.load_accounts(parts.accounts?).ok()?;
+    let market = Market::load(parts.market?, files, models.views.history).ok()?;
+    let accounts = models.views.load_accounts(parts.accounts?, files).ok()?;
     venue.iter().for_each(|event| state.apply(event));
     begin_with(&venue, Sequence(saved.facts.sequence), Stamp(saved.facts.stamp), models);
     (models.views.market, models.views.accounts) = (market, accounts);
@@ -180,12 +222,12 @@ fn load_complete(
 }
 
 /// Loads the saved parts into views that were restored from a snapshot of the same or an earlier command.
-fn load_parts(saved: &SavedViews, models: &mut ReadModels) {
+fn load_parts(saved: &SavedViews, files: &SavedFiles, models: &mut ReadModels) {
     let (parts, sequence) = (saved.parts(), Sequence(saved.facts.sequence));
-    if let Some(Ok(market)) = parts.market.map(|it| Market::load(it, models.views.history)) {
+    if let Some(Ok(market)) = parts.market.map(|it| Market::load(it, files, models.views.history)) {
         (models.views.market, models.views.market_loaded_to) = (market, sequence);
     }
-    if let Some(Ok(accounts)) = parts.accounts.map(|it| models.views.load_accounts(it)) {
+    if let Some(Ok(accounts)) = parts.accounts.map(|it| models.views.load_accounts(it, files)) {
         (models.views.accounts, models.views.accounts_loaded_to) = (accounts, sequence);
     }
     if sequence == models.views.sequence {
@@ -239,7 +281,12 @@ pub(super) fn stored_order_books(
 
 fn load_order_counts(parts: &ViewParts<'_>, models: &mut ReadModels) {
     // Without the counts, accounts start with no orders in the current window.
-    let _ = parts.order_counts.map(|counts| models.limits.load_orders(counts));
+    let views = &mut models.views;
+    if let Some(Ok(counts)) =
+        parts.order_counts.map(|saved| OrderCounts::load(saved, &views.rate_limits))
+    {
+        views.order_counts = counts;
+    }
 }
 
 /// Initializes empty views from these events, as of the command `sequence`.
@@ -259,73 +306,16 @@ pub(super) fn begins_at(folder: &Folder) -> Result<u64> {
     Ok(events.map(|it| it.first_position).min().unwrap_or(0))
 }
 
-/// Creates `DIR/views`. From then on retention waits for the views to be saved.
-pub(super) fn hold_log(data: &Path) -> Result<()> {
+/// Creates `DIR/views`, and removes the history files that a crash has left there. Call it before any views are built.
+/// From then on retention waits for the views to be saved.
+pub(super) fn prepare_folder(data: &Path) -> Result<()> {
     let Folder { storage, data_dir, .. } = Folder::open(data)?;
     let made = storage.create_directory(&data_dir.views);
-    made.with_context(|| format!("cannot make {}", data_dir.views.display()))
-}
-
-/// Saves the read models for the next start. They and `engine` must be as of the command in `facts`.
-pub(super) fn save(
-    data: &Path,
-    facts: &SnapshotFacts,
-    engine: &Engine,
-    (views, limits, fix_sessions): (&Views, &Limits, Vec<u8>),
-) -> Result<()> {
-    let mut venue = Vec::new();
-    engine.describe(&mut venue);
-    // Books that could not be rebuilt continue from the engine's orders.
-    let books =
-        views.order_books.as_ref().map_or_else(|| order_books(engine).save(), OrderBooks::save);
-    let parts =
-        [views.market.save(), views.accounts.save(), limits.save_orders(), books, fix_sessions];
-    SavedViews::write(data, facts, parts, &venue)
-}
-
-/// Takes snapshots of the views in the background, by rebuilding them with the gateway's options.
-#[derive(Clone)]
-pub(super) struct ViewSnapshots {
-    pub(super) data: PathBuf,
-    pub(super) readers: Readers,
-    pub(super) options: Options,
-    pub(super) host: Arc<Host>,
-}
-
-impl ViewSnapshots {
-    /// Returns the order-by-order books at the end of the log. Unlike the engine's orders, they have the ids that
-    /// clients and other nodes know.
-    pub(super) fn rebuild_order_books(&self) -> Result<OrderBooks> {
-        let (mut books, _, mut reader) = stored_order_books(&self.data, &self.readers)?;
-        reader.poll_batches(reader.published(), usize::MAX, &mut |events, _| {
-            events.iter().for_each(|event| books.apply(event))
-        })?;
-        Ok(books)
+    made.with_context(|| format!("cannot make {}", data_dir.views.display()))?;
+    if let Err(error) = SavedViews::remove_unused_files(data, u64::MAX) {
+        warn!("unused history files are not removed: {error:#}");
     }
-
-    /// Brings the saved views up to an engine snapshot that was just written, unless `stop` is set.
-    pub(super) fn update(
-        &self,
-        facts: &SnapshotFacts,
-        engine: &Engine,
-        stop: &AtomicBool,
-    ) -> Result<()> {
-        let ViewSnapshots { data, readers, options, host } = self;
-        let mut models = ReadModels::new(options, Arc::clone(host));
-        let rebuild = Rebuild { data, readers, replay_bytes_max: u64::MAX, prefers_saved: true };
-        let mut reader = rebuild.begin(&mut models, &mut VenueState::default())?;
-        while reader.position() < facts.events_position {
-            ensure!(!stop.load(Ordering::Relaxed), "no history is kept: the exchange stops");
-            let seen = reader.poll_batches(
-                facts.events_position,
-                EVENTS_PER_POLL,
-                &mut |events, first| models.apply_all(events, first),
-            );
-            seen.context("history that is kept for the next start")?;
-        }
-        models.views.settle();
-        save(data, facts, engine, (&models.views, &models.limits, models.fix_sessions.save()))
-    }
+    Ok(())
 }
 
 /// Restores the views from an engine's state: the venue, balances, open orders and books. That state has no

@@ -71,9 +71,10 @@ impl Views {
                 rules.set(&limit);
             }
         }
+        let files = kept.open_files();
         Some(Views {
-            market: Market::load(parts.market?, History::default()).ok()?,
-            accounts: Accounts::load(parts.accounts?, KEPT, seed).ok()?.unpacked(),
+            market: Market::load(parts.market?, &files, History::default()).ok()?,
+            accounts: Accounts::load(parts.accounts?, &files, KEPT, seed).ok()?.unpacked(),
             counts: OrderCounts::load(parts.order_counts?, &rules).ok()?,
             rules,
         })

@@ -44,12 +44,17 @@ pub struct DataDir {
 }
 
 impl DataDir {
+    /// The folder of the saved views and their history files.
+    pub fn views_in(data: &Path) -> PathBuf {
+        data.join("views")
+    }
+
     pub fn of(data: &Path, file: &NodeFile) -> DataDir {
         let durable = data.join("log");
         let log = file.memory_home().unwrap_or(data).join("log");
         let in_memory = file.memory_log.is_some();
         let (snapshots, reporters) = (data.join("snapshots"), data.join("reporters"));
-        let (views, archive) = (data.join("views"), data.join("archive"));
+        let (views, archive) = (DataDir::views_in(data), data.join("archive"));
         DataDir { log, in_memory, durable, snapshots, views, archive, reporters }
     }
 

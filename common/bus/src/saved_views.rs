@@ -1,10 +1,11 @@
 //! Snapshots of the views in `DIR/views`, so that a reader does not have to start at the log's first event.
-//! This module does not interpret the parts of a snapshot.
+//! This module does not interpret the parts of a snapshot, except for the list of its history files.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Result;
+use history_files::{FileEntry, SavedFiles, UnsyncedFiles};
 use protocol::{Event, Records};
 use store::snapshot::Payload;
 use store::{Cursor, Disk, Error, SnapshotFacts, Snapshots};
@@ -13,14 +14,15 @@ use crate::data_dir::NodeFile;
 use crate::fingerprint::{Fingerprint, LogMatch};
 use crate::{DataDir, EventReader, Readers};
 
-/// Schema ids of files with one to six parts. Each part but the last has a length prefix.
-const SCHEMAS: [u64; 6] = [
+/// Schema ids of files with one to seven parts. Each part but the last has a length prefix.
+const SCHEMAS: [u64; 7] = [
     0x4d61_726b_6574,
     0x0056_6965_7773,
     0x0056_6965_7773_0003,
     0x0056_6965_7773_0004,
     0x0056_6965_7773_0005,
     0x0056_6965_7773_0006,
+    0x0056_6965_7773_0007,
 ];
 /// Two, so that the previous file survives a crash while the newest one is being written.
 const FILES_KEPT: usize = 2;
@@ -28,7 +30,8 @@ const FILES_KEPT: usize = 2;
 /// One snapshot file of the views.
 pub struct SavedViews {
     pub facts: SnapshotFacts,
-    bytes: Payload,
+    pub bytes: Payload,
+    folder: PathBuf,
 }
 
 /// The parts of a snapshot file. Files of older versions lack the last parts.
@@ -39,14 +42,15 @@ pub struct ViewParts<'a> {
     pub order_counts: Option<&'a [u8]>,
     venue: Option<&'a [u8]>,
     pub order_books: Option<&'a [u8]>,
-    /// A file has this part only if there has been a FIX session.
+    /// Empty or missing unless there has been a FIX session.
     pub fix_sessions: Option<&'a [u8]>,
+    history_files: Option<&'a [u8]>,
 }
 
 impl<'a> ViewParts<'a> {
     fn of(file_schema: u64, bytes: &'a [u8]) -> ViewParts<'a> {
         let mut rest = Some(bytes);
-        let [market, accounts, order_counts, venue, order_books, fix_sessions] =
+        let [market, accounts, order_counts, venue, order_books, fix_sessions, history_files] =
             SCHEMAS.map(|schema| {
                 let bytes = rest.take()?;
                 if schema == file_schema {
@@ -58,7 +62,19 @@ impl<'a> ViewParts<'a> {
                 rest = Some(behind);
                 Some(part)
             });
-        ViewParts { market, accounts, order_counts, venue, order_books, fix_sessions }
+        ViewParts {
+            market,
+            accounts,
+            order_counts,
+            venue,
+            order_books,
+            fix_sessions,
+            history_files,
+        }
+    }
+
+    fn history_files(&self) -> Vec<FileEntry> {
+        FileEntry::decode_all(self.history_files.unwrap_or_default())
     }
 
     /// Events that recreate the venue's configuration as of the snapshot.
@@ -68,13 +84,30 @@ impl<'a> ViewParts<'a> {
 }
 
 impl SavedViews {
+    /// Takes a snapshot that was read from this folder.
+    pub fn new(folder: &Path, (facts, bytes): (SnapshotFacts, Payload)) -> SavedViews {
+        SavedViews { facts, bytes, folder: folder.to_owned() }
+    }
+
     /// The newest snapshot that matches this log and from which the log continues.
     pub fn newest(data: &Path, readers: &Readers) -> Option<SavedViews> {
+        SavedViews::all_usable(data, readers).next()
+    }
+
+    /// All snapshots that match this log and from which the log continues, newest first.
+    pub fn all_usable(data: &Path, readers: &Readers) -> impl Iterator<Item = SavedViews> {
         let matches_log = |it: &SavedViews| {
             Fingerprint::of(&it.facts).compare(readers).is_ok_and(|it| it == LogMatch::Same)
         };
-        let sequences = files(data).ok()?.list().ok()?;
-        sequences.into_iter().rev().filter_map(|it| SavedViews::after(data, it)).find(matches_log)
+        let sequences = files(data).ok().and_then(|files| files.list().ok()).unwrap_or_default();
+        let all =
+            sequences.into_iter().rev().filter_map(|sequence| SavedViews::after(data, sequence));
+        all.filter(matches_log)
+    }
+
+    /// Opens and checks the history files that this snapshot names.
+    pub fn open_files(&self) -> SavedFiles {
+        SavedFiles::open(&self.folder, self.facts.identity.cluster, &self.parts().history_files())
     }
 
     /// Returns a reader of the events after this snapshot.
@@ -108,8 +141,9 @@ impl SavedViews {
 
     /// The snapshot that was taken after this command, if there is one.
     pub fn after(data: &Path, sequence: u64) -> Option<SavedViews> {
-        let (facts, bytes) = files(data).ok()?.read(sequence).ok()?;
-        SCHEMAS.contains(&facts.schema).then_some(SavedViews { facts, bytes })
+        let files = files(data).ok()?;
+        let saved = SavedViews::new(files.directory(), files.read(sequence).ok()?);
+        SCHEMAS.contains(&saved.facts.schema).then_some(saved)
     }
 
     /// Saves the market, accounts, order counts, order-by-order books and FIX sessions as of the command in `facts`.
@@ -118,11 +152,14 @@ impl SavedViews {
         facts: &SnapshotFacts,
         [market, accounts, order_counts, order_books, fix_sessions]: [Vec<u8>; 5],
         venue: &[Event],
+        history: Option<&UnsyncedFiles>,
     ) -> Result<()> {
         let (mut bytes, mut venue_bytes) = (Vec::new(), Vec::new());
         venue.iter().for_each(|event| event.encode(&mut venue_bytes));
-        let mut parts = vec![market, accounts, order_counts, venue_bytes, order_books];
-        parts.extend(Some(fix_sessions).filter(|it| !it.is_empty()));
+        let entries = history.map(|history| history.sync(facts)).transpose()?;
+        let entries = FileEntry::encode_all(&entries.unwrap_or_default());
+        let parts =
+            [market, accounts, order_counts, venue_bytes, order_books, fix_sessions, entries];
         let last = parts.len() - 1;
         for (index, part) in parts.into_iter().enumerate() {
             if index < last {
@@ -133,7 +170,33 @@ impl SavedViews {
         let (schema, files) = (SCHEMAS[last], files(data)?);
         files.write(&SnapshotFacts { schema, ..*facts }, &bytes)?;
         files.keep(FILES_KEPT)?;
-        Ok(())
+        match history {
+            Some(history) => SavedViews::remove_unused_files(data, history.next_number),
+            None => Ok(()),
+        }
+    }
+
+    /// Removes the history files below a number that no snapshot names. A running node may use those from that number
+    /// on.
+    pub fn remove_unused_files(data: &Path, below: u64) -> Result<()> {
+        let files = files(data)?;
+        let mut listed = Vec::new();
+        for sequence in files.list()? {
+            // Snapshots of earlier versions are large, and name no files.
+            if files.facts(sequence).is_ok_and(|facts| SCHEMAS[..6].contains(&facts.schema)) {
+                continue;
+            }
+            match files.read(sequence) {
+                Ok((facts, bytes)) if SCHEMAS.contains(&facts.schema) => {
+                    listed.extend(ViewParts::of(facts.schema, &bytes).history_files());
+                }
+                // A newer version's files, or those of another log, are left to their owner.
+                Ok(_) | Err(Error::Foreign { .. }) => return Ok(()),
+                Err(Error::Corrupt { .. } | Error::Truncated { .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(history_files::remove_unlisted(files.directory(), &listed, below)?)
     }
 
     pub fn parts(&self) -> ViewParts<'_> {
@@ -153,11 +216,18 @@ mod tests {
     #[test]
     fn files_of_every_version_fall_into_their_parts() {
         let check = |schema, bytes: &[u8], expected: &[&str]| {
-            let ViewParts { market, accounts, order_counts, venue, order_books, fix_sessions } =
-                ViewParts::of(schema, bytes);
+            let ViewParts {
+                market,
+                accounts,
+                order_counts,
+                venue,
+                order_books,
+                fix_sessions,
+                history_files,
+            } = ViewParts::of(schema, bytes);
             let expected = std::array::from_fn(|at| expected.get(at).map(|it| it.as_bytes()));
             assert_eq!(
-                [market, accounts, order_counts, venue, order_books, fix_sessions],
+                [market, accounts, order_counts, venue, order_books, fix_sessions, history_files],
                 expected
             );
         };
@@ -169,5 +239,7 @@ mod tests {
         check(0x0056_6965_7773_0004, &counted("1m1"), &["m"]);
         check(0x0056_6965_7773_0005, &counted("1m1a1c1vo"), &["m", "a", "c", "v", "o"]);
         check(0x0056_6965_7773_0006, &counted("1m1a1c1v1of"), &["m", "a", "c", "v", "o", "f"]);
+        let parts = ["m", "a", "c", "v", "o", "f", "h"];
+        check(0x0056_6965_7773_0007, &counted("1m1a1c1v1o1fh"), &parts);
     }
 }

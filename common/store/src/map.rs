@@ -53,6 +53,12 @@ impl Map {
         Ok(Map { memory: Arc::new(memory) })
     }
 
+    /// Maps a file read-only that may grow to `length`. The caller must read only bytes that the file has.
+    pub fn of_growing(file: &File, length: usize) -> io::Result<Map> {
+        let memory = MmapOptions::new().len(length).map_raw_read_only(file)?;
+        Ok(Map { memory: Arc::new(memory) })
+    }
+
     pub fn length(&self) -> usize {
         self.memory.len()
     }

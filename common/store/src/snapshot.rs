@@ -103,6 +103,10 @@ impl Snapshots {
         Ok(Snapshots { storage, directory: directory.to_owned(), identity })
     }
 
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+
     /// The file of one snapshot.
     pub fn path(&self, sequence: u64) -> PathBuf {
         self.directory.join(format!("snapshot-{sequence:020}"))

@@ -78,9 +78,7 @@ impl Storage for Disk {
     }
 
     fn create(&self, path: &Path, length: u64) -> io::Result<Arc<dyn StorageFile>> {
-        let mut options = OpenOptions::new();
-        options.read(true).write(true).create_new(true).mode(0o600);
-        let file = with_descriptor(|| options.open(path))?;
+        let file = create_private_file(path)?;
         if let Err(error) = allocate_space(&file, length, fallocate) {
             // The half-made file is of no use; the first error is the one that matters.
             let _ = fs::remove_file(path);
@@ -141,6 +139,13 @@ impl StorageFile for DiskFile {
     fn map_mut(&self) -> io::Result<MapMut> {
         MapMut::of(&self.0)
     }
+}
+
+/// Creates an empty file that only this user can open. Fails if the file exists.
+pub fn create_private_file(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    options.read(true).write(true).create_new(true).mode(0o600);
+    with_descriptor(|| options.open(path))
 }
 
 /// Makes a folder and those above it, and makes their names durable: files in a folder whose own

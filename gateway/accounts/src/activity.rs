@@ -1,26 +1,22 @@
 //! The orders and fills of one account on one instrument.
-//!
-//! History is only appended to, and has no index: every order would pay for one, and few are ever queried. A
-//! query scans ids and hashes, newest first.
 
 use std::borrow::Cow;
-use std::collections::VecDeque;
-use std::hash::BuildHasher;
 
+use history_files::{Blocks, Row, RowList};
 use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderAmended};
 use protocol::{
     AccountId, Amount, AssetId, InstrumentId, OrderId, OrderListId, Price, Quantity, Side, Stamp,
     TradeId,
 };
-use rustc_hash::{FxHashMap, FxSeededState};
+use rustc_hash::FxHashMap;
 
+use crate::closed::{ClosedOrders, NameHash};
 use crate::futures::account::FillOutcome;
 use crate::index::Orders;
 use crate::order::Order;
-use crate::packed::PackedOrder;
 use crate::prefetch::prefetch;
-use crate::retention::push_bounded;
+use crate::retention::Kept;
 
 part! {
     /// One side's view of a trade, for its owner.
@@ -54,6 +50,18 @@ part! {
     }
 }
 
+impl Row for Fill {
+    const LENGTH: usize = 86;
+}
+
+impl Row for Prevented {
+    const LENGTH: usize = 105;
+}
+
+impl Row for Amendment {
+    const LENGTH: usize = 122;
+}
+
 /// The extent of the evicted history of an account on an instrument. 0 means that nothing was evicted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Gone {
@@ -72,55 +80,34 @@ impl Gone {
     }
 }
 
-/// The hash of a client order id.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct NameHash(u32);
-
-impl NameHash {
-    /// For an order that is no longer found by its client order id.
-    pub(crate) const NONE: NameHash = NameHash(0);
-
-    pub(crate) fn of(name: &ClientOrderId, seed: usize) -> NameHash {
-        NameHash(FxSeededState::with_seed(seed).hash_one(name.padded()) as u32 | 1)
-    }
-}
-
-// docs/internals/capacity.md states these sizes.
-const _: () = assert!(size_of::<(OrderId, NameHash)>() + size_of::<Option<PackedOrder>>() <= 112);
-const _: () = assert!(size_of::<Fill>() <= 96);
-
 /// The orders and fills of an account on one instrument.
 #[derive(Debug, Clone)]
 pub struct Activity {
-    owner: (AccountId, InstrumentId),
     pub(crate) open: FxHashMap<OrderId, NameHash>,
-    /// In the order of closing.
-    closed: VecDeque<(OrderId, NameHash)>,
-    /// One for each of `closed`, except those of the current command. `None` if the order is in [`Orders`].
-    packed: VecDeque<Option<PackedOrder>>,
-    pub fills: VecDeque<Fill>,
+    /// Without those of the current command.
+    pub(crate) closed: ClosedOrders,
+    pub fills: RowList<Fill>,
     /// On a contract, one for each of `fills`.
-    pub(crate) outcomes: VecDeque<FillOutcome>,
+    pub(crate) outcomes: RowList<FillOutcome>,
     /// Set by the first order on a contract.
     pub(crate) is_contract: bool,
-    pub prevented: VecDeque<Prevented>,
-    pub amendments: VecDeque<Amendment>,
-    pub(crate) evicted: Gone,
+    pub prevented: RowList<Prevented>,
+    pub amendments: RowList<Amendment>,
+    /// The history that was missing when the views began, or were loaded.
+    pub(crate) missing: Gone,
 }
 
 impl Activity {
-    pub(crate) fn new(owner: (AccountId, InstrumentId), evicted: Gone) -> Activity {
+    pub(crate) fn new(owner: (AccountId, InstrumentId), kept: Kept, missing: Gone) -> Activity {
         Activity {
-            owner,
             open: FxHashMap::default(),
-            closed: VecDeque::new(),
-            packed: VecDeque::new(),
-            fills: VecDeque::new(),
-            outcomes: VecDeque::new(),
+            closed: ClosedOrders::new(owner, kept.closed_orders_max),
+            fills: RowList::new(kept.fills_max),
+            outcomes: RowList::new(kept.fills_max),
             is_contract: false,
-            prevented: VecDeque::new(),
-            amendments: VecDeque::new(),
-            evicted,
+            prevented: RowList::new(kept.fills_max),
+            amendments: RowList::new(kept.fills_max),
+            missing,
         }
     }
 
@@ -131,89 +118,51 @@ impl Activity {
 
     /// Returns the ids of all kept orders, ascending.
     pub fn orders(&self) -> impl DoubleEndedIterator<Item = OrderId> + '_ {
-        sorted(self.open.keys().copied().chain(self.closed.iter().map(|it| it.0)))
+        sorted(self.open.keys().copied().chain(self.closed.keys().iter().map(|key| key.order)))
     }
 
     /// Returns the fills on a contract, oldest first.
-    pub fn contract_fills(&self) -> impl DoubleEndedIterator<Item = (&Fill, FillOutcome)> {
-        self.fills.iter().zip(self.outcomes.iter().copied())
+    pub fn contract_fills(&self) -> impl DoubleEndedIterator<Item = (Fill, FillOutcome)> {
+        // The lists end together, but a lost file may have shortened one of them.
+        let count = self.fills.len().min(self.outcomes.len());
+        (1..=count).rev().filter_map(|from_end| {
+            let fill = self.fills.get(self.fills.len() - from_end)?;
+            Some((fill, self.outcomes.get(self.outcomes.len() - from_end)?))
+        })
     }
 
     pub fn open_count(&self) -> usize {
         self.open.len()
     }
 
-    /// Loads the rows that closing an order writes and evicts, and with `is_fill` those of a fill.
+    /// Returns the extent of the evicted history.
+    pub(crate) fn gone(&self) -> Gone {
+        let mut gone = self.missing;
+        if let Some(key) = self.closed.keys().last_evicted() {
+            gone.placed = gone.placed.max(key.last_placed);
+            gone.closed = gone.closed.max(key.closed);
+        }
+        if let Some(fill) = self.fills.last_evicted() {
+            gone.filled = gone.filled.max(fill.stamp);
+        }
+        gone
+    }
+
+    /// Loads the fields that every order changes.
+    #[inline]
+    pub(crate) fn prefetch_fields(&self) {
+        prefetch(&raw const self.open);
+        prefetch(&raw const self.closed);
+        prefetch(&raw const self.fills);
+    }
+
+    /// Loads the memory to which closing an order writes, and with `is_fill` that of a fill.
     #[inline]
     pub(crate) fn prefetch_history(&self, is_fill: bool) {
-        prefetch_next_row(&self.closed);
-        prefetch_next_row(&self.packed);
-        if self.evicted.closed > Stamp(0) {
-            self.packed.front().into_iter().for_each(|it| prefetch(it));
-        }
+        self.closed.next_rows().into_iter().for_each(prefetch);
         if is_fill {
-            prefetch_next_row(&self.fills);
+            prefetch(self.fills.next_row());
         }
-    }
-
-    pub(crate) fn add_fill(&mut self, fill: Fill, fills_max: usize) {
-        if let Some(oldest) = push_bounded(&mut self.fills, fill, fills_max) {
-            self.evicted.filled = oldest.stamp;
-        }
-    }
-
-    /// Moves an order to the history. [`Activity::settle`] must follow when its command has ended.
-    pub(crate) fn close(&mut self, id: OrderId) {
-        self.closed.extend(self.open.remove_entry(&id));
-    }
-
-    /// Packs the orders that were just closed, and evicts the oldest ones above the limit.
-    pub(crate) fn settle(&mut self, orders: &mut Orders, closed_max: usize, packs: bool) {
-        for &(id, _) in self.closed.range(self.packed.len()..) {
-            let packed = orders.get(id).filter(|_| packs).and_then(PackedOrder::of);
-            if packed.is_some() {
-                orders.remove(id);
-            }
-            self.packed.push_back(packed);
-        }
-        while self.closed.len() > closed_max
-            && let Some(((id, _), packed)) = self.closed.pop_front().zip(self.packed.pop_front())
-        {
-            let (placed, closed) = match packed {
-                Some(it) => (it.created, it.updated),
-                None => {
-                    let times = orders.get(id).map(|it| (it.created, it.updated));
-                    orders.remove(id);
-                    times.unwrap_or_default()
-                }
-            };
-            self.evicted.placed = self.evicted.placed.max(placed);
-            self.evicted.closed = self.evicted.closed.max(closed);
-        }
-    }
-
-    /// Moves the packed orders back to `orders`.
-    pub(crate) fn unpack_all(&mut self, orders: &mut Orders) {
-        for ((id, _), packed) in self.closed.iter().zip(&mut self.packed) {
-            packed.take().into_iter().for_each(|it| orders.insert(it.unpack(*id, self.owner)));
-        }
-    }
-
-    fn closed_order<'a>(&self, at: usize, orders: &'a Orders) -> Option<Cow<'a, Order>> {
-        let (id, _) = *self.closed.get(at)?;
-        match self.packed.get(at) {
-            Some(Some(packed)) => Some(Cow::Owned(packed.unpack(id, self.owner))),
-            _ => orders.get(id).map(Cow::Borrowed),
-        }
-    }
-
-    /// Returns the closed orders in the order of closing.
-    pub(crate) fn closed_orders<'a>(
-        &'a self,
-        orders: &'a Orders,
-    ) -> impl DoubleEndedIterator<Item = (Cow<'a, Order>, NameHash)> {
-        let entries = self.closed.iter().enumerate();
-        entries.filter_map(|(at, (_, name))| Some((self.closed_order(at, orders)?, *name)))
     }
 
     /// Returns all kept orders by ascending id.
@@ -221,53 +170,76 @@ impl Activity {
         &'a self,
         orders: &'a Orders,
     ) -> impl DoubleEndedIterator<Item = Cow<'a, Order>> {
-        let open = self.open.keys().map(|id| (*id, None));
-        let closed = self.closed.iter().enumerate().map(|(at, it)| (it.0, Some(at)));
-        sorted(open.chain(closed)).filter_map(|(id, at)| match at {
-            Some(at) => self.closed_order(at, orders),
+        let keys = self.closed.keys();
+        let mut places = Vec::with_capacity(keys.len() + self.open.len());
+        keys.iter()
+            .enumerate()
+            .for_each(|(index, key)| places.push((key.order, Some(index as u32))));
+        places.extend(self.open.keys().map(|id| (*id, None)));
+        places.sort_unstable_by_key(|(id, _)| *id);
+        places.into_iter().filter_map(|(id, index)| match index {
+            Some(index) => self.closed.order(&keys.get(index as usize)?).map(Cow::Owned),
             None => orders.get(id).map(Cow::Borrowed),
         })
     }
 
-    pub(crate) fn find_closed<'a>(
-        &self,
-        id: OrderId,
-        orders: &'a Orders,
-    ) -> Option<Cow<'a, Order>> {
-        self.closed_order(self.closed.iter().rposition(|it| it.0 == id)?, orders)
-    }
-
-    /// Returns the open order with this client order id, or else the one that was closed last.
-    pub(crate) fn find_named<'a>(
+    /// Returns the newest open order with this client order id.
+    pub(crate) fn find_open<'a>(
         &self,
         name: &ClientOrderId,
-        hash: NameHash,
         orders: &'a Orders,
-    ) -> Option<Cow<'a, Order>> {
-        let open = self.open.iter().filter(|it| *it.1 == hash).filter_map(|it| orders.get(*it.0));
-        let open = open.filter(|it| it.client_order_id == *name).max_by_key(|it| it.id);
-        let closed = || self.closed_order(self.closed_with(name, hash, orders).next()?, orders);
-        open.map(Cow::Borrowed).or_else(closed)
+    ) -> Option<&'a Order> {
+        let hash = NameHash::of(name);
+        let candidates = self.open.iter().filter(|(_, other)| **other == hash);
+        let candidates = candidates.filter_map(|(id, _)| orders.get(*id));
+        candidates.filter(|order| order.client_order_id == *name).max_by_key(|order| order.id)
     }
 
-    /// An open order has given this client order id up. Older orders must not appear under it in its place.
-    pub(crate) fn forget_name(&mut self, name: &ClientOrderId, hash: NameHash, orders: &Orders) {
-        for at in Vec::from_iter(self.closed_with(name, hash, orders)) {
-            self.closed[at].1 = NameHash::NONE;
+    /// The order of the lists is part of the saved format.
+    pub(crate) fn lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
+        self.closed.lists().into_iter().chain([
+            self.fills.blocks(),
+            self.outcomes.blocks(),
+            self.prevented.blocks(),
+            self.amendments.blocks(),
+        ])
+    }
+
+    /// Takes what was rebuilt from the log up to `now` in place of rows that were lost with a file. Returns whether
+    /// rows are still missing.
+    pub(crate) fn repair(&mut self, rebuilt: Option<&Activity>, now: Stamp) -> bool {
+        if let Some(rebuilt) = rebuilt {
+            self.fills.repair_from(&rebuilt.fills);
+            self.outcomes.repair_from(&rebuilt.outcomes);
+            self.prevented.repair_from(&rebuilt.prevented);
+            self.amendments.repair_from(&rebuilt.amendments);
         }
+        let lacks_orders = self.closed.repair(rebuilt.map(|rebuilt| &rebuilt.closed));
+        if lacks_orders {
+            let until = self.closed.keys().front().map_or(now, |first| first.closed);
+            self.missing.placed = until;
+            self.missing.closed = until;
+        }
+        if self.fills.lost() > 0 {
+            self.missing.filled = self.fills.front().map_or(now, |first| first.stamp);
+        }
+        let lost = [
+            self.fills.lost(),
+            self.outcomes.lost(),
+            self.prevented.lost(),
+            self.amendments.lost(),
+        ];
+        lacks_orders || lost.iter().any(|count| *count > 0)
     }
 
-    /// Returns the indexes of the closed orders with this client order id, newest first.
-    fn closed_with(
-        &self,
-        name: &ClientOrderId,
-        hash: NameHash,
-        orders: &Orders,
-    ) -> impl Iterator<Item = usize> {
-        let candidates = self.closed.iter().enumerate().rev().filter(move |(_, it)| it.1 == hash);
-        candidates.map(|(at, _)| at).filter(|at| {
-            self.closed_order(*at, orders).is_some_and(|it| it.client_order_id == *name)
-        })
+    /// Replaces every time in the lists that is after `now` with `now`.
+    pub(crate) fn set_time_back(&mut self, now: Stamp) {
+        self.closed.set_time_back(now);
+        self.fills.change_all(|row| row.stamp = row.stamp.min(now));
+        // They have no time, but must leave the files like the others.
+        self.outcomes.change_all(|_| {});
+        self.prevented.change_all(|row| row.stamp = row.stamp.min(now));
+        self.amendments.change_all(|row| row.stamp = row.stamp.min(now));
     }
 }
 
@@ -275,9 +247,4 @@ fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> std::vec::IntoIter<T> {
     let mut items = Vec::from_iter(items);
     items.sort_unstable();
     items.into_iter()
-}
-
-#[inline]
-fn prefetch_next_row<T>(rows: &VecDeque<T>) {
-    rows.back().into_iter().for_each(|last| prefetch(std::ptr::from_ref(last).wrapping_add(1)));
 }

@@ -1,5 +1,7 @@
 //! The application of futures events to the accounts, and the queries about margin.
 
+use std::borrow::Cow;
+
 use protocol::event::{OrderFilled, TransferExecuted};
 use protocol::futures::{
     ContractDefined, ContractOptions, FundsMoved, PositionCause, PositionSettingsSet, PositionSide,
@@ -28,6 +30,14 @@ impl Accounts {
     /// Returns the algo order that placed an order, if there is one and it is kept.
     pub fn algo_of(&self, order: &Order) -> Option<&AlgoOrder> {
         self.account(order.account)?.futures.algo(order.contract?.algo)
+    }
+
+    /// Returns the order that an algo order has placed, if it is kept.
+    pub fn order_of(&self, algo: &AlgoOrder) -> Option<Cow<'_, Order>> {
+        if algo.order == OrderId::NONE {
+            return None;
+        }
+        self.find(algo.request.account, algo.request.instrument, algo.order)
     }
 
     /// Returns an account's leverage and margin type; `None` if the account or the contract is unknown.
@@ -197,7 +207,7 @@ impl Accounts {
         let row = Income::transfer(wallet, Amount::ZERO, self.sequence, stamp);
         let realised = self.futures_mut(event.account)?.filled(event, row, kept);
         let outcomes = &mut self.activity(event.account, event.instrument)?.outcomes;
-        push_bounded(outcomes, FillOutcome { position_side, realised }, kept.fills_max);
+        outcomes.push(&FillOutcome { position_side, realised });
         Some(())
     }
 

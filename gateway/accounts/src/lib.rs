@@ -10,15 +10,17 @@
 extern crate protocol;
 
 mod activity;
+mod closed;
 mod futures;
 mod futures_events;
+mod history;
 pub mod ids;
 mod index;
 pub mod limits;
 mod lists;
 mod lookahead;
 mod order;
-mod packed;
+mod order_rows;
 mod page;
 mod prefetch;
 mod retention;
@@ -37,8 +39,7 @@ pub use page::{Owner, Page};
 pub use retention::Kept;
 pub use set_back::set_time_back;
 
-use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use protocol::command::{
     AccountName, ClientOrderId, KEY_MATERIAL_LENGTH_MAX, VenueLimits, account_permission,
@@ -54,7 +55,7 @@ use protocol::{
 };
 use rustc_hash::{FxHashMap, FxSeededState};
 
-use activity::NameHash;
+use closed::NameHash;
 use futures::contracts::Contracts;
 use index::Orders;
 use retention::push_bounded;
@@ -92,14 +93,14 @@ impl Account {
         self.activity.get(&instrument)
     }
 
-    fn activity(&mut self, instrument: InstrumentId) -> &mut Activity {
-        let begin = || Activity::new((self.id, instrument), Gone::before(self.known_from));
+    fn activity(&mut self, instrument: InstrumentId, kept: Kept) -> &mut Activity {
+        let begin = || Activity::new((self.id, instrument), kept, Gone::before(self.known_from));
         self.activity.entry(instrument).or_insert_with(begin)
     }
 
     /// Returns the extent of the account's evicted history on an instrument.
     pub fn gone(&self, instrument: InstrumentId) -> Gone {
-        self.on(instrument).map_or(Gone::before(self.known_from), |activity| activity.evicted)
+        self.on(instrument).map_or(Gone::before(self.known_from), Activity::gone)
     }
 
     /// Returns the ids of the open orders on all spot symbols, ascending.
@@ -182,13 +183,14 @@ impl Fees {
     }
 }
 
-/// How closed orders are kept once their command has ended.
+/// How closed orders and fills are kept once their command has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum ClosedOrders {
-    Packed,
-    Unpacked,
-    /// They are dropped, and no account has an [`Activity`].
-    Dropped,
+enum History {
+    Rows,
+    /// The closed orders also stay in the table of orders.
+    RowsAndOrders,
+    /// No account has an [`Activity`].
+    None,
 }
 
 /// All accounts.
@@ -204,7 +206,7 @@ pub struct Accounts {
     orders: Orders,
     fees: Fees,
     pub limits: VenueLimits,
-    closed_orders: ClosedOrders,
+    history: History,
     /// The orders that the current command has closed.
     just_closed: Vec<OrderId>,
     /// The accounts with more closed order lists than the limit.
@@ -230,7 +232,7 @@ impl Accounts {
             orders: Orders::default(),
             fees: Fees::default(),
             limits: VenueLimits::default(),
-            closed_orders: ClosedOrders::Packed,
+            history: History::Rows,
             just_closed: Vec::new(),
             overfull_lists: Vec::new(),
             contracts: Contracts::default(),
@@ -238,14 +240,6 @@ impl Accounts {
             next_options: None,
             sequence: Sequence(0),
         }
-    }
-
-    /// Keeps all closed orders unpacked, so that [`Accounts::order`] finds them.
-    pub fn unpacked(mut self) -> Accounts {
-        self.closed_orders = ClosedOrders::Unpacked;
-        let activities = self.accounts.values_mut().flat_map(|it| it.activity.values_mut());
-        activities.for_each(|it| it.unpack_all(&mut self.orders));
-        self
     }
 
     /// Returns a copy that has only what responses and execution reports need. It keeps no fills, finds orders only
@@ -259,8 +253,14 @@ impl Accounts {
             ..*it
         };
         let mut orders = Orders::default();
-        let needed = self.orders.iter().filter(|it| it.is_open() || self.has_open_list(it));
-        needed.for_each(|order| orders.insert(order.clone()));
+        let open = self.orders.iter().filter(|order| order.is_open());
+        open.for_each(|order| orders.insert(order.clone()));
+        let lists = self.accounts.values().flat_map(|account| account.lists.iter());
+        for list in lists.filter(|list| !list.is_done) {
+            let legs =
+                list.legs().filter_map(|leg| self.find(list.account, list.instrument, leg.order));
+            legs.for_each(|order| orders.insert(order.into_owned()));
+        }
         Accounts {
             accounts: self.accounts.iter().map(|(id, account)| (*id, copy(account))).collect(),
             balances: self
@@ -273,7 +273,7 @@ impl Accounts {
             keys: self.keys.clone(),
             orders,
             fees: self.fees.clone(),
-            closed_orders: ClosedOrders::Dropped,
+            history: History::None,
             just_closed: Vec::new(),
             overfull_lists: Vec::new(),
             contracts: self.contracts.clone(),
@@ -310,57 +310,16 @@ impl Accounts {
             .unwrap_or_default()
     }
 
-    /// Returns a spot order that is open, in a list, or closed by the current command. For others use
-    /// [`Accounts::find`].
+    /// Returns a spot order that is open, or closed by the current command. For others use [`Accounts::find`]. A copy
+    /// without history also has the closed orders of open lists.
     #[inline]
     pub fn order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id).filter(|order| order.contract.is_none())
     }
 
-    /// Like [`Accounts::order`], and returns any kept order on a contract too.
+    /// Like [`Accounts::order`], and returns orders on contracts too.
     pub fn any_order(&self, id: OrderId) -> Option<&Order> {
         self.orders.get(id)
-    }
-
-    /// An account's order on an instrument, if it is kept.
-    pub fn find(
-        &self,
-        account: AccountId,
-        instrument: InstrumentId,
-        id: OrderId,
-    ) -> Option<Cow<'_, Order>> {
-        let Some(order) = self.any_order(id) else {
-            return self.account(account)?.on(instrument)?.find_closed(id, &self.orders);
-        };
-        (order.account == account && order.instrument == instrument).then_some(Cow::Borrowed(order))
-    }
-
-    /// Returns an order whose owner is unknown. It may search the whole history.
-    pub fn search(&self, id: OrderId) -> Option<Cow<'_, Order>> {
-        let mut activities = self.accounts.values().flat_map(|it| it.activity.values());
-        let closed = || activities.find_map(|it| it.find_closed(id, &self.orders));
-        self.any_order(id).map(Cow::Borrowed).or_else(closed)
-    }
-
-    /// Returns an account's kept orders on an instrument, by ascending id.
-    pub fn orders_on(
-        &self,
-        account: AccountId,
-        instrument: InstrumentId,
-    ) -> impl DoubleEndedIterator<Item = Cow<'_, Order>> {
-        let activity = self.account(account).and_then(|it| it.on(instrument));
-        activity.into_iter().flat_map(|it| it.all(&self.orders))
-    }
-
-    /// Returns the latest order with this client order id.
-    pub fn find_named(
-        &self,
-        account: AccountId,
-        instrument: InstrumentId,
-        name: &ClientOrderId,
-    ) -> Option<Cow<'_, Order>> {
-        let activity = self.accounts.get(&account)?.on(instrument)?;
-        activity.find_named(name, NameHash::of(name, self.seed), &self.orders)
     }
 
     /// Returns the list that an order belongs to, if it is kept.
@@ -478,10 +437,10 @@ impl Accounts {
         if order.is_of_list() {
             account.lists.set_leg_name(order.list, id, name, order.updated);
         }
-        if self.closed_orders != ClosedOrders::Dropped {
-            let activity = account.activity(order.instrument);
+        if self.history != History::None {
+            let activity = account.activity(order.instrument, self.retention);
             activity.is_contract = order.contract.is_some();
-            activity.open.insert(id, NameHash::of(&name, self.seed));
+            activity.open.insert(id, NameHash::of(&name));
         }
         self.orders.insert(order);
     }
@@ -506,7 +465,7 @@ impl Accounts {
             account.known_from = stamp;
             account.futures.income.clear();
             account.lists.begin_after(stamp, last);
-            account.activity.values_mut().for_each(|it| it.evicted = Gone::before(stamp));
+            account.activity.values_mut().for_each(|it| it.missing = Gone::before(stamp));
         }
     }
 
@@ -533,17 +492,17 @@ impl Accounts {
         }
         account.updated = stamp;
         let balance = Balance { free: event.free, locked: event.locked };
-        match self.closed_orders {
-            ClosedOrders::Dropped => self.balances.insert((event.account, event.asset), balance),
+        match self.history {
+            History::None => self.balances.insert((event.account, event.asset), balance),
             _ => account.balances.insert(event.asset, balance),
         };
     }
 
     fn activity(&mut self, account: AccountId, instrument: InstrumentId) -> Option<&mut Activity> {
-        if self.closed_orders == ClosedOrders::Dropped {
+        if self.history == History::None {
             return None;
         }
-        Some(self.accounts.get_mut(&account)?.activity(instrument))
+        Some(self.accounts.get_mut(&account)?.activity(instrument, self.retention))
     }
 
     fn change(&mut self, order: OrderId, change: impl FnOnce(&mut Order)) {
@@ -554,7 +513,7 @@ impl Accounts {
 
     fn order_list_done(&mut self, event: &OrderListDone, stamp: Stamp) {
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
-        if self.closed_orders == ClosedOrders::Dropped
+        if self.history == History::None
             && let Some(list) = account.lists.get(event.list)
         {
             self.just_closed.extend(list.legs().map(|leg| leg.order));
@@ -569,7 +528,6 @@ impl Accounts {
         let quote = event.cumulative_quote - order.executed_quote;
         order.fill(event, stamp);
         let (is_open, list, contract) = (order.is_open(), order.list, order.contract);
-        let fills_max = self.retention.fills_max;
         let fill = Fill {
             trade: event.trade,
             order: event.order,
@@ -584,7 +542,7 @@ impl Accounts {
             stamp,
         };
         if let Some(activity) = self.activity(event.account, event.instrument) {
-            activity.add_fill(fill, fills_max);
+            activity.fills.push(&fill);
         }
         if let Some(terms) = contract {
             self.contract_filled(event, terms.position_side, stamp);
@@ -603,7 +561,9 @@ impl Accounts {
     /// Removes an order from the open orders. It is kept at least until its command ends, because the
     /// command's response and execution reports need it.
     fn closed(&mut self, account: AccountId, instrument: InstrumentId, order: OrderId) {
-        self.just_closed.push(order);
+        if self.history == History::None {
+            return self.just_closed.push(order);
+        }
         let Some(of) = self.accounts.get_mut(&account) else { return };
         let Some(activity) = of.activity.get_mut(&instrument) else { return };
         let Some(closed) = self.orders.get(order) else { return };
@@ -611,10 +571,12 @@ impl Accounts {
             let kept = self.retention.closed_orders_max;
             push_bounded(&mut of.futures.liquidations, closed.clone(), kept);
         }
-        activity.close(order);
+        if activity.open.remove(&order).is_some() {
+            self.just_closed.push(order);
+        }
     }
 
-    /// Called when a command ends. Evicts the closed orders and lists above the limit, oldest first.
+    /// Called when a command ends. Moves its closed orders to the history, and evicts the lists above the limit.
     pub fn settle(&mut self) {
         let retention = self.retention.closed_orders_max;
         for account in self.overfull_lists.drain(..) {
@@ -622,17 +584,16 @@ impl Accounts {
                 account.lists.settle(retention);
             }
         }
-        while let Some(id) = self.just_closed.pop() {
+        for index in 0..self.just_closed.len() {
+            let id = self.just_closed[index];
             let Some(order) = self.orders.get(id) else { continue };
-            if self.closed_orders == ClosedOrders::Dropped {
-                if !order.is_open() && !self.has_open_list(order) {
-                    self.orders.remove(id);
-                }
-            } else if let Some(account) = self.accounts.get_mut(&order.account) {
-                let packs = self.closed_orders == ClosedOrders::Packed;
-                account.activity(order.instrument).settle(&mut self.orders, retention, packs);
+            if self.history != History::None {
+                self.move_to_history(id, NameHash::of(&order.client_order_id));
+            } else if !order.is_open() && !self.has_open_list(order) {
+                self.orders.remove(id);
             }
         }
+        self.just_closed.clear();
     }
 
     fn order_amended(&mut self, event: &OrderAmended, stamp: Stamp) {
@@ -640,10 +601,9 @@ impl Accounts {
         let Some(list) = self.orders.get(event.order).map(|order| order.list) else { return };
         let Some(account) = self.accounts.get_mut(&event.account) else { return };
         account.lists.set_leg_name(list, event.order, event.client_order_id, stamp);
-        let retention = self.retention.fills_max;
         self.change(event.order, |order| order.amend(event, stamp));
         if let Some(activity) = self.activity(event.account, event.instrument) {
-            push_bounded(&mut activity.amendments, Amendment { event: *event, stamp }, retention);
+            activity.amendments.push(&Amendment { event: *event, stamp });
         }
     }
 
@@ -654,15 +614,13 @@ impl Accounts {
         };
         let Some(account) = self.accounts.get_mut(&order.account) else { return };
         if let Some(activity) = account.activity.get_mut(&order.instrument) {
-            let before = &order.client_order_id;
-            activity.forget_name(before, NameHash::of(before, self.seed), &self.orders);
-            activity.open.entry(id).and_modify(|hash| *hash = NameHash::of(name, self.seed));
+            activity.closed.forget_name(&order.client_order_id);
+            activity.open.entry(id).and_modify(|hash| *hash = NameHash::of(name));
         }
         self.change(id, |order| order.client_order_id = *name);
     }
 
     fn match_prevented(&mut self, event: &MatchPrevented, stamp: Stamp) {
-        let retention = self.retention.fills_max;
         for order in [event.maker_order, event.taker_order] {
             self.change(order, |order| order.prevent(event, stamp));
         }
@@ -670,11 +628,7 @@ impl Accounts {
         let owners = if both[0] == both[1] { &both[..1] } else { &both[..] };
         for owner in owners {
             if let Some(activity) = self.activity(*owner, event.instrument) {
-                push_bounded(
-                    &mut activity.prevented,
-                    Prevented { event: *event, stamp },
-                    retention,
-                );
+                activity.prevented.push(&Prevented { event: *event, stamp });
             }
         }
     }

@@ -6,7 +6,7 @@ use std::hint::black_box;
 use protocol::Event;
 
 use crate::prefetch::prefetch;
-use crate::{Accounts, ClosedOrders};
+use crate::{Accounts, History};
 
 /// A smaller batch has too few misses to overlap.
 const EVENTS_MIN: usize = 32;
@@ -28,14 +28,14 @@ impl Accounts {
         }));
         let changed = orders.iter().filter(|it| !matches!(it.3, Event::OrderAccepted(_)));
         changed.filter_map(|it| self.orders.get(it.0)).for_each(|order| prefetch(order));
-        if self.closed_orders == ClosedOrders::Dropped {
+        if self.history == History::None {
             return;
         }
         let mut activities = Vec::with_capacity(orders.len());
         activities.extend(
             orders.iter().filter_map(|it| Some((self.account(it.1)?.on(it.2)?, it.0, it.3))),
         );
-        activities.iter().for_each(|it| prefetch(it.0));
+        activities.iter().for_each(|(activity, ..)| activity.prefetch_fields());
         for (activity, _, event) in
             activities.iter().filter(|it| !matches!(it.2, Event::OrderAccepted(_)))
         {

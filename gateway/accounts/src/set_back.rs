@@ -1,13 +1,25 @@
 //! Clamps the times in saved views, for the repair of a log whose time ran ahead.
 
+use history_files::{SavedFiles, SavedLists, save_lists};
 use protocol::saved::{LoadError, Writer, load};
 use protocol::{Record, Stamp};
 
 use crate::futures::saved::*;
 use crate::snapshot::*;
+use crate::{Accounts, Kept};
 
-/// Rewrites what [`crate::Accounts::save`] wrote, replacing every time after `now` with `now`.
-pub fn set_time_back(saved: &[u8], now: Stamp) -> Result<Vec<u8>, LoadError> {
+/// Rewrites what [`Accounts::save`] wrote, replacing every time after `now` with `now`. The result needs no files.
+pub fn set_time_back(saved: &[u8], files: &SavedFiles, now: Stamp) -> Result<Vec<u8>, LoadError> {
+    let everything = Kept { closed_orders_max: usize::MAX, fills_max: usize::MAX };
+    let mut accounts = Accounts::load(saved, files, everything, 0)?;
+    for account in accounts.accounts.values_mut() {
+        account.activity.values_mut().for_each(|activity| activity.set_time_back(now));
+    }
+    let records = set_records_back(SavedLists::parse(&accounts.save())?.records, now)?;
+    Ok(save_lists(&mut accounts.history_lists(), &records))
+}
+
+fn set_records_back(saved: &[u8], now: Stamp) -> Result<Vec<u8>, LoadError> {
     let mut writer = Writer::default();
     load(saved, FORMAT, |view| {
         macro_rules! set_back {
@@ -29,9 +41,6 @@ pub fn set_time_back(saved: &[u8], now: Stamp) -> Result<Vec<u8>, LoadError> {
             KeyState: added;
             ListState: updated;
             OrderState: created, updated, working, trailing;
-            FillState: row.stamp;
-            PreventedState: row.stamp;
-            AmendmentState: row.stamp;
             GoneState: placed, closed, filled;
             WalletState: updated;
             PositionState: updated;

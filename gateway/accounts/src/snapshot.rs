@@ -1,8 +1,8 @@
 //! Serialization of the private views ([`protocol::saved`]): the venue's limits and rates, the keys, then the
-//! accounts, each followed by its balances, lists, orders and fills.
+//! accounts, each followed by its balances, order lists and open orders. The history is in lists of rows
+//! ([`history_files::save_lists`]). Up to version 0.4 it was among the records, which are still read.
 
-use std::collections::HashSet;
-
+use history_files::{Row, RowList, SavedFiles, SavedLists, save_lists};
 use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, OrderTerms};
 use protocol::event::{
     AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
@@ -23,7 +23,7 @@ use crate::futures::account::MarginChange;
 use crate::futures::saved::*;
 use crate::lists::OrderList;
 
-/// The version of the saved format, which covers everything after the first four bytes.
+/// The version of the records.
 pub(crate) const FORMAT: u32 = 2;
 
 record! { 0x0390, length 36,
@@ -64,8 +64,8 @@ record! { 0x0392, length 199,
 }
 
 record! { 0x0393, length 201,
-    /// Open orders are saved first, then closed ones in the order of closing. A missing stamp is saved as the
-    /// greatest possible value.
+    /// Up to version 0.4, closed orders followed the open ones, in the order of closing. A missing stamp is saved as
+    /// the greatest possible value.
     pub struct OrderState {
         pub order: OrderId,
         pub account: AccountId,
@@ -149,12 +149,33 @@ record! { 0x039e, length 212,
     }
 }
 
-/// The ids of the loaded orders, as a bitmap in words of 64 ids.
-type LoadedIds = FxHashMap<u64, u64>;
+record! { 0x03a1, length 53,
+    /// A client order id that does not find the closed orders below this number.
+    pub struct ForgottenNameState {
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub name: ClientOrderId,
+        pub below: u64,
+    }
+}
+
+/// The orders that a load has seen.
+#[derive(Default)]
+struct LoadedOrders {
+    /// A bitmap in words of 64 ids.
+    ids: FxHashMap<u64, u64>,
+    /// The last order, if it is closed. Further records may belong to it.
+    closed: Option<(OrderId, NameHash)>,
+}
 
 impl Accounts {
-    /// Serializes all views; [`Accounts::load`] reads them.
-    pub fn save(&self) -> Vec<u8> {
+    /// Serializes all views, between commands; [`Accounts::load`] reads them.
+    pub fn save(&mut self) -> Vec<u8> {
+        let records = self.save_records();
+        save_lists(&mut self.history_lists(), &records)
+    }
+
+    fn save_records(&self) -> Vec<u8> {
         let mut writer = Writer::default();
         writer.write(&VenueLimitsSet { limits: self.limits });
         self.fees.each(|fees| writer.write(&fees));
@@ -180,11 +201,22 @@ impl Accounts {
 
     /// Reads what [`Accounts::save`] wrote. With lower retention limits the newest entries are kept. `seed`
     /// is as in [`Accounts::new`].
-    pub fn load(bytes: &[u8], kept: Kept, seed: usize) -> Result<Accounts, LoadError> {
+    pub fn load(
+        bytes: &[u8],
+        files: &SavedFiles,
+        kept: Kept,
+        seed: usize,
+    ) -> Result<Accounts, LoadError> {
         let mut accounts = Accounts::new(kept, seed);
-        let mut loaded = LoadedIds::default();
-        load(bytes, FORMAT, |view| accounts.load_record(view, &mut loaded))?;
+        let mut loaded = LoadedOrders::default();
+        let saved = SavedLists::parse(bytes)?;
+        load(saved.records, FORMAT, |view| accounts.load_record(view, &mut loaded))?;
+        accounts.close_loaded_order(&mut loaded);
         accounts.settle();
+        saved.load(accounts.history_lists(), files)?;
+        for account in accounts.accounts.values_mut() {
+            account.activity.values_mut().for_each(|activity| activity.closed.finish_load());
+        }
         Ok(accounts)
     }
 
@@ -200,16 +232,16 @@ impl Accounts {
         save_futures(writer, account, &it.futures);
         for order in &it.futures.liquidations {
             let terms = order.contract.unwrap_or(ContractTerms::PLAIN);
-            writer.write(&LiquidationState { order: order_state(order, false), terms });
+            writer.write(&LiquidationState { order: order_state(order), terms });
         }
         let mut activities: Vec<_> = it.activity.iter().collect();
         activities.sort_unstable_by_key(|(instrument, _)| **instrument);
         for (instrument, activity) in activities {
-            let Gone { placed, closed, filled } = activity.evicted;
+            let Gone { placed, closed, filled } = activity.gone();
             let instrument = *instrument;
             writer.write(&GoneState { account, instrument, placed, closed, filled });
-            for (order, is_named) in self.orders_to_save(activity) {
-                writer.write(&order_state(&order, is_named));
+            for order in activity.open().filter_map(|id| self.any_order(id)) {
+                writer.write(&order_state(order));
                 if let Some(terms) = order.contract.filter(|it| *it != ContractTerms::PLAIN) {
                     writer.write(&ContractTermsSet { order: order.id, account, instrument, terms });
                 }
@@ -225,43 +257,17 @@ impl Accounts {
                     writer.write(&PreventionState { order: order.id, event: **event });
                 }
             }
-            for row in activity.fills.iter().copied() {
-                writer.write(&FillState { account, instrument, row });
-            }
-            for &FillOutcome { position_side, realised } in &activity.outcomes {
-                writer.write(&FillOutcomeState { account, instrument, position_side, realised });
-            }
-            for row in activity.prevented.iter().copied() {
-                writer.write(&PreventedState { account, row });
-            }
-            for row in activity.amendments.iter().copied() {
-                writer.write(&AmendmentState { row });
+            for (name, below) in activity.closed.forgotten_names() {
+                writer.write(&ForgottenNameState { account, instrument, name, below });
             }
         }
-    }
-
-    /// Returns the open orders and then the closed ones, each with whether its client order id finds it.
-    fn orders_to_save<'a>(&'a self, activity: &'a Activity) -> Vec<(Cow<'a, Order>, bool)> {
-        let open =
-            activity.open().filter_map(|id| Some((Cow::Borrowed(self.any_order(id)?), true)));
-        let mut orders = Vec::from_iter(open);
-        let open_count = orders.len();
-        let closed = activity.closed_orders(&self.orders);
-        orders.extend(closed.map(|(order, name)| (order, name != NameHash::NONE)));
-        let mut names =
-            HashSet::with_capacity_and_hasher(orders.len(), FxSeededState::with_seed(self.seed));
-        let (open, closed) = orders.split_at_mut(open_count);
-        for (order, is_named) in closed.iter_mut().chain(open).rev() {
-            *is_named = *is_named && names.insert(order.client_order_id);
-        }
-        orders
     }
 
     /// Loads one record. Returns `false` if it contradicts earlier records.
     fn load_record(
         &mut self,
         view: &RecordView<'_>,
-        loaded: &mut LoadedIds,
+        loaded: &mut LoadedOrders,
     ) -> Result<bool, RecordError> {
         Ok(match view.kind {
             VenueLimitsSet::KIND => self.apply_saved(view.decode::<VenueLimitsSet>()?),
@@ -285,7 +291,7 @@ impl Accounts {
             GoneState::KIND => {
                 let GoneState { account, instrument, placed, closed, filled } = view.decode()?;
                 let activity = self.activity(account, instrument);
-                activity.map(|it| it.evicted = Gone { placed, closed, filled }).is_some()
+                activity.map(|it| it.missing = Gone { placed, closed, filled }).is_some()
             }
             KeyState::KIND => {
                 let KeyState { key, added } = view.decode()?;
@@ -300,9 +306,14 @@ impl Accounts {
             }
             FillState::KIND => {
                 let FillState { account, instrument, row } = view.decode()?;
-                let kept = self.retention.fills_max;
+                self.keep(account, instrument, row, |activity| &mut activity.fills)
+            }
+            ForgottenNameState::KIND => {
+                let ForgottenNameState { account, instrument, name, below } = view.decode()?;
                 let activity = self.activity(account, instrument);
-                activity.map(|it| it.add_fill(row, kept)).is_some()
+                activity
+                    .map(|activity| activity.closed.restore_forgotten_name(name, below))
+                    .is_some()
             }
             PreventedState::KIND => {
                 let PreventedState { account, row } = view.decode()?;
@@ -405,43 +416,44 @@ impl Accounts {
         true
     }
 
-    fn load_order(&mut self, state: &OrderState, loaded: &mut LoadedIds) -> bool {
-        // The order before this one is complete, and can be packed.
-        self.settle();
+    fn load_order(&mut self, state: &OrderState, loaded: &mut LoadedOrders) -> bool {
+        self.close_loaded_order(loaded);
         let (mut order, id) = (order_of(state), state.order);
         order.contract = self.take_terms(&mut order);
-        let (word, bit) = (loaded.entry(id.0 / 64).or_default(), 1 << (id.0 % 64));
+        let (word, bit) = (loaded.ids.entry(id.0 / 64).or_default(), 1 << (id.0 % 64));
         if *word & bit != 0 {
             return false;
         }
         *word |= bit;
         let Some(account) = self.accounts.get_mut(&state.account) else { return false };
-        let activity = account.activity(state.instrument);
+        let activity = account.activity(state.instrument, self.retention);
         activity.is_contract = order.contract.is_some();
-        let name = match state.is_named || order.is_open() {
-            true => NameHash::of(&state.client_order_id, self.seed),
-            false => NameHash::NONE,
-        };
-        activity.open.insert(id, name);
-        if !order.is_open() {
-            activity.close(id);
-            self.just_closed.push(id);
+        let name = NameHash::of(&state.client_order_id);
+        if order.is_open() {
+            activity.open.insert(id, name);
+        } else {
+            loaded.closed = Some((id, if state.is_named { name } else { NameHash::NONE }));
         }
         self.orders.insert(order);
         true
     }
 
+    /// Moves the last loaded order to the history, if it is closed.
+    fn close_loaded_order(&mut self, loaded: &mut LoadedOrders) {
+        if let Some((id, name)) = loaded.closed.take() {
+            self.move_to_history(id, name);
+        }
+    }
+
     /// Appends a row to the others of its kind. Returns `false` if there is no such account.
-    fn keep<T>(
+    fn keep<T: Row>(
         &mut self,
         account: AccountId,
         instrument: InstrumentId,
         row: T,
-        rows: impl FnOnce(&mut Activity) -> &mut VecDeque<T>,
+        rows: impl FnOnce(&mut Activity) -> &mut RowList<T>,
     ) -> bool {
-        let kept = self.retention.fills_max;
-        let activity = self.activity(account, instrument);
-        activity.map(|it| drop(push_bounded(rows(it), row, kept))).is_some()
+        self.activity(account, instrument).map(|activity| rows(activity).push(&row)).is_some()
     }
 }
 
@@ -473,13 +485,13 @@ fn list_state(list: &OrderList, lists: &Lists) -> ListState {
     }
 }
 
-fn order_state(order: &Order, is_named: bool) -> OrderState {
+pub(crate) fn order_state(order: &Order) -> OrderState {
     OrderState {
         order: order.id,
         account: order.account,
         instrument: order.instrument,
         client_order_id: order.client_order_id,
-        is_named,
+        is_named: true,
         side: order.side,
         kind: order.kind,
         time_in_force: order.time_in_force,
@@ -508,7 +520,7 @@ fn order_state(order: &Order, is_named: bool) -> OrderState {
     }
 }
 
-fn order_of(state: &OrderState) -> Order {
+pub(crate) fn order_of(state: &OrderState) -> Order {
     let stamp = |stamp: Stamp| (stamp != Stamp::NEVER).then_some(stamp);
     Order {
         id: state.order,

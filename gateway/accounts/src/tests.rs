@@ -125,7 +125,8 @@ fn scattered_cancels_leave_the_same_orders_and_names_before_and_after_a_load() {
     apply(&mut accounts, (1..=300).map(|id| order(id, 0, &format!("name-{id}"), false)));
     apply(&mut accounts, [200, 7, 290, 64].map(closed));
     apply(&mut accounts, [order(301, 0, "name-64", false)]);
-    let loaded = Accounts::load(&accounts.save(), accounts.retention, 8).unwrap();
+    let loaded =
+        Accounts::load(&accounts.save(), &Default::default(), accounts.retention, 8).unwrap();
     for accounts in [accounts, loaded] {
         let activity = accounts.account(ALICE).unwrap().on(INSTRUMENT).unwrap();
         let but =

@@ -43,6 +43,10 @@ part! {
     }
 }
 
+impl history_files::Row for Bar {
+    const LENGTH: usize = 128;
+}
+
 impl Bar {
     /// Returns the bar of a single trade.
     pub fn of(row: &TradeRow) -> Bar {

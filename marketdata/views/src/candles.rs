@@ -6,10 +6,11 @@ use crate::earlier::Earlier;
 use crate::interval::{Calendar, Interval};
 use crate::past::PastCandles;
 use crate::periods::Selection;
+use crate::recent::Recent;
 use crate::stops::Stops;
-use crate::trades::{TradeRow, push_bounded};
+use crate::trades::TradeRow;
+use history_files::{Blocks, RowList};
 use protocol::{Price, Stamp};
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The minimum numbers of minute and hour bars: those that a seven-day ticker needs, plus a margin.
@@ -27,8 +28,7 @@ pub(crate) struct EvictedBar {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Ring {
     interval: Interval,
-    bars: VecDeque<Bar>,
-    bars_max: usize,
+    bars: Recent<Bar>,
     /// The end of the newest bar.
     next_open: Stamp,
     evicted: Option<EvictedBar>,
@@ -41,13 +41,13 @@ impl Ring {
             Interval::Hours1 => HOURS_MIN,
             _ => 1,
         };
-        let bars_max = bars_max.max(least);
-        Ring { interval, bars: VecDeque::new(), bars_max, next_open: Stamp(0), evicted: None }
+        let bars = Recent::new(bars_max.max(least));
+        Ring { interval, bars, next_open: Stamp(0), evicted: None }
     }
 
     /// Adds a bar of a shorter interval, which must not be earlier than those already added.
     pub(crate) fn add(&mut self, bar: &Bar) {
-        match self.bars.back_mut() {
+        match &mut self.bars.last {
             Some(last) if bar.open_stamp < self.next_open => last.merge(bar),
             _ => {
                 let open_stamp = self.interval.open_time(bar.open_stamp, 0);
@@ -58,17 +58,33 @@ impl Ring {
 
     fn push(&mut self, bar: Bar) {
         self.next_open = self.interval.next_open(bar.open_stamp, 0);
-        if let Some(oldest) = push_bounded(&mut self.bars, bar, self.bars_max) {
+        self.bars.push(bar);
+        self.note_eviction();
+    }
+
+    fn note_eviction(&mut self) {
+        if let Some(oldest) = self.bars.last_evicted() {
             self.evicted = Some(EvictedBar { open_stamp: oldest.open_stamp, close: oldest.close });
         }
     }
 
-    pub(crate) fn bars(&self) -> &VecDeque<Bar> {
-        &self.bars
+    fn repair(&mut self, rebuilt: &Ring) -> bool {
+        // The first rebuilt bar may lack the trades before the log's beginning.
+        let lacks_bars = self.bars.repair(&rebuilt.bars, 1);
+        if let Some(first) = self.bars.get(0).filter(|_| lacks_bars) {
+            let before = Stamp(first.open_stamp.0.saturating_sub(1));
+            let open_stamp = self.interval.open_time(before, 0);
+            self.evicted = Some(EvictedBar { open_stamp, close: first.open });
+        }
+        lacks_bars
     }
 
-    pub(crate) fn into_bars(self) -> Vec<Bar> {
-        self.bars.into()
+    pub(crate) const fn last_bar(&self) -> Option<Bar> {
+        self.bars.last
+    }
+
+    pub(crate) fn into_bars(self) -> RowList<Bar> {
+        self.bars.range(0..usize::MAX).collect()
     }
 
     pub(crate) fn evicted(&self) -> Option<EvictedBar> {
@@ -182,10 +198,10 @@ impl Candles {
     /// trade counts twice. The bars of later trades are rebuilt from those of one second.
     pub(crate) fn set_past(&mut self, past: Arc<PastCandles>) {
         let from = Interval::Seconds1.open_time(past.end, 0);
-        let seconds = self.ring(Interval::Seconds1).bars.iter();
-        let seconds: Vec<Bar> = seconds.filter(|bar| bar.open_stamp >= from).copied().collect();
+        let seconds = self.ring(Interval::Seconds1).bars.range(0..usize::MAX);
+        let seconds: Vec<Bar> = seconds.filter(|bar| bar.open_stamp >= from).collect();
         for ring in &mut self.rings {
-            *ring = Ring::new(ring.interval, ring.bars_max);
+            *ring = Ring::new(ring.interval, ring.bars.rows_max());
             seconds.iter().for_each(|second| ring.add(second));
         }
         self.current_second.take_if(|second| second.open_stamp < from);
@@ -211,7 +227,7 @@ impl Candles {
         let (finished, newest) = self.newest(interval);
         let start = bars.partition_point(|bar| bar.open_stamp < from).min(finished);
         let newest = newest.filter(|bar| bar.open_stamp >= from);
-        bars.range(start..finished).copied().chain(newest)
+        bars.range(start..finished).chain(newest)
     }
 
     /// Returns the price of the last trade before `stamp`, which is the start of a bar. `None` if unknown.
@@ -233,7 +249,7 @@ impl Candles {
         let Some(second) = self.current_second else {
             return (ring.bars.len(), None);
         };
-        match ring.bars.back() {
+        match &ring.bars.last {
             Some(last) if second.open_stamp < ring.next_open => {
                 let mut bar = *last;
                 bar.merge(&second);
@@ -278,6 +294,38 @@ impl Candles {
         &self.rings
     }
 
+    /// The order of the lists is part of the saved format.
+    pub(crate) fn lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
+        let past = match &mut self.earlier {
+            Some(Earlier::Past(past)) => Some(Arc::make_mut(past).lists()),
+            _ => None,
+        };
+        self.rings.iter_mut().map(|ring| ring.bars.blocks()).chain(past.into_iter().flatten())
+    }
+
+    /// Like [`Candles::lists`], for a contract's prices. Their earlier history is set at each start, and is not saved.
+    pub(crate) fn ring_lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
+        self.rings.iter_mut().map(|ring| ring.bars.blocks())
+    }
+
+    /// Call it when the lists are loaded.
+    pub(crate) fn finish_load(&mut self) {
+        self.rings.iter_mut().for_each(Ring::note_eviction);
+    }
+
+    /// Takes bars that were rebuilt from the log in place of those that were lost with a file. Returns whether bars
+    /// are still missing.
+    pub(crate) fn repair(&mut self, rebuilt: &Candles) -> bool {
+        let mut lacks_bars = false;
+        for (ring, rebuilt) in self.rings.iter_mut().zip(&rebuilt.rings) {
+            lacks_bars |= ring.repair(rebuilt);
+        }
+        if let Some(Earlier::Past(past)) = &mut self.earlier {
+            lacks_bars |= Arc::make_mut(past).repair();
+        }
+        lacks_bars
+    }
+
     pub(crate) fn current_second(&self) -> Option<Bar> {
         self.current_second
     }
@@ -294,7 +342,7 @@ impl Candles {
             return false;
         };
         let is_aligned = ring.interval.open_time(bar.open_stamp, 0) == bar.open_stamp;
-        let fits = is_aligned && (ring.bars.is_empty() || bar.open_stamp >= ring.next_open);
+        let fits = is_aligned && (ring.bars.last.is_none() || bar.open_stamp >= ring.next_open);
         if fits {
             ring.push(bar);
         }

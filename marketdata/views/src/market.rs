@@ -34,7 +34,7 @@ pub struct Market {
     history: History,
     assets: Vec<AssetName>,
     asset_ids: FxHashMap<String, AssetId>,
-    instruments: Vec<Instrument>,
+    pub(crate) instruments: Vec<Instrument>,
     by_symbol: FxHashMap<String, InstrumentId>,
     /// The contracts, by the symbols that the futures API shows.
     by_contract_symbol: FxHashMap<String, InstrumentId>,
@@ -358,11 +358,13 @@ impl Market {
         }
     }
 
-    /// Saved views of earlier builds have no stops. There, a stop counts from the instrument's last trade.
-    pub(crate) fn complete_stops(&mut self) {
-        for Instrument { candles, definition, .. } in &mut self.instruments {
-            let latest = candles.latest();
-            candles.stops.enter(definition.status, latest);
+    /// Call it when the records and the lists are loaded.
+    pub(crate) fn finish_load(&mut self) {
+        for instrument in &mut self.instruments {
+            instrument.all_candles_mut().for_each(Candles::finish_load);
+            // Saved views of earlier builds have no stops. There, a stop counts from the instrument's last trade.
+            let latest = instrument.candles.latest();
+            instrument.candles.stops.enter(instrument.definition.status, latest);
         }
     }
 

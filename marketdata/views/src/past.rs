@@ -6,6 +6,7 @@ pub(crate) mod saved;
 
 use std::sync::Arc;
 
+use history_files::{Blocks, RowList};
 use protocol::{Price, Stamp};
 
 use crate::bar::Bar;
@@ -41,7 +42,7 @@ pub(crate) struct Series {
     pub(crate) from: Stamp,
     /// The end of the last complete period, or the end of the history.
     pub(crate) until: Stamp,
-    pub(crate) bars: Vec<Bar>,
+    pub(crate) bars: RowList<Bar>,
 }
 
 impl Past {
@@ -62,7 +63,7 @@ impl Past {
                 false => bars.last()?.open_stamp.min(interval.open_time(end, 0)),
             };
             bars.retain(|bar| bar.open_stamp < until);
-            Some(Series { interval, from, until, bars })
+            Some(Series { interval, from, until, bars: bars.into_iter().collect() })
         });
         let candles = PastCandles { end, last_stamp: end, series: series.collect() };
         Past { candles: Arc::new(candles), trades: Vec::new(), stops: Stops::default() }
@@ -84,11 +85,25 @@ impl PastCandles {
         self.last_stamp == self.end
     }
 
+    pub(crate) fn lists(&mut self) -> impl Iterator<Item = &mut Blocks> {
+        self.series.iter_mut().map(|series| series.bars.blocks())
+    }
+
+    /// Lets each series begin after the bars that were lost with a file. Returns whether there were any.
+    pub(crate) fn repair(&mut self) -> bool {
+        let mut lacks_bars = false;
+        for series in self.series.iter_mut().filter(|series| series.bars.lost() > 0) {
+            series.from = series.bars.front().map_or(series.until, |first| first.open_stamp);
+            lacks_bars = true;
+        }
+        lacks_bars
+    }
+
     /// Returns the first period of the calendar whose trades are all known.
     pub(crate) fn first_period(&self, calendar: &Calendar) -> Option<u64> {
         let usable = self.series.iter().filter(|series| calendar.is_tiled_by(series.interval));
         let first = usable.filter_map(|series| {
-            let first_traded = calendar.index(series.bars.first()?.open_stamp);
+            let first_traded = calendar.index(series.bars.front()?.open_stamp);
             Some(first_traded.max(calendar.index_from(series.from)))
         });
         first.min()
@@ -120,7 +135,7 @@ impl PastCandles {
         if from >= until {
             return self.merged(shorter, open, end);
         }
-        let within = longest.bars[longest.position(from)..longest.position(until)].iter().copied();
+        let within = longest.bars.range(longest.position(from)..longest.position(until));
         let (before, after) = (self.merged(shorter, open, from), self.merged(shorter, until, end));
         Bar::merged(before.into_iter().chain(within).chain(after))
     }

@@ -1,5 +1,6 @@
 //! Snapshots of all views of a market ([`protocol::saved`]): assets, then instruments, each followed by its
-//! views.
+//! views. Of trades and bars the records have only the last ones, and the others are in lists of rows
+//! ([`history_files::save_lists`]). Up to version 0.4 they were all among the records.
 
 use crate::History;
 use crate::auction::Auction;
@@ -14,6 +15,7 @@ use crate::past::saved::{PastBarState, PastSeriesState, PastState};
 use crate::reference::Bucket;
 use crate::stops::Stop;
 use crate::trades::{AggregateTrade, TradeRow};
+use history_files::{SavedFiles, SavedLists, save_lists};
 use protocol::event::{
     AssetDefined, BookChanged, DelistingScheduled, InstrumentDefined, InstrumentDelisted,
     SyntheticHistorySet, TradingRulesSet,
@@ -26,7 +28,7 @@ use protocol::{
     RecordError, RecordView, Side, Stamp, UpdateId,
 };
 
-/// The format version of everything after the first four bytes.
+/// The version of the records.
 const FORMAT: u32 = 2;
 
 /// The interval number that marks the bar of the unfinished second.
@@ -130,20 +132,22 @@ const SERIES_STEP: u8 = 64;
 
 impl Market {
     /// All views as bytes; [`Market::load`] reads them.
-    pub fn save(&self) -> Vec<u8> {
+    pub fn save(&mut self) -> Vec<u8> {
         let mut writer = Writer::default();
         for (asset, name) in self.all_assets() {
             writer.write(&AssetDefined { asset, name: *name });
         }
         self.all_instruments().for_each(|it| instrument(&mut writer, it));
-        writer.finish(FORMAT)
+        save_lists(&mut self.history_lists(), &writer.finish(FORMAT))
     }
 
     /// Reads what [`Market::save`] wrote. A shorter history keeps the newest.
-    pub fn load(bytes: &[u8], history: History) -> Result<Market, LoadError> {
+    pub fn load(bytes: &[u8], files: &SavedFiles, history: History) -> Result<Market, LoadError> {
         let mut market = Market::new(history);
-        load(bytes, FORMAT, |view| restore(&mut market, view))?;
-        market.complete_stops();
+        let saved = SavedLists::parse(bytes)?;
+        load(saved.records, FORMAT, |view| restore(&mut market, view))?;
+        saved.load(market.history_lists(), files)?;
+        market.finish_load();
         Ok(market)
     }
 }
@@ -165,10 +169,10 @@ fn instrument(writer: &mut Writer, instrument: &Instrument) {
             .iter()
             .for_each(|&book| writer.write(&SyntheticBookSet { instrument: id, update, book }));
     }
-    for row in instrument.trades.recent(usize::MAX) {
+    if let Some(row) = instrument.trades.last() {
         writer.write(&TradeState { instrument: id, row: *row });
     }
-    for row in instrument.trades.recent_aggregates(usize::MAX) {
+    if let Some(row) = instrument.trades.last_aggregate() {
         writer.write(&AggregateState { instrument: id, row: *row });
     }
     reference(writer, instrument);
@@ -258,8 +262,8 @@ fn bars(writer: &mut Writer, instrument: InstrumentId, candles: &Candles, first:
         if let Some(EvictedBar { open_stamp, close }) = ring.evicted() {
             writer.write(&EvictedState { instrument, interval, open_stamp, close });
         }
-        for bar in ring.bars() {
-            writer.write(&BarState { instrument, interval, bar: *bar });
+        if let Some(bar) = ring.last_bar() {
+            writer.write(&BarState { instrument, interval, bar });
         }
     }
 }
@@ -385,7 +389,7 @@ fn restore_trade(market: &mut Market, state: &TradeState) -> bool {
     let last = instrument.trades.last();
     let rises = last.is_none_or(|last| last.id < state.row.id && last.stamp <= state.row.stamp);
     if rises {
-        instrument.trades.push(state.row);
+        instrument.trades.rows.push(state.row);
     }
     rises
 }
@@ -397,7 +401,7 @@ fn restore_aggregate(market: &mut Market, state: &AggregateState) -> bool {
     let last = instrument.trades.last_aggregate();
     let rises = last.is_none_or(|last| last.id < state.row.id && last.stamp <= state.row.stamp);
     if rises {
-        instrument.trades.push_aggregate(state.row);
+        instrument.trades.aggregates.push(state.row);
     }
     rises
 }

@@ -366,7 +366,7 @@ fn aggregates_are_the_runs_of_their_trades() {
         let mut market = market(History::default());
         apply_all(&mut market, &steps);
         let trades = &views(&market).trades;
-        let all: Vec<AggregateTrade> = trades.recent_aggregates(usize::MAX).copied().collect();
+        let all: Vec<AggregateTrade> = trades.recent_aggregates(usize::MAX).collect();
         for row in &all {
             let run: Vec<&TimedTrade> =
                 steps.iter().filter(|step| step.trade.aggregate == row.id).collect();
@@ -378,12 +378,15 @@ fn aggregates_are_the_runs_of_their_trades() {
         let (start, end) = (one.stamp.min(other.stamp), one.stamp.max(other.stamp));
         let inside = |row: &&AggregateTrade| start <= row.stamp && row.stamp <= end;
         let found = trades.aggregates_between(Some(start), Some(end), 4);
-        assert!(found.eq(all.iter().filter(inside).take(4)), "seed {seed}");
+        assert!(found.eq(all.iter().filter(inside).take(4).copied()), "seed {seed}");
         let until: Vec<_> = all.iter().filter(|row| row.stamp <= end).collect();
         let found = trades.aggregates_between(None, Some(end), 4);
-        assert!(found.eq(until[until.len().saturating_sub(4)..].iter().copied()), "seed {seed}");
+        assert!(
+            found.eq(until[until.len().saturating_sub(4)..].iter().map(|row| **row)),
+            "seed {seed}"
+        );
         assert_eq!(trades.aggregates_between(Some(end), Some(Stamp(0)), 4).count(), 0);
-        assert_eq!(trades.aggregates_from_id(all[3].id, 2).next(), Some(&all[3]));
+        assert_eq!(trades.aggregates_from_id(all[3].id, 2).next(), Some(all[3]));
     }
 }
 
@@ -538,7 +541,7 @@ fn saved_views_go_on_as_if_nothing_had_been() {
         let (mut market, steps) = busy_market(&mut random, history);
         let cut = random.below(240) as usize;
         apply_all(&mut market, &steps[..cut]);
-        let mut loaded = Market::load(&market.save(), history).unwrap();
+        let mut loaded = Market::load(&market.save(), &Default::default(), history).unwrap();
         assert_eq!(loaded, market, "seed {seed}");
         apply_all(&mut market, &steps[cut..]);
         apply_all(&mut loaded, &steps[cut..]);
@@ -554,7 +557,7 @@ fn a_shorter_history_keeps_the_newest_of_what_was_saved() {
     let (mut short, _) = busy_market(&mut Random::new(7), small);
     apply_all(&mut large, &steps);
     apply_all(&mut short, &steps);
-    assert_eq!(Market::load(&large.save(), small), Ok(short));
+    assert_eq!(Market::load(&large.save(), &Default::default(), small), Ok(short));
 }
 
 /// Reads every view once. The results do not matter, only that each call returns.
@@ -581,7 +584,10 @@ fn damaged_bytes_are_rejected_or_read_but_stop_nothing() {
     apply_all(&mut market, &steps);
     let bytes = market.save();
     for length in (0..bytes.len()).step_by(7).chain(bytes.len() - 64..bytes.len()) {
-        assert!(Market::load(&bytes[..length], history).is_err(), "length {length}");
+        assert!(
+            Market::load(&bytes[..length], &Default::default(), history).is_err(),
+            "length {length}"
+        );
     }
     for case in 0..3_000 {
         let mut damaged = bytes.clone();
@@ -589,7 +595,7 @@ fn damaged_bytes_are_rejected_or_read_but_stop_nothing() {
             let at = random.below(damaged.len() as u64) as usize;
             damaged[at] = random.number() as u8;
         }
-        if let Ok(mut loaded) = Market::load(&damaged, history) {
+        if let Ok(mut loaded) = Market::load(&damaged, &Default::default(), history) {
             if case % 10 == 0 {
                 read_all(&loaded, &mut random);
             }
@@ -599,9 +605,9 @@ fn damaged_bytes_are_rejected_or_read_but_stop_nothing() {
     let mut other = bytes;
     other[0] = 9;
     let expected = Err(LoadError::UnknownFormat { format: Some(9), expected: 2 });
-    assert_eq!(Market::load(&other, history), expected);
+    assert_eq!(Market::load(&other, &Default::default(), history), expected);
     assert_eq!(
-        Market::load(&[1], history),
+        Market::load(&[1], &Default::default(), history),
         Err(LoadError::UnknownFormat { format: None, expected: 2 })
     );
 }

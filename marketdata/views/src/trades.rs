@@ -1,5 +1,7 @@
 //! The most recent trades and aggregate trades.
 
+use crate::recent::Recent;
+use history_files::Row;
 use protocol::event::Trade;
 use protocol::{AggregateTradeId, Amount, OrderId, Price, Quantity, Side, Stamp, TradeId};
 use std::collections::VecDeque;
@@ -33,37 +35,40 @@ part! {
     }
 }
 
+impl Row for TradeRow {
+    const LENGTH: usize = 73;
+}
+
+impl Row for AggregateTrade {
+    const LENGTH: usize = 57;
+}
+
 /// One instrument's newest trades. **Invariants:** ids rise, stamps do not fall.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trades {
-    rows: VecDeque<TradeRow>,
-    rows_max: usize,
-    aggregates: VecDeque<AggregateTrade>,
-    aggregates_max: usize,
+    pub(crate) rows: Recent<TradeRow>,
+    pub(crate) aggregates: Recent<AggregateTrade>,
 }
 
 impl Trades {
     pub(crate) fn new(rows_max: usize, aggregates_max: usize) -> Trades {
-        Trades {
-            rows: VecDeque::new(),
-            rows_max: rows_max.max(1),
-            aggregates: VecDeque::new(),
-            aggregates_max: aggregates_max.max(1),
-        }
+        Trades { rows: Recent::new(rows_max), aggregates: Recent::new(aggregates_max) }
     }
 
     pub(crate) fn only_last(&self) -> Trades {
-        Trades { rows: self.last().copied().into_iter().collect(), ..Trades::new(1, 1) }
+        let mut trades = Trades::new(1, 1);
+        trades.rows.last = self.rows.last;
+        trades
     }
 
     /// The newest trade.
     pub fn last(&self) -> Option<&TradeRow> {
-        self.rows.back()
+        self.rows.last.as_ref()
     }
 
     /// The oldest trade that is kept.
-    pub fn first(&self) -> Option<&TradeRow> {
-        self.rows.front()
+    pub fn first(&self) -> Option<TradeRow> {
+        self.rows.get(0)
     }
 
     /// How many trades are kept.
@@ -72,32 +77,32 @@ impl Trades {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.rows.is_empty()
+        self.rows.last.is_none()
     }
 
     /// The newest trades, oldest first.
-    pub fn recent(&self, limit: usize) -> impl Iterator<Item = &TradeRow> {
-        newest(&self.rows, self.rows.len(), limit)
+    pub fn recent(&self, limit: usize) -> impl Iterator<Item = TradeRow> {
+        newest(&self.rows, limit)
     }
 
     /// Trades from this id on, or from the oldest that is kept.
-    pub fn from_id(&self, id: TradeId, limit: usize) -> impl Iterator<Item = &TradeRow> {
-        self.rows.range(self.rows.partition_point(|row| row.id < id)..).take(limit)
+    pub fn from_id(&self, id: TradeId, limit: usize) -> impl Iterator<Item = TradeRow> {
+        self.rows.range(self.rows.partition_point(|row| row.id < id)..usize::MAX).take(limit)
     }
 
     /// The oldest aggregate that is kept.
-    pub fn first_aggregate(&self) -> Option<&AggregateTrade> {
-        self.aggregates.front()
+    pub fn first_aggregate(&self) -> Option<AggregateTrade> {
+        self.aggregates.get(0)
     }
 
     /// The newest aggregate; the next trade may still be part of it.
     pub fn last_aggregate(&self) -> Option<&AggregateTrade> {
-        self.aggregates.back()
+        self.aggregates.last.as_ref()
     }
 
     /// The newest aggregates, oldest first.
-    pub fn recent_aggregates(&self, limit: usize) -> impl Iterator<Item = &AggregateTrade> {
-        newest(&self.aggregates, self.aggregates.len(), limit)
+    pub fn recent_aggregates(&self, limit: usize) -> impl Iterator<Item = AggregateTrade> {
+        newest(&self.aggregates, limit)
     }
 
     /// Aggregates from this id on, or from the oldest that is kept.
@@ -105,9 +110,9 @@ impl Trades {
         &self,
         id: AggregateTradeId,
         limit: usize,
-    ) -> impl Iterator<Item = &AggregateTrade> {
+    ) -> impl Iterator<Item = AggregateTrade> {
         let start = self.aggregates.partition_point(|row| row.id < id);
-        self.aggregates.range(start..).take(limit)
+        self.aggregates.range(start..usize::MAX).take(limit)
     }
 
     /// Returns the aggregates of a time range, both ends inclusive, oldest first. With a start, these are the
@@ -117,7 +122,7 @@ impl Trades {
         start: Option<Stamp>,
         end: Option<Stamp>,
         limit: usize,
-    ) -> impl Iterator<Item = &AggregateTrade> {
+    ) -> impl Iterator<Item = AggregateTrade> {
         let rows = &self.aggregates;
         let until = end.map_or(rows.len(), |end| rows.partition_point(|row| row.stamp <= end));
         let from = match start {
@@ -139,33 +144,21 @@ impl Trades {
             taker_order: trade.taker_order,
             buyer_is_maker: trade.taker_side == Side::Sell,
         };
-        match self.aggregates.back_mut().filter(|last| last.id == trade.aggregate) {
+        match self.aggregates.last.as_mut().filter(|last| last.id == trade.aggregate) {
             Some(last) => last.add(&row),
-            None => self.push_aggregate(AggregateTrade::of(&row)),
+            None => self.aggregates.push(AggregateTrade::of(&row)),
         }
-        self.push(row);
+        self.rows.push(row);
     }
 
     /// Inserts trades that precede all others, as far as there is room. Each is an aggregate of its own.
     pub(crate) fn prepend(&mut self, earlier: &[TradeRow]) {
-        for row in earlier.iter().rev() {
-            let precedes = self.rows.front().is_none_or(|first| row.id < first.id);
-            if precedes && self.rows.len() < self.rows_max {
-                self.rows.push_front(*row);
-            }
-            let precedes = self.aggregates.front().is_none_or(|first| row.aggregate < first.id);
-            if precedes && self.aggregates.len() < self.aggregates_max {
-                self.aggregates.push_front(AggregateTrade::of(row));
-            }
-        }
-    }
-
-    pub(crate) fn push(&mut self, row: TradeRow) {
-        push_bounded(&mut self.rows, row, self.rows_max);
-    }
-
-    pub(crate) fn push_aggregate(&mut self, row: AggregateTrade) {
-        push_bounded(&mut self.aggregates, row, self.aggregates_max);
+        let first = self.first();
+        let rows = earlier.iter().filter(|row| first.is_none_or(|first| row.id < first.id));
+        self.rows.prepend(rows.copied());
+        let first = self.first_aggregate();
+        let rows = earlier.iter().filter(|row| first.is_none_or(|first| row.aggregate < first.id));
+        self.aggregates.prepend(rows.map(AggregateTrade::of));
     }
 }
 
@@ -207,6 +200,6 @@ pub(crate) fn push_bounded<T>(rows: &mut VecDeque<T>, row: T, rows_max: usize) -
     evicted
 }
 
-fn newest<T>(rows: &VecDeque<T>, until: usize, limit: usize) -> impl Iterator<Item = &T> {
-    rows.range(until.saturating_sub(limit)..until)
+fn newest<T: Row + Copy>(rows: &Recent<T>, limit: usize) -> impl Iterator<Item = T> {
+    rows.range(rows.len().saturating_sub(limit)..rows.len())
 }

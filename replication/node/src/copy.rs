@@ -4,13 +4,16 @@
 //! their lengths, so positions do not change and snapshots remain valid. The copy always belongs to a single
 //! node, even if a cluster wrote the log.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
+use bus::SavedViews;
 use bus::{DataDir, NodeFile};
+use history_files::SavedFiles;
 use protocol::command::{Envelope, SkipCommand};
 use protocol::event::CommandBegan;
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA, Records, RollingHash, Sequence};
@@ -143,6 +146,10 @@ fn fill(
     let _retention = Lock::pause_retention(&from.data_dir.log)?;
     // They are opened first, because those that a running node saves meanwhile are after the end of the copy.
     let (snapshots, views) = (intact(Some(&from.snapshots))?, intact(from.views()?.as_ref())?);
+    let open_files = |read: &(SnapshotFacts, Payload)| {
+        (read.0, SavedViews::new(&from.data_dir.views, read.clone()).open_files())
+    };
+    let history = Vec::from_iter(views.iter().map(open_files));
     let [commands_begin, events_begin] = begin(from, part.after)?;
     let log =
         |kind, start, end, last| copy_log(from, kind, (start, end), last, &data_dir.log, identity);
@@ -166,6 +173,8 @@ fn fill(
     );
     if from.data_dir.views.exists() {
         let copied = copy_snapshots(&views, &storage, &data_dir.views, identity, &is_in)?;
+        let history = history.iter().filter(|(facts, _)| is_in(facts)).map(|(_, files)| files);
+        copy_history_files(history, &data_dir.views, identity)?;
         if copied == 0 && events_begin.position > 0 && part.after == 0 {
             warn!(
                 "the copy has no saved views, so it lacks the fills, closed orders and candles up to command {}",
@@ -339,6 +348,21 @@ fn intact(files: Option<&Snapshots>) -> Result<Vec<(SnapshotFacts, Payload)>> {
     let read =
         |sequence| files.read(sequence).inspect_err(|error| warn!("not copied: {error}")).ok();
     Ok(files.list()?.into_iter().filter_map(read).collect())
+}
+
+/// `snapshots` are the files of each snapshot of the views, oldest first. A later one may name more of the same file.
+fn copy_history_files<'a>(
+    snapshots: impl Iterator<Item = &'a SavedFiles>,
+    into: &Path,
+    identity: Identity,
+) -> Result<()> {
+    let mut contents = BTreeMap::new();
+    for files in snapshots {
+        files.problems.iter().for_each(|problem| warn!("not copied: {problem}"));
+        contents.extend(files.contents().map(|(entry, bytes)| (entry.number, (entry, bytes))));
+    }
+    SavedFiles::write_copies(into, identity.cluster, contents.into_values())
+        .context("cannot copy the history files")
 }
 
 /// Returns the number of snapshots copied.

@@ -3,7 +3,8 @@
 use std::io::Write;
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
+use bus::SavedViews;
 use node::{Fingerprint, commands_in, runtime_folder};
 use protocol::{COMMAND_SCHEMA, Command, EVENT_SCHEMA, FeedEvent, Records, RollingHash};
 use store::reader::ReadFrom;
@@ -156,7 +157,15 @@ fn verify_views(folder: &Folder, out: &mut dyn Write) -> Result<bool> {
     let Some(views) = folder.views()? else { return Ok(true) };
     let mut is_intact = true;
     for sequence in views.list()? {
-        let line = read_matching(folder, &views, sequence).map(|_| "whole".to_owned());
+        let line = read_matching(folder, &views, sequence).and_then(|read| {
+            let problems = SavedViews::new(views.directory(), read).open_files().problems;
+            ensure!(
+                problems.is_empty(),
+                "{}. The next start rebuilds what the log still has of that history",
+                problems.join("; ")
+            );
+            Ok("whole".to_owned())
+        });
         // A running node may have replaced it.
         if views.path(sequence).exists() {
             is_intact &= print_result(&format!("views {sequence}"), line, out)?;

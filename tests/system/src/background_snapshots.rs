@@ -13,14 +13,24 @@ use test_support::{TIMEOUT, until};
 
 use crate::support::{fused, on_disk, small};
 
+struct Reporter(std::sync::mpsc::Sender<SnapshotFacts>);
+
+impl node::SnapshotObserver for Reporter {
+    fn written(
+        &self,
+        facts: &SnapshotFacts,
+        _: &engine::Engine,
+        _: &AtomicBool,
+    ) -> anyhow::Result<()> {
+        self.0.send(*facts).unwrap();
+        Ok(())
+    }
+}
+
 /// Runs the node, and reports each snapshot on the channel.
 fn run(node: Node) -> (RunningNode, Receiver<SnapshotFacts>) {
     let (sender, taken) = channel();
-    let on_snapshot = move |facts: &SnapshotFacts, _: &engine::Engine, _: &AtomicBool| {
-        sender.send(*facts).unwrap();
-        Ok(())
-    };
-    let threads = Threads { on_snapshot: Some(Arc::new(on_snapshot)), ..fused() };
+    let threads = Threads { on_snapshot: Some(Arc::new(Reporter(sender))), ..fused() };
     (RunningNode::start(node, &threads).unwrap(), taken)
 }
 

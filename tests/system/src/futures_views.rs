@@ -166,8 +166,10 @@ fn the_read_models_of_futures_survive_a_save_and_load() {
                 models.accounts.settle();
             }
             if engine.last_sequence().0 % 97 == 0 {
-                renewed.accounts = Accounts::load(&renewed.accounts.save(), kept, 2).unwrap();
-                renewed.market = Market::load(&renewed.market.save(), HISTORY).unwrap();
+                renewed.accounts =
+                    Accounts::load(&renewed.accounts.save(), &Default::default(), kept, 2).unwrap();
+                renewed.market =
+                    Market::load(&renewed.market.save(), &Default::default(), HISTORY).unwrap();
                 assert!(renewed.accounts.save() == steady.accounts.save());
                 assert!(
                     renewed

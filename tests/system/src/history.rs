@@ -126,7 +126,7 @@ impl HistoryStore for Tables {
 
     fn fills(&mut self, of: &Owner, order: u64, page: &Page) -> Result<Vec<Fill>, HistoryError> {
         let account = self.written.views.accounts.account(of.account).unwrap();
-        let fills = account.on(of.instrument).into_iter().flat_map(|it| &it.fills).copied();
+        let fills = account.on(of.instrument).into_iter().flat_map(|it| it.fills.iter());
         let is_queried =
             |it: &Fill| (order == 0 || it.order.0 == order) && page.holds(it.trade.0, it.stamp);
         let mut fills: Vec<Fill> = fills.filter(is_queried).collect();
@@ -135,7 +135,7 @@ impl HistoryStore for Tables {
     }
 
     fn trades(&mut self, of: Symbol, page: &Page) -> Result<Vec<TradeRow>, HistoryError> {
-        let rows: Vec<TradeRow> = self.instrument(of).trades.recent(EVERYTHING).copied().collect();
+        let rows: Vec<TradeRow> = self.instrument(of).trades.recent(EVERYTHING).collect();
         Ok(cut(rows.into_iter().filter(|it| page.holds(it.id.0, it.stamp)), page))
     }
 
@@ -145,7 +145,7 @@ impl HistoryStore for Tables {
         page: &Page,
     ) -> Result<Vec<AggregateTrade>, HistoryError> {
         let rows = self.instrument(of).trades.recent_aggregates(EVERYTHING);
-        let rows: Vec<AggregateTrade> = rows.copied().collect();
+        let rows: Vec<AggregateTrade> = rows.collect();
         Ok(cut(rows.into_iter().filter(|it| page.holds(it.id.0, it.stamp)), page))
     }
 

@@ -18,7 +18,7 @@ fn check(seed: u64, kept: Kept, interval: u64) {
         if sequence % interval == 0 {
             let saved = renewed.save();
             assert!(saved == steady.save(), "seed {seed}, sequence {sequence}");
-            renewed = Accounts::load(&saved, kept, sequence as usize).unwrap();
+            renewed = Accounts::load(&saved, &Default::default(), kept, sequence as usize).unwrap();
             assert!(renewed.save() == saved, "seed {seed}, sequence {sequence}");
             orders += renewed.iter().map(|account| account.open().len()).sum::<usize>();
         }
@@ -46,5 +46,8 @@ fn smaller_limits_keep_the_newest() {
         }
     });
     assert!(many.save().len() > few.save().len());
-    assert!(Accounts::load(&many.save(), kept(20), 5).unwrap().save() == few.save());
+    assert!(
+        Accounts::load(&many.save(), &Default::default(), kept(20), 5).unwrap().save()
+            == few.save()
+    );
 }

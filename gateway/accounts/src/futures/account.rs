@@ -45,11 +45,16 @@ pub struct Settings {
     pub margin_type: MarginType,
 }
 
-/// What a fill on a contract did to the position.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct FillOutcome {
-    pub position_side: PositionSide,
-    pub realised: Amount,
+part! {
+    /// What a fill on a contract did to the position.
+    pub struct FillOutcome {
+        pub position_side: PositionSide,
+        pub realised: Amount,
+    }
+}
+
+impl history_files::Row for FillOutcome {
+    const LENGTH: usize = 17;
 }
 
 /// The saved views store the number of each kind, so new ones go last.

@@ -44,7 +44,7 @@ pub struct TooManyOrders {
 }
 
 /// The unfilled-order counts of all accounts: a view of the events.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct OrderCounts {
     accounts: FxHashMap<AccountId, Windows>,
 }

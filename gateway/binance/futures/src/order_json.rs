@@ -115,10 +115,10 @@ fn algo_fields(json: &mut Json, market: &Market, accounts: &Accounts, algo: &Alg
 /// Writes an algo order as the result of a query.
 pub(crate) fn queried_algo_order(json: &mut Json, views: &Views, algo: &AlgoOrder) {
     algo_fields(json, &views.market, &views.accounts, algo);
-    let placed = views.accounts.any_order(algo.order);
+    let placed = views.accounts.order_of(algo);
     let id = Some(algo.order.0).filter(|id| *id > 0);
     json.text_field("actualOrderId", &id.map_or(String::new(), |id| id.to_string()));
-    json.decimal_field("actualPrice", placed.map_or(Amount::ZERO, names::average_price));
+    json.decimal_field("actualPrice", placed.as_deref().map_or(Amount::ZERO, names::average_price));
     if let Some(placed) = placed {
         json.text_field("actualType", names::order_type(placed.kind));
         json.decimal_field("actualQty", placed.executed);

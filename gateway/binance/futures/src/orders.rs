@@ -63,13 +63,18 @@ pub(crate) fn open_orders(views: &Views, call: &Call<'_>) -> QueryResult {
 pub(crate) fn all_orders(views: &Views, call: &Call<'_>) -> QueryResult {
     let (account, contracts) = (read::account(views, call)?, read::contracts(views, call.params)?);
     let page = read::week_page(call, "orderId")?;
-    let mut ids = Vec::from_iter(
-        contracts.iter().filter_map(|it| account.on(it.0.id)).flat_map(|it| it.orders()),
-    );
-    ids.sort_unstable();
-    let orders = ids.into_iter().filter_map(|id| views.accounts.any_order(id));
-    let orders = orders.filter(|order| page.holds(order.id.0, order.created));
-    order_history(views, call, bounded(orders, page.is_from_start, page.limit))
+    let mut orders = Vec::new();
+    for (instrument, _) in contracts {
+        let all = views.accounts.orders_on(account.id, instrument.id);
+        let selected = all.filter(|order| page.holds(order.id.0, order.created));
+        orders.extend(bounded(selected, page.is_from_start, page.limit));
+    }
+    orders.sort_unstable_by_key(|order| order.id);
+    order_history(
+        views,
+        call,
+        bounded(orders.iter().map(Cow::as_ref), page.is_from_start, page.limit),
+    )
 }
 
 /// Returns the account, and a test of whether the request selects a contract.

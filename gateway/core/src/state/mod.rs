@@ -16,6 +16,7 @@ pub mod counts;
 pub mod disconnect;
 mod failure;
 mod futures_checkpoint;
+pub mod history_storage;
 pub mod host;
 mod job_queue;
 pub mod limits;

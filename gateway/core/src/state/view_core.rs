@@ -97,6 +97,11 @@ impl ViewCore {
         self.apis.register(api, &self.views)
     }
 
+    /// The end of the events that are applied. While a job runs, the views have no later event.
+    pub const fn position(&self) -> u64 {
+        self.position
+    }
+
     /// Returns the exchange's time.
     pub fn now(&self) -> Stamp {
         self.shared.time_at(self.views.stamp.max(self.views.latest_trade))
@@ -125,6 +130,7 @@ impl ViewCore {
             views.accounts.look_ahead(events);
             with_commands(events, first)
                 .for_each(|(event, command)| publish_event(views, apis, event, command));
+            views.store_history(events.len());
         })?;
         // Otherwise the last command may be incomplete, and its rest comes with the next poll.
         if is_done {

@@ -5,7 +5,9 @@
 
 use std::sync::Arc;
 
+use accounts::limits::{OrderCounts, Rules};
 use accounts::{Accounts, Kept};
+use history_files::SavedFiles;
 use marketdata::orders::OrderBooks;
 use marketdata::{History, Market};
 use protocol::event::CommandBegan;
@@ -16,6 +18,8 @@ use protocol::{Event, InstrumentId, Sequence, Stamp};
 use super::Host;
 use super::controls::Controls;
 use super::counts::Counts;
+use super::history_storage::HistoryStorage;
+use super::limits::Limits;
 use super::signature::Verifiers;
 use super::venues::Venues;
 use crate::options::Options;
@@ -30,6 +34,12 @@ pub struct Views {
     /// The order-by-order books; `None` while nothing uses them.
     pub order_books: Option<OrderBooks>,
     pub accounts: Accounts,
+    /// `None` if the history stays on the heap.
+    pub history_storage: Option<HistoryStorage>,
+    /// The venue's rate limits, and the orders in the log that count toward them. A gateway's [`Limits`] begin with
+    /// these, and snapshots save them.
+    pub rate_limits: Rules,
+    pub order_counts: OrderCounts,
     /// The signature verifiers of the accounts' keys.
     pub verifiers: Verifiers,
     pub controls: Controls,
@@ -73,6 +83,9 @@ impl Views {
             market: Market::new(options.history),
             order_books: Some(OrderBooks::default()),
             accounts: Accounts::new(retention, seed),
+            history_storage: None,
+            rate_limits: Rules::new(),
+            order_counts: OrderCounts::new(),
             verifiers: Verifiers::new(seed),
             controls: Controls::default(),
             counts: Counts::default(),
@@ -92,10 +105,10 @@ impl Views {
     }
 
     /// Loads saved accounts, with the retention limits of these views.
-    pub fn load_accounts(&self, saved: &[u8]) -> Result<Accounts, LoadError> {
+    pub fn load_accounts(&self, saved: &[u8], files: &SavedFiles) -> Result<Accounts, LoadError> {
         let mut seed = [0; size_of::<usize>()];
         let _ = self.host.secrets.random(&mut seed);
-        Accounts::load(saved, self.retention, usize::from_le_bytes(seed))
+        Accounts::load(saved, files, self.retention, usize::from_le_bytes(seed))
     }
 
     /// Applies one event of a command.
@@ -119,6 +132,7 @@ impl Views {
             Event::BookChanged(_) if command.sequence > self.market_loaded_to => {
                 return self.market.apply(event, stamp);
             }
+            Event::RateLimitSet(limit) => _ = self.rate_limits.set(limit),
             Event::StateHashed(it) => self.state_hash = (it.sequence, it.state_hash),
 
             Event::Trade(_) | Event::OrderClosed(_) | Event::OrderListDone(_) => {
@@ -135,6 +149,9 @@ impl Views {
             // Views that begin at a snapshot begin with this event.
             Event::RulesSet(_) => self.keys_changed = command.sequence,
             _ => {}
+        }
+        if Limits::needs(event, &self.accounts) {
+            self.order_counts.apply(&self.rate_limits, event, stamp);
         }
         if command.sequence > self.market_loaded_to {
             self.market.apply(event, stamp);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use history_files::RowList;
 use protocol::saved::Writer;
 use protocol::{InstrumentId, Stamp};
 
@@ -29,6 +30,7 @@ record! { 0x038e, length 21,
 }
 
 record! { 0x038f, length 132,
+    /// Written up to version 0.4.
     pub struct PastBarState {
         pub instrument: InstrumentId,
         pub bar: Bar,
@@ -38,9 +40,8 @@ record! { 0x038f, length 132,
 impl PastCandles {
     pub(crate) fn save(&self, instrument: InstrumentId, writer: &mut Writer) {
         writer.write(&PastState { instrument, end: self.end, last_stamp: self.last_stamp });
-        for &Series { interval, from, until, ref bars } in &self.series {
+        for &Series { interval, from, until, .. } in &self.series {
             writer.write(&PastSeriesState { instrument, interval: interval as u8, from, until });
-            bars.iter().for_each(|&bar| writer.write(&PastBarState { instrument, bar }));
         }
     }
 
@@ -55,7 +56,7 @@ impl PastCandles {
         let is_shorter = self.series.last().is_none_or(|last| interval < last.interval);
         let fits = is_shorter && until <= self.end;
         if fits {
-            self.series.push(Series { interval, from, until, bars: Vec::new() });
+            self.series.push(Series { interval, from, until, bars: RowList::new(usize::MAX) });
         }
         fits
     }
@@ -64,10 +65,10 @@ impl PastCandles {
     pub(crate) fn restore_bar(&mut self, bar: Bar) -> bool {
         let Some(series) = self.series.last_mut() else { return false };
         let is_aligned = series.interval.open_time(bar.open_stamp, 0) == bar.open_stamp;
-        let is_later = series.bars.last().is_none_or(|last| last.open_stamp < bar.open_stamp);
+        let is_later = series.bars.back().is_none_or(|last| last.open_stamp < bar.open_stamp);
         let fits = is_aligned && is_later && bar.open_stamp < series.until;
         if fits {
-            series.bars.push(bar);
+            series.bars.push(&bar);
         }
         fits
     }

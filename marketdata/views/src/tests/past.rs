@@ -73,7 +73,7 @@ fn a_recorded_past_shows_what_playing_it_would_have_shown() {
                 assert_eq!(found, expected, "seed {seed}, {interval}, {offset}");
             }
         }
-        assert_eq!(Market::load(&joined.save(), UNLIMITED), Ok(joined));
+        assert_eq!(Market::load(&joined.save(), &Default::default(), UNLIMITED), Ok(joined));
     }
 }
 

@@ -31,10 +31,10 @@ fn a_stop_leaves_a_gap_that_pages_skip_and_that_is_saved() {
     for status in [Halt, Break, CancelOnly, Closed] {
         let mut market = stopped(status);
         assert_eq!(minutes(&market, None, 10, 5_000), [1, 2, 3]);
-        market = Market::load(&market.save(), History::default()).unwrap();
+        market = Market::load(&market.save(), &Default::default(), History::default()).unwrap();
         assert_eq!(minutes(&market, None, 2, 5_000), [2, 3]);
         set_status(&mut market, Trading, 6_000);
-        market = Market::load(&market.save(), History::default()).unwrap();
+        market = Market::load(&market.save(), &Default::default(), History::default()).unwrap();
         assert_eq!(minutes(&market, None, 10, 6_001), [1, 2, 3, 6_000, 6_001]);
         assert_eq!(minutes(&market, None, 3, 6_001), [3, 6_000, 6_001]);
         assert_eq!(minutes(&market, Some(2), 2, 6_001), [3, 6_000]);
@@ -58,7 +58,7 @@ fn a_delisted_instrument_has_no_price_until_it_is_listed_again() {
     let mut market = stopped(InstrumentStatus::Break);
     let price = views(&market).ticker_price();
     market.apply(&InstrumentDelisted { instrument: ONE }.into(), minute(3));
-    market = Market::load(&market.save(), History::default()).unwrap();
+    market = Market::load(&market.save(), &Default::default(), History::default()).unwrap();
     assert_eq!(views(&market).ticker_price(), None);
     assert_eq!(views(&market).rolling(DAY_NS, minute(4)).last, Price(0));
     set_status(&mut market, InstrumentStatus::Trading, 5);

@@ -118,7 +118,8 @@ fn tickers_summarize_the_same_candles() {
 #[test]
 fn the_seed_decides_the_candles_and_they_are_saved() {
     let days = |market: &Market| newest(market, Interval::parse("1d").unwrap(), END, 0);
-    let loaded = Market::load(&with_history(1).save(), History::default()).unwrap();
+    let loaded =
+        Market::load(&with_history(1).save(), &Default::default(), History::default()).unwrap();
     assert_eq!(days(&loaded), days(&with_history(1)));
     assert_ne!(days(&loaded), days(&with_history(2)));
 }

@@ -5,7 +5,7 @@
 //!   | log/promises     | log/durable    | a snapshot file      of the other node, in their own formats
 //! ```
 //! With history, these bytes follow "OUTCRYFH", a length (u64), and the file of `DIR/views` that belongs to the
-//! snapshot.
+//! snapshot. The history files that it names come last, each as its entry and its bytes after the header.
 //!
 //! The file is written atomically, and is removed once the node has started from it. An interrupted start
 //! begins again with it.
@@ -14,8 +14,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use bus::DataDir;
+use bus::{DataDir, SavedViews};
 use engine::Engine;
+use history_files::{FileEntry, SavedFiles};
 use protocol::{COMMAND_SCHEMA, EVENT_SCHEMA};
 use store::facts_file::{self, FACTS_LENGTH};
 use store::segment::{self, LogKind};
@@ -24,6 +25,8 @@ use store::{
     ClusterFacts, Durable, DurableFacts, HardStateFacts, HardStateFile, SnapshotFacts, Snapshots,
     Storage, Writer, snapshot,
 };
+
+use tracing::warn;
 
 use crate::options::NodeOptions;
 use crate::shared::Shared;
@@ -53,8 +56,17 @@ pub(crate) fn export_with_history(
     let is_same =
         |it: &SnapshotFacts| (it.sequence, it.events_hash) == (facts.sequence, facts.events_hash);
     Ok(export_snapshot(storage, data_dir, facts.sequence, is_same)?.map(|rest| {
+        let files = SavedViews::new(&data_dir.views, (facts, history.clone())).open_files();
+        files.problems.iter().for_each(|problem| warn!("not sent: {problem}"));
         let history = snapshot::to_bytes(&facts, &history);
-        [&WITH_HISTORY[..], &(history.len() as u64).to_le_bytes(), &history, &rest].concat()
+        let length = (history.len() as u64).to_le_bytes();
+        let entries =
+            Vec::from_iter(files.contents().map(|(entry, _)| FileEntry::encode_all(&[entry])));
+        let mut parts = vec![&WITH_HISTORY[..], &length, &history, &rest];
+        for (entry, (_, body)) in entries.iter().zip(files.contents()) {
+            parts.extend([entry, body]);
+        }
+        parts.concat()
     }))
 }
 
@@ -86,6 +98,7 @@ struct ReceivedSnapshot<'a> {
     facts: SnapshotFacts,
     state: &'a [u8],
     history: Option<(SnapshotFacts, &'a [u8])>,
+    history_files: Vec<(FileEntry, &'a [u8])>,
 }
 
 impl<'a> ReceivedSnapshot<'a> {
@@ -107,6 +120,9 @@ impl<'a> ReceivedSnapshot<'a> {
             format!("{} at offset 0: it is damaged, or of a newer version", path.display())
         })?;
         let (facts, state) = snapshot::from_bytes(rest, path)?;
+        let files = rest.get(snapshot::SNAPSHOT_HEADER_LENGTH + state.len()..).unwrap_or_default();
+        let history_files = FileEntry::split_files(files)
+            .with_context(|| format!("{}: a history file in it is damaged", path.display()))?;
         ensure!(
             Engine::reads_state(facts.schema) && facts.rules_version <= engine::RULES_VERSION,
             "the other nodes run a newer version: start this one with theirs"
@@ -117,6 +133,7 @@ impl<'a> ReceivedSnapshot<'a> {
             facts,
             state,
             history,
+            history_files,
         })
     }
 }
@@ -160,7 +177,7 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
     let file = storage.open(&path, false)?;
     let mut bytes = vec![0; usize::try_from(file.length()?)?];
     file.read_at(&mut bytes, 0)?;
-    let ReceivedSnapshot { hard_state, members, facts, state, history } =
+    let ReceivedSnapshot { hard_state, members, facts, state, history, history_files } =
         ReceivedSnapshot::read(&bytes, &path)?;
     ensure!(
         facts.identity.cluster == shared.identity.cluster,
@@ -178,6 +195,11 @@ pub(crate) fn install(shared: &Shared, options: &NodeOptions) -> Result<()> {
     snapshots.write(&SnapshotFacts { identity: shared.identity, ..facts }, state)?;
     if let Some((facts, history)) = history {
         let views = Snapshots::open(Arc::clone(storage), &data_dir.views, shared.identity)?;
+        // The old snapshots are of no use without their log, and their history files may be replaced.
+        views.remove(&views.list()?)?;
+        if !history_files.is_empty() {
+            SavedFiles::write_copies(&data_dir.views, shared.identity.cluster, history_files)?;
+        }
         views.write(&SnapshotFacts { identity: shared.identity, ..facts }, history)?;
     }
     adopt_history(shared, &hard_state)?;

@@ -1,5 +1,6 @@
 //! The background thread that takes snapshots and applies retention.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -8,7 +9,7 @@ use anyhow::Result;
 use store::Error;
 use tracing::{error, warn};
 
-use super::stage::{FULL, OnSnapshot, Stage};
+use super::stage::{FULL, SnapshotObserver, Stage};
 use crate::flags::Flags;
 use crate::snapshot::retention::Urgency;
 use crate::snapshot::snapshot_engine::SnapshotEngine;
@@ -21,7 +22,7 @@ pub(super) struct SnapshotThread<'a> {
     pub(super) engine: &'a SnapshotEngine,
     pub(super) stage: &'a Stage,
     pub(super) flags: &'a Flags,
-    pub(super) on_snapshot: Option<OnSnapshot>,
+    pub(super) on_snapshot: Option<Arc<dyn SnapshotObserver>>,
 }
 
 impl SnapshotThread<'_> {
@@ -68,7 +69,9 @@ impl SnapshotThread<'_> {
 
     fn take_snapshot(&self) -> Result<()> {
         let stop = &self.stage.requests.stop;
-        let made = match self.engine.snapshot(stop) {
+        let position =
+            self.on_snapshot.as_ref().and_then(|observer| observer.choose_position(stop));
+        let made = match self.engine.snapshot(position, stop) {
             Err(error) if error.downcast_ref().is_some_and(is_damage) => {
                 error!("{error:#}; the engine pauses to write a snapshot after the damage");
                 self.flags.needs_live_snapshot.store(true, Ordering::Relaxed);
@@ -76,8 +79,8 @@ impl SnapshotThread<'_> {
             }
             made => made?,
         };
-        if let Some((callback, (facts, engine))) = self.on_snapshot.as_ref().zip(made)
-            && let Err(error) = callback(&facts, &engine, stop)
+        if let Some((observer, (facts, engine))) = self.on_snapshot.as_ref().zip(made)
+            && let Err(error) = observer.written(&facts, &engine, stop)
             && !self.stage.is_stopped()
         {
             error!("{error:#}");

@@ -32,9 +32,18 @@ pub(crate) const MISSING: u8 = 1 << 5;
 /// Called when events were published; it must be quick and must not wait.
 pub type OnPublished = Arc<dyn Fn() + Send + Sync>;
 
-/// Called on the snapshot thread after a snapshot was written. It may take long, but must return once the
-/// flag is set. A failure is logged and does not stop the node.
-pub type OnSnapshot = Arc<dyn Fn(&SnapshotFacts, &Engine, &AtomicBool) -> Result<()> + Send + Sync>;
+/// State that belongs with a snapshot but not to the node. Its functions run on the snapshot thread. They may take
+/// long, but must return once `stop` is set.
+pub trait SnapshotObserver: Send + Sync {
+    /// Returns the position of the event log at which the snapshot must be taken, if that matters. It must have been
+    /// the published position.
+    fn choose_position(&self, _stop: &AtomicBool) -> Option<u64> {
+        None
+    }
+
+    /// Called after a snapshot was written. A failure is logged and does not stop the node.
+    fn written(&self, facts: &SnapshotFacts, engine: &Engine, stop: &AtomicBool) -> Result<()>;
+}
 
 /// The thread layout of the stages.
 #[derive(Clone)]
@@ -49,7 +58,7 @@ pub struct Threads {
     /// Wakes sleeping readers.
     pub on_published: Option<OnPublished>,
     /// Saves state that belongs with a snapshot but not to the node.
-    pub on_snapshot: Option<OnSnapshot>,
+    pub on_snapshot: Option<Arc<dyn SnapshotObserver>>,
     /// Where to record stage times. `None` if latency is not measured.
     pub times: Option<StageTimes>,
 }

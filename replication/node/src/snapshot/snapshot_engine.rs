@@ -24,12 +24,17 @@ impl SnapshotEngine {
         SnapshotEngine { writer, cursors }
     }
 
-    /// Takes a snapshot of everything that is published now. `None` if one exists already, or `stop` was set.
+    /// Takes a snapshot at this position of the event log, or else of everything that is published now. `None` if one
+    /// exists already, or `stop` was set.
     ///
     /// Errors: [`ReplayMismatch`], and any failure to write the snapshot.
-    pub(crate) fn snapshot(&self, stop: &AtomicBool) -> Result<Option<(SnapshotFacts, Engine)>> {
+    pub(crate) fn snapshot(
+        &self,
+        position: Option<u64>,
+        stop: &AtomicBool,
+    ) -> Result<Option<(SnapshotFacts, Engine)>> {
         // The cursor's own sequence may belong to a later position, so the sequence is read from the log.
-        let position = self.cursors.position(CursorKind::Published);
+        let position = position.unwrap_or_else(|| self.cursors.position(CursorKind::Published));
         let files = &self.writer.files;
         let published = *files.open(LogKind::Events, position, position)?.tail();
         let (engine, before) = files.newest(published.sequence)?;

@@ -56,7 +56,7 @@ pub fn accounts(data: &[u8]) {
 }
 
 fn load(bytes: &[u8]) {
-    let mut accounts = match Accounts::load(bytes, KEPT, 0) {
+    let mut accounts = match Accounts::load(bytes, &Default::default(), KEPT, 0) {
         Ok(accounts) => accounts,
         Err(error) => {
             note(rule(&error.to_string()));
@@ -65,7 +65,7 @@ fn load(bytes: &[u8]) {
     };
     note(("loaded", accounts.iter().count(), bytes.len() == fixture().snapshot.len()));
     let saved = accounts.save();
-    let again = Accounts::load(&saved, KEPT, 1).expect("what was saved");
+    let mut again = Accounts::load(&saved, &Default::default(), KEPT, 1).expect("what was saved");
     assert_eq!(again.save(), saved);
     for (event, stamp) in &fixture().after {
         accounts.apply(event, *stamp);
@@ -79,6 +79,12 @@ mod tests {
 
     #[test]
     fn the_snapshot_to_begin_with_is_loaded() {
-        assert!(Accounts::load(&fixture().snapshot, KEPT, 3).unwrap().iter().count() > 0);
+        assert!(
+            Accounts::load(&fixture().snapshot, &Default::default(), KEPT, 3)
+                .unwrap()
+                .iter()
+                .count()
+                > 0
+        );
     }
 }

@@ -56,7 +56,7 @@ pub fn market(data: &[u8]) {
 }
 
 fn load(bytes: &[u8]) {
-    let mut market = match Market::load(bytes, HISTORY) {
+    let mut market = match Market::load(bytes, &Default::default(), HISTORY) {
         Ok(market) => market,
         Err(error) => {
             note(rule(&error.to_string()));
@@ -65,7 +65,7 @@ fn load(bytes: &[u8]) {
     };
     note(("loaded", market.all_instruments().len(), bytes.len() == fixture().snapshot.len()));
     let saved = market.save();
-    let again = Market::load(&saved, HISTORY).expect("what was saved");
+    let mut again = Market::load(&saved, &Default::default(), HISTORY).expect("what was saved");
     assert!(again == market, "a market became another in its snapshot");
     assert_eq!(again.save(), saved);
     let now = fixture().after.last().map_or(Stamp(0), |(_, stamp)| *stamp);
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn the_snapshot_to_begin_with_is_loaded() {
-        let market = Market::load(&fixture().snapshot, HISTORY).unwrap();
+        let market = Market::load(&fixture().snapshot, &Default::default(), HISTORY).unwrap();
         assert!(market.all_instruments().len() > 0 && !fixture().after.is_empty());
     }
 }

@@ -37,7 +37,7 @@ pub fn trades_of(
     limit: usize,
 ) -> HistoryResponse {
     let trades = &instrument.trades;
-    let kept: Vec<&TradeRow> = match from {
+    let kept: Vec<TradeRow> = match from {
         Some(from) => trades.from_id(TradeId(from), limit).collect(),
         None => trades.recent(limit).collect(),
     };
@@ -45,10 +45,9 @@ pub fn trades_of(
     let is_complete = is_complete(first, from) || from.is_none() && kept.len() == limit;
     let format = Format::of(call, instrument);
     if is_complete || !call.shared.has_history() {
-        return HistoryResponse::Complete(rows(format, kept));
+        return HistoryResponse::Complete(rows(format, &kept));
     }
     let page = Page { from: from.unwrap_or(0), is_from_start: from.is_some(), ..any(limit) };
-    let kept: Vec<TradeRow> = kept.into_iter().copied().collect();
     let (symbol, moment) = (instrument.definition.symbol, before(views, first));
     HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;
@@ -107,7 +106,7 @@ pub fn aggregates_of(
     let end = time_range::until(call.params, "endTime")?;
     let instrument = instrument?;
     let trades: &Trades = &instrument.trades;
-    let kept: Vec<&AggregateTrade> = match (from, start.is_some() || end.is_some()) {
+    let kept: Vec<AggregateTrade> = match (from, start.is_some() || end.is_some()) {
         (Some(_), true) => return Err(ApiError::bad_combination()),
         (Some(from), false) => trades.aggregates_from_id(AggregateTradeId(from), limit).collect(),
         (None, _) => trades.aggregates_between(start, end, limit).collect(),
@@ -118,7 +117,7 @@ pub fn aggregates_of(
         || from.is_none() && start.is_none() && kept.len() == limit;
     let format = Format::of(call, instrument);
     if is_complete || !call.shared.has_history() {
-        return Ok(HistoryResponse::Complete(aggregate_rows(format, kept)));
+        return Ok(HistoryResponse::Complete(aggregate_rows(format, &kept)));
     }
     let page = Page {
         from: from.unwrap_or(0),
@@ -127,7 +126,6 @@ pub fn aggregates_of(
         is_from_start: from.is_some() || start.is_some(),
         limit,
     };
-    let kept: Vec<AggregateTrade> = kept.into_iter().copied().collect();
     let (symbol, moment) = (instrument.definition.symbol, before(views, first));
     Ok(HistoryResponse::Older(Box::new(move |store| {
         store.wait_for(moment)?;

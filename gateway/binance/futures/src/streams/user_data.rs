@@ -183,9 +183,9 @@ impl Output<'_> {
             return;
         };
         self.keys.send(account, "ALGO_UPDATE", self.time, &|json| {
-            let order = accounts.any_order(algo.order);
+            let order = accounts.order_of(algo);
             json.object_field("o", |json| {
-                user_payload::algo(json, contract, futures, (algo, is_triggering), order)
+                user_payload::algo(json, contract, futures, (algo, is_triggering), order.as_deref())
             });
         });
     }

@@ -206,14 +206,13 @@ pub(super) fn my_trades(views: &Views, call: &Call<'_>) -> HistoryResult {
         return Err(ApiError::bad_combination());
     }
     let account = views.accounts.account(owner.account).ok_or_else(ApiError::key)?;
-    let all = || account.on(owner.instrument).into_iter().flat_map(|activity| &activity.fills);
-    let is_requested = |fill: &&Fill| {
+    let all =
+        || account.on(owner.instrument).into_iter().flat_map(|activity| activity.fills.iter());
+    let is_requested = |fill: &Fill| {
         order.is_none_or(|order| fill.order == order) && page.holds(fill.trade.0, fill.stamp)
     };
-    let mut fills: Vec<Fill> = all().filter(is_requested).copied().collect();
-    // Both sides of one trade may be the account's own: the taker's comes first.
-    fills.sort_by_key(|fill| fill.trade);
-    let kept = bounded(fills.into_iter(), page.is_from_start, page.limit);
+    // Fills are in the order of their trades. If both sides of one are the account's own, the taker's comes first.
+    let kept = bounded(all().filter(is_requested), page.is_from_start, page.limit);
 
     let evicted = account.gone(owner.instrument).filled;
     let is_younger = |order: OrderId| {

@@ -1,6 +1,5 @@
 //! The rate limits of both APIs and their usage, which all order threads share.
 
-use protocol::saved::LoadError;
 use protocol::{AccountId, Event, Stamp};
 use rustc_hash::FxHashMap;
 
@@ -9,6 +8,7 @@ use super::{
     Statuses, TooManyOrders, Usage,
 };
 use crate::options::Options;
+use crate::state::Views;
 use crate::state::request_ids::RequestId;
 
 /// Rate limits and their usage.
@@ -36,6 +36,12 @@ impl Limits {
         let connects =
             ConnectLimiter::new(options.connects_per_five_minutes, options.connects_count_local);
         Limits { connects, is_enforced: options.rate_limits, ..Limits::default() }
+    }
+
+    /// Continues with the limits and the order counts of the views.
+    pub fn after(options: &Options, views: &Views) -> Limits {
+        let rules = views.rate_limits.clone();
+        Limits { rules, orders: views.order_counts.clone(), ..Limits::new(options) }
     }
 
     /// Whether [`Limits::apply`] must get this event.
@@ -196,11 +202,5 @@ impl Limits {
     /// Serializes the accounts' unfilled-order counts.
     pub fn save_orders(&self) -> Vec<u8> {
         self.orders.save(&self.rules)
-    }
-
-    /// Loads the saved counts. The rules must be known already.
-    pub fn load_orders(&mut self, saved: &[u8]) -> Result<(), LoadError> {
-        self.orders = OrderCounts::load(saved, &self.rules)?;
-        Ok(())
     }
 }

@@ -1,0 +1,189 @@
+//! Snapshots of the views, one for each snapshot of the engine.
+//!
+//! The view thread serializes its own views, and the engine's snapshot is then taken at the same command. A node
+//! without a gateway has no such thread. It loads the last saved views, and applies the events since.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use bus::{Readers, SavedViews};
+use engine::Engine;
+use gateway_core::state::ViewQueue;
+use gateway_core::state::history_storage::SavedHistory;
+use gateway_core::{Host, Options, Views};
+use gateway_fix::Fix;
+use history_files::HistoryWriter;
+use marketdata::orders::OrderBooks;
+use node::venue::VenueState;
+use parking_lot::Mutex;
+use store::{CursorKind, SnapshotFacts};
+use tracing::warn;
+
+use super::views::{EVENTS_PER_POLL, ReadModels, Rebuild, stored_order_books};
+use crate::snapshot_state::order_books;
+
+/// A wait for the view thread checks this often for a stop signal.
+const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The read models as of one command, serialized.
+pub(super) struct SerializedViews {
+    history: SavedHistory,
+    /// At a stop, the gateway's counts replace them, because those include rejected orders.
+    pub(super) order_counts: Vec<u8>,
+    /// `None` if the views have dropped them.
+    order_books: Option<Vec<u8>>,
+    fix_sessions: Vec<u8>,
+}
+
+impl SerializedViews {
+    pub(super) fn of(views: &mut Views, fix_sessions: Vec<u8>) -> SerializedViews {
+        SerializedViews {
+            history: views.save_history(),
+            order_counts: views.order_counts.save(&views.rate_limits),
+            order_books: views.order_books.as_ref().map(OrderBooks::save),
+            fix_sessions,
+        }
+    }
+}
+
+/// The way to the view thread of this process.
+#[derive(Clone)]
+pub(super) struct ViewThread {
+    pub(super) queue: Weak<ViewQueue>,
+    pub(super) fix: Weak<Fix>,
+}
+
+pub(super) struct ViewSnapshots {
+    data: PathBuf,
+    pub(super) readers: Readers,
+    options: Options,
+    host: Arc<Host>,
+    /// `None` in a node without a gateway. Otherwise it is set once the gateway runs.
+    view_thread: Option<OnceLock<ViewThread>>,
+    /// The views for the snapshot that is being taken, and their position in the event log.
+    prepared: Mutex<Option<(u64, SerializedViews)>>,
+}
+
+impl ViewSnapshots {
+    pub(super) fn new(
+        data: &Path,
+        readers: Readers,
+        options: Options,
+        host: Arc<Host>,
+        has_gateway: bool,
+    ) -> ViewSnapshots {
+        let view_thread = has_gateway.then(OnceLock::new);
+        let prepared = Mutex::default();
+        ViewSnapshots { data: data.to_owned(), readers, options, host, view_thread, prepared }
+    }
+
+    pub(super) fn set_view_thread(&self, thread: ViewThread) {
+        if let Some(view_thread) = &self.view_thread {
+            view_thread.get_or_init(|| thread);
+        }
+    }
+
+    /// Has the view thread serialize its views, once they have all that is published now. Returns their position in
+    /// the event log, or `None` if there is no view thread or `stop` is set.
+    pub(super) fn prepare(&self, stop: &AtomicBool) -> Option<u64> {
+        let ViewThread { queue, fix } = self.view_thread.as_ref()?.get()?.clone();
+        let (sender, receiver) = mpsc::channel();
+        queue.upgrade()?.push(
+            self.readers.cursors.position(CursorKind::Published),
+            Box::new(move |core| {
+                if let Some(fix) = fix.upgrade() {
+                    let views = SerializedViews::of(&mut core.views, fix.save_sessions());
+                    // Nobody waits for them if the exchange stops.
+                    let _ = sender.send((core.position(), views));
+                }
+            }),
+        );
+        while !stop.load(Ordering::Relaxed) {
+            match receiver.recv_timeout(STOP_CHECK_INTERVAL) {
+                Ok(prepared) => return Some(self.prepared.lock().insert(prepared).0),
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => break,
+            }
+        }
+        None
+    }
+
+    /// Saves the views as of an engine snapshot that was just written, unless `stop` is set.
+    pub(super) fn update(
+        &self,
+        facts: &SnapshotFacts,
+        engine: &Engine,
+        stop: &AtomicBool,
+    ) -> Result<()> {
+        if self.view_thread.is_none() {
+            return self.save(facts, engine, self.replay(facts, stop)?, stop);
+        }
+        // While the gateway starts or stops, its views own the history files, and nothing else may write them.
+        let prepared = self.prepared.lock().take();
+        match prepared.filter(|(position, _)| *position == facts.events_position) {
+            Some((_, views)) => self.save(facts, engine, views, stop),
+            None => Ok(()),
+        }
+    }
+
+    fn replay(&self, facts: &SnapshotFacts, stop: &AtomicBool) -> Result<SerializedViews> {
+        let ViewSnapshots { data, readers, options, host, .. } = self;
+        let mut models = ReadModels::new(options, Arc::clone(host));
+        models.store_history_with(data, HistoryWriter::new);
+        let rebuild = Rebuild { data, readers, replay_bytes_max: u64::MAX, prefers_saved: true };
+        let mut reader = rebuild.begin(&mut models, &mut VenueState::default())?;
+        while reader.position() < facts.events_position {
+            ensure!(!stop.load(Ordering::Relaxed), STOPPED);
+            let seen = reader.poll_batches(
+                facts.events_position,
+                EVENTS_PER_POLL,
+                &mut |events, first| models.apply_all(events, first),
+            );
+            seen.context("history that is kept for the next start")?;
+        }
+        models.views.settle();
+        Ok(SerializedViews::of(&mut models.views, models.fix_sessions.save()))
+    }
+
+    /// Saves the views for the next start. They and `engine` must be as of the command in `facts`.
+    pub(super) fn save(
+        &self,
+        facts: &SnapshotFacts,
+        engine: &Engine,
+        views: SerializedViews,
+        stop: &AtomicBool,
+    ) -> Result<()> {
+        let SerializedViews { history, order_counts, order_books: books, fix_sessions } = views;
+        let books = match books.map_or_else(|| self.replay_order_books(facts, stop), Ok) {
+            Ok(books) => books,
+            Err(error) if stop.load(Ordering::Relaxed) => return Err(error),
+            Err(error) => {
+                warn!("{error:#}; the order-by-order books continue from the engine's orders");
+                order_books(engine).save()
+            }
+        };
+        let mut venue = Vec::new();
+        engine.describe(&mut venue);
+        let parts = [history.market, history.accounts, order_counts, books, fix_sessions];
+        SavedViews::write(&self.data, facts, parts, &venue, history.files.as_ref())
+    }
+
+    /// Returns the order-by-order books as of a snapshot. Unlike the engine's orders, they have the ids that clients
+    /// and other nodes know.
+    fn replay_order_books(&self, facts: &SnapshotFacts, stop: &AtomicBool) -> Result<Vec<u8>> {
+        let (mut books, _, mut reader) = stored_order_books(&self.data, &self.readers)?;
+        while reader.position() < facts.events_position {
+            ensure!(!stop.load(Ordering::Relaxed), STOPPED);
+            reader.poll_batches(facts.events_position, EVENTS_PER_POLL, &mut |events, _| {
+                events.iter().for_each(|event| books.apply(event))
+            })?;
+        }
+        Ok(books.save())
+    }
+}
+
+const STOPPED: &str = "no history is kept: the exchange stops";

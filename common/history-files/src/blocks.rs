@@ -1,0 +1,125 @@
+//! The bytes of a list of rows, whatever their type.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use crate::file::HistoryFile;
+
+/// A full block has as many rows as fit into this.
+pub(crate) const BLOCK_BYTES: usize = 8 << 10;
+
+/// Consecutive rows of one list.
+#[derive(Clone)]
+pub(crate) enum Block {
+    Heap(Vec<u8>),
+    Stored { file: Arc<HistoryFile>, offset: u32, length: u32 },
+}
+
+impl Block {
+    pub(crate) const EMPTY: Block = Block::Heap(Vec::new());
+
+    #[inline]
+    pub(crate) fn bytes(&self) -> &[u8] {
+        match self {
+            Block::Heap(bytes) => bytes,
+            Block::Stored { file, offset, length } => file.bytes(*offset, *length),
+        }
+    }
+
+    pub(crate) fn file(&self) -> Option<&Arc<HistoryFile>> {
+        match self {
+            Block::Heap(_) => None,
+            Block::Stored { file, .. } => Some(file),
+        }
+    }
+}
+
+/// The blocks of one list. Rows are numbered from 0, so a row's number tells its block.
+///
+/// **Invariants:** every block in `full` has `rows_per_block` rows, and `tail` has fewer. The blocks hold all rows from
+/// [`Blocks::start`] on, and usually the one before it.
+#[derive(Clone)]
+pub struct Blocks {
+    pub(crate) tail: Block,
+    /// The number of the next row.
+    pub(crate) end: u64,
+    pub(crate) full: VecDeque<Block>,
+    /// The number of the first block in `full`, or of `tail`.
+    pub(crate) first_block: u64,
+    /// Rows below this number are evicted, whatever the limit is now.
+    pub(crate) evicted_below: u64,
+    pub(crate) rows_max: u64,
+    pub(crate) row_bytes: usize,
+    /// How many rows a load has dropped because of a missing or damaged file.
+    pub(crate) lost: u64,
+}
+
+impl Blocks {
+    pub(crate) const fn new(row_bytes: usize, rows_max: usize) -> Blocks {
+        Blocks {
+            tail: Block::EMPTY,
+            end: 0,
+            full: VecDeque::new(),
+            first_block: 0,
+            evicted_below: 0,
+            rows_max: rows_max as u64,
+            row_bytes,
+            lost: 0,
+        }
+    }
+
+    /// Whether a load has dropped rows because of a missing or damaged file.
+    pub const fn has_lost_rows(&self) -> bool {
+        self.lost > 0
+    }
+
+    pub(crate) const fn rows_per_block(&self) -> u64 {
+        (BLOCK_BYTES / self.row_bytes) as u64
+    }
+
+    /// The number of the oldest row that is kept.
+    #[inline]
+    pub(crate) fn start(&self) -> u64 {
+        self.evicted_below.max(self.end.saturating_sub(self.rows_max))
+    }
+
+    /// Returns no bytes if the block was dropped.
+    #[inline]
+    pub(crate) fn block(&self, number: u64) -> &[u8] {
+        match number.checked_sub(self.first_block) {
+            Some(index) => self.full.get(index as usize).unwrap_or(&self.tail).bytes(),
+            None => &[],
+        }
+    }
+
+    /// Returns the last block for appending. A snapshot may have moved it into a file.
+    #[inline]
+    pub(crate) fn tail_mut(&mut self) -> &mut Vec<u8> {
+        if self.tail.file().is_some() {
+            self.tail = Block::Heap(self.tail.bytes().to_vec());
+        }
+        match &mut self.tail {
+            Block::Heap(bytes) => bytes,
+            Block::Stored { .. } => unreachable!("the block was just copied to the heap"),
+        }
+    }
+
+    /// Begins the next block. Call it when the last one is full.
+    pub(crate) fn finish_block(&mut self) {
+        let next = Block::Heap(Vec::with_capacity(BLOCK_BYTES));
+        self.full.push_back(std::mem::replace(&mut self.tail, next));
+        self.drop_evicted();
+    }
+
+    /// Drops the blocks before the newest evicted row.
+    pub(crate) fn drop_evicted(&mut self) {
+        let first_needed = self.start().saturating_sub(1) / self.rows_per_block();
+        while self.first_block < first_needed && self.full.pop_front().is_some() {
+            self.first_block += 1;
+        }
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Block> {
+        self.full.iter().chain([&self.tail])
+    }
+}

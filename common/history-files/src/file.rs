@@ -1,0 +1,152 @@
+//! One history file, and its entry in the saved views.
+//!
+//! ```text
+//!   0             8         12   16         32       40          48             56   64
+//!   | "OUTCRYHI"  | format  | 0  | log id   | number | sequence  | events hash  | 0  | blocks …
+//! ```
+//! Little endian. Log id, sequence and events hash are the fingerprint of the first snapshot that names the file. The
+//! header is zero until then. Only the saved views know where a block begins, and whose it is.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use protocol::plain::Plain;
+use store::map::Map;
+
+/// The most bytes in one file.
+pub const FILE_BYTES_MAX: usize = 16 << 20;
+pub(crate) const HEADER_BYTES: usize = 64;
+
+const MAGIC: &[u8; 8] = b"OUTCRYHI";
+const FORMAT: u32 = 1;
+const PREFIX: &str = "history-";
+
+protocol::part! {
+    /// A history file as of one snapshot.
+    pub struct FileEntry {
+        pub number: u64,
+        /// The fingerprint in its header.
+        pub sequence: u64,
+        pub events_hash: u64,
+        /// With the header. Later snapshots may name more of the file.
+        pub length: u32,
+        /// The CRC-32C of the bytes from the end of the header to `length`.
+        pub checksum: u32,
+    }
+}
+
+impl FileEntry {
+    pub(crate) const LENGTH: usize = 32;
+
+    pub(crate) fn header(&self, log_id: u128) -> [u8; HEADER_BYTES] {
+        let mut header = [0; HEADER_BYTES];
+        header[..8].copy_from_slice(MAGIC);
+        header[8..12].copy_from_slice(&FORMAT.to_le_bytes());
+        header[16..32].copy_from_slice(&log_id.to_le_bytes());
+        header[32..40].copy_from_slice(&self.number.to_le_bytes());
+        header[40..48].copy_from_slice(&self.sequence.to_le_bytes());
+        header[48..56].copy_from_slice(&self.events_hash.to_le_bytes());
+        header
+    }
+
+    /// Compares a file's header with this entry. The error follows the file's name in a message.
+    pub(crate) fn check_header(&self, header: &[u8], log_id: u128) -> Result<(), &'static str> {
+        let expected = self.header(log_id);
+        if header == expected {
+            Ok(())
+        } else if header.get(..16) == expected.get(..16) {
+            Err("belongs to another log")
+        } else {
+            Err("is damaged, or of a newer version")
+        }
+    }
+
+    pub fn encode_all(entries: &[FileEntry]) -> Vec<u8> {
+        let mut bytes = vec![0; entries.len() * FileEntry::LENGTH];
+        for (entry, out) in entries.iter().zip(bytes.chunks_exact_mut(FileEntry::LENGTH)) {
+            entry.put(out);
+        }
+        bytes
+    }
+
+    /// Reads files that are each sent as an entry and the bytes after the header. `None` if one is damaged.
+    pub fn split_files(mut bytes: &[u8]) -> Option<Vec<(FileEntry, &[u8])>> {
+        let mut files = Vec::new();
+        while !bytes.is_empty() {
+            let entry = FileEntry::get(bytes.split_off(..FileEntry::LENGTH)?)?;
+            let body = bytes.split_off(..(entry.length as usize).checked_sub(HEADER_BYTES)?)?;
+            if crc32c::crc32c(body) != entry.checksum {
+                return None;
+            }
+            files.push((entry, body));
+        }
+        Some(files)
+    }
+
+    pub fn decode_all(bytes: &[u8]) -> Vec<FileEntry> {
+        bytes.chunks_exact(FileEntry::LENGTH).filter_map(FileEntry::get).collect()
+    }
+}
+
+pub(crate) fn path_of(folder: &Path, number: u64) -> PathBuf {
+    folder.join(format!("{PREFIX}{number:020}"))
+}
+
+/// The numbers of the history files in a folder.
+pub(crate) fn numbers_in(folder: &Path) -> io::Result<Vec<u64>> {
+    let mut numbers = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let name = entry?.file_name();
+        let digits = name.to_str().and_then(|name| name.strip_prefix(PREFIX));
+        numbers.extend(digits.and_then(|digits| digits.parse::<u64>().ok()));
+    }
+    Ok(numbers)
+}
+
+/// A mapped file. It is shared by its blocks, and is unmapped with the last of them.
+pub(crate) struct HistoryFile {
+    pub(crate) number: u64,
+    /// It covers the greatest length that the file may reach.
+    map: Map,
+    state: Mutex<FileState>,
+}
+
+pub(crate) struct FileState {
+    /// The file as it is now. Its fingerprint is valid if `has_header` is set.
+    pub(crate) entry: FileEntry,
+    pub(crate) has_header: bool,
+    /// The length up to which it is on the disk.
+    pub(crate) synced: u32,
+    /// It could not be synced, so its blocks must move to another file.
+    pub(crate) has_failed: bool,
+    /// Set while no snapshot names the file. It is then removed with its last block.
+    pub(crate) temporary_path: Option<PathBuf>,
+}
+
+impl HistoryFile {
+    pub(crate) fn map(file: &fs::File, state: FileState) -> io::Result<HistoryFile> {
+        let map = Map::of_growing(file, FILE_BYTES_MAX)?;
+        Ok(HistoryFile { number: state.entry.number, map, state: Mutex::new(state) })
+    }
+
+    /// The bytes must have been written.
+    #[inline]
+    pub(crate) fn bytes(&self, offset: u32, length: u32) -> &[u8] {
+        self.map.bytes(offset as usize, length as usize).unwrap_or_default()
+    }
+
+    pub(crate) fn state(&self) -> MutexGuard<'_, FileState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for HistoryFile {
+    fn drop(&mut self) {
+        if let Some(path) = self.state().temporary_path.take() {
+            // If this fails, the next snapshot removes the file.
+            let _ = fs::remove_file(path);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! The history files that one snapshot names: to load, verify and copy them.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::path::Path;
+use std::sync::Arc;
+
+use store::{Disk, Storage};
+
+use crate::file::{
+    FILE_BYTES_MAX, FileEntry, FileState, HEADER_BYTES, HistoryFile, numbers_in, path_of,
+};
+
+/// The chunk size for reading: small enough to stay in the CPU cache until it is checksummed.
+const PIECE_BYTES: usize = 192 << 10;
+
+/// The intact files of a snapshot. They stay readable if a running node removes them.
+#[derive(Default)]
+pub struct SavedFiles {
+    files: BTreeMap<u64, (FileEntry, Arc<HistoryFile>)>,
+    /// One line for each file that is missing or damaged.
+    pub problems: Vec<String>,
+}
+
+impl SavedFiles {
+    /// Opens the files, and checks all of their bytes.
+    pub fn open(folder: &Path, log_id: u128, entries: &[FileEntry]) -> SavedFiles {
+        let mut saved = SavedFiles::default();
+        for entry in entries {
+            let path = path_of(folder, entry.number);
+            match open_file(&path, log_id, entry) {
+                Ok(file) => _ = saved.files.insert(entry.number, (*entry, Arc::new(file))),
+                Err(error) => saved.problems.push(format!("{} {}", path.display(), reason(&error))),
+            }
+        }
+        saved
+    }
+
+    /// Returns a file if it has these bytes.
+    pub(crate) fn with_bytes(&self, number: u64, end: u64) -> Option<&Arc<HistoryFile>> {
+        let (entry, file) = self.files.get(&number)?;
+        (end <= entry.length.into()).then_some(file)
+    }
+
+    /// Returns each file's entry, and its bytes after the header.
+    pub fn contents(&self) -> impl Iterator<Item = (FileEntry, &[u8])> {
+        let header = HEADER_BYTES as u32;
+        let files = self.files.values();
+        files.map(move |(entry, file)| (*entry, file.bytes(header, entry.length - header)))
+    }
+
+    /// Writes copies of files into the folder of the log with this id, durably. They replace files of the same number.
+    pub fn write_copies<'a>(
+        folder: &Path,
+        log_id: u128,
+        contents: impl IntoIterator<Item = (FileEntry, &'a [u8])>,
+    ) -> io::Result<()> {
+        for (entry, body) in contents {
+            let path = path_of(folder, entry.number);
+            // The old file may be mapped, so it must not be overwritten.
+            let _ = fs::remove_file(&path);
+            let mut file = store::storage::create_private_file(&path)?;
+            file.write_all(&entry.header(log_id))?;
+            file.write_all(body)?;
+            file.sync_data()?;
+        }
+        Disk.sync_directory(folder)
+    }
+}
+
+/// Reads the file instead of its map, because a disk failure in a map raises a signal instead of an error.
+fn open_file(path: &Path, log_id: u128, entry: &FileEntry) -> io::Result<HistoryFile> {
+    let invalid = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what);
+    if !(HEADER_BYTES..=FILE_BYTES_MAX).contains(&(entry.length as usize)) {
+        return Err(invalid("has an impossible length"));
+    }
+    let mut handle = File::open(path)?;
+    let mut header = [0; HEADER_BYTES];
+    handle.read_exact(&mut header)?;
+    entry.check_header(&header, log_id).map_err(invalid)?;
+    let mut left = entry.length as usize - HEADER_BYTES;
+    let mut piece = vec![0; left.min(PIECE_BYTES)];
+    let mut checksum = 0;
+    while left > 0 {
+        piece.truncate(left);
+        handle.read_exact(&mut piece)?;
+        checksum = crc32c::crc32c_append(checksum, &piece);
+        left -= piece.len();
+    }
+    if checksum != entry.checksum {
+        return Err(invalid("is damaged"));
+    }
+    let state = FileState {
+        entry: *entry,
+        has_header: true,
+        synced: entry.length,
+        has_failed: false,
+        temporary_path: None,
+    };
+    HistoryFile::map(&handle, state)
+}
+
+/// The text follows the file's name.
+fn reason(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::NotFound => "is missing".to_owned(),
+        io::ErrorKind::UnexpectedEof => "is cut short".to_owned(),
+        io::ErrorKind::InvalidData => error.to_string(),
+        _ => format!("cannot be read: {error}"),
+    }
+}
+
+/// Removes the history files below a number that are not listed.
+pub fn remove_unlisted(folder: &Path, listed: &[FileEntry], below: u64) -> io::Result<()> {
+    for number in numbers_in(folder)? {
+        if number < below && listed.iter().all(|entry| entry.number != number) {
+            match fs::remove_file(path_of(folder, number)) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => {}
+            }
+        }
+    }
+    Ok(())
+}

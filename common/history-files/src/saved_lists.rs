@@ -1,0 +1,137 @@
+//! Saved views with lists of rows.
+//!
+//! ```text
+//!   0     4               12
+//!   | 3   | length (u64)  | lists | the views' records, as in format 2
+//! ```
+//! Little endian. The lists come in an order that their owner defines. Each is three numbers (u64): its first block,
+//! its first row, and the row after its last. Each of its blocks follows: the number of its file (u64) and its offset
+//! there (u32), or 0 (u64) and its bytes. A list that never had a row is a single `u64::MAX`.
+
+use std::sync::Arc;
+
+use protocol::saved::LoadError;
+
+use crate::blocks::{Block, Blocks};
+use crate::saved_files::SavedFiles;
+
+const FORMAT: u32 = 3;
+const HEADER_BYTES: usize = 12;
+const UNUSED_LIST: u64 = u64::MAX;
+/// In place of a file's number.
+const INLINE: u64 = 0;
+/// No log has this many events, and sums of such numbers cannot overflow.
+const ROWS_MAX: u64 = 1 << 60;
+
+/// Returns the places of the lists' blocks, followed by the other records of the views.
+pub fn save_lists(lists: &mut [&mut Blocks], records: &[u8]) -> Vec<u8> {
+    let mut out = FORMAT.to_le_bytes().to_vec();
+    out.resize(HEADER_BYTES, 0);
+    for list in lists {
+        save_list(list, &mut out);
+    }
+    let length = (out.len() - HEADER_BYTES) as u64;
+    out[4..HEADER_BYTES].copy_from_slice(&length.to_le_bytes());
+    out.extend_from_slice(records);
+    out
+}
+
+fn save_list(list: &mut Blocks, out: &mut Vec<u8>) {
+    if list.end == 0 {
+        return out.extend(UNUSED_LIST.to_le_bytes());
+    }
+    list.drop_evicted();
+    for number in [list.first_block, list.start(), list.end] {
+        out.extend(number.to_le_bytes());
+    }
+    for block in list.iter() {
+        match block {
+            Block::Heap(bytes) => {
+                out.extend(INLINE.to_le_bytes());
+                out.extend_from_slice(bytes);
+            }
+            Block::Stored { file, offset, .. } => {
+                out.extend(file.number.to_le_bytes());
+                out.extend(offset.to_le_bytes());
+            }
+        }
+    }
+}
+
+/// The two parts of what [`save_lists`] wrote.
+pub struct SavedLists<'a> {
+    /// `None` in format 2, whose rows are among the records.
+    lists: Option<&'a [u8]>,
+    pub records: &'a [u8],
+}
+
+impl<'a> SavedLists<'a> {
+    pub fn parse(bytes: &'a [u8]) -> Result<SavedLists<'a>, LoadError> {
+        let Some(mut rest) = bytes.strip_prefix(&FORMAT.to_le_bytes()) else {
+            return Ok(SavedLists { lists: None, records: bytes });
+        };
+        let lists = take_u64(&mut rest).and_then(|length| rest.split_off(..length as usize));
+        Ok(SavedLists { lists: Some(lists.ok_or(LoadError::Incomplete)?), records: rest })
+    }
+
+    /// Fills the lists, which keep their limits. If a file is not among `files`, a list loses the rows in it and all
+    /// older ones, so that it has no hole.
+    pub fn load(&self, lists: Vec<&mut Blocks>, files: &SavedFiles) -> Result<(), LoadError> {
+        let Some(mut rest) = self.lists else { return Ok(()) };
+        for list in lists {
+            load_list(list, &mut rest, files).ok_or(LoadError::Incomplete)?;
+        }
+        if rest.is_empty() { Ok(()) } else { Err(LoadError::Incomplete) }
+    }
+}
+
+fn load_list(list: &mut Blocks, rest: &mut &[u8], files: &SavedFiles) -> Option<()> {
+    *list = Blocks::new(list.row_bytes, list.rows_max as usize);
+    let first_block = take_u64(rest)?;
+    if first_block == UNUSED_LIST {
+        return Some(());
+    }
+    let start = take_u64(rest)?;
+    let end = take_u64(rest)?;
+    let per_block = list.rows_per_block();
+    if first_block > start / per_block || start > end || end > ROWS_MAX {
+        return None;
+    }
+    list.first_block = first_block;
+    list.evicted_below = start;
+    list.end = end;
+    let start = list.start();
+    for number in first_block..=end / per_block {
+        let rows = per_block.min(end - number * per_block);
+        match take_block(rest, rows as usize * list.row_bytes, files)? {
+            Some(block) if rows == per_block => list.full.push_back(block),
+            Some(block) => list.tail = block,
+            None => {
+                list.full.clear();
+                list.first_block = number + 1;
+            }
+        }
+    }
+    let first_intact = list.first_block * per_block;
+    list.lost = first_intact.min(end).saturating_sub(start);
+    list.evicted_below = start.max(first_intact);
+    // If the last block is lost, the next row must begin a new one.
+    list.end = end.max(first_intact);
+    list.drop_evicted();
+    Some(())
+}
+
+/// The inner result is `None` if the block's file is lost.
+fn take_block(rest: &mut &[u8], length: usize, files: &SavedFiles) -> Option<Option<Block>> {
+    let number = take_u64(rest)?;
+    if number == INLINE {
+        return Some(Some(Block::Heap(rest.split_off(..length)?.to_vec())));
+    }
+    let offset = u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?);
+    let file = files.with_bytes(number, u64::from(offset) + length as u64);
+    Some(file.map(|file| Block::Stored { file: Arc::clone(file), offset, length: length as u32 }))
+}
+
+fn take_u64(rest: &mut &[u8]) -> Option<u64> {
+    Some(u64::from_le_bytes(rest.split_off(..8)?.try_into().ok()?))
+}

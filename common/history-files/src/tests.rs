@@ -1,0 +1,213 @@
+use std::collections::VecDeque;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use protocol::hash::hash_bytes;
+use store::{Identity, SnapshotFacts};
+
+use crate::*;
+
+const LOG_ID: u128 = 7;
+const FILE_BYTES: usize = 64 << 10;
+
+impl Row for [u64; 12] {
+    const LENGTH: usize = 96;
+}
+
+/// Lists, and the rows that they should have.
+struct Model {
+    lists: Vec<RowList<[u64; 12]>>,
+    expected: Vec<VecDeque<[u64; 12]>>,
+    writer: HistoryWriter,
+    folder: PathBuf,
+    pushed: u64,
+}
+
+/// The saved lists, and the files that they name.
+type Snapshot = (Vec<u8>, Vec<FileEntry>);
+
+impl Model {
+    fn new(folder: &Path, limits: &[usize]) -> Model {
+        Model {
+            lists: limits.iter().map(|limit| RowList::new(*limit)).collect(),
+            expected: vec![VecDeque::new(); limits.len()],
+            writer: HistoryWriter::new(folder).with_file_bytes(FILE_BYTES),
+            folder: folder.to_owned(),
+            pushed: 0,
+        }
+    }
+
+    fn push(&mut self, list: usize, count: u64) {
+        for _ in 0..count {
+            self.pushed += 1;
+            self.lists[list].push(&[self.pushed; 12]);
+            self.expected[list].push_back([self.pushed; 12]);
+            if self.expected[list].len() > self.lists[list].rows_max() {
+                self.expected[list].pop_front();
+            }
+        }
+    }
+
+    fn store(&mut self) -> std::io::Result<()> {
+        self.writer.store(&mut Vec::from_iter(self.lists.iter_mut().map(RowList::blocks)))
+    }
+
+    fn try_save(&mut self) -> std::io::Result<Snapshot> {
+        let mut lists = Vec::from_iter(self.lists.iter_mut().map(RowList::blocks));
+        let _ = self.writer.store_all(&mut lists);
+        let files = self.writer.files_to_save(&lists);
+        let identity = Identity { cluster: LOG_ID, node: 1 };
+        let entries =
+            files.sync(&SnapshotFacts { identity, sequence: self.pushed, ..Default::default() })?;
+        remove_unlisted(&self.folder, &entries, files.next_number)?;
+        Ok((save_lists(&mut lists, b"records"), entries))
+    }
+
+    fn save(&mut self) -> Snapshot {
+        self.try_save().unwrap()
+    }
+
+    /// Continues from a snapshot, as after a crash. Returns the problems of its files.
+    fn load(&mut self, (bytes, entries): &Snapshot) -> Vec<String> {
+        self.writer = HistoryWriter::new(&self.folder).with_file_bytes(FILE_BYTES);
+        let files = SavedFiles::open(&self.folder, LOG_ID, entries);
+        let saved = SavedLists::parse(bytes).unwrap();
+        assert_eq!(saved.records, b"records");
+        saved.load(self.lists.iter_mut().map(RowList::blocks).collect(), &files).unwrap();
+        files.problems
+    }
+
+    fn check(&self) {
+        for (list, expected) in self.lists.iter().zip(&self.expected) {
+            assert!(list.iter().eq(expected.iter().copied()));
+            assert!(list.iter().rev().eq(expected.iter().rev().copied()));
+            let middle = expected.len() / 3;
+            assert!(
+                list.range(middle..middle + 100).eq(expected
+                    .iter()
+                    .skip(middle)
+                    .take(100)
+                    .copied())
+            );
+            assert_eq!(list.get(middle), expected.get(middle).copied());
+            let bound = expected.get(middle).map_or(0, |row| row[0]);
+            assert_eq!(list.partition_point(|row| row[0] < bound), middle);
+        }
+    }
+
+    fn files(&self) -> Vec<PathBuf> {
+        let files = fs::read_dir(&self.folder).unwrap().map(|entry| entry.unwrap().path());
+        let mut files = Vec::from_iter(files);
+        files.sort();
+        files
+    }
+}
+
+#[test]
+fn lists_equal_plain_queues_across_writes_snapshots_and_crashes() {
+    for seed in 0..8 {
+        let folder = tempfile::tempdir().unwrap();
+        let mut model = Model::new(folder.path(), &[0, 1, 84, 85, 86, 300, 2_000]);
+        let mut last = (model.save(), model.expected.clone());
+        for step in 0..300 {
+            let draw = |what: &[u8]| hash_bytes(what, 1_000 * seed + step);
+            match draw(b"action") % 16 {
+                0 => last = (model.save(), model.expected.clone()),
+                1 => {
+                    assert_eq!(model.load(&last.0), [""; 0]);
+                    model.expected = last.1.clone();
+                }
+                2..5 => model.store().unwrap(),
+                _ => model.push(draw(b"list") as usize % 7, draw(b"count") % 200),
+            }
+            model.check();
+        }
+    }
+}
+
+#[test]
+fn quiet_lists_keep_their_rows_but_not_their_files() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut model = Model::new(folder.path(), &[500; 101]);
+    for quiet in 1..=100 {
+        model.push(quiet, 1);
+        model.push(0, 700);
+        let (bytes, _) = model.save();
+        assert!(bytes.len() < 100 * 101, "the snapshot has {} bytes, so it has rows", bytes.len());
+        // The live rows fill less than two files. Two more are spare, and one is being written.
+        assert!(model.files().len() <= 2 * 2 + 2 + 1, "{:?}", model.files());
+    }
+    model.check();
+}
+
+#[test]
+fn files_without_a_snapshot_go_with_their_last_row() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut model = Model::new(folder.path(), &[1_000]);
+    for _ in 0..100 {
+        model.push(0, 500);
+        model.store().unwrap();
+        assert!((1..=3).contains(&model.files().len()));
+    }
+}
+
+#[test]
+fn a_lost_file_takes_its_rows_and_older_ones_and_the_list_goes_on() {
+    let damages: [(&str, fn(&Path)); 4] = [
+        ("is missing", |path| fs::remove_file(path).unwrap()),
+        ("is cut short", |path| fs::write(path, &fs::read(path).unwrap()[..100]).unwrap()),
+        ("is damaged", |path| flip(path, 200)),
+        ("belongs to another log", |path| flip(path, 20)),
+    ];
+    fn flip(path: &Path, offset: usize) {
+        let mut bytes = fs::read(path).unwrap();
+        bytes[offset] ^= 1;
+        fs::write(path, bytes).unwrap();
+    }
+    for (problem, damage) in damages {
+        for file in 0..4 {
+            let folder = tempfile::tempdir().unwrap();
+            let mut model = Model::new(folder.path(), &[5_000]);
+            model.push(0, 2_000);
+            let snapshot = model.save();
+            assert_eq!(model.files().len(), 4);
+            let path = model.files().remove(file);
+            damage(&path);
+            assert_eq!(model.load(&snapshot), [format!("{} {problem}", path.display())]);
+            let lost = 2_000.min((file + 1) * 7 * 85);
+            assert_eq!(model.lists[0].lost(), lost);
+            model.expected[0].drain(..lost);
+            model.push(0, 100);
+            let snapshot = model.save();
+            assert_eq!(model.load(&snapshot), [""; 0]);
+            model.check();
+        }
+    }
+}
+
+#[test]
+fn rows_stay_on_the_heap_while_no_file_can_be_written() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut model = Model::new(&folder.path().join("later"), &[1_000]);
+    model.push(0, 900);
+    assert!(model.store().is_err());
+    model.check();
+    fs::create_dir(&model.folder).unwrap();
+    let snapshot = model.save();
+    assert!(snapshot.0.len() < 500);
+    model.load(&snapshot);
+    model.check();
+}
+
+#[test]
+fn a_file_that_is_removed_while_it_is_used_fails_one_snapshot() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut model = Model::new(folder.path(), &[5_000]);
+    model.push(0, 2_000);
+    model.save();
+    model.files().iter().for_each(|path| fs::remove_file(path).unwrap());
+    assert!(model.try_save().unwrap_err().to_string().starts_with("cannot sync"));
+    let snapshot = model.save();
+    assert_eq!(model.load(&snapshot), [""; 0]);
+    model.check();
+}

@@ -1,0 +1,188 @@
+//! The closed orders of one account on one instrument.
+//!
+//! They have no index: every order would pay for one, and few are ever queried. A query scans short keys, newest
+//! first, and decodes only the orders that it returns.
+
+use history_files::{Blocks, Row, RowList};
+use protocol::command::ClientOrderId;
+use protocol::record::mix;
+use protocol::{AccountId, InstrumentId, OrderId, Stamp};
+
+use crate::order::Order;
+use crate::order_rows::PackedOrder;
+
+part! {
+    /// The row that every closed order has, in the order of closing.
+    pub struct ClosedKey {
+        pub order: OrderId,
+        pub name_hash: u32,
+        /// Which of the two lists has the order, and its number there.
+        pub is_packed: bool,
+        pub row: u64,
+        /// The latest time at which this order or an earlier closed one was placed.
+        pub last_placed: Stamp,
+        pub closed: Stamp,
+    }
+}
+
+impl Row for ClosedKey {
+    const LENGTH: usize = 37;
+}
+
+/// The hash of a client order id. It is in the history files, so it must never change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct NameHash(u32);
+
+impl NameHash {
+    /// For an order that is not found by its client order id.
+    pub(crate) const NONE: NameHash = NameHash(0);
+
+    #[inline]
+    pub(crate) fn of(name: &ClientOrderId) -> NameHash {
+        let (words, _) = name.padded().as_chunks::<4>();
+        let hash = words.iter().fold(0, |hash, word| mix(hash, u32::from_le_bytes(*word).into()));
+        NameHash((hash >> 32) as u32 | 1)
+    }
+}
+
+/// **Invariants:** each kept key's row is kept too, because all three lists have the same limit.
+#[derive(Debug, Clone)]
+pub(crate) struct ClosedOrders {
+    owner: (AccountId, InstrumentId),
+    keys: RowList<ClosedKey>,
+    packed: RowList<PackedOrder>,
+    /// The orders that packing would change.
+    complete: RowList<Order>,
+    last_placed: Stamp,
+    /// Client order ids that an open order has given up, each with the number of the next key at that time.
+    forgotten: Vec<(ClientOrderId, u64)>,
+}
+
+impl ClosedOrders {
+    pub(crate) const fn new(owner: (AccountId, InstrumentId), orders_max: usize) -> ClosedOrders {
+        ClosedOrders {
+            owner,
+            keys: RowList::new(orders_max),
+            packed: RowList::new(orders_max),
+            complete: RowList::new(orders_max),
+            last_placed: Stamp(0),
+            forgotten: Vec::new(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, order: &Order, name: NameHash) {
+        let packed = PackedOrder::of(order);
+        let row = if let Some(packed) = &packed {
+            self.packed.push(packed);
+            self.packed.numbers().end - 1
+        } else {
+            self.complete.push(order);
+            self.complete.numbers().end - 1
+        };
+        self.last_placed = self.last_placed.max(order.created);
+        self.keys.push(&ClosedKey {
+            order: order.id,
+            name_hash: name.0,
+            is_packed: packed.is_some(),
+            row,
+            last_placed: self.last_placed,
+            closed: order.updated,
+        });
+    }
+
+    pub(crate) const fn keys(&self) -> &RowList<ClosedKey> {
+        &self.keys
+    }
+
+    pub(crate) fn order(&self, key: &ClosedKey) -> Option<Order> {
+        if key.is_packed {
+            Some(self.packed.by_number(key.row)?.unpack(key.order, self.owner))
+        } else {
+            self.complete.by_number(key.row)
+        }
+    }
+
+    pub(crate) fn find(&self, id: OrderId) -> Option<Order> {
+        self.order(&self.keys.iter().rfind(|key| key.order == id)?)
+    }
+
+    /// Returns the order with this client order id that was closed last.
+    pub(crate) fn find_named(&self, name: &ClientOrderId) -> Option<Order> {
+        let forgotten = self.forgotten.iter().find(|(forgotten, _)| forgotten == name);
+        let first = forgotten.map_or(0, |(_, next)| next.saturating_sub(self.keys.numbers().start));
+        let NameHash(hash) = NameHash::of(name);
+        let keys = self.keys.range(first as usize..self.keys.len());
+        let candidates = keys.rev().filter(|key| key.name_hash == hash);
+        candidates.filter_map(|key| self.order(&key)).find(|order| order.client_order_id == *name)
+    }
+
+    /// An open order has given this client order id up. Older orders must not appear under it in its place.
+    pub(crate) fn forget_name(&mut self, name: &ClientOrderId) {
+        if self.find_named(name).is_some() {
+            let numbers = self.keys.numbers();
+            self.forgotten.retain(|(other, next)| other != name && *next > numbers.start);
+            self.forgotten.push((*name, numbers.end));
+        }
+    }
+
+    /// The names that hide a kept order.
+    pub(crate) fn forgotten_names(&self) -> impl Iterator<Item = (ClientOrderId, u64)> {
+        self.forgotten.iter().copied().filter(|(_, next)| *next > self.keys.numbers().start)
+    }
+
+    pub(crate) fn restore_forgotten_name(&mut self, name: ClientOrderId, next: u64) {
+        self.forgotten.push((name, next));
+    }
+
+    /// The places to which the next order is written, for a prefetch.
+    #[inline]
+    pub(crate) fn next_rows(&self) -> [*const [u8; 64]; 2] {
+        [self.keys.next_row(), self.packed.next_row()]
+    }
+
+    pub(crate) const fn lists(&mut self) -> [&mut Blocks; 3] {
+        [self.keys.blocks(), self.packed.blocks(), self.complete.blocks()]
+    }
+
+    /// Call it when the lists are loaded.
+    pub(crate) fn finish_load(&mut self) {
+        if let Some(key) = self.keys.back().or_else(|| self.keys.last_evicted()) {
+            self.last_placed = key.last_placed;
+        }
+    }
+
+    /// Restores the invariant after a file was lost, and takes the orders that were rebuilt from the log if they are
+    /// more. Returns whether orders are still missing.
+    pub(crate) fn repair(&mut self, rebuilt: Option<&ClosedOrders>) -> bool {
+        if self.keys.lost() + self.packed.lost() + self.complete.lost() == 0 {
+            return false;
+        }
+        let count = self.keys.len() + self.keys.lost();
+        let intact = self.keys.iter().rev().take_while(|key| self.order(key).is_some()).count();
+        self.keys.evict(self.keys.len() - intact);
+        if let Some(rebuilt) = rebuilt.filter(|rebuilt| rebuilt.keys.len() > intact) {
+            *self = rebuilt.clone();
+        }
+        self.keys.len() < count
+    }
+
+    /// Replaces every time after `now` with `now`.
+    pub(crate) fn set_time_back(&mut self, now: Stamp) {
+        self.last_placed = self.last_placed.min(now);
+        self.keys.change_all(|key| {
+            key.last_placed = key.last_placed.min(now);
+            key.closed = key.closed.min(now);
+        });
+        self.packed.change_all(|order| {
+            order.created = order.created.min(now);
+            order.updated = order.updated.min(now);
+        });
+        self.complete.change_all(|order| {
+            order.created = order.created.min(now);
+            order.updated = order.updated.min(now);
+            order.working = order.working.map(|time| time.min(now));
+            order.trailing = order.trailing.map(|time| time.min(now));
+        });
+    }
+}
