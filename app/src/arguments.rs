@@ -231,8 +231,9 @@ pub struct Load {
     /// the newest run here
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub env: Option<PathBuf>,
-    /// API through which the orders are sent; `fix` uses FIX_OE of that file
-    #[arg(long, default_value = "websocket", value_parser = ["websocket", "fix"])]
+    /// API through which the orders are sent: `sbe` is the WebSocket API with responses in SBE; `fix` and
+    /// `fix-sbe` use FIX_OE of that file
+    #[arg(long, default_value = "websocket", value_parser = ["websocket", "sbe", "fix", "fix-sbe"])]
     pub via: String,
     /// Type of the keys with `--via fix`: `hmac` for standard FIX 4.4 (default), `ed25519` for Binance FIX
     #[arg(long, value_name = "TYPE", value_parser = ["hmac", "ed25519"])]

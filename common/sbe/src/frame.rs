@@ -57,6 +57,14 @@ pub fn finish(frame: &mut [u8], seq_num: u32, sending_time_us: i64) {
     frame[18..HEADER_BYTES].copy_from_slice(&sending_time_us.to_le_bytes());
 }
 
+/// Returns the sequence number of one whole frame.
+///
+/// # Panics
+/// If it is shorter than its headers.
+pub fn seq_num(frame: &[u8]) -> u32 {
+    u32::from_le_bytes([frame[14], frame[15], frame[16], frame[17]])
+}
+
 /// Converts the frame that begins at `start` and ends `out` to the previous version of the schema.
 pub fn downgrade(out: &mut Vec<u8>, start: usize) {
     FIX.downgrade(out, start + SOFH_BYTES);

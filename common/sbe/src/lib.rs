@@ -9,6 +9,7 @@ mod decode;
 mod downgrade;
 mod encode;
 mod error;
+mod fixed;
 mod float;
 pub mod frame;
 mod from_fields;
@@ -23,6 +24,7 @@ mod value;
 mod write;
 
 pub use error::{Error, FieldError};
+pub use fixed::{FixedField, take_text8};
 pub use schema::{Block, Choices, FIX, Field, Kind, SPOT, STREAMS, Schema, SchemaId};
 pub use value::{Decimal, Entry, Header, Message, Value};
 pub use write::{EXPONENT, Scale, Writer};

@@ -78,6 +78,7 @@ pub mod streams {
 pub mod fix {
     pub const EXECUTION_REPORT: u16 = 98;
     pub const NEW_ORDER_SINGLE: u16 = 99;
+    pub const ORDER_CANCEL_REQUEST: u16 = 101;
     pub const EXECUTION_REPORT_ACK: u16 = 198;
     pub const MARKET_DATA_SNAPSHOT: u16 = 204;
     pub const INCREMENTAL_TRADE: u16 = 205;

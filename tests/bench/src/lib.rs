@@ -7,6 +7,7 @@ pub mod book;
 pub mod cluster_bench;
 pub mod comparison;
 pub mod contest;
+pub mod day;
 pub mod engine_bench;
 pub mod feed_bench;
 pub mod futures_bench;

@@ -7,9 +7,9 @@ use std::process::ExitCode;
 use bench::gateway_bench::{self, Part};
 use bench::workload::{FULL_SIZE, Mix, Workload};
 use bench::{
-    Result, backtest_bench, cluster_bench, comparison, engine_bench, feed_bench, futures_bench,
-    measuring_bench, mirror_bench, peak, pipeline_bench, readers, report_bench, restart_bench,
-    wires,
+    Result, backtest_bench, cluster_bench, comparison, day, engine_bench, feed_bench,
+    futures_bench, measuring_bench, mirror_bench, peak, pipeline_bench, readers, report_bench,
+    restart_bench, wires,
 };
 use clap::{Parser, ValueEnum};
 use node::WaitStrategy;
@@ -69,6 +69,8 @@ enum Arguments {
     },
     /// The specified peak on 100 symbols, or the highest rate below it that holds
     Peak(peak::Arguments),
+    /// A trading day: the average rate with a peak every ten minutes, then a kill and a restart
+    Day(day::Arguments),
     /// The time of an order behind a trade that has many subscribers
     Readers(readers::Arguments),
     /// What it costs to measure latency
@@ -139,6 +141,7 @@ fn run(arguments: Arguments) -> Result<()> {
         Arguments::Cluster(arguments) => cluster_bench::run(&arguments, print),
         Arguments::Readers(arguments) => readers::run(&arguments, print),
         Arguments::Peak(arguments) => peak::run(&arguments, print),
+        Arguments::Day(arguments) => day::run(&arguments, print),
         Arguments::Feed(arguments) => feed_bench::run(&arguments, print),
         Arguments::Measuring(arguments) => measuring_bench::run(&arguments, print),
         Arguments::Report(arguments) => report_bench::run(&arguments, print),

@@ -9,8 +9,9 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use clap::Args;
-use load::{Executed, LoadOptions, LoadReport, run as run_load};
+use clap::{Args, ValueEnum};
+use load::fix_client::FixAddress;
+use load::{Executed, FixOptions, LoadOptions, LoadReport, run as run_load};
 use protocol::text::grouped;
 use sdk::Rest;
 
@@ -42,6 +43,11 @@ pub struct Arguments {
     /// One order per write on 64 connections, instead of all that are due in one write on 8
     #[arg(long)]
     spread: bool,
+    #[arg(long, value_enum, default_value_t = Via::Json)]
+    via: Via,
+    /// Offer only the first rate, whether or not it holds
+    #[arg(long)]
+    once: bool,
     /// Measure this build of `outcry` instead of the bench's own
     #[arg(long, value_name = "BINARY")]
     program: Option<PathBuf>,
@@ -50,13 +56,26 @@ pub struct Arguments {
     set: Vec<String>,
 }
 
+/// The protocol of the orders.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Via {
+    /// The WebSocket API
+    Json,
+    /// The WebSocket API with responses in SBE
+    Sbe,
+    /// Binance FIX
+    Fix,
+    /// Binance FIX in SBE
+    FixSbe,
+}
+
 pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
-    let Arguments { seconds, symbols, .. } = arguments;
+    let Arguments { seconds, symbols, via, .. } = arguments;
     print(&machine::describe());
     let [resting, cancels, trading] = MIX_PERCENT;
     let writes = if arguments.spread { "one order per write" } else { "batched writes" };
     print(&format!(
-        "{symbols} symbols for {seconds} s, {writes}; {resting} % resting orders, {cancels} % cancels, \
+        "{symbols} symbols for {seconds} s, {via:?}, {writes}; {resting} % resting orders, {cancels} % cancels, \
          {trading} % orders that trade, within {TOLERANCE_POINTS} points on every symbol; \
          a rate holds with p99 below {P99_MAX:?}"
     ));
@@ -73,6 +92,9 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
             print(&format!("holds: {} orders/s with {writes}", grouped(rate)));
             return Ok(());
         }
+        if arguments.once {
+            return Ok(mix.map(drop)?);
+        }
         rate = report.throughput.min(rate) * NEXT_RATE_PERCENT / 100 / RATE_STEP * RATE_STEP;
     }
     Err("no rate holds: is the machine busy with other work?".into())
@@ -85,7 +107,7 @@ fn holds(report: &LoadReport, rate: u64) -> bool {
 
 /// Checks that each symbol had at least half of an even share of the requests, in the stated mix. Returns
 /// the range of each share as text.
-fn check_mix(by_symbol: &[Executed], symbols: usize) -> Result<String, String> {
+pub(crate) fn check_mix(by_symbol: &[Executed], symbols: usize) -> Result<String, String> {
     let total: u64 = by_symbol.iter().map(|it| it.responses).sum();
     let responses_min = (total / (2 * symbols.max(1) as u64)).max(1);
     let traded = by_symbol.iter().filter(|it| it.responses >= responses_min).count();
@@ -111,11 +133,17 @@ fn check_mix(by_symbol: &[Executed], symbols: usize) -> Result<String, String> {
 /// One run against a new server.
 fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Result<LoadReport> {
     let Arguments { symbols, spread, program, .. } = arguments;
-    let settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
+    let is_fix = matches!(arguments.via, Via::Fix | Via::FixSbe);
+    let mut settings = Vec::from_iter(arguments.set.iter().map(String::as_str));
+    if is_fix {
+        settings.push("fix.order_entry=127.0.0.1:0");
+    }
     let server = Server::with_symbols(*symbols, program.as_deref(), "async", &settings)?;
     let connections = if *spread { 64 } else { 8 };
     let (credentials, symbols) = server.accounts(connections)?;
     let load = LoadOptions {
+        fix: if is_fix { Some(fix_options(&server, connections)?) } else { None },
+        uses_sbe: matches!(arguments.via, Via::Sbe | Via::FixSbe),
         rate,
         connections,
         spread: *spread,
@@ -127,9 +155,9 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
     let (http, (ticks, seconds)) = (server.http(), mpsc::channel());
     let lags =
         thread::spawn(move || Vec::from_iter(seconds.iter().filter_map(|()| view_lag(&http))));
-    let mut memory_mib = 0;
+    let mut heap_mib = 0;
     let on_progress = |_: &_| {
-        memory_mib = memory_mib.max(server.memory_mib());
+        heap_mib = heap_mib.max(server.heap_bytes() >> 20);
         let _ = ticks.send(());
     };
     let report = run_load(load, on_progress, &AtomicBool::new(false))?;
@@ -146,7 +174,7 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         millis(report.latency.p99_ns),
         millis(report.latency.p999_ns),
     ));
-    print(&format!("  memory: at most {memory_mib} MiB"));
+    print(&format!("  heap: at most {heap_mib} MiB"));
     if let Some(lag) = lags.join().ok().and_then(|it| it.into_iter().max()) {
         print(&format!("  view lag, sampled each second: at most {} commands", grouped(lag)));
     }
@@ -164,6 +192,13 @@ fn offer(arguments: &Arguments, rate: u64, print: &mut dyn FnMut(&str)) -> Resul
         print(&format!("  {name:<18}{:>14.1}{:>14.2}", 100.0 * share, 1e6 * each));
     }
     Ok(report)
+}
+
+fn fix_options(server: &Server, accounts: usize) -> Result<FixOptions> {
+    let address =
+        FixAddress::parse(&server.fix_address()?, false).ok_or("the FIX port has no address")?;
+    let keys = (1..=accounts).map(|account| server.ed25519_key(account)).collect::<Result<_>>()?;
+    Ok(FixOptions { address, keys })
 }
 
 /// Returns `None` for a release without a view thread.

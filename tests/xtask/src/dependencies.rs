@@ -94,7 +94,7 @@ const ROWS: &[Row] = &[
     row("gateway/fanout", "fanout", "protocol status bus marketdata binance-streams"),
     row("clients/sdk", "sdk", "protocol platform tls"),
     row("clients/bots", "bots", "protocol tls sdk"),
-    row("tools/load", "load", "protocol platform tls websocket fix sdk"),
+    row("tools/load", "load", "protocol platform tls websocket fix sbe sdk"),
     row("tools/top", "top", "protocol sdk"),
     row("clients/colo", "colo", "protocol bus marketdata accounts"),
     row("reporting/html-page", "html-page", "protocol"),

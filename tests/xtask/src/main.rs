@@ -46,7 +46,7 @@ usage: cargo xtask <what>
   sbe FOLDER                   rewrites the tables of common/sbe from Binance's schema files in FOLDER
   bench engine [...]           the engine, its book, the full pipeline, a naive book and the books of
                                others, side by side
-  bench futures|pipeline|cluster|gateway|peak|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
+  bench futures|pipeline|cluster|gateway|peak|day|readers|feed|measuring|report|restart|mirror|backtest|wires [...]
                                release benchmarks; further arguments go to the bench
   bench gateway --against BINARY
                                this build beside another one, under six loads

@@ -1,6 +1,8 @@
 //! The main loop of the load generator: it sends the orders that are due, reads and counts responses, and
 //! sleeps.
 
+mod sbe_responses;
+
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,12 +20,14 @@ use websocket::{Decoder, ReadBuffer, Role};
 use super::error::LoadError;
 use super::fix_link::{self, FixLink, FixResponse};
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
+use super::latency::Latencies;
 use super::options::LoadOptions;
 use super::report::{Counts, LoadReport, Progress};
 use super::schedule::Schedule;
 use crate::fix_client::{self, FixConnection};
 use crate::session::{
     MESSAGE_BYTES_MAX, RawConnection, SETUP_TIMEOUT, SessionError, cancel_all, log_on, subscribe,
+    subscribe_in_sbe,
 };
 use crate::usage::CpuTime;
 use sdk::scan::{self, response_head};
@@ -153,7 +157,7 @@ impl LoadDriver {
                     .map_err(|error| LoadError::Session { connection, error })
             })
             .collect::<Result<Vec<_>, _>>()?;
-        let schedule = Schedule::new(options.rate);
+        let schedule = Schedule::new(options.rate, options.peaks);
         let orders = |time: Duration| schedule.due(time.as_nanos() as u64).saturating_sub(1);
         let total = orders(options.warm_up + options.duration);
         let accounts = options.credentials.len().min(options.connections);
@@ -165,7 +169,11 @@ impl LoadDriver {
             options.seed,
             options.recorder.as_ref().map(|_| options.run),
         );
-        let flow = if options.fix.is_some() { flow.over_fix(&options.symbols) } else { flow };
+        let flow = if options.fix.is_some() {
+            flow.over_fix(&options.symbols, options.uses_sbe)
+        } else {
+            flow
+        };
         let receiver = Receiver::new(&options)?;
         let start = Instant::now();
         let (next, wake_ups) = (0, 0);
@@ -235,8 +243,8 @@ impl LoadDriver {
                 *before = Some((CpuTime::now(), self.next));
             }
             if now >= next_progress {
+                progress(&self.progress(now, next_progress / PROGRESS_NS));
                 next_progress += PROGRESS_NS;
-                progress(&self.progress(now));
             }
             self.send_due(now)?;
             self.receive()?;
@@ -251,7 +259,11 @@ impl LoadDriver {
         self.start.elapsed().as_nanos() as u64
     }
 
-    fn progress(&self, now: u64) -> Progress {
+    fn progress(&mut self, now: u64, second: u64) -> Progress {
+        let ends_interval = |interval: Duration| second.is_multiple_of(interval.as_secs());
+        let interval = self.receiver.counts.interval.as_mut();
+        let ended = interval.filter(|_| self.options.latency_interval.is_some_and(ends_interval));
+        let interval_latency = ended.map(|latencies| std::mem::take(latencies).percentiles());
         let report = &self.receiver.counts.report;
         Progress {
             elapsed: Duration::from_nanos(now),
@@ -259,6 +271,7 @@ impl LoadDriver {
             responses: report.responses,
             rejected: report.rejected_total(),
             in_flight: self.receiver.in_flight,
+            interval_latency,
         }
     }
 
@@ -416,12 +429,20 @@ impl Connection {
         }
         let (stream, input, out, fix) = match &options.fix {
             None => {
-                let RawConnection { stream, input, out } = subscribe(socket)?;
+                let RawConnection { stream, input, out } = if options.uses_sbe {
+                    subscribe_in_sbe(&options.ws, &options.credentials[account])?
+                } else {
+                    subscribe(socket)?
+                };
                 (stream, input, out, None)
             }
             Some(fix) => {
-                let (link, FixConnection { stream, input, out }) =
-                    FixLink::open((&fix.address, &fix.keys[account]), index, options.run)?;
+                let (link, FixConnection { stream, input, out }) = FixLink::open(
+                    (&fix.address, &fix.keys[account]),
+                    index,
+                    options.run,
+                    options.uses_sbe,
+                )?;
                 (stream, input, out, Some(link))
             }
         };
@@ -466,10 +487,12 @@ impl Receiver {
         let recorder =
             options.recorder.as_ref().map(open).transpose().map_err(LoadError::Recorder)?;
         let window_start = options.warm_up.as_nanos() as u64;
+        let mut counts = Counts::new(options.symbols.len());
+        counts.interval = options.latency_interval.map(|_| Latencies::new());
         Ok(Receiver {
             entries: vec![FREE_ENTRY; options.in_flight_max.next_power_of_two()],
             responses: Vec::new(),
-            counts: Counts::new(options.symbols.len()),
+            counts,
             recorder,
             lines: Vec::new(),
             symbols: options.symbols.iter().map(|symbol| symbol.symbol.clone()).collect(),
@@ -513,10 +536,15 @@ impl Receiver {
         received_ns: u64,
     ) -> Result<(), SessionError> {
         if let Some(link) = &mut connection.fix {
-            while let Some(bytes) = fix_client::next_message(&mut connection.input)? {
-                let message = Message::parse(bytes);
+            let account = connection.is_primary.then_some(connection.account);
+            let is_sbe = link.session.is_sbe;
+            while let Some(bytes) = fix_client::next_message(&mut connection.input, is_sbe)? {
+                if is_sbe && self.read_fix_sbe_report(link, bytes, account, flow, received_ns) {
+                    continue;
+                }
+                let text = fix_client::as_text(bytes, is_sbe)?;
+                let message = Message::parse(&text);
                 if link.session.handle(&message, fix_client::now, &mut connection.out)? {
-                    let account = connection.is_primary.then_some(connection.account);
                     self.read_report(&message, account, flow);
                     self.read_fix_response(link, &message, index, received_ns);
                 }
@@ -527,6 +555,11 @@ impl Receiver {
         while let Some(message) = decoder.next_message(input, out)? {
             let text = match message {
                 websocket::Message::Text(text) => text.as_bytes(),
+                websocket::Message::Binary(bytes) => {
+                    let account = connection.is_primary.then_some(connection.account);
+                    self.read_sbe_message(bytes, index, account, flow, received_ns);
+                    continue;
+                }
                 websocket::Message::Close => return Err(SessionError::Closed),
                 _ => continue,
             };
@@ -668,6 +701,9 @@ impl Receiver {
         }
         if entry.intended_ns >= self.window_ns.0 {
             counts.latency.record(response.received_ns.saturating_sub(entry.intended_ns));
+            if let Some(interval) = &mut counts.interval {
+                interval.record(response.received_ns.saturating_sub(entry.intended_ns));
+            }
             counts.service.record(response.received_ns.saturating_sub(entry.sent_ns));
             let executed = &mut counts.report.by_symbol[entry.symbol as usize];
             executed.responses += 1;

@@ -6,6 +6,8 @@ use std::time::Duration;
 use fix::time::Precision;
 use fix::{Message, msg_type, parse_number, tag};
 use protocol::Stamp;
+use sbe::Writer;
+use sbe::template::fix::{NEW_ORDER_SINGLE, ORDER_CANCEL_REQUEST};
 
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
 use crate::fix_client::{FixAddress, FixConnection, FixKey, FixSession};
@@ -29,6 +31,8 @@ pub(super) struct FixLink {
     prefix: String,
     /// The requests without a response, oldest first: their number in the run, MsgSeqNum and kind.
     in_flight: VecDeque<(u64, u32, Kind)>,
+    /// Of a new order and of a cancel.
+    sbe_block_lengths: [usize; 2],
 }
 
 /// The message that counts as the response to a request.
@@ -44,16 +48,23 @@ impl FixLink {
         (address, key): (&FixAddress, &FixKey),
         connection: usize,
         run: u64,
+        uses_sbe: bool,
     ) -> Result<(FixLink, FixConnection), SessionError> {
         let mut link =
             FixLink::new(FixSession::new(key.clone(), &format!("LOAD{connection}")), run);
+        link.session.is_sbe = uses_sbe;
         let mut socket = FixConnection::open(address, LOGON_TIMEOUT)?;
         socket.log_on(&mut link.session)?;
         Ok((link, socket))
     }
 
     fn new(session: FixSession, run: u64) -> FixLink {
-        FixLink { session, prefix: format!("load-{run}-"), in_flight: VecDeque::new() }
+        FixLink {
+            session,
+            prefix: format!("load-{run}-"),
+            in_flight: VecDeque::new(),
+            sbe_block_lengths: [NEW_ORDER_SINGLE, ORDER_CANCEL_REQUEST].map(sbe_block_length),
+        }
     }
 
     /// Writes the flow's next request.
@@ -66,6 +77,12 @@ impl FixLink {
         out: &mut Vec<u8>,
     ) -> WrittenOrder {
         let written = flow.choose(account);
+        if self.session.is_sbe {
+            let sequence =
+                self.write_sbe(flow.template(account, written), written, number, now, out);
+            self.in_flight.push_back((number, sequence, written.kind));
+            return written;
+        }
         let kind = match written.kind {
             Kind::Cancel => msg_type::ORDER_CANCEL_REQUEST,
             _ => msg_type::NEW_ORDER_SINGLE,
@@ -88,33 +105,83 @@ impl FixLink {
         written
     }
 
+    /// Writes a request in FIX SBE, and returns its MsgSeqNum.
+    #[inline]
+    fn write_sbe(
+        &mut self,
+        template: &[u8],
+        request: WrittenOrder,
+        number: u64,
+        now: Stamp,
+        out: &mut Vec<u8>,
+    ) -> u32 {
+        let is_cancel = request.kind == Kind::Cancel;
+        let id = if is_cancel { ORDER_CANCEL_REQUEST } else { NEW_ORDER_SINGLE };
+        let block_length = self.sbe_block_lengths[usize::from(is_cancel)];
+        let (block, symbol) = template.split_at(if is_cancel { 0 } else { block_length });
+        self.session.send_sbe(now, out, |out| {
+            sbe::frame::begin(out, id, block_length as u16);
+            if is_cancel {
+                Writer(out).i64(request.order_id as i64).optional_i64(None).optional_u8(None);
+            }
+            out.extend_from_slice(block);
+            let name = out.len();
+            out.push(0);
+            out.extend_from_slice(self.prefix.as_bytes());
+            push_number(out, number);
+            out[name] = (out.len() - name - 1) as u8;
+            if is_cancel {
+                // OrigClOrdID and OrigClListID.
+                Writer(out).text8("").text8("");
+            }
+            out.extend_from_slice(symbol);
+        })
+    }
+
+    /// Like [`FixLink::response`], for an execution report that is not a rejection.
+    #[inline]
+    pub(super) fn response_to_report(
+        &mut self,
+        client_order_id: &[u8],
+        is_open: bool,
+    ) -> Option<u64> {
+        let at = self.position_of(client_order_id)?;
+        let (number, _, request) = *self.in_flight.get(at)?;
+        if request == Kind::Trade && is_open {
+            return None;
+        }
+        self.in_flight.remove(at);
+        Some(number)
+    }
+
+    fn position_of(&self, client_order_id: &[u8]) -> Option<usize> {
+        let number = parse_number(client_order_id.strip_prefix(self.prefix.as_bytes())?)?;
+        self.in_flight.binary_search_by_key(&number, |(number, ..)| *number).ok()
+    }
+
     /// Returns the request that a message is the response to. For an order that trades at once, that is its last
     /// report, which says as much as the response of the WebSocket API.
     #[inline]
     pub(super) fn response(&mut self, message: &Message<'_>) -> Option<FixResponse> {
         let kind = message.msg_type();
+        if kind == msg_type::EXECUTION_REPORT && status(message) != "REJECTED" {
+            let number = self.response_to_report(message.get(tag::CL_ORD_ID)?, is_open(message));
+            return number.map(FixResponse::Report);
+        }
         let at = match kind {
             msg_type::REJECT | msg_type::BUSINESS_MESSAGE_REJECT => {
                 let sequence = message.number(tag::REF_SEQ_NUM).ok()??;
-                self.in_flight.binary_search_by_key(&sequence, |it| it.1.into())
+                self.in_flight.binary_search_by_key(&sequence, |it| it.1.into()).ok()
             }
-            _ => {
-                let digits = message.get(tag::CL_ORD_ID)?.strip_prefix(self.prefix.as_bytes())?;
-                self.in_flight.binary_search_by_key(&parse_number(digits)?, |it| it.0)
-            }
+            _ => self.position_of(message.get(tag::CL_ORD_ID)?),
         };
-        let at = at.ok()?;
-        let (number, _, request) = *self.in_flight.get(at)?;
-        let is_report = kind == msg_type::EXECUTION_REPORT && status(message) != "REJECTED";
-        if is_report && request == Kind::Trade && is_open(message) {
-            return None;
-        }
-        self.in_flight.remove(at);
-        Some(match is_report {
-            true => FixResponse::Report(number),
-            false => FixResponse::Rejection { number, code: error_code(message) },
-        })
+        let (number, ..) = self.in_flight.remove(at?)?;
+        Some(FixResponse::Rejection { number, code: error_code(message) })
     }
+}
+
+pub(super) fn sbe_block_length(template: u16) -> usize {
+    sbe::FIX.template(template).expect("the schema has its templates").length
 }
 
 /// Returns OrdStatus as REST names it.

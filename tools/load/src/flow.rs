@@ -9,6 +9,8 @@ use fix::{Fields, tag};
 use protocol::{Price, Quantity, Side, TimeInForce};
 
 use protocol::random::Random;
+use sbe::frame::HEADER_BYTES;
+use sbe::template::fix::NEW_ORDER_SINGLE;
 use sdk::symbol_json;
 
 /// Price levels on each side of the middle on which orders rest, one tick apart.
@@ -162,9 +164,11 @@ impl Flow {
         }
     }
 
-    /// Makes [`Flow::template`] return FIX fields.
-    pub(super) fn over_fix(self, symbols: &[LoadSymbol]) -> Flow {
-        Flow { requests: symbols.iter().map(RequestTemplates::of_fix).collect(), ..self }
+    /// Makes [`Flow::template`] return FIX fields. In SBE they are a new order's block of fixed fields, and the symbol.
+    pub(super) fn over_fix(self, symbols: &[LoadSymbol], uses_sbe: bool) -> Flow {
+        let templates =
+            if uses_sbe { RequestTemplates::of_fix_sbe } else { RequestTemplates::of_fix };
+        Flow { requests: symbols.iter().map(templates).collect(), ..self }
     }
 
     /// Chooses the next request of an account.
@@ -341,6 +345,12 @@ impl RequestTemplates {
         RequestTemplates::of(symbol, place_over_fix, cancel)
     }
 
+    fn of_fix_sbe(symbol: &LoadSymbol) -> RequestTemplates {
+        let mut cancel = Vec::new();
+        sbe::Writer(&mut cancel).text8(&symbol.symbol);
+        RequestTemplates::of(symbol, place_over_fix_sbe, cancel)
+    }
+
     fn of(
         symbol: &LoadSymbol,
         place: fn(&LoadSymbol, Side, TimeInForce, Price) -> Vec<u8>,
@@ -381,6 +391,23 @@ fn place_over_fix(
         .decimal(tag::PRICE, price)
         .decimal(tag::ORDER_QTY, symbol.quantity);
     body
+}
+
+fn place_over_fix_sbe(
+    symbol: &LoadSymbol,
+    side: Side,
+    time_in_force: TimeInForce,
+    price: Price,
+) -> Vec<u8> {
+    let mut text = place_over_fix(symbol, side, time_in_force, price);
+    Fields(&mut text).text(tag::CL_ORD_ID, "x");
+    let mut frame = Vec::new();
+    sbe::tag_value::append_frame(NEW_ORDER_SINGLE, &fix::Message::parse(&text), &mut frame)
+        .expect("a limit order fits its template");
+    let mut template =
+        frame[HEADER_BYTES..][..super::fix_link::sbe_block_length(NEW_ORDER_SINGLE)].to_vec();
+    sbe::Writer(&mut template).text8(&symbol.symbol);
+    template
 }
 
 fn place(symbol: &LoadSymbol, side: Side, time_in_force: TimeInForce, price: Price) -> Vec<u8> {

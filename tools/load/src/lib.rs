@@ -13,6 +13,7 @@ mod latency;
 mod options;
 pub mod probe;
 mod report;
+mod sbe_messages;
 mod schedule;
 mod session;
 mod usage;
@@ -28,6 +29,7 @@ pub use flow::{LoadSymbol, Mix};
 pub use latency::{Latencies, Percentiles, PercentilesHeading};
 pub use options::{IN_FLIGHT_MAX, LoadOptions, OPEN_ORDERS_MAX, POLL};
 pub use report::{Executed, LoadReport, Progress};
+pub use schedule::Peaks;
 pub use session::{MESSAGE_BYTES_MAX, SessionError, log_on};
 pub use usage::CpuTime;
 

@@ -8,6 +8,7 @@ use sdk::Credentials;
 use super::error::LoadError;
 use super::fix_link::FixOptions;
 use super::flow::{LEVELS, LoadSymbol, Mix};
+use super::schedule::Peaks;
 
 /// The default limit of orders in flight: 0.2 s at 150,000 orders/s.
 pub const IN_FLIGHT_MAX: usize = 32 << 10;
@@ -26,10 +27,15 @@ pub struct LoadOptions {
     pub credentials: Vec<Credentials>,
     /// If it is set, the orders go over FIX. The WebSocket API then only cancels them before and after the run.
     pub fix: Option<FixOptions>,
+    /// Responses and reports come in SBE. Over FIX, which must be Binance's, the requests go in SBE too.
+    pub uses_sbe: bool,
     pub connections: usize,
     pub symbols: Vec<LoadSymbol>,
     /// Orders per second on all connections together; cancels count too.
     pub rate: u64,
+    pub peaks: Option<Peaks>,
+    /// Whole seconds. At the end of each such interval, the progress has its latency.
+    pub latency_interval: Option<Duration>,
     /// Time that is measured, after `warm_up`, which is not.
     pub duration: Duration,
     pub warm_up: Duration,
@@ -69,9 +75,12 @@ impl LoadOptions {
             ws: ws.into(),
             credentials,
             fix: None,
+            uses_sbe: false,
             connections: 8,
             symbols,
             rate: 10_000,
+            peaks: None,
+            latency_interval: None,
             duration: Duration::from_secs(10),
             warm_up: Duration::from_secs(2),
             mix: Mix::default(),
@@ -105,6 +114,13 @@ impl LoadOptions {
             _ if self.symbols.iter().any(is_off_tick) => wrong("a price is not on a tick"),
             _ if self.symbols.iter().any(is_low) => wrong("a price is below 22 ticks"),
             _ if self.rate == 0 => wrong("no rate"),
+            LoadOptions { peaks: Some(peaks), .. }
+                if peaks.rate == 0
+                    || peaks.length.is_zero()
+                    || peaks.first + peaks.length > peaks.interval =>
+            {
+                wrong("a peak is empty, or ends after its interval")
+            }
             _ if self.mix.total() == 0 => wrong("an empty mix"),
             _ if self.in_flight_max == 0 => wrong("no orders in flight"),
             _ => Ok(()),

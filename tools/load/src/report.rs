@@ -23,6 +23,8 @@ pub struct Progress {
     pub responses: u64,
     pub rejected: u64,
     pub in_flight: u64,
+    /// The latency of the responses in the interval that has just ended, if one has.
+    pub interval_latency: Option<Percentiles>,
 }
 
 /// What the server did with the requests for one symbol, according to its responses.
@@ -128,6 +130,8 @@ pub(super) struct Counts {
     pub(super) report: LoadReport,
     pub(super) latency: Latencies,
     pub(super) service: Latencies,
+    /// Like `latency`, for the current interval. `None` without intervals.
+    pub(super) interval: Option<Latencies>,
     /// Responses within the measured time.
     pub(super) measured_responses: u64,
 }
@@ -139,6 +143,7 @@ impl Counts {
             report: LoadReport { by_symbol, ..LoadReport::default() },
             latency: Latencies::new(),
             service: Latencies::new(),
+            interval: None,
             measured_responses: 0,
         }
     }

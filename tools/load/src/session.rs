@@ -3,11 +3,13 @@
 use std::io::{self, Read};
 use std::time::Duration;
 
+use sbe::SchemaId;
 use sdk::{API_PATH, Credentials, Rejection, Socket, SocketError, shown, unix_ms};
 use serde_json::json;
 use tls::client::BlockingStream;
 use websocket::{Decoder, InvalidFrame, Message, ReadBuffer, Role};
 
+use crate::sbe_messages::{SocketMessage, read_socket_message};
 use sdk::scan::response_head;
 
 /// The timeout for one response during setup.
@@ -77,7 +79,21 @@ pub(crate) struct RawConnection {
 }
 
 /// Subscribes to the user data stream, and takes the connection out of the WebSocket library.
-pub(crate) fn subscribe(mut socket: Socket) -> Result<RawConnection, SessionError> {
+pub(crate) fn subscribe(socket: Socket) -> Result<RawConnection, SessionError> {
+    subscribe_after(socket, 0)
+}
+
+/// Like [`log_on`] and [`subscribe`], with responses and events in SBE.
+pub(crate) fn subscribe_in_sbe(ws: &str, key: &Credentials) -> Result<RawConnection, SessionError> {
+    let SchemaId { id, version } = SchemaId::SPOT;
+    let path = format!("{API_PATH}&responseFormat=sbe&sbeSchemaId={id}&sbeSchemaVersion={version}");
+    let mut socket = Socket::open(ws, &path, SETUP_TIMEOUT)?;
+    socket.queue("session.logon", &key.signed(json!({}), unix_ms()))?;
+    subscribe_after(socket, 1)
+}
+
+/// `earlier` is the number of requests whose responses are still to come.
+fn subscribe_after(mut socket: Socket, mut earlier: usize) -> Result<RawConnection, SessionError> {
     let method = "userDataStream.subscribe";
     socket.send(json!({ "id": 0, "method": method, "params": {} }).to_string())?;
     // Our decoder reads the response, because `Socket` might also buffer the events that follow it.
@@ -87,15 +103,20 @@ pub(crate) fn subscribe(mut socket: Socket) -> Result<RawConnection, SessionErro
     let mut out = Vec::new();
     loop {
         while let Some(message) = decoder.next_message(&mut input, &mut out)? {
-            let Message::Text(text) = message else { continue };
-            match response_head(text.as_bytes()).map(|head| head.status) {
-                Some(200) => return Ok(RawConnection { stream, input, out }),
-                Some(_) => {
-                    return Err(SessionError::Rejected {
-                        method,
-                        response: shown(text.as_bytes()),
-                    });
+            let (status, bytes) = match message {
+                Message::Text(text) => {
+                    (response_head(text.as_bytes()).map(|head| head.status), text.as_bytes())
                 }
+                Message::Binary(bytes) => match read_socket_message(bytes) {
+                    Some(SocketMessage::Response { status, .. }) => (Some(status.into()), bytes),
+                    _ => continue,
+                },
+                _ => continue,
+            };
+            match status {
+                Some(200) if earlier == 0 => return Ok(RawConnection { stream, input, out }),
+                Some(200) => earlier -= 1,
+                Some(_) => return Err(SessionError::Rejected { method, response: shown(bytes) }),
                 None => {}
             }
         }

@@ -72,7 +72,7 @@ impl Trader {
         };
         let link = match path {
             Some(path) => Link::websocket(server, path, "")?,
-            None => Link::connect(&order_entry_address(server)?)?,
+            None => Link::connect(&server.fix_address()?)?,
         };
         let mut trader = Trader {
             protocol,
@@ -252,13 +252,4 @@ fn of_fix_sbe(bytes: &[u8]) -> Result<Received> {
         template::fix::HEARTBEAT => Ok(Received::Other),
         _ => Err(format!("a request was rejected: {}", sbe::FIX.decode(bytes)?.to_json()).into()),
     }
-}
-
-/// Reads the address from the banner.
-fn order_entry_address(server: &Server) -> Result<String> {
-    let output = std::fs::read_to_string(server.path("output"))?;
-    let address = output.split_once("order entry ").and_then(|it| it.1.split([',', '\n']).next());
-    Ok(address
-        .ok_or_else(|| format!("the server does not name its FIX port: {output}"))?
-        .to_owned())
 }

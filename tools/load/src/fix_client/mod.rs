@@ -8,6 +8,7 @@ mod session;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
 
@@ -40,12 +41,31 @@ pub fn now() -> Stamp {
 
 /// Takes the next message from the bytes of a connection, if it is complete.
 #[inline]
-pub(crate) fn next_message(input: &mut ReadBuffer) -> Result<Option<&[u8]>, SessionError> {
-    match fix::frame::next(input.unread(), MESSAGE_BYTES_MAX) {
-        Ok(Some(length)) => Ok(Some(input.take(length))),
-        Ok(None) => Ok(None),
-        Err(_) => Err(SessionError::Fix("a garbled message".to_owned())),
+pub(crate) fn next_message(
+    input: &mut ReadBuffer,
+    is_sbe: bool,
+) -> Result<Option<&[u8]>, SessionError> {
+    let length = if is_sbe {
+        sbe::frame::next(input.unread(), MESSAGE_BYTES_MAX).map_err(|_| garbled())
+    } else {
+        fix::frame::next(input.unread(), MESSAGE_BYTES_MAX).map_err(|_| garbled())
+    };
+    let Some(length) = length? else { return Ok(None) };
+    Ok(Some(input.take(length)))
+}
+
+/// Returns a message in tag-value FIX.
+#[inline]
+pub(crate) fn as_text(message: &[u8], is_sbe: bool) -> Result<Cow<'_, [u8]>, SessionError> {
+    if is_sbe {
+        sbe::tag_value::to_text(message).map(Cow::Owned).map_err(|_| garbled())
+    } else {
+        Ok(Cow::Borrowed(message))
     }
+}
+
+fn garbled() -> SessionError {
+    SessionError::Fix("a garbled message".to_owned())
 }
 
 /// A blocking connection to a FIX port.
@@ -101,8 +121,9 @@ impl FixConnection {
             Err(error) if is_timeout(error.kind()) => return Ok(false),
             Err(error) => return Err(error.into()),
         }
-        while let Some(bytes) = next_message(&mut self.input)? {
-            let message = Message::parse(bytes);
+        while let Some(bytes) = next_message(&mut self.input, session.is_sbe)? {
+            let text = as_text(bytes, session.is_sbe)?;
+            let message = Message::parse(&text);
             let handled = session.handle(&message, now, &mut self.out);
             on_message(&message, matches!(handled, Ok(true)));
             handled?;

@@ -31,6 +31,8 @@ pub struct FixSession {
     pub target_comp_id: String,
     /// Its numbers go on in the next connection.
     is_resumable: bool,
+    /// Both directions are in FIX SBE.
+    pub is_sbe: bool,
     is_logged_on: bool,
     next_outbound: u32,
     next_inbound: u32,
@@ -48,6 +50,7 @@ impl FixSession {
             sender_comp_id: sender_comp_id.to_owned(),
             target_comp_id: target.to_owned(),
             is_resumable: false,
+            is_sbe: false,
             is_logged_on: false,
             next_outbound: 1,
             next_inbound: 1,
@@ -85,6 +88,7 @@ impl FixSession {
             (self.next_outbound, self.next_inbound) = (1, 1);
         }
         let header = self.header(msg_type::LOGON, self.next_outbound, now);
+        let start = out.len();
         header.write(out, |fields| {
             fields.number(tag::ENCRYPT_METHOD, 0).number(tag::HEART_BT_INT, HEARTBEAT_S);
             if !self.is_resumable {
@@ -100,7 +104,40 @@ impl FixSession {
                     .number(tag::MESSAGE_HANDLING, SEQUENTIAL),
             };
         });
+        self.encode(out, start);
         self.next_outbound += 1;
+    }
+
+    /// In FIX SBE, converts the tag-value message that begins at `start` and ends `out`.
+    #[inline]
+    fn encode(&self, out: &mut Vec<u8>, start: usize) {
+        if self.is_sbe {
+            let frame = sbe::tag_value::from_text(&out.split_off(start));
+            out.extend(frame.expect("the client's own messages fit their templates"));
+        }
+    }
+
+    /// Writes a frame of FIX SBE directly, and returns its number.
+    #[inline]
+    pub(crate) fn send_sbe(
+        &mut self,
+        now: Stamp,
+        out: &mut Vec<u8>,
+        write_frame: impl FnOnce(&mut Vec<u8>),
+    ) -> u32 {
+        let start = out.len();
+        write_frame(out);
+        sbe::frame::finish(&mut out[start..], self.next_outbound, (now.0 / 1_000) as i64);
+        self.next_outbound += 1;
+        self.next_outbound - 1
+    }
+
+    /// Counts an application message that the caller has read itself, unless its number is not the next one.
+    #[inline]
+    pub(crate) fn accept(&mut self, number: u32) -> bool {
+        let is_next = number == self.next_inbound;
+        self.next_inbound += u32::from(is_next);
+        is_next
     }
 
     /// Writes a message, and returns its number.
@@ -113,6 +150,7 @@ impl FixSession {
         write_body: impl FnOnce(&mut Fields<'_>),
     ) -> u32 {
         let (number, mut kept) = (self.next_outbound, None);
+        let message_start = out.len();
         self.header(msg_type, number, now).write(out, |fields| {
             let start = fields.0.len();
             write_body(fields);
@@ -120,6 +158,7 @@ impl FixSession {
                 kept = Some(fields.0[start..].to_vec());
             }
         });
+        self.encode(out, message_start);
         self.sent.extend(kept.map(|body| SentMessage { number, msg_type, time: now, body }));
         if self.sent.len() > KEPT_MAX {
             self.sent.pop_front();

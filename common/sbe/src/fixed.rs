@@ -1,0 +1,45 @@
+//! Direct reading of single fields of a frequent message, without decoding the others.
+
+use crate::schema::Block;
+
+/// The place of a field of fixed size in its block.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FixedField {
+    offset: usize,
+    size: usize,
+}
+
+impl Block {
+    /// # Panics
+    /// If the block has no such field of 1 to 8 bytes. The names are constants of the caller.
+    pub fn fixed_field(&self, name: &str) -> FixedField {
+        let mut offset = 0;
+        for field in &self.fields {
+            let size = field.kind.size();
+            if field.name == name && (1..=8).contains(&size) {
+                return FixedField { offset, size };
+            }
+            offset += size;
+        }
+        panic!("{} has no fixed field {name}", self.name);
+    }
+}
+
+impl FixedField {
+    /// Returns the field as an unsigned number, or `None` if the block ends before it.
+    #[inline]
+    pub fn read(self, block: &[u8]) -> Option<u64> {
+        let bytes = block.get(self.offset..self.offset + self.size)?;
+        Some(match bytes.try_into() {
+            Ok(word) => u64::from_le_bytes(word),
+            Err(_) => bytes.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte)),
+        })
+    }
+}
+
+/// Takes a text with an 8-bit length from the start of `rest`.
+#[inline]
+pub fn take_text8<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let length = *rest.split_off_first()?;
+    rest.split_off(..usize::from(length))
+}
