@@ -31,6 +31,7 @@ mod futures_api;
 mod futures_streams;
 mod halted;
 mod history;
+mod history_files;
 mod http;
 mod idempotency;
 mod injected;
