@@ -7,6 +7,8 @@ use crate::schema::Block;
 pub struct FixedField {
     offset: usize,
     size: usize,
+    /// The value that means "absent", as an unsigned number.
+    null: u64,
 }
 
 impl Block {
@@ -17,7 +19,8 @@ impl Block {
         for field in &self.fields {
             let size = field.kind.size();
             if field.name == name && (1..=8).contains(&size) {
-                return FixedField { offset, size };
+                let null = field.kind.null() as u64 & u64::MAX >> (64 - 8 * size);
+                return FixedField { offset, size, null };
             }
             offset += size;
         }
@@ -26,13 +29,20 @@ impl Block {
 }
 
 impl FixedField {
+    /// Like [`FixedField::read`], and `None` too if the field is null.
+    #[inline]
+    pub fn value(self, block: &[u8]) -> Option<u64> {
+        self.read(block).filter(|value| *value != self.null)
+    }
+
     /// Returns the field as an unsigned number, or `None` if the block ends before it.
     #[inline]
     pub fn read(self, block: &[u8]) -> Option<u64> {
         let bytes = block.get(self.offset..self.offset + self.size)?;
-        Some(match bytes.try_into() {
-            Ok(word) => u64::from_le_bytes(word),
-            Err(_) => bytes.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte)),
+        Some(match (bytes, bytes.try_into()) {
+            (_, Ok(word)) => u64::from_le_bytes(word),
+            (&[byte], _) => byte.into(),
+            _ => bytes.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte)),
         })
     }
 }

@@ -16,6 +16,7 @@ mod feeds;
 mod ids;
 mod listen_keys;
 mod market;
+pub mod order_fields;
 mod order_handler;
 pub mod reports;
 mod responses;

@@ -33,7 +33,8 @@ impl CommandHandler for OrderHandler {
     fn send(&self, core: &mut OrderCore, request: CommandRequest<'_>) -> Result<(), ApiError> {
         let CommandRequest { call, name, client, received_at, used, reply } = request;
         let built = self.build(&core.state, call)?;
-        let (command, sent) = SentCommand::build(core, name, built, call, client, used)?;
+        let (command, sent) =
+            SentCommand::build(core, name, built, call.account()?, call.now, client, used)?;
         let sender = sent.sender(received_at);
         let pending = PendingOrderRequest { reply: reply(), unit: call.unit, sent };
         if let Err((why, pending)) = core.send(command, sender, pending) {

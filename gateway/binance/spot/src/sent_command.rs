@@ -13,7 +13,6 @@ use protocol::{AccountId, CancelReplaceMode, Command, Stamp};
 
 use crate::expect::{CommandResult, Expect};
 use binance_api::console::record_failed_command;
-use binance_api::endpoint::Call;
 
 /// The facts about a command that are needed when its result arrives.
 #[derive(Debug)]
@@ -35,12 +34,11 @@ impl SentCommand {
         core: &OrderCore,
         method: &'static str,
         (mut command, mut expect): (Command, Expect),
-        call: &Call<'_>,
+        account: AccountId,
+        since: Stamp,
         client: Option<ClientId>,
         used: &mut RateLimitUsage,
     ) -> Result<(Command, SentCommand), ApiError> {
-        let (account, since) = (call.account()?, call.now);
-
         let orders = expect.orders_placed();
         let reserved =
             (orders > 0 && client.is_some()).then(|| core.reserve_orders(account, orders, since));

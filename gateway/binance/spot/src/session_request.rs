@@ -3,21 +3,28 @@
 
 use std::time::Instant;
 
+use accounts::Key;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::state::CommandSender;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::{ExecutedCommand, Failure, OrderCore, OrderState, PendingRequest};
-use protocol::command::key_permission;
-use protocol::{Command, CommandPart, Event, Stamp};
+use methods::Method;
+use protocol::command::{OrderRequest, key_permission};
+use protocol::{Command, CommandPart, Envelope, Event, QuantityUnit, Stamp};
 
+use crate::executions::ResponseKind;
 use crate::expect::CommandResult;
 use crate::expect::Expect;
+use crate::order_fields::{CancelFields, NewOrderFields};
 use crate::order_handler::OrderHandler;
 use crate::sent_command::SentCommand;
+use crate::trading::order_params::{OrderOwner, validate};
+use crate::trading::orders::{new_order, validate_cancel};
+use crate::trading::precision::has_precision;
 use binance_api::console;
 use binance_api::credentials::session_key;
-use binance_api::endpoint::{Call, Caller, Endpoint};
+use binance_api::endpoint::{Call, Caller, Endpoint, Security};
 use binance_api::params::Params;
 use binance_api::rejection::{RequestKind, rejection};
 use binance_api::request::{check_names, permitted};
@@ -109,8 +116,7 @@ impl SessionRequest<'_> {
         };
         let (now, key) = (core.state.now(), session_key(&core.state, caller)?);
         permitted(key, endpoint.security)?;
-        let is_limited = !key.may(key_permission::UNLIMITED);
-        let client = is_limited.then(|| ClientId::of(self.peer, Some(caller.key)));
+        let client = limited_client(key, self.peer, caller);
         if let Some(client) = client.as_ref().filter(|_| self.has_weight) {
             core.state.shared.limits().charge(
                 LimitScope::Spot,
@@ -120,10 +126,7 @@ impl SessionRequest<'_> {
             )?;
         }
         check_names(endpoint, params, false)?;
-        let deadline = match self.timing {
-            Timing::Deadline(deadline) => deadline,
-            Timing::Window(window) => window.deadline(core, now, || Clocks::ExchangeOrMachine)?,
-        };
+        let deadline = self.timing.deadline(core, now)?;
         let (unit, caller) = (TimeUnit::Microsecond, Some(caller));
         let call = Call {
             shared: &core.state.shared,
@@ -136,10 +139,119 @@ impl SessionRequest<'_> {
         };
         let mut used = RateLimitUsage::NOTHING;
         let command = handler.build(&core.state, &call).and_then(self.check)?;
-        let (command, mut sent) =
-            SentCommand::build(core, endpoint.name(), command, &call, client, &mut used)?;
+        let (command, mut sent) = SentCommand::build(
+            core,
+            endpoint.name(),
+            command,
+            call.account()?,
+            now,
+            client,
+            &mut used,
+        )?;
         sent.client = sent.client.filter(|_| self.has_weight);
         Ok((command, sent))
+    }
+}
+
+/// A new order or a cancel whose fields a binary protocol has decoded, without any text in between.
+pub struct TypedRequest<'a> {
+    pub symbol: &'a str,
+    pub fields: TypedFields,
+    pub caller: Caller,
+    pub peer: PeerId,
+    pub timing: Timing,
+    pub received_at: Instant,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "it is only passed on, never stored")]
+pub enum TypedFields {
+    NewOrder(NewOrderFields),
+    Cancel(CancelFields),
+}
+
+impl TypedRequest<'_> {
+    /// Like [`SessionRequest::send`] for a request without weight. If a check fails, nothing has happened, and it
+    /// returns `None`. The caller then runs a [`SessionRequest`], whose parameters are needed to record the error.
+    #[inline]
+    pub fn try_send(self, core: &mut OrderCore, responder: impl Responder) -> Option<CommandId> {
+        let TypedRequest { symbol, fields, caller, peer, timing, received_at } = self;
+        if core.request_faults.rejection.is_some() {
+            return None;
+        }
+        let now = core.state.now();
+        let key = session_key(&core.state, caller).ok()?;
+        permitted(key, Security::Trade).ok()?;
+        let client = limited_client(key, peer, caller);
+        let envelope =
+            Envelope { deadline: timing.deadline(core, now).ok()?, ..Envelope::INTERNAL };
+        let instrument = core.state.market.by_symbol(symbol)?;
+        let owner = OrderOwner { state: &core.state, account: caller.account, instrument };
+        let (method, command) = fields.validate(owner, envelope)?;
+        let mut used = RateLimitUsage::NOTHING;
+        let built = SentCommand::build(
+            core,
+            method.name()?,
+            command,
+            caller.account,
+            now,
+            client,
+            &mut used,
+        );
+        let (command, mut sent) = built.ok()?;
+        sent.client = None;
+        core.send(command, sent.sender(received_at), Pending { sent, responder }).ok()
+    }
+}
+
+impl TypedFields {
+    #[inline]
+    fn validate(
+        self,
+        owner: OrderOwner<'_>,
+        envelope: Envelope,
+    ) -> Option<(Method, (Command, Expect))> {
+        let definition = &owner.instrument.definition;
+        match self {
+            TypedFields::Cancel(fields) => {
+                let command = validate_cancel(fields, envelope, owner.account, owner.instrument.id);
+                Some((Method::CancelOrder, command.ok()?))
+            }
+            TypedFields::NewOrder(fields) => {
+                let order = validate(fields, owner).ok()?;
+                let OrderRequest { kind, quantity, quantity_unit, .. } = order.request;
+                let precision = match quantity_unit {
+                    QuantityUnit::Base => definition.base_precision,
+                    QuantityUnit::Quote => definition.quote_precision,
+                };
+                if !has_precision(quantity.0.into(), precision)
+                    || !has_precision(order.terms.iceberg.0.into(), definition.base_precision)
+                {
+                    return None;
+                }
+                // A session's responder does not depend on the kind of response.
+                let expect = Expect::Place { kind, response: ResponseKind::Ack };
+                Some((Method::PlaceOrder, (new_order(envelope, order, false), expect)))
+            }
+        }
+    }
+}
+
+impl Timing {
+    fn deadline(self, core: &OrderCore, now: Stamp) -> Result<Stamp, ApiError> {
+        match self {
+            Timing::Deadline(deadline) => Ok(deadline),
+            Timing::Window(window) => window.deadline(core, now, || Clocks::ExchangeOrMachine),
+        }
+    }
+}
+
+/// Returns the rate-limit key, or `None` for an unlimited API key.
+fn limited_client(key: &Key, peer: PeerId, caller: Caller) -> Option<ClientId> {
+    if key.may(key_permission::UNLIMITED) {
+        None
+    } else {
+        Some(ClientId::of(peer, Some(caller.key)))
     }
 }
 

@@ -15,6 +15,7 @@ mod reports;
 mod requests;
 mod responses;
 mod sbe_reports;
+mod sbe_requests;
 mod sender;
 mod session;
 mod sessions;

@@ -7,6 +7,7 @@ use gateway_core::error::ApiError;
 use gateway_core::state::{ExecutedCommand, Failure, OrderState};
 use gateway_core::wire::outbox::PendingResponse;
 use protocol::{AccountId, Event, Quantity, Stamp};
+use sbe::tag_value::FrameReader;
 
 use super::new_order::{REQUIRED, order_fields, tag_of_parameter};
 use super::reject::Reject;
@@ -21,11 +22,32 @@ const REQUEST_BYTES: usize = 160;
 /// A request whose command is in flight.
 pub(super) struct PendingRequest {
     kind: RequestKind,
-    /// See [`repeated_fields`].
-    request: Vec<u8>,
+    request: KeptRequest,
     account: AccountId,
     sender: Sender,
     response: PendingResponse,
+}
+
+/// A request, as far as a rejection may repeat it.
+enum KeptRequest {
+    /// See [`repeated_fields`].
+    Fields(Vec<u8>),
+    /// It is converted only if it is rejected.
+    Frame(Vec<u8>),
+}
+
+impl KeptRequest {
+    fn into_fields(self) -> Vec<u8> {
+        match self {
+            KeptRequest::Fields(fields) => fields,
+            KeptRequest::Frame(frame) => {
+                let mut reader = FrameReader::default();
+                let read = reader.read(&frame);
+                debug_assert!(read.is_ok(), "the frame was decoded before");
+                repeated_fields(&reader.message())
+            }
+        }
+    }
 }
 
 impl PendingRequest {
@@ -35,7 +57,30 @@ impl PendingRequest {
         account: AccountId,
         sender: &Sender,
     ) -> PendingRequest {
-        let request = repeated_fields(message);
+        PendingRequest::keeping(
+            kind,
+            KeptRequest::Fields(repeated_fields(message)),
+            account,
+            sender,
+        )
+    }
+
+    /// Like [`PendingRequest::new`], for a valid frame of FIX SBE.
+    pub(super) fn of_frame(
+        kind: RequestKind,
+        frame: &[u8],
+        account: AccountId,
+        sender: &Sender,
+    ) -> PendingRequest {
+        PendingRequest::keeping(kind, KeptRequest::Frame(frame.to_vec()), account, sender)
+    }
+
+    fn keeping(
+        kind: RequestKind,
+        request: KeptRequest,
+        account: AccountId,
+        sender: &Sender,
+    ) -> PendingRequest {
         let response = PendingResponse::of(sender.outbox());
         PendingRequest { kind, request, account, sender: sender.clone(), response }
     }
@@ -70,7 +115,8 @@ pub(super) fn allows_failure(request: &Message<'_>) -> bool {
 impl Responder for PendingRequest {
     fn executed(self, executed: ExecutedCommand<'_>, errors: &CommandErrors, state: &OrderState) {
         if errors.first().is_some() || self.kind == RequestKind::MassCancel {
-            let request = &Message::parse(&self.request);
+            let fields = self.request.into_fields();
+            let request = &Message::parse(&fields);
             let response = Response { request, sender: &self.sender, now: executed.command.stamp };
             match &errors.whole {
                 Some(error) => response.reject(self.kind, error),
@@ -99,7 +145,8 @@ impl Responder for PendingRequest {
     }
 
     fn failed(self, why: Failure) {
-        Reject::from(ApiError::from(why)).send(&self.sender, Some(&Message::parse(&self.request)));
+        let fields = self.request.into_fields();
+        Reject::from(ApiError::from(why)).send(&self.sender, Some(&Message::parse(&fields)));
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use binance_api::window::{Clocks, Window};
 use binance_spot::SPOT;
-use binance_spot::session_request::{SessionRequest, Timing};
+use binance_spot::session_request::{SessionRequest, Timing, TypedFields, TypedRequest};
 use fix::frame::FrameError;
 use fix::{Field, Message, msg_type, tag};
 use gateway_core::error::ApiError;
@@ -28,7 +28,7 @@ use super::requests::RequestKind;
 use super::responses::{PendingRequest, Response, allows_failure, needs_reject, repeated_fields};
 use super::sender::{Encoding, Sender};
 use super::sessions::{AwaitedCommand, Entry};
-use super::{COMP_ID, encoding};
+use super::{COMP_ID, encoding, sbe_requests};
 use crate::market_data::{self, Dialect};
 use crate::metrics::Counts;
 use crate::session::{Client, Session};
@@ -75,6 +75,8 @@ struct Active {
     sender: Sender,
     logon: Logon,
     comp_id: String,
+    /// The RecvWindow of the Logon. In SBE it applies to all orders.
+    window_ns: Option<u64>,
     /// The MsgSeqNum of the client's next message.
     expected_number: u32,
     heartbeats: Heartbeats,
@@ -211,6 +213,10 @@ impl BinanceSession {
             sender,
             logon,
             comp_id,
+            window_ns: message
+                .get(tag::RECV_WINDOW)
+                .and(logon::window(message).ok())
+                .map(|window| window.length_ns),
             expected_number: 2,
             heartbeats,
             messages,
@@ -285,6 +291,13 @@ impl Session for BinanceSession {
         else {
             return Some(Fault::Invalid);
         };
+        if self
+            .active
+            .as_mut()
+            .is_some_and(|active| active.try_send_directly(core, frame, received_at))
+        {
+            return None;
+        }
         let mut reader = std::mem::take(&mut self.sbe_reader);
         let form = encoding::check_frame(reader.read(frame));
         let fault = self.handle(core, &reader.message(), form, received_at);
@@ -416,6 +429,65 @@ impl Active {
         Ok(None)
     }
 
+    /// Sends the command of a usual request in SBE. Returns `false`, and changes nothing, if it is another message or
+    /// fails a check.
+    #[inline]
+    fn try_send_directly(
+        &mut self,
+        core: &mut OrderGuard<'_>,
+        frame: &[u8],
+        received_at: Instant,
+    ) -> bool {
+        let Some(request) = sbe_requests::decode(frame) else { return false };
+        let mut messages = self.messages;
+        let limit = Limits::of(self.client.role).messages;
+        let is_within_limit =
+            messages.add(limit, (received_at, core.state.now())) || !self.logon.is_limited;
+        if self.client.role != Role::OrderEntry
+            || request.seq_num != self.expected_number
+            || !is_within_limit
+        {
+            return false;
+        }
+        let kind = match request.fields {
+            TypedFields::NewOrder(_) => RequestKind::NewOrder,
+            TypedFields::Cancel(_) => RequestKind::Cancel,
+        };
+        let typed = TypedRequest {
+            symbol: request.symbol,
+            fields: request.fields,
+            caller: self.logon.caller,
+            peer: self.client.peer,
+            timing: match self.window_ns {
+                Some(length_ns) => Timing::Window(Window { sent: request.sending_time, length_ns }),
+                None => Timing::Deadline(core.state.own_deadline()),
+            },
+            received_at: received_at.into_std(),
+        };
+        let pending =
+            PendingRequest::of_frame(kind, frame, self.logon.caller.account, &self.sender);
+        let Some(command) = typed.try_send(core, pending) else { return false };
+        self.messages = messages;
+        self.expected_number = self.expected_number.wrapping_add(1);
+        self.heartbeats.last_received = received_at;
+        if self.logon.wants_only_acks {
+            self.await_command(core, command, None);
+        }
+        true
+    }
+
+    /// Has the session's reports watch for a command. `replace` is a request that may need an OrderCancelReject.
+    fn await_command(
+        &self,
+        core: &OrderCore,
+        (session, number): (u32, u32),
+        replace: Option<Vec<u8>>,
+    ) {
+        let connection = self.client.peer.connection;
+        let command = AwaitedCommand { origin: core.link.origin(), session, connection, replace };
+        self.api.sessions[core.index].lock().await_command(number, command);
+    }
+
     /// Runs an order entry message through its endpoint.
     fn send_command(
         &self,
@@ -447,14 +519,12 @@ impl Active {
             }
         };
         match sent {
-            Ok((session, number)) if self.logon.wants_only_acks || allows_failure(message) => {
-                let command = AwaitedCommand {
-                    origin: core.link.origin(),
-                    session,
-                    connection: peer.connection,
-                    replace: allows_failure(message).then(|| repeated_fields(message)),
-                };
-                self.api.sessions[core.index].lock().await_command(number, command);
+            Ok(command) if self.logon.wants_only_acks || allows_failure(message) => {
+                self.await_command(
+                    core,
+                    command,
+                    allows_failure(message).then(|| repeated_fields(message)),
+                );
             }
             Ok(_) => {}
             Err(error) => {

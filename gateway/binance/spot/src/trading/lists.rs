@@ -7,10 +7,11 @@ use protocol::command::*;
 use protocol::{OrderKind, OrderListId, OrderListKind, Quantity, QuantityUnit, Side, TimeInForce};
 
 use super::identifiers::{client_order_id, instrument, new_client_order_id, order_list_id};
-use super::order_params::{OrderBasics, ParamNames, Reader, response_kind_or};
+use super::order_params::{OrderBasics, Reader, response_kind_or};
 use crate::executions::ResponseKind;
 use crate::expect::CommandResult;
 use crate::expect::Expect;
+use crate::order_fields::ParamNames;
 use binance_api::endpoint::Call;
 
 /// Builds the optional parameters of a list request from the name prefixes of working orders, the name

@@ -2,12 +2,12 @@
 
 mod account;
 mod history;
-mod identifiers;
+pub(crate) mod identifiers;
 mod latency;
 mod lists;
-mod order_params;
-mod orders;
-mod precision;
+pub(crate) mod order_params;
+pub(crate) mod orders;
+pub(crate) mod precision;
 mod queries;
 #[cfg(test)]
 mod tests;

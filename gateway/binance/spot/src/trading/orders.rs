@@ -3,12 +3,16 @@
 use gateway_core::error::ApiError;
 use gateway_core::state::OrderState;
 use protocol::command::*;
-use protocol::{CancelReplaceMode, CancelRestrictions, Command, OrderId, Quantity};
+use protocol::{
+    AccountId, CancelReplaceMode, CancelRestrictions, Command, Envelope, InstrumentId, OrderId,
+    Quantity,
+};
 
 use super::identifiers::{self, client_order_id, instrument, order_id};
 use super::order_params::{self, Reader};
 use crate::expect::CommandResult;
 use crate::expect::Expect;
+use crate::order_fields::{self, CancelFields, value};
 use binance_api::endpoint::Call;
 use binance_api::params::Params;
 
@@ -17,7 +21,7 @@ pub(super) fn place(state: &OrderState, call: &Call<'_>) -> CommandResult {
     let order = Reader::new(state, call)?.order()?;
     let kind = order.request.kind;
     let response = order_params::response_kind(call.params, kind)?;
-    Ok((new_order(call, order, false), Expect::Place { kind, response }))
+    Ok((new_order(call.envelope(), order, false), Expect::Place { kind, response }))
 }
 
 /// `POST /api/v3/order/test`
@@ -27,12 +31,12 @@ pub(super) fn test(state: &OrderState, call: &Call<'_>) -> CommandResult {
     order_params::response_kind(call.params, kind)?;
     let with_rates = call.params.boolean("computeCommissionRates")?.unwrap_or(false);
     let expect = Expect::Test { kind, instrument, account, with_rates };
-    Ok((new_order(call, order, true), expect))
+    Ok((new_order(call.envelope(), order, true), expect))
 }
 
 /// Most orders have no order options, and use a smaller command.
-fn new_order(call: &Call<'_>, order: ListedOrder, dry_run: bool) -> Command {
-    let (envelope, ListedOrder { request, terms }) = (call.envelope(), order);
+pub(crate) fn new_order(envelope: Envelope, order: ListedOrder, dry_run: bool) -> Command {
+    let ListedOrder { request, terms } = order;
     match terms == OrderTerms::NONE {
         true => NewOrder { envelope, request, dry_run }.into(),
         false => NewOrderWithTerms { envelope, request, terms, dry_run }.into(),
@@ -45,7 +49,15 @@ pub fn order_identifiers(
     id: &str,
     name: &str,
 ) -> Result<(OrderId, ClientOrderId), ApiError> {
-    let (order, named) = (order_id(params, id)?, client_order_id(params, name)?);
+    identifiers_of(order_id(params, id)?, client_order_id(params, name)?, [id, name])
+}
+
+/// `id` and `name` are the names of the two parameters.
+fn identifiers_of(
+    order: Option<OrderId>,
+    named: Option<ClientOrderId>,
+    [id, name]: [&str; 2],
+) -> Result<(OrderId, ClientOrderId), ApiError> {
     if order.is_none() && named.is_none() {
         return Err(ApiError::either(id, name));
     }
@@ -57,28 +69,29 @@ pub fn order_identifiers(
     Ok((order, named.unwrap_or(ClientOrderId::EMPTY)))
 }
 
-fn restrictions(params: &Params<'_>) -> Result<CancelRestrictions, ApiError> {
-    match params.get("cancelRestrictions") {
-        None => Ok(CancelRestrictions::None),
-        Some("ONLY_NEW") => Ok(CancelRestrictions::OnlyNew),
-        Some("ONLY_PARTIALLY_FILLED") => Ok(CancelRestrictions::OnlyPartiallyFilled),
-        Some(_) => Err(ApiError::new(-1145, "Invalid cancelRestrictions")),
-    }
-}
-
 /// `DELETE /api/v3/order`
 pub(super) fn cancel(state: &OrderState, call: &Call<'_>) -> CommandResult {
-    let (account, instrument) = (call.account()?, instrument(&state.market, call.params)?.id);
-    let (order, client_order_id) = order_identifiers(call.params, "orderId", "origClientOrderId")?;
-    let restrictions = restrictions(call.params)?;
-    let cancel_client_order_id = identifiers::new_client_order_id(call.params, "newClientOrderId")?;
-    let command = match (client_order_id.is_empty(), cancel_client_order_id) {
-        (true, None) => {
-            CancelOrder { envelope: call.envelope(), account, instrument, order, restrictions }
-                .into()
-        }
+    let account = call.account()?;
+    let instrument = instrument(&state.market, call.params)?.id;
+    validate_cancel(CancelFields::of_params(call.params), call.envelope(), account, instrument)
+}
+
+/// Validates the cancel of one order, from whichever protocol.
+#[inline]
+pub(crate) fn validate_cancel(
+    fields: CancelFields,
+    envelope: Envelope,
+    account: AccountId,
+    instrument: InstrumentId,
+) -> CommandResult {
+    let order = value(fields.order)?.map(OrderId);
+    let named = value(fields.original_client_order_id)?;
+    let (order, client_order_id) = identifiers_of(order, named, ["orderId", "origClientOrderId"])?;
+    let restrictions = value(fields.restrictions)?.unwrap_or(CancelRestrictions::None);
+    let command = match (client_order_id.is_empty(), value(fields.client_order_id)?) {
+        (true, None) => CancelOrder { envelope, account, instrument, order, restrictions }.into(),
         (_, id) => CancelNamedOrder {
-            envelope: call.envelope(),
+            envelope,
             account,
             instrument,
             order,
@@ -119,7 +132,8 @@ pub(super) fn cancel_replace(state: &OrderState, call: &Call<'_>) -> CommandResu
     let command = CancelReplace {
         envelope: call.envelope(),
         mode,
-        restrictions: restrictions(params)?,
+        restrictions: value(order_fields::restrictions(params))?
+            .unwrap_or(CancelRestrictions::None),
         cancel_order,
         cancel_original_client_order_id,
         cancel_client_order_id: cancel_client_order_id.unwrap_or(ClientOrderId::EMPTY),

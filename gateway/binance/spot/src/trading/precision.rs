@@ -22,10 +22,15 @@ pub fn check_precision(params: &Params<'_>, symbol: &InstrumentDefinition) -> Re
             }
             _ => continue,
         };
-        let step = 10u128.pow(DECIMALS.saturating_sub(precision).into());
-        if parse_decimal(value).is_ok_and(|units| !units.is_multiple_of(step)) {
+        if parse_decimal(value).is_ok_and(|units| !has_precision(units, precision)) {
             return Err(ApiError::too_precise(name));
         }
     }
     Ok(())
+}
+
+/// Whether a number in units of 10^-8 has at most this many decimals.
+#[inline]
+pub(crate) fn has_precision(units: u128, precision: u8) -> bool {
+    precision >= DECIMALS || units.is_multiple_of(10u128.pow((DECIMALS - precision).into()))
 }
