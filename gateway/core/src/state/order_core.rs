@@ -118,11 +118,14 @@ impl OrderCore {
         request: Q,
     ) -> Result<RequestId, (Failure, Q)> {
         let CommandSender { account, reservation, numbers, received_at } = sender;
-        let id = reservation.unwrap_or_else(|| self.state.shared.request_ids.lock().take());
+        let mut ids = self.state.shared.request_ids.lock();
+        let id = reservation.unwrap_or_else(|| ids.take());
+        let is_too_many = ids.in_use() > self.state.shared.options.pending_max;
+        drop(ids);
         let (kind, envelope) = (command.kind(), command.envelope_mut());
         (envelope.session, envelope.request) = numbers.unwrap_or(id);
         let since = *self.last_sent.insert(Instant::now());
-        if let Err(why) = self.push(command) {
+        if let Err(why) = self.push(command, is_too_many) {
             self.state.shared.limits().release_orders(id);
             self.state.shared.request_ids.lock().put_back(id);
             return Err((why, request));
@@ -136,15 +139,15 @@ impl OrderCore {
     }
 
     #[inline]
-    fn push(&mut self, command: Command) -> Result<(), Failure> {
+    fn push(&mut self, command: Command, is_too_many: bool) -> Result<(), Failure> {
         let OrderState { ref shared, keys_changed: sequence, rules_version, .. } = self.state;
-        let SharedState { options, host, .. } = shared.as_ref();
+        let SharedState { host, .. } = shared.as_ref();
         if shared.is_draining() {
             return Err(Failure::Stopping);
         }
         // Without disk space or a leader the command would get no response until that changes.
         let must_wait = host.node.is_stalled() || host.node.is_leaderless();
-        if self.pending.len() * options.order_threads >= options.pending_max || must_wait {
+        if is_too_many || must_wait {
             return Err(Failure::Busy);
         }
         // This thread may lag behind another node, so the engine rejects commands that were checked against old

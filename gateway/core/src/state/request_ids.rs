@@ -23,6 +23,12 @@ impl RequestIds {
         })
     }
 
+    /// The number of requests on all threads that hold an id.
+    #[inline]
+    pub(super) fn in_use(&self) -> usize {
+        self.count as usize - self.free.len()
+    }
+
     /// Returns an id that no command has carried.
     pub(super) fn put_back(&mut self, id: RequestId) {
         self.free.push(id);
