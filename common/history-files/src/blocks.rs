@@ -39,6 +39,8 @@ impl Block {
 /// **Invariants:** every block in `full` has `rows_per_block` rows, and `tail` has fewer. The blocks hold all rows from
 /// [`Blocks::start`] on, and usually the one before it.
 #[derive(Clone)]
+// The fields that a push uses come first, and share a cache line.
+#[repr(C)]
 pub struct Blocks {
     pub(crate) tail: Block,
     /// The number of the next row.

@@ -108,6 +108,12 @@ impl<T: Row> RowList<T> {
         rows.filter_map(T::get)
     }
 
+    /// The rows that are not in a file, evicted ones included. `None` stands for bytes that are no valid row.
+    pub fn heap_rows(&self) -> impl Iterator<Item = Option<T>> {
+        let blocks = self.blocks.iter().filter(|block| block.file().is_none());
+        blocks.flat_map(|block| block.bytes().chunks_exact(T::LENGTH)).map(T::get)
+    }
+
     /// Returns the index of the first row that fails the test. All rows that pass it must come first.
     pub fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
         let mut candidates = 0..self.len();
@@ -154,6 +160,12 @@ impl<T: Row> RowList<T> {
             let lost = (self.len() + self.lost()).saturating_sub(rebuilt.len());
             self.blocks = Blocks { lost: lost as u64, ..rebuilt.blocks.clone() };
         }
+    }
+
+    /// The fields that a push uses, for a prefetch.
+    #[inline]
+    pub const fn fields(&self) -> *const [u8; 64] {
+        (&raw const self.blocks).cast()
     }
 
     /// The place to which the next row is written, for a prefetch.

@@ -168,13 +168,13 @@ fn a_lost_file_takes_its_rows_and_older_ones_and_the_list_goes_on() {
         for file in 0..4 {
             let folder = tempfile::tempdir().unwrap();
             let mut model = Model::new(folder.path(), &[5_000]);
-            model.push(0, 2_000);
+            model.push(0, 2_500);
             let snapshot = model.save();
             assert_eq!(model.files().len(), 4);
             let path = model.files().remove(file);
             damage(&path);
             assert_eq!(model.load(&snapshot), [format!("{} {problem}", path.display())]);
-            let lost = 2_000.min((file + 1) * 7 * 85);
+            let lost = 2_500.min((file + 1) * 8 * 85);
             assert_eq!(model.lists[0].lost(), lost);
             model.expected[0].drain(..lost);
             model.push(0, 100);

@@ -25,13 +25,22 @@ pub(crate) struct EvictedBar {
 }
 
 /// One interval's newest bars, in UTC. **Invariants:** open stamps rise.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Eq)]
 pub(crate) struct Ring {
     interval: Interval,
     bars: Recent<Bar>,
     /// The end of the newest bar.
     next_open: Stamp,
-    evicted: Option<EvictedBar>,
+    /// What was evicted when the ring was loaded.
+    evicted_earlier: Option<EvictedBar>,
+}
+
+impl PartialEq for Ring {
+    fn eq(&self, other: &Ring) -> bool {
+        self.interval == other.interval
+            && self.bars == other.bars
+            && self.evicted() == other.evicted()
+    }
 }
 
 impl Ring {
@@ -42,7 +51,7 @@ impl Ring {
             _ => 1,
         };
         let bars = Recent::new(bars_max.max(least));
-        Ring { interval, bars, next_open: Stamp(0), evicted: None }
+        Ring { interval, bars, next_open: Stamp(0), evicted_earlier: None }
     }
 
     /// Adds a bar of a shorter interval, which must not be earlier than those already added.
@@ -59,13 +68,6 @@ impl Ring {
     fn push(&mut self, bar: Bar) {
         self.next_open = self.interval.next_open(bar.open_stamp, 0);
         self.bars.push(bar);
-        self.note_eviction();
-    }
-
-    fn note_eviction(&mut self) {
-        if let Some(oldest) = self.bars.last_evicted() {
-            self.evicted = Some(EvictedBar { open_stamp: oldest.open_stamp, close: oldest.close });
-        }
     }
 
     fn repair(&mut self, rebuilt: &Ring) -> bool {
@@ -74,7 +76,7 @@ impl Ring {
         if let Some(first) = self.bars.get(0).filter(|_| lacks_bars) {
             let before = Stamp(first.open_stamp.0.saturating_sub(1));
             let open_stamp = self.interval.open_time(before, 0);
-            self.evicted = Some(EvictedBar { open_stamp, close: first.open });
+            self.evicted_earlier = Some(EvictedBar { open_stamp, close: first.open });
         }
         lacks_bars
     }
@@ -88,7 +90,10 @@ impl Ring {
     }
 
     pub(crate) fn evicted(&self) -> Option<EvictedBar> {
-        self.evicted
+        let evicted = self.bars.last_evicted();
+        evicted
+            .map(|bar| EvictedBar { open_stamp: bar.open_stamp, close: bar.close })
+            .or(self.evicted_earlier)
     }
 }
 
@@ -178,7 +183,7 @@ impl Candles {
 
     /// Returns the time from which all bars of an interval are kept, or `None` if no older bar is missing.
     pub(crate) fn kept_from(&self, interval: Interval) -> Option<Stamp> {
-        if let Some(evicted) = self.ring(interval).evicted {
+        if let Some(evicted) = self.ring(interval).evicted() {
             return Some(interval.next_open(evicted.open_stamp, 0));
         }
         match self.bars_from(interval, Stamp(0)).next() {
@@ -215,7 +220,7 @@ impl Candles {
 
     /// Returns the first period whose trades are all known.
     fn first_index(&self, source: Interval, calendar: &Calendar) -> Option<u64> {
-        match self.ring(source).evicted {
+        match self.ring(source).evicted() {
             Some(evicted) => Some(calendar.index_from(source.next_open(evicted.open_stamp, 0))),
             None => Some(calendar.index(self.bars_from(source, Stamp(0)).next()?.open_stamp)),
         }
@@ -239,7 +244,7 @@ impl Candles {
         let before = ring.bars.partition_point(|bar| bar.open_stamp < stamp);
         let bar = before.checked_sub(1).and_then(|at| ring.bars.get(at));
         bar.map(|bar| bar.close).or_else(|| {
-            ring.evicted.filter(|evicted| evicted.open_stamp < stamp).map(|evicted| evicted.close)
+            ring.evicted().filter(|evicted| evicted.open_stamp < stamp).map(|evicted| evicted.close)
         })
     }
 
@@ -308,9 +313,11 @@ impl Candles {
         self.rings.iter_mut().map(|ring| ring.bars.blocks())
     }
 
-    /// Call it when the lists are loaded.
-    pub(crate) fn finish_load(&mut self) {
-        self.rings.iter_mut().for_each(Ring::note_eviction);
+    /// See [`Recent::is_sorted_by`].
+    pub(crate) fn is_sorted(&self) -> bool {
+        self.rings
+            .iter()
+            .all(|ring| ring.bars.is_sorted_by(|bar, next| bar.open_stamp < next.open_stamp))
     }
 
     /// Takes bars that were rebuilt from the log in place of those that were lost with a file. Returns whether bars
@@ -353,7 +360,7 @@ impl Candles {
     pub(crate) fn restore_evicted(&mut self, interval: u8, evicted: EvictedBar) -> bool {
         match self.rings.get_mut(usize::from(interval)) {
             Some(ring) => {
-                ring.evicted = Some(evicted);
+                ring.evicted_earlier = Some(evicted);
                 true
             }
             None => false,

@@ -4,6 +4,7 @@ use history_files::Blocks;
 
 use crate::candles::Candles;
 use crate::market::{Instrument, Market};
+use crate::trades::Trades;
 
 impl Market {
     /// Returns all lists of rows, by instrument. That order is part of the saved format.
@@ -37,13 +38,21 @@ impl Market {
 }
 
 impl Instrument {
+    /// Whether the loaded trades and bars are in order.
+    pub(crate) fn has_sorted_history(&self) -> bool {
+        let Trades { rows, aggregates } = &self.trades;
+        rows.is_sorted_by(|row, next| row.id < next.id && row.stamp <= next.stamp)
+            && aggregates.is_sorted_by(|row, next| row.id < next.id && row.stamp <= next.stamp)
+            && self.all_candles().all(Candles::is_sorted)
+    }
+
     /// The candles of its trades, and those of a contract's prices.
     fn all_candles(&self) -> impl Iterator<Item = &Candles> {
         let prices = self.contract.iter().flat_map(|contract| &contract.prices.0);
         [&self.candles].into_iter().chain(prices)
     }
 
-    pub(crate) fn all_candles_mut(&mut self) -> impl Iterator<Item = &mut Candles> {
+    fn all_candles_mut(&mut self) -> impl Iterator<Item = &mut Candles> {
         let prices = self.contract.iter_mut().flat_map(|contract| &mut contract.prices.0);
         [&mut self.candles].into_iter().chain(prices)
     }

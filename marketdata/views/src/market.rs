@@ -358,13 +358,11 @@ impl Market {
         }
     }
 
-    /// Call it when the records and the lists are loaded.
-    pub(crate) fn finish_load(&mut self) {
-        for instrument in &mut self.instruments {
-            instrument.all_candles_mut().for_each(Candles::finish_load);
-            // Saved views of earlier builds have no stops. There, a stop counts from the instrument's last trade.
-            let latest = instrument.candles.latest();
-            instrument.candles.stops.enter(instrument.definition.status, latest);
+    /// Saved views of earlier builds have no stops. There, a stop counts from the instrument's last trade.
+    pub(crate) fn complete_stops(&mut self) {
+        for Instrument { candles, definition, .. } in &mut self.instruments {
+            let latest = candles.latest();
+            candles.stops.enter(definition.status, latest);
         }
     }
 

@@ -63,6 +63,15 @@ impl<T: Row + Copy> Recent<T> {
         self.older.partition_point(is_before)
     }
 
+    /// Checks the rows that a load has taken from the saved views themselves. Those in files have a checksum.
+    pub(crate) fn is_sorted_by(&self, precedes: impl Fn(&T, &T) -> bool) -> bool {
+        let Some(last) = self.last else { return self.older.numbers().end == 0 };
+        let rows = self.older.heap_rows().chain([Some(last)]);
+        rows.is_sorted_by(|row, next| {
+            row.as_ref().zip(next.as_ref()).is_some_and(|(row, next)| precedes(row, next))
+        })
+    }
+
     pub(crate) const fn blocks(&mut self) -> &mut Blocks {
         self.older.blocks()
     }

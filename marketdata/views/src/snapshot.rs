@@ -147,7 +147,10 @@ impl Market {
         let saved = SavedLists::parse(bytes)?;
         load(saved.records, FORMAT, |view| restore(&mut market, view))?;
         saved.load(market.history_lists(), files)?;
-        market.finish_load();
+        if !market.all_instruments().all(Instrument::has_sorted_history) {
+            return Err(LoadError::Inconsistent { offset: 0 });
+        }
+        market.complete_stops();
         Ok(market)
     }
 }
