@@ -33,6 +33,12 @@ use windows::Windows;
 /// The maximum number of samples that wait to be aggregated. Further ones are dropped, and their number is
 /// reported.
 const SAMPLES_MAX: usize = 1 << 18;
+/// Above this many requests in a period, which is 100,000 a second, only some requests of the next period are timed.
+/// Timing all of them would take a twentieth of the CPU that such a peak needs.
+const PERIOD_REQUESTS_MAX: u64 = 10_000;
+const PERIOD_NS: u64 = SECOND_NS / 10;
+/// One of this many requests is then timed. It is prime, so that it fits no rotation of connections.
+const TIMED_ONE_IN: u64 = 17;
 /// The maximum number of accounts with their own statistics. An account that was idle for a minute can be
 /// evicted.
 pub const ACCOUNTS_MAX: usize = 64;
@@ -61,8 +67,31 @@ struct Samples {
     /// Commands in the order of their sending.
     sent: Vec<(u64, AccountId)>,
     written: Vec<RequestTiming>,
-    /// The number of samples of both kinds that were dropped.
+    /// The number of samples of both kinds that were dropped, and of requests that were not timed.
     left_out: u64,
+    rate: RequestRate,
+}
+
+/// The requests of the current period, and whether the last one had too many.
+#[derive(Default, Clone, Copy)]
+struct RequestRate {
+    period: u64,
+    requests: u64,
+    is_peak: bool,
+}
+
+impl RequestRate {
+    /// Counts a request, and returns whether it is to be timed.
+    #[inline]
+    fn count(&mut self, now: u64) -> bool {
+        let period = now / PERIOD_NS;
+        if period > self.period {
+            let is_peak = period == self.period + 1 && self.requests > PERIOD_REQUESTS_MAX;
+            *self = RequestRate { period, requests: 0, is_peak };
+        }
+        self.requests += 1;
+        !self.is_peak || self.requests.is_multiple_of(TIMED_ONE_IN)
+    }
 }
 
 struct Aggregates {
@@ -157,7 +186,7 @@ impl Latency {
     }
 
     /// Records that a request's command was sent. The request arrived at `received_at`, and was checked at
-    /// `parsed`.
+    /// `parsed`. Returns `None` if it is not timed.
     #[inline]
     pub fn sent(
         &self,
@@ -166,15 +195,22 @@ impl Latency {
         parsed: Instant,
     ) -> Option<TraceStart> {
         self.zero?;
-        let (received, queued) = (self.at(received_at), Instant::now());
-        let since = |it: Instant| it.saturating_duration_since(received_at).as_nanos() as u64;
-        let (parsed, queued) = (since(parsed), since(queued));
+        let parsed = self.at(parsed);
         let mut samples = lock(&self.samples);
-        match samples.sent.len() < SAMPLES_MAX {
-            true => samples.sent.push((received + queued, account)),
-            false => samples.left_out += 1,
+        let is_timed = samples.rate.count(parsed);
+        let sent = if is_timed { self.now() } else { parsed };
+        if samples.sent.len() < SAMPLES_MAX {
+            samples.sent.push((sent, account));
+        } else {
+            samples.left_out += 1;
         }
-        Some(TraceStart { received, parsed: Span::of(parsed), queued: Span::of(queued) })
+        if !is_timed {
+            samples.left_out += 1;
+            return None;
+        }
+        let received = self.at(received_at);
+        let since = |time: u64| Span::of(time.saturating_sub(received));
+        Some(TraceStart { received, parsed: since(parsed), queued: since(sent) })
     }
 
     /// Records that the responses to these requests were written.
@@ -201,7 +237,10 @@ impl Latency {
 
     fn up_to_date(&self) -> (MutexGuard<'_, Aggregates>, bool) {
         let mut aggregates = lock(&self.aggregates);
-        std::mem::swap(&mut *lock(&self.samples), &mut aggregates.taken);
+        let mut samples = lock(&self.samples);
+        aggregates.taken.rate = samples.rate;
+        std::mem::swap(&mut *samples, &mut aggregates.taken);
+        drop(samples);
         let second = self.second();
         let has_some = aggregates.aggregate(self.node.as_ref());
         aggregates.settle(second);
@@ -329,6 +368,19 @@ mod tests {
         assert_eq!(since_start.total().count, 3);
         assert_eq!(since_start.stages[4].count, 0, "nobody knows when it was applied");
         assert_eq!(aggregates.accounts[&ALICE].stats(1_000).windows[3].total().count, 3);
+    }
+
+    #[test]
+    fn only_some_requests_are_timed_after_a_period_with_too_many() {
+        let mut rate = RequestRate::default();
+        let mut timed = |period: u64, requests: u64| {
+            (0..requests).filter(|_| rate.count(period * PERIOD_NS)).count() as u64
+        };
+        assert_eq!(timed(1, PERIOD_REQUESTS_MAX), PERIOD_REQUESTS_MAX);
+        assert_eq!(timed(2, 17_000), 17_000);
+        assert_eq!(timed(3, 17_000), 1_000);
+        // A period without requests has ended the peak.
+        assert_eq!(timed(5, 100), 100);
     }
 
     #[test]
