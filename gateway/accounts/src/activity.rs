@@ -148,12 +148,16 @@ impl Activity {
         gone
     }
 
-    /// Loads the fields that every order changes.
+    /// Loads the fields that an event changes.
     #[inline]
-    pub(crate) fn prefetch_fields(&self) {
+    pub(crate) fn prefetch_fields(&self, may_close: bool, is_fill: bool) {
         prefetch(&raw const self.open);
-        prefetch(&raw const self.closed);
-        prefetch(&raw const self.fills);
+        if may_close {
+            self.closed.usual_lists().into_iter().for_each(prefetch);
+        }
+        if is_fill {
+            prefetch(self.fills.fields());
+        }
     }
 
     /// Loads the memory to which closing an order writes, and with `is_fill` that of a fill.

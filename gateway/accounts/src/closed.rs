@@ -135,6 +135,12 @@ impl ClosedOrders {
         self.forgotten.push((name, next));
     }
 
+    /// The fields that appending a packed order changes, for a prefetch.
+    #[inline]
+    pub(crate) fn usual_lists(&self) -> [*const [u8; 64]; 2] {
+        [self.keys.fields(), self.packed.fields()]
+    }
+
     /// The places to which the next order is written, for a prefetch.
     #[inline]
     pub(crate) fn next_rows(&self) -> [*const [u8; 64]; 2] {

@@ -5,56 +5,83 @@ use rustc_hash::FxHashMap;
 
 use crate::order::Order;
 
+/// Consecutive ids share a page, so a new order's entry is in the cache. An order that outlives its neighbours keeps
+/// its page, which costs about as much as the order itself.
+const PAGE_ORDERS: usize = 32;
 /// The table has this many parts, so that growing one of them takes little time.
-const SHARDS: usize = 32;
+const SHARDS: usize = 8;
 /// The most allocations of removed orders that are kept for new ones.
 const SPARE_MAX: usize = 1_024;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Orders {
-    shards: [FxHashMap<OrderId, Box<Order>>; SHARDS],
+    /// Pages by their number. None is empty.
+    shards: [FxHashMap<u64, Page>; SHARDS],
     /// The last one is the most likely to be in the cache.
     #[expect(clippy::vec_box, reason = "the allocations are what is kept")]
     spare: Vec<Box<Order>>,
 }
 
-/// Consecutive orders share a part, which then stays in the cache.
-const fn shard(id: OrderId) -> usize {
-    (id.0 / 256) as usize % SHARDS
+#[derive(Debug, Clone, Default)]
+struct Page {
+    orders: Box<[Option<Box<Order>>; PAGE_ORDERS]>,
+    count: usize,
+}
+
+/// The shard, the page and the entry of an order.
+const fn place(id: OrderId) -> (usize, u64, usize) {
+    let page = id.0 / PAGE_ORDERS as u64;
+    (page as usize % SHARDS, page, id.0 as usize % PAGE_ORDERS)
 }
 
 impl Orders {
     #[inline]
     pub(crate) fn get(&self, id: OrderId) -> Option<&Order> {
-        self.shards[shard(id)].get(&id).map(Box::as_ref)
+        self.entry(id)?.as_deref()
+    }
+
+    /// The entry that points to an order, without reading it.
+    #[inline]
+    pub(crate) fn entry(&self, id: OrderId) -> Option<&Option<Box<Order>>> {
+        let (shard, page, entry) = place(id);
+        Some(&self.shards[shard].get(&page)?.orders[entry])
     }
 
     #[inline]
     pub(crate) fn get_mut(&mut self, id: OrderId) -> Option<&mut Order> {
-        self.shards[shard(id)].get_mut(&id).map(Box::as_mut)
+        let (shard, page, entry) = place(id);
+        self.shards[shard].get_mut(&page)?.orders[entry].as_deref_mut()
     }
 
     #[inline]
     pub(crate) fn insert(&mut self, order: Order) {
-        let (id, order) = (
-            order.id,
-            match self.spare.pop() {
-                Some(mut spare) => {
-                    *spare = order;
-                    spare
-                }
-                None => Box::new(order),
-            },
-        );
-        self.shards[shard(id)].insert(id, order);
+        let (shard, page, entry) = place(order.id);
+        let order = match self.spare.pop() {
+            Some(mut spare) => {
+                *spare = order;
+                spare
+            }
+            None => Box::new(order),
+        };
+        let page = self.shards[shard].entry(page).or_default();
+        page.count += usize::from(page.orders[entry].replace(order).is_none());
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Order> {
-        self.shards.iter().flat_map(|it| it.values().map(Box::as_ref))
+        let pages = self.shards.iter().flat_map(|shard| shard.values());
+        pages.flat_map(|page| page.orders.iter().filter_map(Option::as_deref))
     }
 
     pub(crate) fn remove(&mut self, id: OrderId) {
-        let removed = self.shards[shard(id)].remove(&id);
-        self.spare.extend(removed.filter(|_| self.spare.len() < SPARE_MAX));
+        let (shard, number, entry) = place(id);
+        let Some(page) = self.shards[shard].get_mut(&number) else { return };
+        let Some(removed) = page.orders[entry].take() else { return };
+        page.count -= 1;
+        if page.count == 0 {
+            self.shards[shard].remove(&number);
+        }
+        if self.spare.len() < SPARE_MAX {
+            self.spare.push(removed);
+        }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::hint::black_box;
 
-use protocol::Event;
+use protocol::{AccountId, Event, InstrumentId, OrderId};
 
 use crate::prefetch::prefetch;
 use crate::{Accounts, History};
@@ -11,38 +11,71 @@ use crate::{Accounts, History};
 /// A smaller batch has too few misses to overlap.
 const EVENTS_MIN: usize = 32;
 
+/// An event about an order.
+struct Change {
+    order: OrderId,
+    account: AccountId,
+    instrument: InstrumentId,
+    is_new: bool,
+    is_fill: bool,
+}
+
+impl Change {
+    #[inline]
+    fn of(event: &Event) -> Option<Change> {
+        let (order, account, instrument) = match event {
+            Event::OrderAccepted(event) => {
+                (event.order, event.request.account, event.request.instrument)
+            }
+            Event::OrderFilled(event) => (event.order, event.account, event.instrument),
+            Event::OrderClosed(event) => (event.order, event.account, event.instrument),
+            _ => return None,
+        };
+        let is_new = matches!(event, Event::OrderAccepted(_));
+        Some(Change {
+            order,
+            account,
+            instrument,
+            is_new,
+            is_fill: matches!(event, Event::OrderFilled(_)),
+        })
+    }
+}
+
 impl Accounts {
     /// Call it before applying these events. It changes nothing.
+    ///
+    /// Each loop loads what the next one reads, so that none of them waits for memory.
     pub fn look_ahead(&self, events: &[Event]) {
         if events.len() < EVENTS_MIN {
             return;
         }
-        let mut orders = Vec::with_capacity(events.len());
-        orders.extend(events.iter().filter_map(|event| match event {
-            Event::OrderAccepted(it) => {
-                Some((it.order, it.request.account, it.request.instrument, event))
+        let mut changes = Vec::with_capacity(events.len());
+        changes.extend(events.iter().filter_map(Change::of));
+        let mut entries = Vec::with_capacity(changes.len());
+        for change in changes.iter().filter(|change| !change.is_new) {
+            entries.extend(self.orders.entry(change.order).inspect(|entry| prefetch(*entry)));
+        }
+        let mut activities = Vec::new();
+        if self.history != History::None {
+            activities.reserve(changes.len());
+            for change in &changes {
+                if let Some(activity) =
+                    self.account(change.account).and_then(|account| account.on(change.instrument))
+                {
+                    activity.prefetch_fields(!change.is_new, change.is_fill);
+                    activities.push((activity, change));
+                }
             }
-            Event::OrderFilled(it) => Some((it.order, it.account, it.instrument, event)),
-            Event::OrderClosed(it) => Some((it.order, it.account, it.instrument, event)),
-            _ => None,
-        }));
-        let changed = orders.iter().filter(|it| !matches!(it.3, Event::OrderAccepted(_)));
-        changed.filter_map(|it| self.orders.get(it.0)).for_each(|order| prefetch(order));
-        if self.history == History::None {
-            return;
         }
-        let mut activities = Vec::with_capacity(orders.len());
-        activities.extend(
-            orders.iter().filter_map(|it| Some((self.account(it.1)?.on(it.2)?, it.0, it.3))),
-        );
-        activities.iter().for_each(|(activity, ..)| activity.prefetch_fields());
-        for (activity, _, event) in
-            activities.iter().filter(|it| !matches!(it.2, Event::OrderAccepted(_)))
-        {
-            activity.prefetch_history(matches!(event, Event::OrderFilled(_)));
+        for order in entries.into_iter().flatten() {
+            prefetch(&raw const **order);
         }
-        activities
-            .iter()
-            .for_each(|(activity, order, _)| _ = black_box(activity.open.contains_key(order)));
+        for (activity, change) in activities.iter().filter(|(_, change)| !change.is_new) {
+            activity.prefetch_history(change.is_fill);
+        }
+        for (activity, change) in activities {
+            black_box(activity.open.contains_key(&change.order));
+        }
     }
 }

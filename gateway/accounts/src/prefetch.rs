@@ -6,7 +6,9 @@ const LINE_BYTES: usize = 64;
 /// Loads all cache lines of an item. The pointer need not be valid.
 #[inline(always)]
 pub(crate) fn prefetch<T>(item: *const T) {
-    for line in 0..=size_of::<T>().div_ceil(LINE_BYTES) {
+    // An aligned word lies in one line. Anything else may reach into one more.
+    let more = usize::from(size_of::<T>() > align_of::<T>());
+    for line in 0..size_of::<T>().div_ceil(LINE_BYTES) + more {
         prefetch_line(item.cast::<i8>().wrapping_add((line * LINE_BYTES).min(size_of::<T>() - 1)));
     }
 }
