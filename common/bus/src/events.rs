@@ -3,7 +3,11 @@
 use std::cell::Cell;
 
 use anyhow::{Context, Result};
-use protocol::event::CommandBegan;
+use protocol::event::{
+    BalanceChanged, BookChanged, CommandAnswered, CommandBegan, KeyRemoved, OrderAccepted,
+    OrderClosed, OrderFilled, Trade,
+};
+use protocol::{AccountId, ApiKey, RecordError};
 use protocol::{Event, Record, RecordView, Records, RollingHash};
 use store::reader::{Cursor, ReadFrom};
 use store::{CursorKind, Reader, ReaderSlot};
@@ -12,6 +16,25 @@ use crate::Readers;
 
 /// The size of a batch, which should fit the fastest CPU cache.
 const BATCH_EVENTS: usize = 128;
+/// Fills the places of a batch before their first use.
+const UNUSED_EVENT: Event =
+    Event::KeyRemoved(KeyRemoved { account: AccountId::NONE, key: ApiKey::EMPTY });
+
+/// Decodes an event in its final place. A copy would move the bytes of the largest event, and stall on the decoder's
+/// stores.
+#[inline]
+fn decode_over(event: &mut Event, view: &RecordView<'_>) -> Result<(), RecordError> {
+    macro_rules! frequent {
+        ($($name:ident)*) => {
+            match view.kind {
+                $($name::KIND => *event = Event::$name(view.decode()?),)*
+                _ => *event = Event::decode(view)?,
+            }
+        };
+    }
+    frequent!(CommandBegan CommandAnswered BalanceChanged BookChanged OrderAccepted OrderFilled OrderClosed Trade);
+    Ok(())
+}
 
 /// An event read from the log, with its command and its position.
 #[derive(Debug)]
@@ -181,19 +204,22 @@ impl EventReader {
         events_max: usize,
         on_batch: &mut dyn FnMut(&[Event], &CommandBegan),
     ) -> Result<bool> {
-        let (mut batch, mut first) = (std::mem::take(&mut self.batch), None);
-        let has_events = self.poll_below(published, events_max, |seen| {
+        let mut batch = std::mem::take(&mut self.batch);
+        batch.resize(BATCH_EVENTS, UNUSED_EVENT);
+        let mut first = None;
+        let mut unseen = 0;
+        let has_events = self.poll_into(published, events_max, &mut batch, |events, seen| {
             let command = first.get_or_insert(*seen.command);
-            batch.push(seen.event.clone());
-            if batch.len() == BATCH_EVENTS {
-                on_batch(&batch, command);
-                batch.clear();
+            unseen = events.len() % BATCH_EVENTS;
+            if unseen == 0 {
+                on_batch(events, command);
                 first = None;
             }
             Ok(())
         })?;
-        first.iter().for_each(|command| on_batch(&batch, command));
-        batch.clear();
+        if let Some(command) = first {
+            on_batch(&batch[..unseen], &command);
+        }
         self.batch = batch;
         Ok(has_events)
     }
@@ -205,7 +231,21 @@ impl EventReader {
         events_max: usize,
         mut on_event: impl FnMut(LoggedEvent<'_>) -> Result<()>,
     ) -> Result<bool> {
+        self.poll_into(published, events_max, &mut [UNUSED_EVENT], |_, seen| on_event(seen))
+    }
+
+    /// Decodes each event into the next place of `batch`, and begins again at its start when it is full. The callback
+    /// gets the batch up to and including that event.
+    #[inline]
+    fn poll_into(
+        &mut self,
+        published: u64,
+        events_max: usize,
+        batch: &mut [Event],
+        mut on_event: impl FnMut(&[Event], LoggedEvent<'_>) -> Result<()>,
+    ) -> Result<bool> {
         let (mut seen, mut is_drained) = (0, false);
+        let mut place = 0;
         while seen < events_max {
             let Some(frame) = self.reader.next(published).context("event log")? else {
                 is_drained = true;
@@ -223,15 +263,17 @@ impl EventReader {
                     anyhow::ensure!(is_same, HistoryMismatch { sequence: before.sequence });
                     self.seen_before = None;
                 }
-                // Borrowed in place: a copy would stall on the decoder's stores.
-                let decoded = Event::decode(&view);
-                let event = decoded.as_ref().map_err(|error| *error)?;
+                decode_over(&mut batch[place], &view)?;
+                let event = &batch[place];
                 if let Event::CommandBegan(began) = event {
                     self.command = Some(*began);
                 }
                 let command = self.command.as_ref().context("the event log begins in a command")?;
                 let end = view.offset + view.bytes.len();
-                on_event(LoggedEvent { event, command, record: view.bytes, hashed: &hashed, end })?;
+                let logged =
+                    LoggedEvent { event, command, record: view.bytes, hashed: &hashed, end };
+                on_event(&batch[..=place], logged)?;
+                place = if place + 1 == batch.len() { 0 } else { place + 1 };
             }
             self.hash = match frame.header.flags.is_hashed() {
                 // The store verified this hash before any event was delivered.

@@ -1,5 +1,7 @@
 //! Direct writing of a message, field by field in the order of the schema.
 
+use protocol::Text;
+
 use crate::schema::SchemaId;
 
 /// The exponent of all our prices, quantities and amounts, unless one does not fit into 63 bits.
@@ -96,6 +98,16 @@ impl Writer<'_> {
     pub fn text8(&mut self, text: &str) -> &mut Self {
         let text = shortened(text, u8::MAX.into());
         self.u8(text.len() as u8).0.extend_from_slice(text.as_bytes());
+        self
+    }
+
+    /// Like [`Writer::text8`]. It copies a fixed number of bytes, and does not validate them again.
+    #[inline]
+    pub fn inline_text8<const N: usize>(&mut self, text: &Text<N>) -> &mut Self {
+        let length = text.as_bytes().len();
+        let end = self.u8(length as u8).0.len() + length;
+        self.0.extend_from_slice(text.padded());
+        self.0.truncate(end);
         self
     }
 

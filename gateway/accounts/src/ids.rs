@@ -23,17 +23,26 @@ fn is_spot_character(byte: u8) -> bool {
 const ID_LENGTH: usize = 22;
 const ID_CHARACTERS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
+/// The number of values of four characters.
+const GROUP: u64 = 62u64.pow(4);
+
 /// Returns an id of 22 letters and digits, derived from two numbers.
 pub fn id_from(first: u64, second: u64) -> ClientOrderId {
     let mut text = [0u8; ID_LENGTH];
     let generate =
         |seed: u64, half| mix(seed.wrapping_add(mix(first ^ second.rotate_left(32) ^ half)));
-    // The halves are interleaved, because each division depends on the one before it.
-    let mut halves = [generate(first, 0), generate(second, 1)];
-    for at in 0..ID_LENGTH / 2 {
-        for (half, bits) in halves.iter_mut().enumerate() {
-            text[half * ID_LENGTH / 2 + at] = ID_CHARACTERS[(*bits % 62) as usize];
-            *bits /= 62;
+    for (half, digits) in [generate(first, 0), generate(second, 1)]
+        .into_iter()
+        .zip(text.chunks_exact_mut(ID_LENGTH / 2))
+    {
+        // Each division depends on the one before it, so groups of four digits are split off first.
+        let groups = [half % GROUP, half / GROUP % GROUP, half / (GROUP * GROUP)];
+        for (group, digits) in groups.into_iter().zip(digits.chunks_mut(4)) {
+            let mut rest = group as u32;
+            for digit in digits {
+                *digit = ID_CHARACTERS[(rest % 62) as usize];
+                rest /= 62;
+            }
         }
     }
     let text = std::str::from_utf8(&text).unwrap_or_default();

@@ -7,6 +7,7 @@ use accounts::{Order, OrderList};
 use gateway_core::facts::{BalanceFacts, FillFacts};
 use protocol::command::ClientOrderId;
 use protocol::event::{MatchPrevented, OrderAmended};
+use protocol::instrument::AssetName;
 use protocol::instrument::Symbol;
 use protocol::{
     Amount, OrderKind, OrderListId, OrderStatus, PegPrice, Side, Stamp, StpMode, TimeInForce,
@@ -121,7 +122,7 @@ pub(crate) fn amended(
     }
     // As in JSON, there are no related orders.
     writer.group16(135, 0).text8(symbol);
-    writer.text8(event.client_order_id_before.as_str()).text8(order.client_order_id.as_str());
+    writer.text8(event.client_order_id_before.as_str()).inline_text8(&order.client_order_id);
 }
 
 /// The fields of a new order, from `orderId` on.
@@ -145,7 +146,7 @@ fn placed_order(
     if kind == ResponseKind::Full {
         fills_and_prevented_matches(writer, symbol, it, prices);
     }
-    writer.text8(symbol).text8(order.client_order_id.as_str());
+    writer.text8(symbol).inline_text8(&order.client_order_id);
 }
 
 fn fills_and_prevented_matches(
@@ -159,7 +160,7 @@ fn fills_and_prevented_matches(
         let commission = Scale::fitting(fill.commission.0);
         writer.i8(commission.exponent).u8(AUTO_MATCH).i64(prices.mantissa(fill.price.0));
         writer.i64(fill.quantity.0 as i64).i64(commission.mantissa(fill.commission.0));
-        writer.i64(fill.trade.0 as i64).optional_i64(None).text8(commission_asset.as_str());
+        writer.i64(fill.trade.0 as i64).optional_i64(None).inline_text8(commission_asset);
     }
     writer.group32(41, placed.prevented.len());
     for it in &placed.prevented {
@@ -182,7 +183,7 @@ fn canceled_order(
     labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
     prevented_and_peg(writer, order, prices);
     writer.optional_i64(NO_QUOTE_LIMIT);
-    writer.text8(symbol).text8(order.client_order_id.as_str()).text8(id.as_str());
+    writer.text8(symbol).inline_text8(&order.client_order_id).inline_text8(id);
 }
 
 fn exponents<'a, 'b>(writer: &'a mut Writer<'b>, prices: Scale) -> &'a mut Writer<'b> {
@@ -307,9 +308,9 @@ pub(crate) fn execution(
     writer.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
 
     writer.optional_u8(report.prevention.and_then(|it| effective_mode(it, order)));
-    writer.text8(symbol.as_str()).text8(report.client_order_id.as_str());
-    writer.text8(report.original_client_order_id.as_str());
-    writer.text8(report.fill.map_or("", |it| it.commission_asset.as_str()));
+    writer.inline_text8(symbol).inline_text8(report.client_order_id);
+    writer.inline_text8(report.original_client_order_id);
+    writer.inline_text8(report.fill.map_or(&AssetName::EMPTY, |fill| &fill.commission_asset));
     writer.text8(Some(report.reject_reason()).filter(|it| *it != "NONE").unwrap_or(""));
     writer.text8(report.prevention.map_or("", |_| symbol.as_str()));
 }
@@ -327,7 +328,7 @@ pub(crate) fn account_position(
         let (free, locked) = (balance.free.0, balance.locked.0);
         let scale = Scale::fitting(free.abs().max(locked.abs()));
         writer.i8(scale.exponent).i64(scale.mantissa(free)).i64(scale.mantissa(locked));
-        writer.text8(asset.as_str());
+        writer.inline_text8(&asset);
     }
 }
 

@@ -30,6 +30,8 @@ pub(crate) struct SentCommand {
 impl SentCommand {
     /// Reserves the command's orders in the account's unfilled order count, so it must be sent. `client` is
     /// `None` for an unlimited key.
+    // Inlined, because the command and the result are large, and each call would copy them.
+    #[inline(always)]
     pub(crate) fn build(
         core: &OrderCore,
         method: &'static str,

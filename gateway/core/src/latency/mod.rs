@@ -19,6 +19,7 @@ pub use trace::{LatencyTrace, RequestTiming, STAGES, Span, TraceStart};
 pub use windows::{LatencyStats, Quantiles, Totals, Window};
 
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -56,6 +57,8 @@ pub struct Latency {
     zero: Option<Instant>,
     node: Option<NodeTimes>,
     samples: Mutex<Samples>,
+    /// A copy of [`RequestRate::is_peak`] that needs no lock.
+    is_peak: AtomicBool,
     /// Notified when the first sample waits.
     pub sampled: Notify,
     aggregates: Mutex<Aggregates>,
@@ -161,6 +164,7 @@ impl Latency {
             zero,
             node: Some(node),
             samples: Mutex::default(),
+            is_peak: AtomicBool::new(false),
             sampled: Notify::new(),
             aggregates: Mutex::new(aggregates),
         }
@@ -172,6 +176,12 @@ impl Latency {
     }
 
     // On the order path.
+
+    /// Whether only some requests are timed. [`Latency::sent`] then ignores `parsed`, and reads the clock itself.
+    #[inline]
+    pub fn is_peak(&self) -> bool {
+        self.is_peak.load(Ordering::Relaxed)
+    }
 
     /// Converts an instant to nanoseconds since the start.
     #[inline]
@@ -197,8 +207,13 @@ impl Latency {
         self.zero?;
         let parsed = self.at(parsed);
         let mut samples = lock(&self.samples);
+        let was_peak = samples.rate.is_peak;
         let is_timed = samples.rate.count(parsed);
+        if samples.rate.is_peak != was_peak {
+            self.is_peak.store(!was_peak, Ordering::Relaxed);
+        }
         let sent = if is_timed { self.now() } else { parsed };
+        let parsed = if was_peak { sent } else { parsed };
         if samples.sent.len() < SAMPLES_MAX {
             samples.sent.push((sent, account));
         } else {

@@ -124,7 +124,9 @@ impl OrderCore {
         drop(ids);
         let (kind, envelope) = (command.kind(), command.envelope_mut());
         (envelope.session, envelope.request) = numbers.unwrap_or(id);
-        let since = *self.last_sent.insert(Instant::now());
+        // During a peak the clock is read only for the requests that are timed.
+        let known = received_at.filter(|_| self.state.shared.latency.is_peak());
+        let since = *self.last_sent.insert(known.unwrap_or_else(Instant::now));
         if let Err(why) = self.push(command, is_too_many) {
             self.state.shared.limits().release_orders(id);
             self.state.shared.request_ids.lock().put_back(id);

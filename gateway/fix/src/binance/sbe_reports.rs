@@ -26,7 +26,7 @@ pub(super) fn acknowledgment(out: &mut Vec<u8>, report: &Execution<'_>, symbol: 
     writer.i64(order.id.0 as i64).optional_i64(list(order)).i64(time(report.stamp));
     writer.u8(exec_type(report.kind)).u8(ord_status(order.status));
     writer.optional_u8(None).optional_i32(None);
-    writer.text8(report.client_order_id.as_str()).text8(symbol).text16("");
+    writer.inline_text8(report.client_order_id).text8(symbol).text16("");
 }
 
 /// Appends a frame for [`frame::finish`] to complete.
@@ -55,7 +55,7 @@ pub(super) fn execution_report(out: &mut Vec<u8>, report: &Execution<'_>, symbol
     writer.optional_i64(None);
     writer.u8(report.prevention.and_then(|it| effective_mode(it, order)).map_or(NO_CHAR, stp_mode));
     fee(writer, report.fill);
-    writer.text8(report.client_order_id.as_str()).text8(report.original_client_order_id.as_str());
+    writer.inline_text8(report.client_order_id).inline_text8(report.original_client_order_id);
     writer.text8(symbol).text8("").text8(report.prevention.map_or("", |_| symbol)).text16("");
 }
 
@@ -118,7 +118,7 @@ fn fee(writer: &mut Writer<'_>, fill: Option<&FillFacts>) {
     if let Some(FillFacts { fill, commission_asset }) = fill {
         let scale = Scale::fitting(fill.commission.0);
         writer.i8(scale.exponent).i64(scale.mantissa(fill.commission.0)).u8(EXCHANGE_FEES);
-        writer.text8(commission_asset.as_str());
+        writer.inline_text8(commission_asset);
     }
 }
 
