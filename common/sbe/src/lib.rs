@@ -27,4 +27,4 @@ pub use error::{Error, FieldError};
 pub use fixed::{FixedField, take_text8};
 pub use schema::{Block, Choices, FIX, Field, Kind, SPOT, STREAMS, Schema, SchemaId};
 pub use value::{Decimal, Entry, Header, Message, Value};
-pub use write::{EXPONENT, Scale, Writer};
+pub use write::{BlockWriter, EXPONENT, Scale, Writer};

@@ -43,11 +43,18 @@ impl Scale {
 #[derive(Debug)]
 pub struct Writer<'a>(pub &'a mut Vec<u8>);
 
+/// Writes the fixed-size fields of a message. See [`Writer::block`].
+#[derive(Debug)]
+pub struct BlockWriter<'a> {
+    bytes: &'a mut [u8],
+    length: usize,
+}
+
 macro_rules! integers {
     ($($name:ident, $optional:ident: $null:expr;)*) => {$(
         #[inline]
         pub fn $name(&mut self, value: $name) -> &mut Self {
-            self.0.extend_from_slice(&value.to_le_bytes());
+            self.append(&value.to_le_bytes());
             self
         }
 
@@ -58,27 +65,64 @@ macro_rules! integers {
     )*};
 }
 
+/// The methods of both writers for fields of a fixed size.
+macro_rules! fixed_size_fields {
+    () => {
+        integers! {
+            u8, optional_u8: u8::MAX;
+            u16, optional_u16: u16::MAX;
+            u32, optional_u32: u32::MAX;
+            u64, optional_u64: u64::MAX;
+            i8, optional_i8: i8::MIN;
+            i16, optional_i16: i16::MIN;
+            i32, optional_i32: i32::MIN;
+            i64, optional_i64: i64::MIN;
+        }
+
+        #[inline]
+        pub fn flag(&mut self, value: bool) -> &mut Self {
+            self.u8(value.into())
+        }
+    };
+}
+
+impl BlockWriter<'_> {
+    fixed_size_fields!();
+
+    #[inline(always)]
+    fn append(&mut self, field: &[u8]) {
+        let end = self.length + field.len();
+        self.bytes[self.length..end].copy_from_slice(field);
+        self.length = end;
+    }
+}
+
 impl Writer<'_> {
-    integers! {
-        u8, optional_u8: u8::MAX;
-        u16, optional_u16: u16::MAX;
-        u32, optional_u32: u32::MAX;
-        u64, optional_u64: u64::MAX;
-        i8, optional_i8: i8::MIN;
-        i16, optional_i16: i16::MIN;
-        i32, optional_i32: i32::MIN;
-        i64, optional_i64: i64::MIN;
+    fixed_size_fields!();
+
+    #[inline(always)]
+    fn append(&mut self, field: &[u8]) {
+        self.0.extend_from_slice(field);
+    }
+
+    /// Appends fields that take exactly `N` bytes. This is faster than appending them one by one: the buffer's
+    /// capacity is checked once, and each field has a constant offset.
+    #[inline(always)]
+    pub fn block<const N: usize>(&mut self, write: impl FnOnce(&mut BlockWriter<'_>)) -> &mut Self {
+        let start = self.0.len();
+        self.0.extend_from_slice(&[0; N]);
+        let mut block = BlockWriter { bytes: &mut self.0[start..start + N], length: 0 };
+        write(&mut block);
+        debug_assert_eq!(block.length, N, "the fields must fill their block");
+        self
     }
 
     /// The eight bytes that begin every message header.
     #[inline]
     pub fn header(&mut self, schema: SchemaId, template: u16, block_length: u16) -> &mut Self {
-        self.u16(block_length).u16(template).u16(schema.id).u16(schema.version)
-    }
-
-    #[inline]
-    pub fn flag(&mut self, value: bool) -> &mut Self {
-        self.u8(value.into())
+        self.block::<8>(|block| {
+            block.u16(block_length).u16(template).u16(schema.id).u16(schema.version);
+        })
     }
 
     /// The header of a group with a 32-bit count.

@@ -14,7 +14,7 @@ use protocol::{
     notional,
 };
 use sbe::template::spot;
-use sbe::{EXPONENT, Scale, SchemaId, Writer};
+use sbe::{BlockWriter, EXPONENT, Scale, SchemaId, Writer};
 
 use crate::executions::{self, Execution, ResponseKind};
 use binance_api::binary::NON_REPRESENTABLE;
@@ -105,17 +105,24 @@ pub(crate) fn amended(
 ) {
     let prices = Scale::fitting(order.executed_quote.0);
     writer.header(SchemaId::SPOT, spot::AMEND_KEEP_PRIORITY, 153);
-    exponents(writer.i64(time(order.updated)).i64(event.execution.0 as i64), prices);
-    writer.i64(order.id.0 as i64).optional_i64(self::list(order));
-    writer.i64(prices.mantissa(order.price.0)).i64(order.quantity.0 as i64);
-    writer.i64(order.executed.0 as i64).i64(order.prevented.0 as i64);
-    status_and_trigger(writer.i64(prices.mantissa(order.executed_quote.0)), order, prices);
-    writer
-        .optional_i64(nonzero(order.terms.iceberg.0 as i64))
-        .optional_i64(order.working.map(time));
-    labels(writer, order);
-    peg(writer.flag(false), order, prices);
-    writer.optional_i64(NO_QUOTE_LIMIT).group16(10, list.is_some().into());
+    writer.block::<153>(|block| {
+        block
+            .i64(time(order.updated))
+            .i64(event.execution.0 as i64)
+            .i8(prices.exponent)
+            .i8(EXPONENT);
+        block.i64(order.id.0 as i64).optional_i64(self::list(order));
+        block.i64(prices.mantissa(order.price.0)).i64(order.quantity.0 as i64);
+        block.i64(order.executed.0 as i64).i64(order.prevented.0 as i64);
+        status_and_trigger(block.i64(prices.mantissa(order.executed_quote.0)), order, prices);
+        block
+            .optional_i64(nonzero(order.terms.iceberg.0 as i64))
+            .optional_i64(order.working.map(time));
+        labels(block, order);
+        peg(block.flag(false), order, prices);
+        block.optional_i64(NO_QUOTE_LIMIT);
+    });
+    writer.group16(10, list.is_some().into());
     if let Some(list) = list {
         writer.i64(list.id.0 as i64).u8(contingency(list)).u8(list_status(list));
         legs(writer, symbol, list).text8(list.client_order_id.as_str()).text8(symbol);
@@ -134,14 +141,16 @@ fn placed_order(
     prices: Scale,
 ) {
     let order = it.order;
-    identity(writer, order);
+    writer.block::<24>(|block| identity(block, order));
     if kind != ResponseKind::Ack {
-        order_state(writer, order, prices);
-        writer.optional_i64(order.working.map(time));
-        labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
-        writer.optional_i64(it.prevented.iter().find_map(|it| nonzero(it.trade_group.into())));
-        prevented_and_peg(writer, order, prices);
-        writer.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
+        writer.block::<136>(|block| {
+            order_state(block, order, prices);
+            block.optional_i64(order.working.map(time));
+            labels(block.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
+            block.optional_i64(it.prevented.iter().find_map(|it| nonzero(it.trade_group.into())));
+            prevented_and_peg(block, order, prices);
+            block.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
+        });
     }
     if kind == ResponseKind::Full {
         fills_and_prevented_matches(writer, symbol, it, prices);
@@ -178,11 +187,13 @@ fn canceled_order(
     (order, id): &Canceled<'_>,
     prices: Scale,
 ) {
-    identity(writer, order);
-    order_state(writer, order, prices);
-    labels(writer.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
-    prevented_and_peg(writer, order, prices);
-    writer.optional_i64(NO_QUOTE_LIMIT);
+    writer.block::<143>(|block| {
+        identity(block, order);
+        order_state(block, order, prices);
+        labels(block.optional_i64(nonzero(order.terms.iceberg.0 as i64)), order);
+        prevented_and_peg(block, order, prices);
+        block.optional_i64(NO_QUOTE_LIMIT);
+    });
     writer.text8(symbol).inline_text8(&order.client_order_id).inline_text8(id);
 }
 
@@ -215,38 +226,44 @@ const fn list_status(list: &OrderList) -> u8 {
 }
 
 /// `orderId`, `orderListId` and `transactTime`.
-fn identity(writer: &mut Writer<'_>, order: &Order) {
-    writer.i64(order.id.0 as i64).optional_i64(list(order)).i64(time(order.updated));
+#[inline(always)]
+fn identity(block: &mut BlockWriter<'_>, order: &Order) {
+    block.i64(order.id.0 as i64).optional_i64(list(order)).i64(time(order.updated));
 }
 
 /// The fields from `price` to `trailingTime`.
-fn order_state(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
-    writer.i64(prices.mantissa(order.price.0)).i64(order.shown_quantity().0 as i64);
-    writer.i64(order.executed.0 as i64).i64(prices.mantissa(order.executed_quote.0));
-    status_and_trigger(writer, order, prices);
+#[inline(always)]
+fn order_state(block: &mut BlockWriter<'_>, order: &Order, prices: Scale) {
+    block.i64(prices.mantissa(order.price.0)).i64(order.shown_quantity().0 as i64);
+    block.i64(order.executed.0 as i64).i64(prices.mantissa(order.executed_quote.0));
+    status_and_trigger(block, order, prices);
 }
 
 /// The fields from `status` to `trailingTime`.
-fn status_and_trigger(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
-    writer.u8(status(order)).u8(time_in_force(order)).u8(kind(order)).u8(side(order));
-    writer.optional_i64(order.kind.is_contingent().then(|| prices.mantissa(order.stop_price.0)));
-    writer.optional_i64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
-    writer.optional_i64(trailing_time(order));
+#[inline(always)]
+fn status_and_trigger(block: &mut BlockWriter<'_>, order: &Order, prices: Scale) {
+    block.u8(status(order)).u8(time_in_force(order)).u8(kind(order)).u8(side(order));
+    block.optional_i64(order.kind.is_contingent().then(|| prices.mantissa(order.stop_price.0)));
+    block.optional_i64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
+    block.optional_i64(trailing_time(order));
 }
 
 /// The fields from `strategyId` to `selfTradePreventionMode`.
-fn labels(writer: &mut Writer<'_>, order: &Order) {
-    writer.optional_i64(nonzero(order.strategy_id)).optional_i32(strategy_type(order));
-    writer.u8(PRINCIPAL).u8(EXCHANGE).u8(stp_mode(order.stp_mode));
+#[inline(always)]
+fn labels(block: &mut BlockWriter<'_>, order: &Order) {
+    block.optional_i64(nonzero(order.strategy_id)).optional_i32(strategy_type(order));
+    block.u8(PRINCIPAL).u8(EXCHANGE).u8(stp_mode(order.stp_mode));
 }
 
 /// The fields from `preventedQuantity` to `peggedPrice`.
-fn prevented_and_peg(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
-    writer.i64(order.prevented.0 as i64).flag(false).i64(prices.mantissa(order.quote_quantity.0));
-    peg(writer, order, prices);
+#[inline(always)]
+fn prevented_and_peg(block: &mut BlockWriter<'_>, order: &Order, prices: Scale) {
+    block.i64(order.prevented.0 as i64).flag(false).i64(prices.mantissa(order.quote_quantity.0));
+    peg(block, order, prices);
 }
 
-fn peg(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
+#[inline(always)]
+fn peg(block: &mut BlockWriter<'_>, order: &Order, prices: Scale) {
     let kind = match order.terms.peg {
         PegPrice::None => None,
         PegPrice::Primary => Some(1),
@@ -254,8 +271,8 @@ fn peg(writer: &mut Writer<'_>, order: &Order, prices: Scale) {
     };
     let level = Some(order.terms.peg_level).filter(|level| kind.is_some() && *level > 0);
     let is_resolved = kind.is_some() && !order.pegged_price.is_zero();
-    writer.optional_u8(kind).optional_u8(level.map(|_| PRICE_LEVEL)).optional_u8(level);
-    writer.optional_i64(is_resolved.then(|| prices.mantissa(order.pegged_price.0)));
+    block.optional_u8(kind).optional_u8(level.map(|_| PRICE_LEVEL)).optional_u8(level);
+    block.optional_i64(is_resolved.then(|| prices.mantissa(order.pegged_price.0)));
 }
 
 /// Writes an `ExecutionReportEvent`.
@@ -275,39 +292,44 @@ pub(crate) fn execution(
     let commissions = Scale::fitting(commission);
 
     writer.header(SchemaId::SPOT, spot::EXECUTION_REPORT, 291);
-    writer.i64(time(report.stamp)).i64(time(report.stamp));
-    writer.i8(prices.exponent).i8(EXPONENT).i8(commissions.exponent);
-    writer.i64(time(order.created)).optional_i64(order.working.map(time));
-    writer.i64(id_or_none(order.id.0)).optional_i64(list(order));
-    writer.i64(order.shown_quantity().0 as i64).i64(prices.mantissa(order.price.0));
-    writer.i64(prices.mantissa(order.quote_quantity.0)).i64(order.terms.iceberg.0 as i64);
-    writer.i64(prices.mantissa(order.stop_price.0));
-    writer.u8(kind(order)).u8(side(order)).u8(time_in_force(order));
-    writer.u8(execution_type(report.kind)).u8(status(order));
-    writer.optional_i64(fill.map(|it| it.trade.0 as i64)).i64(id_or_none(report.execution.0));
-    writer.i64(order.executed.0 as i64).i64(prices.mantissa(order.executed_quote.0));
-    writer.i64(fill.map_or(0, |it| it.quantity.0 as i64));
-    writer.i64(fill.map_or(0, |it| prices.mantissa(it.price.0)));
-    writer.i64(prices.mantissa(last_quote)).i64(commissions.mantissa(commission));
-    writer.flag(report.is_on_book()).flag(fill.is_some_and(|it| it.is_maker)).flag(fill.is_some());
-    writer.u8(AUTO_MATCH).u8(stp_mode(order.stp_mode)).u8(PRINCIPAL).u8(EXCHANGE).flag(false);
-    writer.optional_i64(None);
-    writer.optional_u64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
-    writer.optional_i64(trailing_time(order));
+    writer.block::<291>(|block| {
+        block.i64(time(report.stamp)).i64(time(report.stamp));
+        block.i8(prices.exponent).i8(EXPONENT).i8(commissions.exponent);
+        block.i64(time(order.created)).optional_i64(order.working.map(time));
+        block.i64(id_or_none(order.id.0)).optional_i64(list(order));
+        block.i64(order.shown_quantity().0 as i64).i64(prices.mantissa(order.price.0));
+        block.i64(prices.mantissa(order.quote_quantity.0)).i64(order.terms.iceberg.0 as i64);
+        block.i64(prices.mantissa(order.stop_price.0));
+        block.u8(kind(order)).u8(side(order)).u8(time_in_force(order));
+        block.u8(execution_type(report.kind)).u8(status(order));
+        block.optional_i64(fill.map(|it| it.trade.0 as i64)).i64(id_or_none(report.execution.0));
+        block.i64(order.executed.0 as i64).i64(prices.mantissa(order.executed_quote.0));
+        block.i64(fill.map_or(0, |it| it.quantity.0 as i64));
+        block.i64(fill.map_or(0, |it| prices.mantissa(it.price.0)));
+        block.i64(prices.mantissa(last_quote)).i64(commissions.mantissa(commission));
+        block
+            .flag(report.is_on_book())
+            .flag(fill.is_some_and(|it| it.is_maker))
+            .flag(fill.is_some());
+        block.u8(AUTO_MATCH).u8(stp_mode(order.stp_mode)).u8(PRINCIPAL).u8(EXCHANGE).flag(false);
+        block.optional_i64(None);
+        block.optional_u64(order.is_trailing().then_some(order.terms.trailing_delta.into()));
+        block.optional_i64(trailing_time(order));
 
-    let last_prevented = prevented.map(|(_, (quantity, _))| quantity.0 as i64);
-    writer.optional_i64(report.prevention.map(executions::group_of));
-    writer.i64(order.prevented.0 as i64).optional_i64(last_prevented);
-    writer.optional_i64(report.prevention.map(|it| it.prevented_match.0 as i64));
-    writer.optional_i64(last_prevented);
-    writer.optional_i64(report.prevention.map(|it| prices.mantissa(it.price.0)));
-    writer.optional_i64(prevented_quote.map(|it| prices.mantissa(it)));
-    writer.optional_i32(strategy_type(order)).optional_i64(nonzero(order.strategy_id));
-    writer.optional_i64(prevented.map(|(_, (_, counter))| counter.0 as i64));
-    peg(writer.u16(subscription as u16), order, prices);
-    writer.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
+        let last_prevented = prevented.map(|(_, (quantity, _))| quantity.0 as i64);
+        block.optional_i64(report.prevention.map(executions::group_of));
+        block.i64(order.prevented.0 as i64).optional_i64(last_prevented);
+        block.optional_i64(report.prevention.map(|it| it.prevented_match.0 as i64));
+        block.optional_i64(last_prevented);
+        block.optional_i64(report.prevention.map(|it| prices.mantissa(it.price.0)));
+        block.optional_i64(prevented_quote.map(|it| prices.mantissa(it)));
+        block.optional_i32(strategy_type(order)).optional_i64(nonzero(order.strategy_id));
+        block.optional_i64(prevented.map(|(_, (_, counter))| counter.0 as i64));
+        peg(block.u16(subscription as u16), order, prices);
+        block.optional_u8(expiry_reason(order)).optional_i64(NO_QUOTE_LIMIT);
 
-    writer.optional_u8(report.prevention.and_then(|it| effective_mode(it, order)));
+        block.optional_u8(report.prevention.and_then(|it| effective_mode(it, order)));
+    });
     writer.inline_text8(symbol).inline_text8(report.client_order_id);
     writer.inline_text8(report.original_client_order_id);
     writer.inline_text8(report.fill.map_or(&AssetName::EMPTY, |fill| &fill.commission_asset));
@@ -325,9 +347,12 @@ pub(crate) fn account_position(
     writer.header(SchemaId::SPOT, spot::ACCOUNT_POSITION, 18).i64(time(stamp)).i64(time(updated));
     writer.u16(subscription as u16).group32(17, balances.len());
     for BalanceFacts { asset, balance } in balances {
-        let (free, locked) = (balance.free.0, balance.locked.0);
+        let free = balance.free.0;
+        let locked = balance.locked.0;
         let scale = Scale::fitting(free.abs().max(locked.abs()));
-        writer.i8(scale.exponent).i64(scale.mantissa(free)).i64(scale.mantissa(locked));
+        writer.block::<17>(|block| {
+            block.i8(scale.exponent).i64(scale.mantissa(free)).i64(scale.mantissa(locked));
+        });
         writer.inline_text8(&asset);
     }
 }
