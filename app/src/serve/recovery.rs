@@ -71,7 +71,7 @@ impl Startup<'_> {
         };
         let (mut node, recovered) = signals_of_recovery
             .recover(|| Node::open_with_early_readers(&options, links, clock, on_events))?;
-        if !views_folder.is_some_and(|result| result.is_ok()) {
+        if !matches!(views_folder, Some(Ok(_))) {
             views::prepare_folder(self.data())?;
         }
         for warning in &recovered.warnings {

@@ -153,7 +153,8 @@ fn files_without_a_snapshot_go_with_their_last_row() {
 
 #[test]
 fn a_lost_file_takes_its_rows_and_older_ones_and_the_list_goes_on() {
-    let damages: [(&str, fn(&Path)); 4] = [
+    type Damage = fn(&Path);
+    let damages: [(&str, Damage); 4] = [
         ("is missing", |path| fs::remove_file(path).unwrap()),
         ("is cut short", |path| fs::write(path, &fs::read(path).unwrap()[..100]).unwrap()),
         ("is damaged", |path| flip(path, 200)),

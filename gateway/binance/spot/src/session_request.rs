@@ -164,7 +164,6 @@ pub struct TypedRequest<'a> {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[expect(clippy::large_enum_variant, reason = "it is only passed on, never stored")]
 pub enum TypedFields {
     NewOrder(NewOrderFields),
     Cancel(CancelFields),
