@@ -117,6 +117,15 @@ impl<const N: usize> Text<N> {
         Ok(Text { bytes, length: text.len() as u8 })
     }
 
+    /// Returns `None` if a byte is not ASCII. This check is faster than one for UTF-8.
+    #[inline]
+    pub fn from_ascii<const LENGTH: usize>(text: &[u8; LENGTH]) -> Option<Text<N>> {
+        const { assert!(LENGTH <= N && N <= u8::MAX as usize) };
+        let mut bytes = [0; N];
+        bytes.get_mut(..LENGTH)?.copy_from_slice(text);
+        text.is_ascii().then_some(Text { bytes, length: LENGTH as u8 })
+    }
+
     pub fn as_bytes(&self) -> &[u8] {
         self.bytes.get(..usize::from(self.length)).unwrap_or(&[])
     }

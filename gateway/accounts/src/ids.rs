@@ -45,8 +45,7 @@ pub fn id_from(first: u64, second: u64) -> ClientOrderId {
             }
         }
     }
-    let text = std::str::from_utf8(&text).unwrap_or_default();
-    ClientOrderId::new(text).unwrap_or(ClientOrderId::EMPTY)
+    ClientOrderId::from_ascii(&text).unwrap_or(ClientOrderId::EMPTY)
 }
 
 /// The finaliser of SplitMix64.

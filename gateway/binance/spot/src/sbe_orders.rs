@@ -39,7 +39,12 @@ pub(crate) struct Placed<'a> {
 pub(crate) type Canceled<'a> = (&'a Order, ClientOrderId);
 
 /// Writes the response to a new order.
-pub(crate) fn placed(writer: &mut Writer<'_>, symbol: &str, it: &Placed<'_>, kind: ResponseKind) {
+pub(crate) fn placed(
+    writer: &mut Writer<'_>,
+    symbol: &Symbol,
+    it: &Placed<'_>,
+    kind: ResponseKind,
+) {
     let prices = Scale::fitting(it.order.executed_quote.0);
     match kind {
         ResponseKind::Ack => writer.header(SchemaId::SPOT, spot::NEW_ORDER_ACK, 24),
@@ -56,7 +61,7 @@ pub(crate) fn placed(writer: &mut Writer<'_>, symbol: &str, it: &Placed<'_>, kin
 /// Writes the response to a new order list.
 pub(crate) fn placed_list(
     writer: &mut Writer<'_>,
-    (symbol, list): (&str, &OrderList),
+    (symbol, list): (&Symbol, &OrderList),
     orders: &[Placed<'_>],
     kind: ResponseKind,
 ) {
@@ -73,11 +78,11 @@ pub(crate) fn placed_list(
     }
     legs(writer, symbol, list).group16(entry_length, orders.len() as u16);
     orders.iter().for_each(|it| placed_order(writer, symbol, it, kind, prices));
-    writer.text8(list.client_order_id.as_str()).text8(symbol);
+    writer.text8(list.client_order_id.as_str()).inline_text8(symbol);
 }
 
 /// Writes the response to the cancel of an order.
-pub(crate) fn canceled(writer: &mut Writer<'_>, symbol: &str, it: &Canceled<'_>) {
+pub(crate) fn canceled(writer: &mut Writer<'_>, symbol: &Symbol, it: &Canceled<'_>) {
     let prices = Scale::fitting(it.0.executed_quote.0);
     exponents(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER, 145), prices);
     canceled_order(writer, symbol, it, prices);
@@ -86,20 +91,20 @@ pub(crate) fn canceled(writer: &mut Writer<'_>, symbol: &str, it: &Canceled<'_>)
 /// Writes the response to the cancel of an order list.
 pub(crate) fn canceled_list(
     writer: &mut Writer<'_>,
-    (symbol, list): (&str, &OrderList),
+    (symbol, list): (&Symbol, &OrderList),
     orders: &[Canceled<'_>],
 ) {
     let prices = Scale::fitting(orders.iter().map(|it| it.0.executed_quote.0).max().unwrap_or(0));
     list_state(writer.header(SchemaId::SPOT, spot::CANCEL_ORDER_LIST, 21), list);
     legs(exponents(writer, prices), symbol, list).group16(143, orders.len() as u16);
     orders.iter().for_each(|it| canceled_order(writer, symbol, it, prices));
-    writer.text8(list.client_order_id.as_str()).text8(symbol);
+    writer.text8(list.client_order_id.as_str()).inline_text8(symbol);
 }
 
 /// Writes the response to an amend.
 pub(crate) fn amended(
     writer: &mut Writer<'_>,
-    (symbol, list): (&str, Option<&OrderList>),
+    (symbol, list): (&Symbol, Option<&OrderList>),
     order: &Order,
     event: &OrderAmended,
 ) {
@@ -125,17 +130,17 @@ pub(crate) fn amended(
     writer.group16(10, list.is_some().into());
     if let Some(list) = list {
         writer.i64(list.id.0 as i64).u8(contingency(list)).u8(list_status(list));
-        legs(writer, symbol, list).text8(list.client_order_id.as_str()).text8(symbol);
+        legs(writer, symbol, list).text8(list.client_order_id.as_str()).inline_text8(symbol);
     }
     // As in JSON, there are no related orders.
-    writer.group16(135, 0).text8(symbol);
+    writer.group16(135, 0).inline_text8(symbol);
     writer.text8(event.client_order_id_before.as_str()).inline_text8(&order.client_order_id);
 }
 
 /// The fields of a new order, from `orderId` on.
 fn placed_order(
     writer: &mut Writer<'_>,
-    symbol: &str,
+    symbol: &Symbol,
     it: &Placed<'_>,
     kind: ResponseKind,
     prices: Scale,
@@ -155,12 +160,12 @@ fn placed_order(
     if kind == ResponseKind::Full {
         fills_and_prevented_matches(writer, symbol, it, prices);
     }
-    writer.text8(symbol).inline_text8(&order.client_order_id);
+    writer.inline_text8(symbol).inline_text8(&order.client_order_id);
 }
 
 fn fills_and_prevented_matches(
     writer: &mut Writer<'_>,
-    symbol: &str,
+    symbol: &Symbol,
     placed: &Placed<'_>,
     prices: Scale,
 ) {
@@ -176,14 +181,14 @@ fn fills_and_prevented_matches(
         writer.i64(it.prevented_match.0 as i64).i64(it.maker_order.0 as i64);
         writer.i64(prices.mantissa(it.price.0)).optional_i64(nonzero(it.taker_prevented.0 as i64));
         writer.optional_i64(nonzero(it.maker_prevented.0 as i64));
-        writer.optional_u8(effective_mode(it, placed.order)).text8(symbol);
+        writer.optional_u8(effective_mode(it, placed.order)).inline_text8(symbol);
     }
 }
 
 /// The fields of a canceled order, from `orderId` on.
 fn canceled_order(
     writer: &mut Writer<'_>,
-    symbol: &str,
+    symbol: &Symbol,
     (order, id): &Canceled<'_>,
     prices: Scale,
 ) {
@@ -194,7 +199,7 @@ fn canceled_order(
         prevented_and_peg(block, order, prices);
         block.optional_i64(NO_QUOTE_LIMIT);
     });
-    writer.text8(symbol).inline_text8(&order.client_order_id).inline_text8(id);
+    writer.inline_text8(symbol).inline_text8(&order.client_order_id).inline_text8(id);
 }
 
 fn exponents<'a, 'b>(writer: &'a mut Writer<'b>, prices: Scale) -> &'a mut Writer<'b> {
@@ -208,10 +213,14 @@ fn list_state(writer: &mut Writer<'_>, list: &OrderList) {
 }
 
 /// The group `orders` of a list.
-fn legs<'a, 'b>(writer: &'a mut Writer<'b>, symbol: &str, list: &OrderList) -> &'a mut Writer<'b> {
+fn legs<'a, 'b>(
+    writer: &'a mut Writer<'b>,
+    symbol: &Symbol,
+    list: &OrderList,
+) -> &'a mut Writer<'b> {
     writer.group16(8, list.legs().count() as u16);
     for leg in list.legs() {
-        writer.i64(leg.order.0 as i64).text8(symbol).text8(leg.client_order_id.as_str());
+        writer.i64(leg.order.0 as i64).inline_text8(symbol).text8(leg.client_order_id.as_str());
     }
     writer
 }

@@ -32,7 +32,12 @@ pub(crate) fn sbe_result(from: &ResponseBuilder<'_>, expect: &Expect) -> Option<
             let list = from.accepted_list()?;
             let placed = from.accepted().filter_map(|id| from.accounts.order(id));
             let placed: Vec<_> = placed.map(|order| from.with_matches(order, response)).collect();
-            orders::placed_list(writer, (from.symbol(list.instrument), list), &placed, response);
+            orders::placed_list(
+                writer,
+                (from.inline_symbol(list.instrument), list),
+                &placed,
+                response,
+            );
         }
         Expect::Cancel => from.write_canceled(writer, from.cancels().next()?),
         Expect::CancelAll => {
@@ -51,7 +56,7 @@ pub(crate) fn sbe_result(from: &ResponseBuilder<'_>, expect: &Expect) -> Option<
         Expect::Amend => {
             let (event, order) = from.amendment()?;
             let list = from.accounts.list_of(order);
-            orders::amended(writer, (from.symbol(order.instrument), list), order, event);
+            orders::amended(writer, (from.inline_symbol(order.instrument), list), order, event);
         }
         Expect::Test { .. } | Expect::CancelInstead { .. } | Expect::BnbBurn { .. } => return None,
     }
@@ -66,7 +71,7 @@ impl ResponseBuilder<'_> {
 
     fn write_placed(&self, writer: &mut Writer<'_>, order: &Order, response: ResponseKind) {
         let placed = self.with_matches(order, response);
-        orders::placed(writer, self.symbol(order.instrument), &placed, response);
+        orders::placed(writer, self.inline_symbol(order.instrument), &placed, response);
     }
 
     fn write_canceled(
@@ -74,7 +79,7 @@ impl ResponseBuilder<'_> {
         writer: &mut Writer<'_>,
         (closed, order, list): (&OrderClosed, &Order, Option<&OrderList>),
     ) {
-        let symbol = self.symbol(order.instrument);
+        let symbol = self.inline_symbol(order.instrument);
         let Some(list) = list else {
             return orders::canceled(writer, symbol, &(order, cancel_id(closed, self.sequence)));
         };

@@ -42,10 +42,10 @@ fn a_direct_order_response_equals_its_translated_json() {
         };
         check_direct(&translated(spot::NEW_ORDER_ACK, &placed), |writer| {
             let placed = Placed { order: &order, fills, prevented: Vec::new() };
-            super::placed(writer, symbol.as_str(), &placed, kind);
+            super::placed(writer, &symbol, &placed, kind);
         });
         check_direct(&translated(spot::CANCEL_ORDER, &canceled), |writer| {
-            super::canceled(writer, symbol.as_str(), &(&order, id));
+            super::canceled(writer, &symbol, &(&order, id));
         });
     }
 }
