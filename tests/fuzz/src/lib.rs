@@ -58,6 +58,7 @@ targets! {
     feed_log: feed_log::TARGET, 20_000;
     market: market::TARGET, 1_000;
     accounts: accounts::TARGET, 300;
+    history_files: history_files::TARGET, 1_000;
     itch_packets: itch_feed::PACKETS, 3_000;
     itch_snapshot: itch_feed::SNAPSHOT, 3_000;
     itch_saved: itch_feed::SAVED, 500;

@@ -13,6 +13,7 @@ pub mod fix_binance;
 pub mod fix_codec;
 pub mod fix_standard;
 pub mod frame;
+pub mod history_files;
 pub mod itch_feed;
 pub mod market;
 pub mod peer_handshake;
