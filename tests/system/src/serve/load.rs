@@ -1,4 +1,4 @@
-//! `outcry load --via fix` as a process, against a demo.
+//! `outcry load` over FIX and in SBE, as a process against a demo.
 
 use std::fs;
 use std::path::Path;
@@ -21,14 +21,17 @@ fn count(report: &str, word: &str) -> u64 {
 }
 
 #[test]
-fn both_fix_dialects_place_cancel_and_trade() {
+fn fix_and_sbe_clients_place_cancel_and_trade() {
     let folder = tempfile::tempdir().unwrap();
     let _demo = Setting::demo(folder.path()).set("demo.extras", "tls,fix").start();
-    let common =
-        "--env data/demo.env --via fix --rate 200 --seconds 3600 --warm-up 0 --connections 2";
-    for (file, dialect) in [("standard", "hmac"), ("binance", "ed25519 --tls")] {
-        let mut load =
-            load(folder.path(), &format!("{common} --recorder {file} --key-type {dialect}"));
+    let common = "--env data/demo.env --rate 200 --seconds 3600 --warm-up 0 --connections 2";
+    for (file, via) in [
+        ("standard", "fix --key-type hmac"),
+        ("binance", "fix --key-type ed25519 --tls"),
+        ("sbe", "sbe"),
+        ("fix-sbe", "fix-sbe"),
+    ] {
+        let mut load = load(folder.path(), &format!("{common} --recorder {file} --via {via}"));
         let responses = || fs::read_to_string(folder.path().join(file)).unwrap_or_default();
         until("200 responses include a cancel and a trade", || {
             assert_eq!(load.ended(), None);

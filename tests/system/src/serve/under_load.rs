@@ -161,3 +161,28 @@ fn a_client_that_reads_late_misses_nothing() {
         assert_eq!(executions, ["NEW", "EXPIRED"], "order {id}");
     }
 }
+
+#[test]
+fn one_connection_may_use_the_whole_limit_of_pending_requests() {
+    const PENDING_MAX: usize = 40;
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::demo(folder.path()).with(&["--no-bots"]).set("threads.orders", "4");
+    let server = setting.set("server.pending_max", &PENDING_MAX.to_string()).start();
+    let mut socket = session(&server, "A", "");
+    let timing = json!({ "timeInForce": "IOC", "timestamp": now_ms(), "recvWindow": 60_000 });
+    let order = limit("BUY", "1", "100", &timing);
+    // In one write, so that all are pending at once. Each is a text frame with a mask of zeros.
+    let mut frames = Vec::new();
+    for id in 0..PENDING_MAX {
+        let request = json!({ "id": id, "method": "order.place", "params": order }).to_string();
+        frames.extend([0x81, 0xfe]);
+        frames.extend((request.len() as u16).to_be_bytes());
+        frames.extend([0; 4]);
+        frames.extend(request.bytes());
+    }
+    socket.send_raw(&frames);
+    for _ in 0..PENDING_MAX {
+        let response = socket.find(|message| message["id"].is_number());
+        assert_eq!(response["status"], 200, "{response}");
+    }
+}
