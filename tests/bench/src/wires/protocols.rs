@@ -20,9 +20,7 @@
 //! wrapper. The messages come in bursts, so one write carries many. In a quiet market each message needs a system
 //! call, which costs the same in both encodings.
 //!
-//! A FIX SBE request is converted to tag-value fields, so that both encodings share one session and one set of
-//! checks. A stream message is encoded once for all subscribers, so most of its cost does not depend on the
-//! encoding.
+//! A stream message is encoded once for all subscribers, so most of its cost does not depend on the encoding.
 
 use std::thread;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! The `[history]` settings: how much history the gateway keeps in memory.
+//! The `[history]` settings: how much history the gateway keeps.
 
 use crate::local::setting::Field::{Custom, U64, Usize};
 use crate::local::setting::Value::Number;
