@@ -26,8 +26,8 @@ use crate::{Result, machine};
 const MINUTE: Duration = Duration::from_secs(60);
 const PEAK_INTERVAL: Duration = Duration::from_secs(600);
 const PEAK_LENGTH: Duration = Duration::from_secs(30);
-/// A peak begins with the last minute of its ten, so that a backlog has half a minute to drain.
-const FIRST_PEAK: Duration = Duration::from_secs(540);
+/// A peak begins with the ninth minute of its ten, so that a backlog has 90 s to drain before a run ends.
+const FIRST_PEAK: Duration = Duration::from_secs(480);
 const CONNECTIONS: usize = 8;
 const HEAP_SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 /// The threads that have a column of their own.
@@ -66,7 +66,7 @@ pub fn run(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> Result<()> {
     let &Arguments { minutes, rate, peak_rate, symbols, retention_bytes, .. } = arguments;
     print(&machine::describe());
     print(&format!(
-        "{minutes} minutes on {symbols} symbols: {} orders/s, and {} for {} s in every tenth minute; \
+        "{minutes} minutes on {symbols} symbols: {} orders/s, and {} for {} s every ten minutes; \
          {CONNECTIONS} batching connections in JSON; retention of {} MiB",
         grouped(rate),
         grouped(peak_rate),
