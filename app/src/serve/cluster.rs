@@ -17,9 +17,8 @@ use protocol::{Bytes, Command, KeyKind, RollingHash};
 use tracing::{info, warn};
 
 use super::pending_changes::{applicable, set_deadline};
+use super::read_models::{self, ReadModels};
 use super::start::Startup;
-use super::views;
-use super::views::ReadModels;
 
 /// A clean shutdown waits this long for another node to lead, or for an election timeout if that is longer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
@@ -76,7 +75,7 @@ pub(super) struct ViewLoader<'a> {
 
 impl ViewLoader<'_> {
     pub(super) fn catch_up(&mut self) -> Result<()> {
-        views::catch_up(&mut self.reader, self.models, self.state, self.stop)
+        read_models::catch_up(&mut self.reader, self.models, self.state, self.stop)
     }
 
     /// Reads until this node has every command that any other node has responded to.

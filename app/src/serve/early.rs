@@ -15,10 +15,11 @@ use node::venue::VenueState;
 
 use super::gateway_thread::gateway_options;
 use super::host;
+use super::read_models::ReadModels;
+use super::read_models::catch_up;
 use super::start::Startup;
 use super::threads::{joined, spawn};
-use super::views::ReadModels;
-use super::views::{Rebuild, catch_up};
+use super::views::Rebuild;
 
 /// A thread that rebuilds views; it is stopped when this is dropped.
 pub(super) struct EarlyViews {

@@ -20,11 +20,11 @@ use tracing::{info, warn};
 use super::gateway_thread::{GatewayThread, JoinedGateway, gateway_options};
 use super::link::NodeLink;
 use super::port::Port;
+use super::read_models::{self, ReadModels};
 use super::ready_file::{remove_ready_file, write_ready_file};
 use super::start::Startup;
 use super::supervisor::DURABILITIES;
-use super::views::ReadModels;
-use super::{demo, host, modes, views};
+use super::{demo, host, modes};
 use crate::arguments;
 use crate::logging::banner;
 
@@ -140,7 +140,7 @@ fn join(
     models.store_history_with(start.data(), history_files::HistoryWriter::private);
     let readers = bus.readers.named(&format!("gateway in slot {}", producer.number));
     let mut reader = start.rebuild(&readers).begin(&mut models, &mut state)?;
-    views::catch_up(&mut reader, &mut models, &mut state, stop)?;
+    read_models::catch_up(&mut reader, &mut models, &mut state, stop)?;
     let wake_pipe = Some(producer.wake_pipe.as_fd().try_clone_to_owned()?);
     let signal = |_| {
         let sleeper = Arc::clone(producer);

@@ -34,11 +34,12 @@ use super::demo_tls::{self, Ed25519Key};
 use super::fix_ports::{self, FixAddresses};
 use super::link::{self, EventLog, FeedLog, NodeLink, SlotLink};
 use super::port::{Port, StandbyThread};
+use super::read_models::ReadModels;
 use super::sources::is_mirrored;
 use super::start::Startup;
 use super::threads::{joined, spawn};
 use super::view_snapshots::ViewThread;
-use super::views::{ReadModels, stored_order_books};
+use super::views::stored_order_books;
 use super::{certificate, demo, history_pool, web_ui};
 use crate::contact::reachable;
 use crate::logging::banner;
@@ -77,7 +78,7 @@ impl JoinedGateway {
             links.push((Box::new(link) as _, signal));
         }
         let options = gateway_options(start);
-        let limits = Limits::after(&options, &views);
+        let limits = Limits::after(&options, &views.rate_limits, &views.order_counts);
         let shared = SharedState::new(options, Arc::clone(&views.host), limits, link::now);
         let mut shared = shared.map_err(|it| anyhow!(it))?;
         shared.history =

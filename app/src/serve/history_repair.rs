@@ -8,7 +8,7 @@ use node::venue::VenueState;
 use protocol::Stamp;
 use tracing::{error, warn};
 
-use super::views::{EVENTS_PER_POLL, ReadModels, begins_at, restore};
+use super::read_models::{EVENTS_PER_POLL, ReadModels, begins_at, restore};
 use crate::snapshot_state::snapshot;
 
 /// A message names at most this many accounts, and as many symbols.

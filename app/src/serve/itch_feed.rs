@@ -15,8 +15,8 @@ use replication::NodeId;
 use status::ItchState;
 use tracing::warn;
 
+use super::read_models::begins_at;
 use super::start::Startup;
-use super::views::begins_at;
 use crate::itch::addresses;
 use crate::logging::banner;
 use crate::snapshot_state::{snapshot, translator_of};

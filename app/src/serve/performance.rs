@@ -14,7 +14,7 @@ use node::venue::VenueState;
 use pnl::{EventTracker, RejectedOrders, Summary, Tracker, default_quote};
 use store::reader::Cursor;
 
-use super::views::begins_at;
+use super::read_models::begins_at;
 use crate::snapshot_state::{balances, snapshot};
 
 /// The number of accounts whose progress is kept. The one that was requested longest ago is read anew.

@@ -19,10 +19,10 @@ use super::mirroring::{JoinedMirrors, MirrorSlot};
 use super::pending_changes::PendingChanges;
 use super::pipeline::Pipeline;
 use super::port::{Port, during};
+use super::read_models::ReadModels;
 use super::sources::Sources;
 use super::start::Startup;
 use super::supervisor::Supervisor;
-use super::views::ReadModels;
 
 const GATEWAY_SLOT: u8 = 1;
 

@@ -21,8 +21,7 @@ use replication::NodeId;
 use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
-use super::views;
-use super::views::ReadModels;
+use super::read_models::{self, ReadModels};
 
 /// The minimum warm-up before publishing. A snapshot has the books, but neither their recent changes nor
 /// trades. Streams send changes at least this often, and some of them remember trades for longer.
@@ -120,7 +119,7 @@ impl FanoutSource {
     /// Opens the log at its beginning, or at a snapshot if the beginning is removed or too far back.
     fn open(&self, sequence: u64) -> Result<StartPoint> {
         let folder = Folder::open(&self.data)?;
-        let begins_at = views::begins_at(&folder)?;
+        let begins_at = read_models::begins_at(&folder)?;
         let ends_at = self.readers.cursors.position(CursorKind::Published);
         let is_short = ends_at <= self.replay_bytes_max;
         let mut snapshots = Vec::new();
@@ -142,7 +141,7 @@ impl FanoutSource {
         };
         let (facts, bytes) = folder.snapshots.read(facts.sequence)?;
         let mut models = ReadModels::new(&self.options, Arc::clone(&self.host));
-        views::restore(&load(&facts, &bytes)?, &mut models, &mut VenueState::default());
+        read_models::restore(&load(&facts, &bytes)?, &mut models, &mut VenueState::default());
         let reader = EventReader::from_position(&self.readers, facts.events_position)?;
         let (sequence, stamp) = (Sequence(facts.sequence), Stamp(facts.stamp));
         Ok(StartPoint { market: models.views.market, sequence, stamp, reader })

@@ -23,7 +23,8 @@ use parking_lot::Mutex;
 use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
-use super::views::{EVENTS_PER_POLL, ReadModels, Rebuild, stored_order_books};
+use super::read_models::{EVENTS_PER_POLL, ReadModels};
+use super::views::{Rebuild, stored_order_books};
 use crate::snapshot_state::order_books;
 
 /// A wait for the view thread checks this often for a stop signal.

@@ -3,24 +3,14 @@
 //! missing there come from a snapshot of the engine.
 
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use accounts::limits::OrderCounts;
 use anyhow::{Context, Result, ensure};
-use bus::{DataDir, EventReader, LoggedEvent, Readers, SavedViews, ViewParts};
-use engine::Engine;
-use gateway_core::state::history_storage::HistoryStorage;
-use gateway_core::state::link::with_commands;
-use gateway_core::{Host, Options, Views};
-use gateway_fix::SessionStore;
-use history_files::{HistoryWriter, SavedFiles};
+use bus::{EventReader, LoggedEvent, Readers, SavedViews, ViewParts};
+use history_files::SavedFiles;
+use marketdata::Market;
 use marketdata::orders::OrderBooks;
-use marketdata::{Bucket, Market};
-use protocol::event::{BookChanged, CommandBegan};
-use protocol::rules::RULES_FIX;
-use protocol::{Event, InstrumentId, LevelQuantity, Origin, Sequence, Side, Stamp};
-use store::segment::LogKind;
+use protocol::{InstrumentId, Sequence, Stamp};
 use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
@@ -28,53 +18,8 @@ use node::offline::{Folder, load};
 use node::venue::VenueState;
 
 use super::history_repair;
-use crate::snapshot_state::{OpenOrderSet, balances, open_orders, order_books, snapshot};
-
-/// A rebuild checks for a stop signal after this many events.
-pub(super) const EVENTS_PER_POLL: usize = 65_536;
-
-/// Everything that a gateway derives from the event log, before its threads divide it among them.
-pub(super) struct ReadModels {
-    pub(super) views: Views,
-    pub(super) fix_sessions: SessionStore,
-    /// The FIX sessions were loaded from a file that includes the commands up to this one.
-    fix_sessions_loaded_to: Sequence,
-    options: Options,
-}
-
-impl ReadModels {
-    pub(super) fn new(options: &Options, host: Arc<Host>) -> ReadModels {
-        ReadModels {
-            views: Views::new(options, host),
-            options: options.clone(),
-            fix_sessions: SessionStore::new(options.fix.resend_messages),
-            fix_sessions_loaded_to: Sequence(0),
-        }
-    }
-
-    /// Returns empty read models with the same limits, whose history stays on the heap.
-    pub(super) fn empty_copy(&self) -> ReadModels {
-        ReadModels::new(&self.options, Arc::clone(&self.views.host))
-    }
-
-    /// Moves the history into files of this data folder from now on. `writer` gets the folder of the views.
-    pub(super) fn store_history_with(&mut self, data: &Path, writer: fn(&Path) -> HistoryWriter) {
-        self.views.history_storage = Some(HistoryStorage::new(writer(&DataDir::views_in(data))));
-    }
-
-    pub(super) fn apply_all(&mut self, events: &[Event], first: &CommandBegan) {
-        self.views.accounts.look_ahead(events);
-        with_commands(events, first).for_each(|(event, command)| self.apply(event, command));
-        self.views.store_history(events.len());
-    }
-
-    fn apply(&mut self, event: &Event, command: &CommandBegan) {
-        self.views.apply(event, command);
-        if command.sequence > self.fix_sessions_loaded_to {
-            self.fix_sessions.apply(event, command, &self.views.accounts, &self.views.market);
-        }
-    }
-}
+use super::read_models::{ReadModels, begin_with, begins_at, restore};
+use crate::snapshot_state::{order_books, snapshot};
 
 /// The inputs that decide where rebuilding begins.
 pub(super) struct Rebuild<'a> {
@@ -289,23 +234,6 @@ fn load_order_counts(parts: &ViewParts<'_>, models: &mut ReadModels) {
     }
 }
 
-/// Initializes empty views from these events, as of the command `sequence`.
-fn begin_with(events: &[Event], sequence: Sequence, stamp: Stamp, models: &mut ReadModels) {
-    let origin = Origin::default();
-    let command = CommandBegan { sequence, stamp, origin, session: 0, request: 0, kind: 0 };
-    events.iter().for_each(|event| models.apply(event, &command));
-    (models.views.sequence, models.views.stamp, models.views.last_history_command) =
-        (sequence, stamp, sequence);
-}
-
-/// The position of the oldest retained event.
-pub(super) fn begins_at(folder: &Folder) -> Result<u64> {
-    let segments = store::inspect(folder.storage.as_ref(), &folder.data_dir.log)?.segments;
-    let headers = segments.into_iter().filter_map(|segment| segment.header.ok());
-    let events = headers.filter(|it| it.kind == LogKind::Events);
-    Ok(events.map(|it| it.first_position).min().unwrap_or(0))
-}
-
 /// Creates `DIR/views`, and removes the history files that a crash has left there. Call it before any views are built.
 /// From then on retention waits for the views to be saved.
 pub(super) fn prepare_folder(data: &Path) -> Result<()> {
@@ -315,70 +243,5 @@ pub(super) fn prepare_folder(data: &Path) -> Result<()> {
     if let Err(error) = SavedViews::remove_unused_files(data, u64::MAX) {
         warn!("unused history files are not removed: {error:#}");
     }
-    Ok(())
-}
-
-/// Restores the views from an engine's state: the venue, balances, open orders and books. That state has no
-/// trade history.
-pub(super) fn restore(engine: &Engine, models: &mut ReadModels, state: &mut VenueState) {
-    let mut events = Vec::new();
-    engine.describe(&mut events);
-    *state = VenueState::of(engine);
-    balances(engine, state, &mut events);
-    engine.describe_positions(&mut events);
-    books(engine, state, &mut events);
-    let stamp = engine.now();
-    begin_with(&events, engine.last_sequence(), stamp, models);
-    let OpenOrderSet { orders, lists } = open_orders(engine);
-    lists.into_iter().for_each(|list| models.views.accounts.restore_list(list));
-    orders.into_iter().for_each(|order| models.views.accounts.restore(order));
-    models.views.accounts.begin_after(stamp, engine.last_order_list());
-    references(engine, state, &mut models.views.market);
-    models.views.order_books = Some(order_books(engine));
-    models.fix_sessions.is_incomplete = models.views.controls.rules_version >= RULES_FIX;
-}
-
-fn references(engine: &Engine, state: &VenueState, market: &mut Market) {
-    for instrument in state.instruments.keys().filter_map(|it| engine.instrument_named(it)) {
-        let buckets = engine.reference_buckets(instrument);
-        let buckets = buckets.map(|(open, count, sum)| Bucket { open, count, sum: sum as i128 });
-        assert!(market.restore_reference(instrument, buckets), "the engine's buckets rise");
-    }
-}
-
-fn books(engine: &Engine, state: &VenueState, events: &mut Vec<Event>) {
-    let instruments = state.instruments.keys().filter_map(|it| engine.instrument_named(it));
-    for instrument in instruments {
-        let Some(book) = engine.order_book(instrument) else { continue };
-        let update = book.last_update();
-        for side in [Side::Buy, Side::Sell] {
-            for level in book.levels(side) {
-                let (price, orders) = (level.price, level.orders);
-                let quantity = LevelQuantity::new(level.quantity);
-                let change = BookChanged { instrument, update, side, price, quantity, orders };
-                events.push(change.into());
-            }
-        }
-    }
-}
-
-/// Reads everything that is published into the views, unless `stop` is set.
-pub(super) fn catch_up(
-    reader: &mut EventReader,
-    models: &mut ReadModels,
-    state: &mut VenueState,
-    stop: &AtomicBool,
-) -> Result<()> {
-    let mut on_batch = |events: &[Event], first: &CommandBegan| {
-        models.apply_all(events, first);
-        events.iter().for_each(|event| state.apply(event));
-    };
-    while reader
-        .poll_batches(reader.published(), EVENTS_PER_POLL, &mut on_batch)
-        .context("rebuilding the views")?
-    {
-        ensure!(!stop.load(Ordering::Relaxed), "stopped while it was starting");
-    }
-    models.views.settle();
     Ok(())
 }

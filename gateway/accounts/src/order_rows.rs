@@ -1,4 +1,4 @@
-//! The two encodings of a closed order in the history files.
+//! The two stored encodings of an order: a short one for plain closed orders, and a complete one.
 
 use history_files::Row;
 use protocol::command::{ClientOrderId, OrderRequest, OrderTerms};
@@ -6,12 +6,11 @@ use protocol::event::MatchPrevented;
 use protocol::futures::{ContractOptions, ContractTerms};
 use protocol::plain::Plain;
 use protocol::{
-    AccountId, Amount, CloseReason, InstrumentId, OrderId, OrderKind, OrderStatus, Price, Quantity,
-    Record, Side, Stamp, StpMode, TimeInForce,
+    AccountId, Amount, CloseReason, InstrumentId, OrderId, OrderKind, OrderListId, OrderStatus,
+    Price, Quantity, Record, RejectReason, Side, Stamp, StpMode, TimeInForce,
 };
 
 use crate::order::Order;
-use crate::snapshot::{OrderState, order_of, order_state};
 
 part! {
     /// A spot order without special features, which nearly all are. It lacks the id and the owner.
@@ -124,6 +123,115 @@ impl PackedOrder {
             updated: self.updated,
             ..Order::of(id, &request, self.created)
         }
+    }
+}
+
+record! { 0x0393, length 201,
+    /// Up to version 0.4, closed orders followed the open ones, in the order of closing. A missing stamp is saved as
+    /// the greatest possible value.
+    pub struct OrderState {
+        pub order: OrderId,
+        pub account: AccountId,
+        pub instrument: InstrumentId,
+        pub client_order_id: ClientOrderId,
+        /// Whether it is the latest order with this client order id.
+        pub is_named: bool,
+        pub side: Side,
+        pub kind: OrderKind,
+        pub time_in_force: TimeInForce,
+        pub stp_mode: StpMode,
+        pub status: OrderStatus,
+        pub price: Price,
+        pub stop_price: Price,
+        pub quantity: Quantity,
+        pub quote_quantity: Quantity,
+        pub executed: Quantity,
+        pub executed_quote: Amount,
+        pub prevented: Quantity,
+        pub strategy_id: i64,
+        pub strategy_type: u32,
+        pub created: Stamp,
+        pub updated: Stamp,
+        pub working: Stamp,
+        pub has_close_reason: bool,
+        pub close_reason: CloseReason,
+        pub terms: OrderTerms,
+        pub pegged_price: Price,
+        pub trailing: Stamp,
+        pub list: OrderListId,
+        pub has_refusal: bool,
+        pub refusal: RejectReason,
+    }
+}
+
+pub(crate) fn order_state(order: &Order) -> OrderState {
+    OrderState {
+        order: order.id,
+        account: order.account,
+        instrument: order.instrument,
+        client_order_id: order.client_order_id,
+        is_named: true,
+        side: order.side,
+        kind: order.kind,
+        time_in_force: order.time_in_force,
+        stp_mode: order.stp_mode,
+        status: order.status,
+        price: order.price,
+        stop_price: order.stop_price,
+        quantity: order.quantity,
+        quote_quantity: order.quote_quantity,
+        executed: order.executed,
+        executed_quote: order.executed_quote,
+        prevented: order.prevented,
+        strategy_id: order.strategy_id,
+        strategy_type: order.strategy_type,
+        created: order.created,
+        updated: order.updated,
+        working: order.working.unwrap_or(Stamp::NEVER),
+        has_close_reason: order.close_reason.is_some(),
+        close_reason: order.close_reason.unwrap_or(CloseReason::ALL[0]),
+        terms: order.terms,
+        pegged_price: order.pegged_price,
+        trailing: order.trailing.unwrap_or(Stamp::NEVER),
+        list: order.list,
+        has_refusal: order.refusal.is_some(),
+        refusal: order.refusal.unwrap_or(RejectReason::ALL[0]),
+    }
+}
+
+pub(crate) fn order_of(state: &OrderState) -> Order {
+    let stamp = |stamp: Stamp| (stamp != Stamp::NEVER).then_some(stamp);
+    Order {
+        id: state.order,
+        account: state.account,
+        instrument: state.instrument,
+        client_order_id: state.client_order_id,
+        side: state.side,
+        kind: state.kind,
+        time_in_force: state.time_in_force,
+        stp_mode: state.stp_mode,
+        status: state.status,
+        price: state.price,
+        stop_price: state.stop_price,
+        quantity: state.quantity,
+        quote_quantity: state.quote_quantity,
+        executed: state.executed,
+        executed_quote: state.executed_quote,
+        prevented: state.prevented,
+        prevention: None,
+        strategy_id: state.strategy_id,
+        strategy_type: state.strategy_type,
+        created: state.created,
+        updated: state.updated,
+        working: stamp(state.working),
+        close_reason: state.has_close_reason.then_some(state.close_reason),
+        terms: state.terms,
+        pegged_price: state.pegged_price,
+        trailing: stamp(state.trailing),
+        list: state.list,
+        refusal: state.has_refusal.then_some(state.refusal),
+        contract: None,
+        options: None,
     }
 }
 

@@ -5,6 +5,7 @@ use protocol::saved::{LoadError, Writer, load};
 use protocol::{Record, Stamp};
 
 use crate::futures::saved::*;
+use crate::order_rows::OrderState;
 use crate::snapshot::*;
 use crate::{Accounts, Kept};
 

@@ -3,7 +3,7 @@
 //! ([`history_files::save_lists`]). Up to version 0.4 it was among the records, which are still read.
 
 use history_files::{Row, RowList, SavedFiles, SavedLists, save_lists};
-use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX, OrderTerms};
+use protocol::command::{ClientOrderId, LISTED_ORDERS_MAX};
 use protocol::event::{
     AccountDefined, BalanceChanged, BnbBurnSet, FeesSet, KeyAdded, MatchPrevented, OrderAmended,
     VenueLimitsSet,
@@ -13,15 +13,13 @@ use protocol::futures::{
     PositionSettingsSet,
 };
 use protocol::saved::{LoadError, Writer, load};
-use protocol::{
-    AlgoId, CloseReason, OrderKind, OrderListKind, OrderStatus, Record, RecordError, RecordView,
-    RejectReason, StpMode, TimeInForce,
-};
+use protocol::{AlgoId, OrderListKind, Record, RecordError, RecordView};
 
 use super::*;
 use crate::futures::account::MarginChange;
 use crate::futures::saved::*;
 use crate::lists::OrderList;
+use crate::order_rows::{OrderState, order_of, order_state};
 
 /// The version of the records.
 pub(crate) const FORMAT: u32 = 2;
@@ -60,44 +58,6 @@ record! { 0x0392, length 199,
         pub names: [ClientOrderId; LISTED_ORDERS_MAX],
         pub is_done: bool,
         pub updated: Stamp,
-    }
-}
-
-record! { 0x0393, length 201,
-    /// Up to version 0.4, closed orders followed the open ones, in the order of closing. A missing stamp is saved as
-    /// the greatest possible value.
-    pub struct OrderState {
-        pub order: OrderId,
-        pub account: AccountId,
-        pub instrument: InstrumentId,
-        pub client_order_id: ClientOrderId,
-        /// Whether it is the latest order with this client order id.
-        pub is_named: bool,
-        pub side: Side,
-        pub kind: OrderKind,
-        pub time_in_force: TimeInForce,
-        pub stp_mode: StpMode,
-        pub status: OrderStatus,
-        pub price: Price,
-        pub stop_price: Price,
-        pub quantity: Quantity,
-        pub quote_quantity: Quantity,
-        pub executed: Quantity,
-        pub executed_quote: Amount,
-        pub prevented: Quantity,
-        pub strategy_id: i64,
-        pub strategy_type: u32,
-        pub created: Stamp,
-        pub updated: Stamp,
-        pub working: Stamp,
-        pub has_close_reason: bool,
-        pub close_reason: CloseReason,
-        pub terms: OrderTerms,
-        pub pegged_price: Price,
-        pub trailing: Stamp,
-        pub list: OrderListId,
-        pub has_refusal: bool,
-        pub refusal: RejectReason,
     }
 }
 
@@ -482,76 +442,5 @@ fn list_state(list: &OrderList, lists: &Lists) -> ListState {
         names: list.legs.map(|leg| leg.client_order_id),
         is_done: list.is_done,
         updated: list.updated,
-    }
-}
-
-pub(crate) fn order_state(order: &Order) -> OrderState {
-    OrderState {
-        order: order.id,
-        account: order.account,
-        instrument: order.instrument,
-        client_order_id: order.client_order_id,
-        is_named: true,
-        side: order.side,
-        kind: order.kind,
-        time_in_force: order.time_in_force,
-        stp_mode: order.stp_mode,
-        status: order.status,
-        price: order.price,
-        stop_price: order.stop_price,
-        quantity: order.quantity,
-        quote_quantity: order.quote_quantity,
-        executed: order.executed,
-        executed_quote: order.executed_quote,
-        prevented: order.prevented,
-        strategy_id: order.strategy_id,
-        strategy_type: order.strategy_type,
-        created: order.created,
-        updated: order.updated,
-        working: order.working.unwrap_or(Stamp::NEVER),
-        has_close_reason: order.close_reason.is_some(),
-        close_reason: order.close_reason.unwrap_or(CloseReason::ALL[0]),
-        terms: order.terms,
-        pegged_price: order.pegged_price,
-        trailing: order.trailing.unwrap_or(Stamp::NEVER),
-        list: order.list,
-        has_refusal: order.refusal.is_some(),
-        refusal: order.refusal.unwrap_or(RejectReason::ALL[0]),
-    }
-}
-
-pub(crate) fn order_of(state: &OrderState) -> Order {
-    let stamp = |stamp: Stamp| (stamp != Stamp::NEVER).then_some(stamp);
-    Order {
-        id: state.order,
-        account: state.account,
-        instrument: state.instrument,
-        client_order_id: state.client_order_id,
-        side: state.side,
-        kind: state.kind,
-        time_in_force: state.time_in_force,
-        stp_mode: state.stp_mode,
-        status: state.status,
-        price: state.price,
-        stop_price: state.stop_price,
-        quantity: state.quantity,
-        quote_quantity: state.quote_quantity,
-        executed: state.executed,
-        executed_quote: state.executed_quote,
-        prevented: state.prevented,
-        prevention: None,
-        strategy_id: state.strategy_id,
-        strategy_type: state.strategy_type,
-        created: state.created,
-        updated: state.updated,
-        working: stamp(state.working),
-        close_reason: state.has_close_reason.then_some(state.close_reason),
-        terms: state.terms,
-        pegged_price: state.pegged_price,
-        trailing: stamp(state.trailing),
-        list: state.list,
-        refusal: state.has_refusal.then_some(state.refusal),
-        contract: None,
-        options: None,
     }
 }

@@ -11,6 +11,7 @@ use sbe::template::fix::{NEW_ORDER_SINGLE, ORDER_CANCEL_REQUEST};
 
 use super::flow::{Flow, Kind, WrittenOrder, push_number};
 use crate::fix_client::{FixAddress, FixConnection, FixKey, FixSession};
+use crate::sbe_messages::sbe_block_length;
 use crate::session::SessionError;
 
 /// The timeout of the Logon.
@@ -178,10 +179,6 @@ impl FixLink {
         let (number, ..) = self.in_flight.remove(at?)?;
         Some(FixResponse::Rejection { number, code: error_code(message) })
     }
-}
-
-pub(super) fn sbe_block_length(template: u16) -> usize {
-    sbe::FIX.template(template).expect("the schema has its templates").length
 }
 
 /// Returns OrdStatus as REST names it.

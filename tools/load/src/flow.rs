@@ -405,7 +405,7 @@ fn place_over_fix_sbe(
     sbe::tag_value::append_frame(NEW_ORDER_SINGLE, &fix::Message::parse(&text), &mut frame)
         .expect("a limit order fits its template");
     let mut template =
-        frame[HEADER_BYTES..][..super::fix_link::sbe_block_length(NEW_ORDER_SINGLE)].to_vec();
+        frame[HEADER_BYTES..][..crate::sbe_messages::sbe_block_length(NEW_ORDER_SINGLE)].to_vec();
     sbe::Writer(&mut template).text8(&symbol.symbol);
     template
 }

@@ -14,6 +14,11 @@ const FILLED: u64 = 2;
 const EXPIRED: u64 = 6;
 const EXPIRED_IN_MATCH: u64 = 9;
 
+/// Returns the length of the fixed-size fields of a FIX message.
+pub(crate) fn sbe_block_length(template: u16) -> usize {
+    FIX.template(template).expect("the schema has its templates").length
+}
+
 /// The places of an order's id, status and executed quantity in one template.
 struct OrderFields([FixedField; 3]);
 

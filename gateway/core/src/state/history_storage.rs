@@ -2,10 +2,10 @@
 
 use std::io;
 
+use accounts::Accounts;
 use history_files::{Blocks, HistoryWriter, UnsyncedFiles};
+use marketdata::Market;
 use tracing::{info, warn};
-
-use super::views::Views;
 
 /// The events between two writes. Their rows take about a megabyte.
 const EVENTS_MIN: usize = 32_768;
@@ -43,39 +43,37 @@ impl HistoryStorage {
         }
         self.has_failed = result.is_err();
     }
-}
 
-impl Views {
-    /// Call it after applying this many events. From time to time it writes the new history to its files.
-    pub fn store_history(&mut self, events: usize) {
-        let Views { history_storage: Some(storage), market, accounts, .. } = self else { return };
-        storage.events_until_write = storage.events_until_write.saturating_sub(events);
-        if storage.events_until_write == 0 {
+    /// Counts applied events, and writes the full blocks when that is due.
+    pub(super) fn store_when_due(
+        &mut self,
+        events: usize,
+        market: &mut Market,
+        accounts: &mut Accounts,
+    ) {
+        self.events_until_write = self.events_until_write.saturating_sub(events);
+        if self.events_until_write == 0 {
             let mut lists = all_lists(market, accounts);
-            storage.events_until_write = EVENTS_MIN.max(EVENTS_PER_LIST * lists.len());
-            let result = storage.writer.store(&mut lists);
-            storage.report(result);
+            self.events_until_write = EVENTS_MIN.max(EVENTS_PER_LIST * lists.len());
+            let result = self.writer.store(&mut lists);
+            self.report(result);
         }
     }
 
-    /// Writes all history to its files, and serializes the rest. Call it between commands. History that cannot be
-    /// written is serialized too.
-    pub fn save_history(&mut self) -> SavedHistory {
-        let Views { history_storage, market, accounts, .. } = self;
-        let files = history_storage.as_mut().map(|storage| {
-            let mut lists = all_lists(market, accounts);
-            let result = storage.writer.store_all(&mut lists);
-            storage.report(result);
-            storage.writer.files_to_save(&lists)
-        });
-        SavedHistory { market: market.save(), accounts: accounts.save(), files }
+    /// Writes all blocks, and returns the files that a snapshot must name.
+    pub(super) fn store_all(
+        &mut self,
+        market: &mut Market,
+        accounts: &mut Accounts,
+    ) -> UnsyncedFiles {
+        let mut lists = all_lists(market, accounts);
+        let result = self.writer.store_all(&mut lists);
+        self.report(result);
+        self.writer.files_to_save(&lists)
     }
 }
 
-fn all_lists<'a>(
-    market: &'a mut marketdata::Market,
-    accounts: &'a mut accounts::Accounts,
-) -> Vec<&'a mut Blocks> {
+fn all_lists<'a>(market: &'a mut Market, accounts: &'a mut Accounts) -> Vec<&'a mut Blocks> {
     let mut lists = accounts.history_lists();
     lists.extend(market.history_lists());
     lists

@@ -18,7 +18,7 @@ use protocol::{Event, InstrumentId, Sequence, Stamp};
 use super::Host;
 use super::controls::Controls;
 use super::counts::Counts;
-use super::history_storage::HistoryStorage;
+use super::history_storage::{HistoryStorage, SavedHistory};
 use super::limits::Limits;
 use super::signature::Verifiers;
 use super::venues::Venues;
@@ -109,6 +109,21 @@ impl Views {
         let mut seed = [0; size_of::<usize>()];
         let _ = self.host.secrets.random(&mut seed);
         Accounts::load(saved, files, self.retention, usize::from_le_bytes(seed))
+    }
+
+    /// Call it after applying this many events. From time to time it writes the new history to its files.
+    pub fn store_history(&mut self, events: usize) {
+        if let Some(storage) = &mut self.history_storage {
+            storage.store_when_due(events, &mut self.market, &mut self.accounts);
+        }
+    }
+
+    /// Writes all history to its files, and serializes the rest. Call it between commands. History that cannot be
+    /// written is serialized too.
+    pub fn save_history(&mut self) -> SavedHistory {
+        let Views { history_storage, market, accounts, .. } = self;
+        let files = history_storage.as_mut().map(|storage| storage.store_all(market, accounts));
+        SavedHistory { market: market.save(), accounts: accounts.save(), files }
     }
 
     /// Applies one event of a command.

@@ -8,7 +8,6 @@ use super::{
     Statuses, TooManyOrders, Usage,
 };
 use crate::options::Options;
-use crate::state::Views;
 use crate::state::request_ids::RequestId;
 
 /// Rate limits and their usage.
@@ -39,9 +38,8 @@ impl Limits {
     }
 
     /// Continues with the limits and the order counts of the views.
-    pub fn after(options: &Options, views: &Views) -> Limits {
-        let rules = views.rate_limits.clone();
-        Limits { rules, orders: views.order_counts.clone(), ..Limits::new(options) }
+    pub fn after(options: &Options, rules: &Rules, orders: &OrderCounts) -> Limits {
+        Limits { rules: rules.clone(), orders: orders.clone(), ..Limits::new(options) }
     }
 
     /// Whether [`Limits::apply`] must get this event.
