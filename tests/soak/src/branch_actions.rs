@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::branch::{Branch, NODE, copy_folder, texts};
 use crate::client::{FUTURES_SYMBOL, NODES, NewOrder, SYMBOL};
-use crate::cluster::{Cluster, NO_FULL_DISK};
+use crate::cluster::{Cluster, NO_FULL_DISK, TIMEOUT_MS};
 use crate::history::FillList;
 use crate::node::Node;
 use crate::probes;
@@ -187,7 +187,7 @@ pub(crate) fn skip(cluster: &mut Cluster) -> Result<()> {
         let bad = first.place(cluster, NewOrder::resting("buyer"))?.name;
         let sequence = halt_at(cluster, &mut first.node, &bad)?;
         first.node.start()?;
-        cluster.until("a skip", |_| first.node.configured(&["cluster", "skip", &sequence]).ok())?;
+        skip_command(cluster, &first.node, &sequence)?;
         first.wait_ready(cluster)?;
         let later = first.place(cluster, NewOrder::immediate("seller"))?.name;
         sequence_of(cluster, &first.node, &later)?;
@@ -214,6 +214,22 @@ pub(crate) fn skip(cluster: &mut Cluster) -> Result<()> {
         }
         Ok(())
     });
+    Ok(())
+}
+
+/// Repeats `outcry cluster skip` until the node that is starting accepts it.
+fn skip_command(cluster: &mut Cluster, node: &Node, sequence: &str) -> Result<()> {
+    let mut errors = Vec::new();
+    let skipped = cluster.within(TIMEOUT_MS, |_| {
+        let result = node.configured(&["cluster", "skip", sequence]);
+        result.map_err(|error| errors.push(format!("{error:#}"))).ok()
+    })?;
+    errors.dedup();
+    ensure!(
+        skipped.is_some(),
+        "the skip failed: {errors:?}; the node says: {}",
+        node.exit_message()
+    );
     Ok(())
 }
 
