@@ -237,6 +237,16 @@ impl Setting {
         Process::serve(&arguments, &self.folder.join("log").with_added_extension(self.name))
     }
 
+    /// Starts it through a launcher that executes the rest of its arguments, and waits until it serves.
+    pub(super) fn start_with(&self, launcher: &mut Command) -> Server {
+        launcher.arg(PROGRAM).args(self.command).args(&self.arguments);
+        for (name, _) in command(&[]).get_envs() {
+            launcher.env_remove(name);
+        }
+        let log = self.folder.join("log").with_added_extension(self.name);
+        self.started(Process { inner: sdk::Process::serve(launcher, &log).unwrap(), log })
+    }
+
     /// Starts it and waits until it serves.
     pub(super) fn start(&self) -> Server {
         self.started(self.spawn())

@@ -3,10 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use outcry::copies;
 use protocol::random::Random;
+use sdk::Signal;
 use serde_json::{Value, json};
 use test_support::until;
 
@@ -285,6 +287,54 @@ fn a_lost_file_is_rebuilt_from_the_log_as_far_as_that_reaches() {
             model.check(&server);
         }
     }
+}
+
+/// Returns a launcher whose program sees a file system of 8 MiB in this folder.
+fn with_small_disk(folder: &Path) -> Command {
+    let script = r#"mount -t tmpfs -o size=8m,mode=700 tmpfs "$0" && exec "$@""#;
+    let mut launcher = Command::new("unshare");
+    launcher.args(["--map-root-user", "--mount", "sh", "-c", script]).arg(folder);
+    launcher
+}
+
+/// Only the folder of the views is full, so trading goes on.
+#[test]
+fn a_full_disk_loses_no_history() {
+    let folder = tempfile::tempdir().unwrap();
+    let probe = with_small_disk(folder.path()).arg("true").output();
+    if !probe.is_ok_and(|output| output.status.success()) {
+        return test_support::skip("a full disk", "it needs `unshare --map-root-user --mount`");
+    }
+    let setting = with_retention(with_small_limits(Setting::quiet(folder.path(), "")));
+    let views = setting.data().join("views");
+    let mut model = Model::new();
+    setting.start().stop();
+    let mut server = setting.start_with(&mut with_small_disk(&views));
+    let small_disk =
+        PathBuf::from(format!("/proc/{}/root{}", server.process.id(), views.display()));
+    let filler = small_disk.join("filler");
+    fs::write(&filler, vec![1; 9 << 20]).unwrap_err();
+
+    model.trade(&server, 200);
+    server.admin("POST", "snapshot", &Value::Null).ok();
+    until("a failed write", || server.process.output().contains("cannot write the history files"));
+    model.trade(&server, 100);
+    model.check(&server);
+
+    fs::remove_file(&filler).unwrap();
+    model.trade(&server, 100);
+    server.admin("POST", "snapshot", &Value::Null).ok();
+    until("retention", || has_lost_its_start(&setting));
+    assert!(server.process.output().contains("the history files are written again"));
+    model.check(&server);
+
+    // The file system ends with the process, so its files are copied before the kill.
+    server.process.signal(Signal::STOP);
+    for entry in fs::read_dir(&small_disk).unwrap().map(Result::unwrap) {
+        fs::copy(entry.path(), views.join(entry.file_name())).unwrap();
+    }
+    drop(server);
+    model.check(&setting.start());
 }
 
 #[test]
