@@ -68,7 +68,7 @@ mod tests {
     fn a_change_selects_its_crate_its_users_in_the_same_folder_and_the_rules() {
         for (file, expected) in [
             ("engine/src/engine.rs", "engine rule-tests"),
-            ("common/store/src/ring.rs", "bus rule-tests store"),
+            ("common/store/src/ring.rs", "bus history-files rule-tests store"),
             ("replication/raft/Cargo.toml", "node replication rule-tests"),
             ("replication/node/src/lib.rs", "node rule-tests"),
             ("application.md", "rule-tests"),

@@ -10,7 +10,7 @@ use gateway_core::state::ORDER_BOOKS_UNUSED_MAX;
 use marketdata::orders::FIRST_NEW_ID;
 use protocol::Side;
 use serde_json::{Value, json};
-use store::{Disk, SnapshotFacts, Snapshots};
+use store::{Disk, Snapshots};
 use test_support::until;
 
 use super::api::{now_ms, rows};
@@ -113,20 +113,19 @@ fn a_local_book_continues_across_kills_and_restarts() {
     assert_eq!(book.rows(Side::Buy).iter().filter(|row| row.0 >= FIRST_NEW_ID).count(), 4);
 }
 
-/// Rewrites the saved views in the format that has no order-by-order books. Returns the engine's snapshots.
+/// Empties the order-by-order books in the saved views. Returns the engine's snapshots.
 fn remove_saved_books(data: &Path) -> Vec<std::path::PathBuf> {
+    assert!(marketdata::orders::OrderBooks::load(&[]).is_err(), "empty books count as missing");
     let (folders, node) = DataDir::existing(data).unwrap();
     let files = Snapshots::open(Arc::new(Disk), &folders.views, node.identity).unwrap();
     for sequence in files.list().unwrap() {
         let (facts, bytes) = files.read(sequence).unwrap();
-        let (mut rest, mut older) = (&bytes[..], Vec::new());
-        for has_length in [true, true, true, false] {
-            let (length, behind) = rest.split_first_chunk::<8>().unwrap();
-            let (part, behind) = behind.split_at(u64::from_le_bytes(*length) as usize);
-            older.extend(length.iter().filter(|_| has_length).chain(part));
-            rest = behind;
-        }
-        files.write(&SnapshotFacts { schema: 0x0056_6965_7773_0004, ..facts }, &older).unwrap();
+        // The books are the fifth part, and each part up to them begins with its length.
+        let end_of = |start: usize| {
+            start + 8 + u64::from_le_bytes(*bytes[start..].first_chunk().unwrap()) as usize
+        };
+        let books = (0..4).fold(0, |start, _| end_of(start));
+        files.write(&facts, &[&bytes[..books], &[0; 8], &bytes[end_of(books)..]].concat()).unwrap();
     }
     let mut snapshots: Vec<_> =
         fs::read_dir(&folders.snapshots).unwrap().map(|it| it.unwrap().path()).collect();
