@@ -126,7 +126,8 @@ fn books(engine: &Engine, state: &VenueState, events: &mut Vec<Event>) {
         let update = book.last_update();
         for side in [Side::Buy, Side::Sell] {
             for level in book.levels(side) {
-                let (price, orders) = (level.price, level.orders);
+                let price = level.price;
+                let orders = level.orders;
                 let quantity = LevelQuantity::new(level.quantity);
                 let change = BookChanged { instrument, update, side, price, quantity, orders };
                 events.push(change.into());

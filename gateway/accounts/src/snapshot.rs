@@ -380,7 +380,8 @@ impl Accounts {
         self.close_loaded_order(loaded);
         let (mut order, id) = (order_of(state), state.order);
         order.contract = self.take_terms(&mut order);
-        let (word, bit) = (loaded.ids.entry(id.0 / 64).or_default(), 1 << (id.0 % 64));
+        let word = loaded.ids.entry(id.0 / 64).or_default();
+        let bit = 1 << (id.0 % 64);
         if *word & bit != 0 {
             return false;
         }

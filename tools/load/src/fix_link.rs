@@ -172,7 +172,7 @@ impl FixLink {
         let at = match kind {
             msg_type::REJECT | msg_type::BUSINESS_MESSAGE_REJECT => {
                 let sequence = message.number(tag::REF_SEQ_NUM).ok()??;
-                self.in_flight.binary_search_by_key(&sequence, |it| it.1.into()).ok()
+                self.in_flight.binary_search_by_key(&sequence, |&(_, sent, _)| sent.into()).ok()
             }
             _ => self.position_of(message.get(tag::CL_ORD_ID)?),
         };
