@@ -54,7 +54,8 @@ impl DataDir {
         let log = file.memory_home().unwrap_or(data).join("log");
         let in_memory = file.memory_log.is_some();
         let (snapshots, reporters) = (data.join("snapshots"), data.join("reporters"));
-        let (views, archive) = (DataDir::views_in(data), data.join("archive"));
+        let views = DataDir::views_in(data);
+        let archive = data.join("archive");
         DataDir { log, in_memory, durable, snapshots, views, archive, reporters }
     }
 
