@@ -24,7 +24,7 @@ const INLINE: u64 = 0;
 const ROWS_MAX: u64 = 1 << 60;
 
 /// Returns the places of the lists' blocks, followed by the other records of the views.
-pub fn save_lists(lists: &mut [&mut Blocks], records: &[u8]) -> Vec<u8> {
+pub fn save_lists(lists: &mut [&mut Blocks], mut records: Vec<u8>) -> Vec<u8> {
     let mut out = FORMAT.to_le_bytes().to_vec();
     out.resize(HEADER_BYTES, 0);
     for list in lists {
@@ -32,8 +32,8 @@ pub fn save_lists(lists: &mut [&mut Blocks], records: &[u8]) -> Vec<u8> {
     }
     let length = (out.len() - HEADER_BYTES) as u64;
     out[4..HEADER_BYTES].copy_from_slice(&length.to_le_bytes());
-    out.extend_from_slice(records);
-    out
+    records.splice(..0, out);
+    records
 }
 
 fn save_list(list: &mut Blocks, out: &mut Vec<u8>) {

@@ -60,7 +60,7 @@ impl Model {
         let entries =
             files.sync(&SnapshotFacts { identity, sequence: self.pushed, ..Default::default() })?;
         remove_unlisted(&self.folder, &entries, files.next_number)?;
-        Ok((save_lists(&mut lists, b"records"), entries))
+        Ok((save_lists(&mut lists, b"records".to_vec()), entries))
     }
 
     fn save(&mut self) -> Snapshot {

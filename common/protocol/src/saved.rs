@@ -78,10 +78,11 @@ impl Writer {
 
     /// Returns the serialized views, marked with this format version.
     pub fn finish(mut self, format: u32) -> Vec<u8> {
-        let mut bytes = format.to_le_bytes().to_vec();
-        encode(&Contents { records: self.records }, &mut bytes);
-        bytes.append(&mut self.bytes);
-        bytes
+        let mut header = format.to_le_bytes().to_vec();
+        encode(&Contents { records: self.records }, &mut header);
+        // Moving the records is several times faster than a copy into new pages.
+        self.bytes.splice(..0, header);
+        self.bytes
     }
 }
 

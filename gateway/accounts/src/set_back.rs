@@ -17,7 +17,7 @@ pub fn set_time_back(saved: &[u8], files: &SavedFiles, now: Stamp) -> Result<Vec
         account.activity.values_mut().for_each(|activity| activity.set_time_back(now));
     }
     let records = set_records_back(SavedLists::parse(&accounts.save())?.records, now)?;
-    Ok(save_lists(&mut accounts.history_lists(), &records))
+    Ok(save_lists(&mut accounts.history_lists(), records))
 }
 
 fn set_records_back(saved: &[u8], now: Stamp) -> Result<Vec<u8>, LoadError> {

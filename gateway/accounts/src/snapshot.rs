@@ -132,7 +132,7 @@ impl Accounts {
     /// Serializes all views, between commands; [`Accounts::load`] reads them.
     pub fn save(&mut self) -> Vec<u8> {
         let records = self.save_records();
-        save_lists(&mut self.history_lists(), &records)
+        save_lists(&mut self.history_lists(), records)
     }
 
     fn save_records(&self) -> Vec<u8> {

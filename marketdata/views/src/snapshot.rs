@@ -138,7 +138,7 @@ impl Market {
             writer.write(&AssetDefined { asset, name: *name });
         }
         self.all_instruments().for_each(|it| instrument(&mut writer, it));
-        save_lists(&mut self.history_lists(), &writer.finish(FORMAT))
+        save_lists(&mut self.history_lists(), writer.finish(FORMAT))
     }
 
     /// Reads what [`Market::save`] wrote. A shorter history keeps the newest.

@@ -53,7 +53,7 @@ fn fixture() -> &'static Fixture {
         assert!(entries.len() > 1 && files.problems.is_empty());
         fs::remove_dir_all(&folder).expect("a scratch folder");
         let transfer = transfer_of(files.contents());
-        Fixture { saved_list: save_lists(lists, &[]), files, transfer }
+        Fixture { saved_list: save_lists(lists, Vec::new()), files, transfer }
     })
 }
 
