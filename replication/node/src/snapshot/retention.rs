@@ -1,7 +1,9 @@
 //! Log retention. It removes the oldest segments until the logs fit their limit, as far as the kept snapshots, the
 //! other nodes, the reports and the readers have passed them.
 //!
-//! A replay needs the state at the start of the remaining log, so retention keeps one more snapshot there.
+//! A replay needs the state at the start of the remaining log, so retention keeps one more snapshot there. Making it
+//! executes the removed commands once more. A busy exchange avoids that: it keeps some snapshots along its log, and
+//! replays begin at the first of them.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -22,6 +24,8 @@ use crate::shared::Shared;
 const ABSENT_FACTOR: u64 = 2;
 /// The most commands that [`Urgency::Quick`] replays, which takes about a second.
 const QUICK_COMMANDS_MAX: u64 = 1_000_000;
+/// About this many older snapshots are kept along a log that is at its limit, at most.
+const SPACED_SNAPSHOTS_MAX: u64 = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Urgency {
@@ -85,7 +89,7 @@ impl Retention {
         if let Some((facts, unsaved)) = start {
             self.remove_segments(&facts, unsaved.as_ref(), urgency)?;
         }
-        self.remove_snapshots()?;
+        self.remove_snapshots(urgency)?;
         Ok(true)
     }
 
@@ -166,13 +170,17 @@ impl Retention {
         let Some((next, _)) = later.into_iter().find_map(|it| snapshots.read(it).ok()) else {
             return Ok(None);
         };
-        let is_between =
-            |it: &ClosedSegment| (sequence + 1..=next.sequence).contains(&it.end.last_begun());
-        if !self.segments()?.0.iter().any(is_between) {
+        let is_between = |segment: &&ClosedSegment| {
+            (sequence + 1..=next.sequence).contains(&segment.end.last_begun())
+        };
+        let (segments, _) = self.segments()?;
+        let skipped_bytes: u64 =
+            segments.iter().filter(is_between).map(|segment| segment.bytes).sum();
+        let is_long_replay = sequence - earlier.last().unwrap_or(&0) > QUICK_COMMANDS_MAX;
+        if skipped_bytes == 0 || (is_long_replay && skipped_bytes <= self.bytes_max / 2) {
             return Ok(Some((next, None)));
         }
-        if urgency == Urgency::Quick && sequence - earlier.last().unwrap_or(&0) > QUICK_COMMANDS_MAX
-        {
+        if urgency == Urgency::Quick && is_long_replay {
             return Ok(None);
         }
         Ok(match self.files.replay_to_frame_end(sequence, &next, stop) {
@@ -223,17 +231,45 @@ impl Retention {
         Ok(())
     }
 
-    /// Keeps the newest snapshots, and the first one that both logs continue.
-    fn remove_snapshots(&self) -> Result<()> {
+    /// Keeps the newest snapshots, the first one that both logs continue, and some between those.
+    fn remove_snapshots(&self, urgency: Urgency) -> Result<()> {
         let SnapshotFiles { shared, snapshots, .. } = &self.files;
         let [commands, events] =
             [LogKind::Commands, LogKind::Events].map(|it| log_start(shared, it).last_begun());
         let (begins_after, mut old) = (commands.max(events), snapshots.list()?);
         let first = old.iter().copied().find(|it| begins_after > 0 && *it >= begins_after);
         old.truncate(old.len().saturating_sub(self.snapshots_kept));
-        old.retain(|it| Some(*it) != first);
+        let mut kept = Vec::from_iter(first);
+        if self.bytes_max > 0 && urgency != Urgency::DiskFull {
+            let in_log = old.iter().filter(|sequence| **sequence >= begins_after);
+            let mut facts = in_log.filter_map(|sequence| snapshots.facts(*sequence).ok());
+            let start = if first.is_some() { facts.next() } else { None };
+            kept.extend(spaced(start.unwrap_or_default(), facts, self.bytes_max));
+        }
+        old.retain(|sequence| !kept.contains(sequence));
         Ok(snapshots.remove(&old)?)
     }
+}
+
+/// Chooses the snapshots after `start` that are far enough apart to save a long replay, and returns their sequences.
+fn spaced(
+    start: SnapshotFacts,
+    later: impl Iterator<Item = SnapshotFacts>,
+    bytes_max: u64,
+) -> Vec<u64> {
+    let log_bytes = |facts: &SnapshotFacts| facts.commands_position + facts.events_position;
+    let mut previous = start;
+    let mut chosen = Vec::new();
+    for facts in later {
+        let bytes = log_bytes(&facts).saturating_sub(log_bytes(&previous));
+        if facts.sequence - previous.sequence > QUICK_COMMANDS_MAX
+            && bytes >= bytes_max / SPACED_SNAPSHOTS_MAX
+        {
+            chosen.push(facts.sequence);
+            previous = facts;
+        }
+    }
+    chosen
 }
 
 fn log_start(shared: &Shared, kind: LogKind) -> Tail {
@@ -273,4 +309,33 @@ fn saved_views(shared: &Shared) -> Option<Holder> {
         None => 0,
     };
     Some(Holder { name: format!("the history in {}", folder.display()), position })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A snapshot after each step of this many commands, which take 1,000 bytes each.
+    fn choose(step: u64, steps: u64, bytes_max: u64) -> Vec<u64> {
+        let facts = |sequence| SnapshotFacts {
+            sequence,
+            commands_position: 200 * sequence,
+            events_position: 800 * sequence,
+            ..SnapshotFacts::default()
+        };
+        spaced(facts(0), (1..=steps).map(|number| facts(number * step)), bytes_max)
+    }
+
+    #[test]
+    fn older_snapshots_are_kept_only_where_they_save_a_long_replay() {
+        assert!(choose(1_000, 900, 1 << 20).is_empty());
+        assert_eq!(choose(600_000, 4, 1 << 30), [1_200_000, 2_400_000]);
+        assert_eq!(choose(2_500_000, 2, 4 << 30), [2_500_000, 5_000_000]);
+    }
+
+    #[test]
+    fn a_large_log_keeps_a_bounded_number_of_snapshots() {
+        let kept = choose(2_000_000, 480, 960_000_000_000);
+        assert_eq!(kept.len() as u64, SPACED_SNAPSHOTS_MAX);
+    }
 }

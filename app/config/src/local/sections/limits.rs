@@ -32,7 +32,8 @@ pub(super) const SETTINGS: &[Setting] = &[
     Setting {
         key: "limits.snapshots_kept",
         default: "3",
-        about: "Number of snapshots to keep. Retention keeps one more, at the start of the log.",
+        about: "Number of snapshots to keep. [Retention](../operate/retention.md) keeps some older \
+                ones too.",
         value: Number(1..=100, "{} snapshots", U32(|it| &mut it.snapshots_kept)),
     },
     Setting {
