@@ -117,7 +117,10 @@ impl Controller {
         })
     }
 
-    pub fn start(self, bot: &BotProcess) -> Result<IdleSkipper> {
+    pub fn start(mut self, bot: &BotProcess) -> Result<IdleSkipper> {
+        if let Some(input) = bot.input() {
+            self.tree.set_empty_input(input)?;
+        }
         let (flags, ids, (sender, reports)) =
             (Arc::clone(&self.flags), (bot.id(), bot.guard_id()), channel());
         let thread = thread::Builder::new()

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader, PipeReader, Read};
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
@@ -129,7 +129,9 @@ impl BotProcess {
     ) -> Result<BotProcess> {
         let (program, arguments) = words.split_first().context("no command")?;
         let mut command = Command::new(program);
-        command.args(arguments).envs(environment.0.iter().cloned()).stdin(Stdio::null());
+        command.args(arguments).envs(environment.0.iter().cloned());
+        // The input stays open and empty, as in a terminal. At its end, a bot that reads commands would exit or spin.
+        command.stdin(Stdio::piped());
         // Python would otherwise hold back its output, and lose it when it is stopped.
         command.env("PYTHONUNBUFFERED", "1");
         let mut reader = None;
@@ -155,6 +157,15 @@ impl BotProcess {
         // Without a shell only the protection against a kill of this program is missing.
         let guard = guard.process_group(leader.id().cast_signed()).spawn().ok();
         Ok(BotProcess { leader, guard, reader })
+    }
+
+    pub fn input(&self) -> Option<&ChildStdin> {
+        self.leader.stdin.as_ref()
+    }
+
+    /// Ends the input, for a command that must not wait for it.
+    pub(crate) fn close_input(&mut self) {
+        self.leader.stdin = None;
     }
 
     /// The process id of the command.
@@ -226,6 +237,15 @@ mod tests {
         let lines = output.lines();
         assert_eq!((lines.len(), lines[LINES_MAX - 3].1.len()), (LINES_MAX, 1_000));
         assert_eq!(output.last_line().unwrap(), "ws://127.0.0.1:1");
+    }
+
+    #[test]
+    fn the_input_is_open_and_empty() {
+        let output = Output::default();
+        let mut bot = shell("read line; echo $line", &output);
+        std::io::Write::write_all(bot.leader.stdin.as_mut().unwrap(), b"first\n").unwrap();
+        bot.reader.take().unwrap().join().unwrap();
+        assert_eq!(output.last_line().unwrap(), "first");
     }
 
     #[test]

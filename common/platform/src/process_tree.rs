@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read};
-use std::os::unix::fs::{FileExt, FileTypeExt};
+use std::os::fd::AsFd;
+use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};
 use std::path::Path;
 use std::time::Duration;
 
@@ -32,6 +33,8 @@ pub struct ProcessTree {
     packets: Option<File>,
     /// The last id that the system had given out at the last scan, if that scan is still complete.
     scanned_to: Option<String>,
+    /// The inode of the pipe that the processes have in place of a terminal.
+    empty_input: Option<u64>,
     buffer: Vec<u8>,
 }
 
@@ -69,8 +72,15 @@ impl ProcessTree {
             load: File::open("/proc/loadavg")?,
             packets: File::open("/proc/net/softnet_stat").ok(),
             scanned_to: None,
+            empty_input: None,
             buffer: vec![0; 64 * 1024],
         })
+    }
+
+    /// Names a pipe into which nothing is ever written. Having it as input does not make a process auxiliary.
+    pub fn set_empty_input(&mut self, pipe: impl AsFd) -> io::Result<()> {
+        self.empty_input = Some(File::from(pipe.as_fd().try_clone_to_owned()?).metadata()?.ino());
+        Ok(())
     }
 
     /// Whether all threads slept at one moment of this call, with no packet on its way. They are read one by one, so
@@ -173,8 +183,11 @@ impl ProcessTree {
         }
         let found = self.processes.iter().filter(|it| it.1.has_real_clock == Some(true));
         Vec::from_iter(found.map(|(&id, _)| {
-            let input = fs::metadata(format!("/proc/{id}/fd/0")).map(|it| it.file_type());
-            let is_auxiliary = input.is_ok_and(|it| it.is_fifo() || it.is_socket())
+            let is_from_process = |input: fs::Metadata| {
+                let kind = input.file_type();
+                kind.is_socket() || (kind.is_fifo() && Some(input.ino()) != self.empty_input)
+            };
+            let is_auxiliary = fs::metadata(format!("/proc/{id}/fd/0")).is_ok_and(is_from_process)
                 || self.processes.values().any(|it| it.parent == id);
             RealClockProcess { name: name_of(id), is_auxiliary }
         }))

@@ -142,6 +142,7 @@ impl<'a> Trial<'a> {
         let (words, output) = (["sh", "-c", script].map(OsString::from), Output::default());
         let words = self.plan.options.isolation.command(&words, &self.setup.environment)?;
         let mut process = BotProcess::start(&words, &self.setup.environment, Some(&output))?;
+        process.close_input();
         let end = now() + self.patience;
         let status = loop {
             if let Some(status) = process.wait(POLL_INTERVAL, self.plan.stop)? {
