@@ -37,7 +37,7 @@ fn detach() -> io::Result<Option<Pid>> {
 }
 
 /// Returns `None` in the child.
-fn fork() -> io::Result<Option<Pid>> {
+pub(crate) fn fork() -> io::Result<Option<Pid>> {
     if std::fs::read_dir("/proc/self/task")?.count() > 1 {
         return Err(io::Error::other("this process has several threads"));
     }

@@ -2,6 +2,7 @@
 #![allow(unsafe_code)]
 
 use std::ffi::CString;
+use std::io::{Read, Write};
 use std::net::UdpSocket;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
@@ -10,7 +11,7 @@ use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 use std::{fs, io, ptr};
 
-use rustix::process::{PidfdFlags, getegid, geteuid, getpid};
+use rustix::process::{PidfdFlags, WaitOptions, getegid, geteuid, getpid, waitpid};
 use rustix::thread::futex;
 use rustix::time::{self, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
@@ -26,7 +27,8 @@ fn check(result: impl Into<i64>) -> io::Result<()> {
 }
 
 /// Moves this process into new user, mount and network namespaces, in which only loopback is up. It keeps its user
-/// id, and may mount and bind any port until it runs another program. The error says how to allow namespaces.
+/// id, and may mount and bind any port until it runs another program. It must have only one thread. The error says how
+/// to allow namespaces.
 pub fn enter_namespaces() -> io::Result<()> {
     let forbidding = NAMESPACE_SETTINGS.into_iter().find(|(name, forbids, _)| {
         fs::read_to_string(format!("/proc/sys/{}", name.replace('.', "/")))
@@ -42,25 +44,85 @@ pub fn enter_namespaces() -> io::Result<()> {
 }
 
 fn unshare() -> io::Result<()> {
-    let (user, group) = (geteuid().as_raw(), getegid().as_raw());
-    // SAFETY: it takes no pointer, and these flags do not affect file descriptors.
-    check(unsafe { libc::unshare(libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWNET) })?;
-    fs::write("/proc/self/setgroups", "deny")?;
-    fs::write("/proc/self/uid_map", format!("{user} {user} 1"))?;
-    fs::write("/proc/self/gid_map", format!("{group} {group} 1"))?;
-    let mut request = libc::ifreq {
-        ifr_name: [0; _],
-        ifr_ifru: libc::__c_anonymous_ifr_ifru { ifru_flags: libc::IFF_UP as _ },
-    };
-    request.ifr_name[..2].copy_from_slice(&b"lo".map(|it| it as _));
-    let socket = UdpSocket::bind("0.0.0.0:0")?;
-    // SAFETY: this request reads the name and the flags of an `ifreq`.
-    check(unsafe { libc::ioctl(socket.as_raw_fd(), libc::SIOCSIFFLAGS as _, &request) })?;
+    let user = geteuid();
+    let group = getegid().as_raw();
+    if user.is_root() {
+        unshare_with_all_ids()?;
+    } else {
+        unshare_without_ids()?;
+    }
+    // Root in a container may lack the right to map other ids.
+    if fs::read("/proc/self/uid_map")?.is_empty() {
+        fs::write("/proc/self/uid_map", format!("{0} {0} 1", user.as_raw()))?;
+    }
+    if fs::read("/proc/self/gid_map")?.is_empty() {
+        fs::write("/proc/self/setgroups", "deny")?;
+        fs::write("/proc/self/gid_map", format!("{group} {group} 1"))?;
+    }
+    start_loopback()?;
     // Some sandboxes allow the namespaces, but no mounts in them.
     mount_over(Path::new("/dev/null"), Path::new("/dev/null"))
 }
 
-/// Shows the file `source` at `target`. After [`enter_namespaces`], no other process sees that.
+fn unshare_without_ids() -> io::Result<()> {
+    // SAFETY: it takes no pointer, and these flags do not affect file descriptors.
+    check(unsafe { libc::unshare(libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWNET) })
+}
+
+/// Root's rights apply only to files whose owner is mapped into the namespace. Only a process outside can map more
+/// than its own id, so a child does that.
+fn unshare_with_all_ids() -> io::Result<()> {
+    let own_folder = fs::canonicalize("/proc/self")?;
+    let (mut reader, mut writer) = io::pipe()?;
+    let Some(child) = crate::detach::fork()? else {
+        drop(writer);
+        if reader.read_exact(&mut [0]).is_ok() {
+            for name in ["uid_map", "gid_map"] {
+                // The caller notices a map that stays empty.
+                let _ = identity_map(name).and_then(|map| fs::write(own_folder.join(name), map));
+            }
+        }
+        // SAFETY: it has no precondition. The exit handlers belong to the original process.
+        unsafe { libc::_exit(0) }
+    };
+    let entered = unshare_without_ids().and_then(|()| writer.write_all(&[0]));
+    drop(writer);
+    waitpid(Some(child), WaitOptions::empty())?;
+    entered
+}
+
+/// Maps each id of this process's own namespace to itself.
+fn identity_map(name: &str) -> io::Result<String> {
+    let mut map = String::new();
+    for range in fs::read_to_string(format!("/proc/self/{name}"))?.lines() {
+        if let [first, _, count] = Vec::from_iter(range.split_whitespace())[..] {
+            map += &format!("{first} {first} {count}\n");
+        }
+    }
+    Ok(map)
+}
+
+fn start_loopback() -> io::Result<()> {
+    use libc::__c_anonymous_ifr_ifru as Value;
+    let socket = UdpSocket::bind("0.0.0.0:0")?;
+    let set = |interface: &[u8], request_code: libc::c_ulong, value: Value| {
+        let mut request = libc::ifreq { ifr_name: [0; _], ifr_ifru: value };
+        for (to, byte) in request.ifr_name.iter_mut().zip(interface) {
+            *to = *byte as _;
+        }
+        // SAFETY: both requests below only read an `ifreq`.
+        check(unsafe { libc::ioctl(socket.as_raw_fd(), request_code as _, &request) })
+    };
+    set(b"lo", libc::SIOCSIFFLAGS, Value { ifru_flags: libc::IFF_UP as _ })?;
+    // While 127.0.0.1 is the only address, glibc resolves no name for a client that asks for IPv4 with AI_ADDRCONFIG.
+    let port_and_address = [0, 0, 127, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0];
+    let address = libc::sockaddr { sa_family: libc::AF_INET as _, sa_data: port_and_address };
+    // Some sandboxes allow no second address. All other clients work without it.
+    let _ = set(b"lo:1", libc::SIOCSIFADDR, Value { ifru_addr: address });
+    Ok(())
+}
+
+/// Shows the file or folder `source` at `target`. After [`enter_namespaces`], no other process sees that.
 pub fn mount_over(source: &Path, target: &Path) -> io::Result<()> {
     let [source, target] = [source, target].map(|it| CString::new(it.as_os_str().as_bytes()));
     let (source, target) = (source?, target?);
