@@ -9,60 +9,78 @@ use std::{env, fs};
 
 use anyhow::{Context, Result};
 use platform::linux::mount_over;
+use tls::pem::PemFile;
 
+use super::hosts::{DNS_ADDRESS, Hosts};
 use super::target::Target;
 
-pub(super) const CA: &str = "ca.pem";
-/// Binance's domains with their hosts. Clients also ask those of other products for their markets.
-const HOSTS: [(&str, &str); 7] = [
-    (
-        "binance.com",
-        "api api1 api2 api3 api4 api-gcp ws-api stream stream-sbe fix-oe fix-dc fix-md",
-    ),
-    ("binance.com", "fapi ws-fapi fstream dapi eapi papi"),
-    (
-        "binance.com",
-        "demo-api demo-ws-api demo-stream demo-stream-sbe demo-fapi demo-fstream demo-dapi",
-    ),
-    ("binance.vision", "testnet data-api data-stream"),
-    ("testnet.binance.vision", "ws-api stream stream-sbe fix-oe fix-dc fix-md"),
-    ("binancefuture.com", "testnet stream fstream"),
-    ("binance.us", "api ws-api stream"),
+const CA: &str = "ca.pem";
+const JAVA_CA: &str = "ca.jks";
+const CA_VARIABLES: [&str; 4] =
+    ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
+/// Every Java program reads options from this variable.
+const JAVA_VARIABLE: &str = "JAVA_TOOL_OPTIONS";
+/// The distributions' files of trusted CAs. libcurl and GnuTLS read only those.
+const SYSTEM_BUNDLES: [&str; 4] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
 ];
 const NAME_SERVICES: &str = "/etc/nsswitch.conf";
 /// The name service cache runs outside, and would return Binance's real addresses.
 const NAME_CACHE: &str = "/var/run/nscd/socket";
 
-/// Writes the files into a folder, and returns the certificate for Binance's names.
-pub(super) fn write(folder: &Path, target: &Target) -> Result<tls::Identity> {
-    let names = HOSTS
-        .iter()
-        .flat_map(|(domain, hosts)| hosts.split(' ').map(move |it| format!("{it}.{domain}")));
-    let names = Vec::from_iter(names);
-    let own_name = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    let hosts = String::from_iter(names.iter().map(|it| format!("127.0.0.1 {it}\n")));
-    fs::write(folder.join("hosts"), format!("127.0.0.1 localhost {own_name}\n{hosts}"))?;
+/// Writes the files into a folder, and returns the certificate for the hosts.
+pub(super) fn write(folder: &Path, target: &Target, hosts: &Hosts) -> Result<tls::Identity> {
+    fs::write(folder.join("hosts"), hosts.file())?;
     let services = fs::read_to_string(NAME_SERVICES).unwrap_or_default();
     let others =
-        Vec::from_iter(services.lines().filter(|it| !it.trim_start().starts_with("hosts")));
-    fs::write(folder.join("nsswitch.conf"), others.join("\n") + "\nhosts: files\n")?;
-    let (identity, ca) = tls::temporary_identity(&names)?;
+        Vec::from_iter(services.lines().filter(|line| !line.trim_start().starts_with("hosts")));
+    fs::write(folder.join("nsswitch.conf"), others.join("\n") + "\nhosts: files dns\n")?;
+    // Without `search`, each name would be tried again in the machine's domain.
+    fs::write(folder.join("resolv.conf"), format!("nameserver {}\nsearch .\n", DNS_ADDRESS.ip()))?;
+    let (identity, ca) = tls::temporary_identity(&hosts.names())?;
     // With the exchange's own CA, BASE_HTTPS works too.
-    let own_ca = target.variable("CA_FILE").and_then(|it| fs::read_to_string(it).ok());
+    let own_ca = target.variable("CA_FILE").and_then(|file| fs::read_to_string(file).ok());
     fs::write(folder.join(CA), ca + &own_ca.unwrap_or_default())?;
+    let certificates = PemFile::read(&folder.join(CA))?.certificates()?;
+    fs::write(folder.join(JAVA_CA), tls::java::trust_store(&certificates))?;
     Ok(identity)
 }
 
-pub(super) fn mount(folder: &Path, bundles: &BTreeSet<PathBuf>) -> Result<()> {
-    let optional = [("nsswitch.conf", NAME_SERVICES), ("hosts", NAME_CACHE)]
-        .into_iter()
-        .filter(|it| Path::new(it.1).exists());
-    let of_system =
-        optional.chain([("hosts", "/etc/hosts")]).map(|(name, it)| (name, Path::new(it)));
-    of_system.chain(bundles.iter().map(|it| (CA, it.as_path()))).try_for_each(|(name, target)| {
+/// Replaces the system's files and these further files of CAs, and names the CA in the command's variables.
+pub(super) fn mount(
+    folder: &Path,
+    bundles: &BTreeSet<PathBuf>,
+    command: &mut Command,
+) -> Result<()> {
+    let replace = |target: &Path, name: &str| {
         mount_over(&folder.join(name), target)
             .with_context(|| format!("cannot replace the file {} for the bot", target.display()))
-    })
+    };
+    replace(Path::new("/etc/hosts"), "hosts")?;
+    let of_names = [
+        (NAME_SERVICES, "nsswitch.conf"),
+        (NAME_CACHE, "hosts"),
+        ("/etc/resolv.conf", "resolv.conf"),
+    ];
+    for (target, name) in of_names.into_iter().chain(SYSTEM_BUNDLES.map(|bundle| (bundle, CA))) {
+        if Path::new(target).exists() {
+            replace(Path::new(target), name)?;
+        }
+    }
+    for bundle in bundles {
+        let is_of_java = fs::read(bundle).is_ok_and(|bytes| tls::java::is_trust_store(&bytes));
+        replace(bundle, if is_of_java { JAVA_CA } else { CA })?;
+    }
+    command.envs(CA_VARIABLES.map(|name| (name, folder.join(CA))));
+    // Of two options with one name, the last counts.
+    let mut java_options = env::var_os(JAVA_VARIABLE).unwrap_or_default();
+    java_options
+        .push(format!(" \"-Djavax.net.ssl.trustStore={}\"", folder.join(JAVA_CA).display()));
+    command.env(JAVA_VARIABLE, java_options);
+    Ok(())
 }
 
 /// Finds the file of the Python package certifi, the only one that ccxt trusts. It looks in the Python of the

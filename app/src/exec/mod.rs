@@ -4,21 +4,30 @@
 //! This process enters the namespaces, opens their ports and then becomes the command, so signals, the terminal and
 //! the exit status need no forwarding. A detached copy stays outside and relays the connections.
 
+mod daemons;
 mod files;
+mod hosts;
 mod relay;
 mod target;
 
-use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::SocketAddr;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{SocketAddr, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
+use backtest::progress::notice;
+use certify::isolation::reject_launcher;
+use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux};
+use tokio::net::unix::pipe;
 
+use self::hosts::{DNS_ADDRESS, Hosts};
 use self::relay::Relay;
 use self::target::{Target, Variables};
 use crate::arguments::Exec;
@@ -28,8 +37,8 @@ const NOT_ISOLATED: u8 = 125;
 const NOT_EXECUTABLE: u8 = 126;
 const NOT_FOUND: u8 = 127;
 
-const CA_VARIABLES: [&str; 4] =
-    ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
+/// The time between two checks for processes that outlive the command.
+const BACKGROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// No proxy is reachable.
 const PROXY_VARIABLES: [&str; 5] =
     ["http_proxy", "https_proxy", "all_proxy", "ws_proxy", "wss_proxy"];
@@ -64,21 +73,27 @@ fn not_isolated(error: io::Error) -> anyhow::Error {
 }
 
 fn isolate(options: &Exec) -> Result<Command> {
+    reject_launcher(&options.command)?;
     let exit = linux::exit_descriptor().map_err(not_isolated)?;
     let mut channel = detach::run_detached(|channel| {
         if let Err(error) = stay_outside(options, &channel, exit) {
             let _ = send(&channel, Err(format!("{error:#}")));
         }
     })?;
+    let daemon_sockets = daemons::find_sockets();
     enter_namespaces()?;
-    channel.write_all(b"\n")?;
+    writeln!(channel, "{}", neighbors::own_network_namespace()?)?;
     let (program, arguments) = options.command.split_first().context("no command")?;
     let mut bundles = files::certifi_bundles(program);
     bundles.extend(options.access.ca_bundle.iter().cloned());
     let line = BufReader::new(&channel).lines().next().context("the relay has failed")??;
     let (folder, variables, addresses) =
         serde_json::from_str::<Result<Setup, String>>(&line)?.map_err(|it| anyhow!(it))?;
-    files::mount(&folder, &bundles)?;
+    let mut command = Command::new(program);
+    command.args(arguments).envs(variables);
+    files::mount(&folder, &bundles, &mut command)?;
+    daemons::hide(&daemon_sockets, &folder, &mut command)?;
+    detach::send_descriptor(&channel, UdpSocket::bind(DNS_ADDRESS).context("cannot serve DNS")?)?;
     for address in addresses {
         match relay::listen(address) {
             Err(_) if address.is_ipv6() => {}
@@ -88,31 +103,65 @@ fn isolate(options: &Exec) -> Result<Command> {
             )?,
         }
     }
-    let mut command = Command::new(program);
-    command
-        .args(arguments)
-        .envs(variables)
-        .envs(CA_VARIABLES.map(|it| (it, folder.join(files::CA))));
     for name in PROXY_VARIABLES {
         command.env_remove(name).env_remove(name.to_uppercase());
     }
     Ok(command)
 }
 
-/// The work of the detached copy. It ends with the command.
-fn stay_outside(options: &Exec, mut channel: &UnixStream, exit: OwnedFd) -> Result<()> {
+/// The work of the detached copy. It ends with the last process in the namespaces.
+fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<()> {
     // No demo is started unless the namespaces are allowed.
-    channel.read_exact(&mut [0])?;
+    let namespace = BufReader::new(channel).lines().next().context("no namespaces")??;
     let folder = tempfile::Builder::new().prefix("outcry-exec-").tempdir();
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let target = Target::open(&options.settings, options.url.as_deref(), folder.path())?;
-    let relay =
-        Relay::new(&target, &options.access.forward, files::write(folder.path(), &target)?)?;
+    let hosts = Hosts::with(&options.access.extra_host);
+    let identity = files::write(folder.path(), &target, &hosts)?;
+    let relay = Relay::new(&target, &options.access.forward, identity)?;
     send(
         channel,
         Ok((folder.path().to_owned(), target.variables_for(&options.access)?, relay.addresses())),
     )?;
-    relay.run(std::iter::from_fn(|| detach::receive_descriptor(channel)).collect(), exit)
+    let dns_socket = UdpSocket::from(detach::receive_descriptor(channel).context("no sockets")?);
+    dns_socket.set_nonblocking(true)?;
+    let listeners = Vec::from_iter(std::iter::from_fn(|| detach::receive_descriptor(channel)));
+    gateway::server::runtime()?.block_on(async {
+        tokio::spawn(hosts.serve_dns(tokio::net::UdpSocket::from_std(dns_socket)?));
+        relay.spawn(listeners)?;
+        pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?;
+        wait_for_background(&namespace).await
+    })
+}
+
+/// Waits for the processes that the command has left behind, such as a bot that a script starts with `&`.
+async fn wait_for_background(namespace: &str) -> Result<()> {
+    let remaining = || {
+        let is_inside =
+            |process: &Neighbor| process.network_namespace().as_deref() == Some(namespace);
+        Vec::from_iter(neighbors::all().filter(is_inside))
+    };
+    // After Ctrl-C, the children are usually ending too.
+    let began = Instant::now();
+    while !remaining().is_empty() && began.elapsed() < BACKGROUND_INTERVAL {
+        tokio::time::sleep(BACKGROUND_INTERVAL / 20).await;
+    }
+    let names = Vec::from_iter(
+        remaining().iter().map(|process| format!("{} ({})", process.name, process.id)),
+    );
+    if names.is_empty() {
+        return Ok(());
+    }
+    notice(&format!(
+        "the command has ended; these processes stay isolated and connected until they end: {}",
+        names.join(", ")
+    ));
+    // Whoever reads the command's output waits until every copy of it is closed.
+    rustix::stdio::dup2_stderr(File::options().write(true).open("/dev/null")?)?;
+    while !remaining().is_empty() {
+        tokio::time::sleep(BACKGROUND_INTERVAL).await;
+    }
+    Ok(())
 }
 
 fn send(mut channel: &UnixStream, setup: Result<Setup, String>) -> Result<()> {

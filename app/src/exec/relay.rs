@@ -14,14 +14,15 @@ use rustix::net::{self, AddressFamily, SocketType};
 use tokio::io::{
     AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy_bidirectional_with_sizes,
 };
-use tokio::net::unix::pipe;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
+use super::hosts::FIX_ADDRESS;
 use super::target::Target;
 
 const WEB_PORTS: [u16; 2] = [443, 9443];
-const FIX_PORT: u16 = 9000;
-/// The beginnings of host names, and the variables with the addresses behind them. The first match counts.
+/// Binance has one for each encoding. Each port of the exchange serves all encodings.
+const FIX_PORTS: [u16; 3] = [9000, 9001, 9002];
+/// Parts of host names, and the variables with the addresses behind them. The first match counts.
 const SERVICES: [(&str, &str); 4] =
     [("fix-oe.", "FIX_OE"), ("fix-dc.", "FIX_DC"), ("fix-md.", "FIX_MD"), ("", "BASE_HTTP")];
 /// The first byte of every TLS connection.
@@ -50,8 +51,10 @@ impl Relay {
         identity: tls::Identity,
     ) -> Result<Relay> {
         let mut routes = BTreeMap::<SocketAddr, Route>::new();
-        for port in WEB_PORTS.into_iter().chain([FIX_PORT]) {
-            routes.entry((Ipv4Addr::LOCALHOST, port).into()).or_default().ends_tls = true;
+        let web = WEB_PORTS.map(|port| (Ipv4Addr::LOCALHOST, port));
+        let fix = FIX_PORTS.map(|port| (FIX_ADDRESS, port));
+        for address in web.into_iter().chain(fix) {
+            routes.entry(address.into()).or_default().ends_tls = true;
         }
         for address in target.all_addresses().filter(|it| it.ip().is_loopback()) {
             routes.entry(address).or_default().unchanged = vec![address];
@@ -72,15 +75,13 @@ impl Relay {
         self.routes.keys().copied().collect()
     }
 
-    /// Serves the listeners until `exit` is readable.
-    pub(super) fn run(self, listeners: Vec<OwnedFd>, exit: OwnedFd) -> Result<()> {
+    /// Serves the listeners on the current runtime.
+    pub(super) fn spawn(self, listeners: Vec<OwnedFd>) -> io::Result<()> {
         let relay = Arc::new(self);
-        gateway::server::runtime()?.block_on(async {
-            for listener in listeners {
-                tokio::spawn(Arc::clone(&relay).accept(TcpListener::from_std(listener.into())?));
-            }
-            Ok(pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?)
-        })
+        for listener in listeners {
+            tokio::spawn(Arc::clone(&relay).accept(TcpListener::from_std(listener.into())?));
+        }
+        Ok(())
     }
 
     async fn accept(self: Arc<Self>, listener: TcpListener) {
@@ -106,7 +107,7 @@ impl Relay {
         let (mut client, _) = handshake.inspect_err(explain_distrust)?;
         let host = client.get_ref().1.server_name().unwrap_or("").to_owned();
         let addresses =
-            self.services.iter().find(|it| host.starts_with(it.0)).map_or(&[][..], |it| &it.1);
+            self.services.iter().find(|it| host.contains(it.0)).map_or(&[][..], |it| &it.1);
         carry(&mut client, addresses, Some(&host))
             .await
             .or_else(|_| client.get_ref().0.set_zero_linger())

@@ -1,15 +1,32 @@
 //! The flags with which a command runs its bot under `outcry exec`.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::{Args, value_parser};
 use cli_support::open::path_parser;
 use sdk::this_program;
 
 use crate::bot::Environment;
+
+/// Programs that have a daemon start their command, and how to isolate a bot with each.
+const LAUNCHERS: [(&[&str], &str); 8] = [
+    (&["tmux"], "tmux new 'outcry exec -- python3 bot.py'"),
+    (&["screen"], "screen outcry exec -- python3 bot.py"),
+    (&["zellij"], "zellij run -- outcry exec -- python3 bot.py"),
+    (&["pm2"], "pm2 start outcry -- exec -- node bot.js"),
+    (
+        &["docker", "docker-compose", "podman", "nerdctl"],
+        "`outcry exec -- python3 bot.py` as the container's command",
+    ),
+    (&["systemd-run"], "systemd-run --user outcry exec -- python3 bot.py"),
+    (&["systemctl", "supervisorctl"], "`outcry exec -- python3 bot.py` as the service's command"),
+    (&["at", "batch"], "echo 'outcry exec -- python3 bot.py' | at now"),
+];
+/// Programs that run their arguments as a command.
+const WRAPPERS: [&str; 6] = ["env", "sudo", "nohup", "setsid", "nice", "npx"];
 
 /// What an isolated bot gets besides the exchange.
 #[derive(Debug, Clone, Default, Args)]
@@ -27,6 +44,9 @@ pub struct BotAccess {
     /// A file of trusted CAs that the bot reads and that is not found automatically; may be repeated
     #[arg(long, value_name = "FILE", value_parser = path_parser(), help_heading = "Isolation")]
     pub ca_bundle: Vec<PathBuf>,
+    /// Also lead this host name to the exchange; may be repeated
+    #[arg(long, value_name = "HOST", value_parser = host_name, help_heading = "Isolation")]
+    pub extra_host: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, Args)]
@@ -41,8 +61,9 @@ pub struct Isolation {
 
 impl Isolation {
     /// Fails now if the bot could not be isolated, which would later look like a failure of the bot.
-    pub fn check(&self) -> Result<()> {
+    pub fn check(&self, bot: &[OsString]) -> Result<()> {
         if self.isolate {
+            reject_launcher(bot)?;
             let output = Command::new(this_program()).args(["exec", "--check"]).output()?;
             let message = String::from_utf8_lossy(&output.stderr);
             ensure!(output.status.success(), "{}", message.trim().trim_start_matches("outcry: "));
@@ -52,11 +73,12 @@ impl Isolation {
 
     /// The flags that were given with `--isolate`.
     pub(crate) fn flags(&self) -> Vec<String> {
-        let BotAccess { key_env, secret_env, forward, ca_bundle } = &self.access;
+        let BotAccess { key_env, secret_env, forward, ca_bundle, extra_host } = &self.access;
         let mut flags = Vec::from_iter(key_env.iter().map(|it| format!("--key-env={it}")));
         flags.extend(secret_env.iter().map(|it| format!("--secret-env={it}")));
         flags.extend(forward.iter().map(|it| format!("--forward={it}")));
         flags.extend(ca_bundle.iter().map(|it| format!("--ca-bundle={}", it.display())));
+        flags.extend(extra_host.iter().map(|host| format!("--extra-host={host}")));
         flags
     }
 
@@ -70,6 +92,34 @@ impl Isolation {
         words.extend(self.flags().into_iter().map(OsString::from));
         Ok([&words, &["--".into()][..], bot].concat())
     }
+}
+
+/// Fails if a daemon would start the bot. That would be outside the namespaces, with the real Binance.
+pub fn reject_launcher(command: &[OsString]) -> Result<()> {
+    let words = command.iter().map(|word| word.to_string_lossy());
+    let arguments = words.filter(|word| !word.starts_with('-') && !word.contains('='));
+    let mut names =
+        arguments.filter_map(|word| Some(Path::new(&*word).file_name()?.to_str()?.to_owned()));
+    let Some(program) = names.find(|name| !WRAPPERS.contains(&name.as_str())) else {
+        return Ok(());
+    };
+    match LAUNCHERS.iter().find(|(names, _)| names.contains(&program.as_str())) {
+        Some((_, example)) => bail!(
+            "the bot was not started: {program} would run it outside the isolation, where it reaches the real \
+             Binance. Give the bot's own command after `--`, and let {program} run outcry: {example}"
+        ),
+        None => Ok(()),
+    }
+}
+
+fn host_name(text: &str) -> Result<String, &'static str> {
+    let is_label = |label: &str| {
+        !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    if !text.split('.').all(is_label) {
+        return Err("expected only a host name, as in api.binance.me");
+    }
+    Ok(text.to_ascii_lowercase())
 }
 
 fn variable_name(text: &str) -> Result<String, &'static str> {

@@ -46,7 +46,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
         return Ok(Status::Passed);
     }
     options.report.iter().try_for_each(|file| file.check())?;
-    options.isolation.check()?;
+    options.isolation.check(&options.command)?;
     let folder = tempfile::Builder::new().prefix("outcry-certify-").tempdir();
     let mut folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let mut report = Report {

@@ -7,6 +7,7 @@ pub mod detach;
 pub mod faketime;
 #[cfg_attr(not(target_os = "linux"), path = "not_linux.rs")]
 pub mod linux;
+pub mod neighbors;
 pub mod nss;
 pub mod process;
 pub mod process_tree;

@@ -8,6 +8,7 @@ mod certificates;
 pub mod client;
 mod error;
 mod identity;
+pub mod java;
 mod local_ca;
 pub mod pem;
 mod stream;

@@ -20,6 +20,31 @@ def test_a_client_trades_at_its_default_urls(shell, bot):
     assert "canceled" in printed.lower().splitlines()
 
 
+@pytest.mark.parametrize(
+    "bot",
+    [
+        "java Ping.java",
+        "wget -qO- https://www.binance.com/api/v3/time",
+        "env -u CURL_CA_BUNDLE -u SSL_CERT_FILE curl -sS https://api.binance.com/api/v3/time",
+    ],
+)
+def test_a_client_with_the_systems_certificates_connects(shell, bot):
+    assert "serverTime" in shell.run(f"outcry exec -- {bot}")
+
+
+def test_a_client_that_asks_only_for_ipv4_finds_the_hosts(shell):
+    assert "127.0.0.1" in shell.run("outcry exec -- getent ahostsv4 api.binance.com")
+
+
+def test_a_blocked_host_is_named_once_and_can_be_added(shell):
+    twice = "curl -sS https://api.binance.test/api/v3/time https://api.binance.test/api/v3/time"
+    printed = shell.run(f"outcry exec -- {twice}", status=6)
+    assert printed.count("blocked api.binance.test: if it serves Binance's API, add --extra-host") == 1
+    printed = shell.run(f"outcry exec --extra-host api.binance.test -- {twice}")
+    assert printed.count("serverTime") == 2
+    assert "blocked" not in printed
+
+
 def test_the_host_name_selects_spot_or_futures(shell):
     spot = "stream.binance.com:9443 stream.testnet.binance.vision demo-stream.binance.com"
     futures = "fstream.binance.com stream.binancefuture.com demo-fstream.binance.com"

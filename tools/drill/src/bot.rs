@@ -43,7 +43,7 @@ pub fn bot(
     signals: &Signals,
     out: &mut dyn Write,
 ) -> Result<Status> {
-    args.isolation.check()?;
+    args.isolation.check(&args.command)?;
     let FaultPlan { faults, faketime, left_out } =
         choose(&args.fault, NODES, FakeClock::library())?;
     left_out.iter().for_each(|line| eprintln!("drill: {line}"));

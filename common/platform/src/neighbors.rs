@@ -1,0 +1,87 @@
+//! The Unix sockets and network namespaces of other processes. Without Linux's `/proc` nothing is found.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+/// A running process.
+pub struct Neighbor {
+    pub id: u32,
+    /// The first 15 bytes of its program's name, or the title that it has set.
+    pub name: String,
+}
+
+/// Lists all processes that this one can see.
+pub fn all() -> impl Iterator<Item = Neighbor> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(|entry| {
+        let id = entry.file_name().to_str()?.parse().ok()?;
+        let name = fs::read(entry.path().join("comm")).ok()?;
+        Some(Neighbor { id, name: String::from_utf8_lossy(&name).trim_end().to_owned() })
+    })
+}
+
+/// Returns a text that is the same for all processes in this process's network namespace.
+pub fn own_network_namespace() -> io::Result<String> {
+    network_namespace_at(Path::new("/proc/self"))
+}
+
+fn network_namespace_at(process: &Path) -> io::Result<String> {
+    Ok(fs::read_link(process.join("ns/net"))?.to_string_lossy().into_owned())
+}
+
+impl Neighbor {
+    fn folder(&self) -> PathBuf {
+        PathBuf::from(format!("/proc/{}", self.id))
+    }
+
+    /// Returns `None` if it has ended, or belongs to another user.
+    pub fn network_namespace(&self) -> Option<String> {
+        network_namespace_at(&self.folder()).ok()
+    }
+
+    /// Returns the paths to which its Unix sockets were bound. It finds none for a process of another user.
+    pub fn socket_paths(&self) -> BTreeSet<PathBuf> {
+        let folder = self.folder();
+        let descriptors = fs::read_dir(folder.join("fd")).into_iter().flatten().flatten();
+        let open = BTreeSet::from_iter(descriptors.flat_map(|entry| fs::read_link(entry.path())));
+        let working_folder = fs::read_link(folder.join("cwd")).unwrap_or_default();
+        let table = fs::read(folder.join("net/unix")).unwrap_or_default();
+        let mut paths = BTreeSet::new();
+        for (inode, path) in String::from_utf8_lossy(&table).lines().filter_map(inode_and_path) {
+            if open.contains(Path::new(&format!("socket:[{inode}]"))) {
+                paths.insert(working_folder.join(path));
+            }
+        }
+        paths
+    }
+}
+
+/// Reads the last two columns of a row of `/proc/net/unix`. A path may have spaces, and `@` marks a socket without a file.
+fn inode_and_path(row: &str) -> Option<(&str, &str)> {
+    const COLUMNS_BEFORE_INODE: usize = 6;
+    let mut rest = row;
+    for _ in 0..COLUMNS_BEFORE_INODE {
+        rest = rest.split_once(' ')?.1.trim_start();
+    }
+    rest.split_once(' ').filter(|(_, path)| !path.starts_with('@'))
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::os::unix::net::UnixListener;
+
+    use super::*;
+
+    #[test]
+    fn a_process_is_found_with_its_namespace_and_its_socket() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("two  spaces.sock");
+        let listener = UnixListener::bind(&path).unwrap();
+        let own = all().find(|process| process.id == std::process::id()).unwrap();
+        assert_eq!(own.network_namespace(), own_network_namespace().ok());
+        assert!(own.socket_paths().contains(&path));
+        drop(listener);
+        assert!(!own.socket_paths().contains(&path));
+    }
+}
