@@ -59,5 +59,7 @@ REJECTIONS = {
     "insufficient_balance": order(
         -2010, "Account has insufficient balance for requested action.", quantity=str(MORE_THAN_THE_BALANCE)
     ),
-    "stop_above_last_price": order(-2010, "Order would trigger immediately.", type="STOP_LOSS_LIMIT", stopPrice="105"),
+    "stop_above_last_price": order(
+        -2010, "Stop price would trigger immediately.", type="STOP_LOSS_LIMIT", stopPrice="105"
+    ),
 }

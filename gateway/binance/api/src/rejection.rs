@@ -134,7 +134,9 @@ pub fn rejection(reason: RejectReason, request_kind: RequestKind) -> ApiError {
             "Risk limit: the price is outside of the collar around the last price.",
         ),
         R::DuplicateClientOrderId => ApiError::new(rejected, "Duplicate order sent."),
-        R::WouldTriggerImmediately => ApiError::new(rejected, "Order would trigger immediately."),
+        R::WouldTriggerImmediately => {
+            ApiError::new(rejected, "Stop price would trigger immediately.")
+        }
         R::WouldMatchImmediately => {
             ApiError::new(rejected, "Order would immediately match and take.")
         }

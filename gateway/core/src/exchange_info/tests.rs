@@ -76,6 +76,16 @@ fn the_captured_response_is_imported_completely_and_round_trips() {
         check_round_trip(sent, back);
         assert_eq!(sent["permissions"], back["permissionSets"][0]);
         assert_eq!(sent["orderTypes"], back["orderTypes"]);
+        let filter_types = |symbol: &Value| {
+            Vec::from_iter(
+                symbol["filters"]
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .map(|filter| filter["filterType"].clone()),
+            )
+        };
+        assert_eq!(filter_types(sent), filter_types(back), "{}", sent["symbol"]);
     }
 
     let again = import_bytes("again", serde_json::json!({"symbols": back}).to_string().as_bytes());

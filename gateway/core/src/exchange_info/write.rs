@@ -1,7 +1,7 @@
 //! Definitions as the `symbols` of exchangeInfo, in today's layout.
 
 use protocol::command::VenueLimits;
-use protocol::instrument::flag;
+use protocol::instrument::{filter, flag};
 use protocol::{InstrumentDefinition, InstrumentStatus, OrderKind, StpMode};
 use serde_json::Value;
 
@@ -9,6 +9,25 @@ use super::shape::{
     CAPABILITIES, FILTERS, Field, FilterShape, Kind, NOT_OFFERED, Word, permission_names,
 };
 use crate::json::{Json, TimeUnit};
+
+/// The order of Binance's responses, which differs from that of its documents. Many bots read a filter by its position.
+const FILTER_ORDER: [u32; FILTERS.len()] = [
+    filter::PRICE,
+    filter::PERCENT_PRICE,
+    filter::LOT_SIZE,
+    filter::MIN_NOTIONAL,
+    filter::ICEBERG_PARTS,
+    filter::MARKET_LOT_SIZE,
+    filter::TRAILING_DELTA,
+    filter::PERCENT_PRICE_BY_SIDE,
+    filter::NOTIONAL,
+    filter::MAX_NUM_ORDERS,
+    filter::MAX_POSITION,
+    filter::MAX_NUM_ORDER_LISTS,
+    filter::MAX_NUM_ALGO_ORDERS,
+    filter::MAX_NUM_ICEBERG_ORDERS,
+    filter::MAX_NUM_ORDER_AMENDS,
+];
 
 /// Options for writing definitions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,7 +131,8 @@ fn texts(json: &mut Json, texts: &[&str]) {
 
 /// Writes those filters of an instrument that are in `set`, a set of bits of `protocol::instrument::filter`.
 pub fn filters(json: &mut Json, definition: &InstrumentDefinition, set: u32) {
-    for shape in FILTERS.iter().filter(|shape| definition.filters.has(shape.bit & set)) {
+    let bits = FILTER_ORDER.into_iter().filter(|bit| definition.filters.has(bit & set));
+    for shape in bits.filter_map(|bit| FILTERS.iter().find(|shape| shape.bit == bit)) {
         json.object(|json| filter(json, shape, definition));
     }
 }
