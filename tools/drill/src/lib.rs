@@ -62,7 +62,8 @@ use failover::FailoverDrill;
 use fault::choose;
 use report::{Report, milliseconds};
 
-/// `drill failover`; `start` makes nodes of its own. False when a guarantee was violated, or an aim missed that counts.
+/// `drill failover`; `start` makes nodes of its own. Returns false if it was interrupted, a guarantee
+/// was violated, or a target that counts was missed.
 #[allow(clippy::print_stderr, reason = "progress, not a log line")]
 pub fn failover(
     args: &Failover,
@@ -97,8 +98,10 @@ pub fn failover(
     drop(burning);
     eprintln!("drill: comparing the logs with the traders' responses");
     let (outcome, mut scratch) = drill.end()?;
-    let report = Report { left_out: chosen.left_out, ..Report::of(&outcome, args.busy > 0) };
-    scratch.is_kept = !report.has_passed();
+    let is_interrupted = outcome.runs.len() < chosen.faults.len() * args.runs as usize;
+    let report =
+        Report { left_out: chosen.left_out, is_interrupted, ..Report::of(&outcome, args.busy > 0) };
+    scratch.is_kept = !report.has_kept_guarantees();
     write!(out, "{}", report::table(&report, args.aims))?;
     if scratch.is_kept {
         writeln!(out, "logs and traders' files: {}", scratch.path.display())?;

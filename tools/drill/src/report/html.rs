@@ -53,11 +53,16 @@ pub(super) fn page(report: &Report, enforce_targets: bool) -> String {
 }
 
 fn verdict(report: &Report, enforce_targets: bool) -> String {
-    let (class, word, sentence) = match report.has_passed() {
-        true => {
-            ("good", "Passed", "No acknowledged order is missing, and none was executed twice.")
-        }
-        false => ("bad", "Failed", "A guarantee was violated."),
+    let (class, word, sentence) = if !report.has_kept_guarantees() {
+        ("bad", "Failed", "A guarantee was violated.")
+    } else if report.is_interrupted {
+        (
+            "late",
+            "Incomplete",
+            "The drill was interrupted. The runs until then violated no guarantee.",
+        )
+    } else {
+        ("good", "Passed", "No acknowledged order is missing, and none was executed twice.")
     };
     let mut text = format!(
         "<p class=\"state {class}\">{word}</p>\n<h1>{sentence}</h1>\n<dl class=\"totals\">\

@@ -9,6 +9,7 @@ pub(super) fn document(report: &Report, enforce_targets: bool) -> String {
     let missed = report.missed();
     let document = json!({
         "isPassed": report.has_passed() && (missed.is_empty() || !enforce_targets),
+        "isComplete": !report.is_interrupted,
         "nodes": report.nodes,
         "seconds": report.seconds,
         "orders": report.orders,

@@ -16,6 +16,9 @@ pub(super) fn suite(report: &Report, enforce_targets: bool) -> String {
         }
         cases.push((row.fault.title().to_owned(), row.first_us[2] / 1_000, failures));
     }
+    if report.is_interrupted {
+        cases.push(("all runs".to_owned(), 0, vec!["the drill was interrupted".to_owned()]));
+    }
     let mut skipped = Vec::new();
     for Check { name, verdict } in &report.checks {
         match verdict {

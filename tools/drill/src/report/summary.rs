@@ -41,6 +41,8 @@ pub(crate) struct Report {
     pub(crate) left_out: Vec<String>,
     /// The checks besides the comparison of responses and logs.
     pub(crate) checks: Vec<Check>,
+    /// A signal has ended the drill before all its runs were made.
+    pub(crate) is_interrupted: bool,
 }
 
 /// All runs of one kind of fault. Times are microseconds.
@@ -108,11 +110,16 @@ impl Report {
             violations,
             left_out: Vec::new(),
             checks: outcome.checks.clone(),
+            is_interrupted: false,
         }
     }
 
-    /// Whether no guarantee was violated.
+    /// Whether all runs were made, and no guarantee was violated.
     pub(crate) fn has_passed(&self) -> bool {
+        !self.is_interrupted && self.has_kept_guarantees()
+    }
+
+    pub(crate) fn has_kept_guarantees(&self) -> bool {
         self.all_violations().is_empty()
     }
 

@@ -57,10 +57,14 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     for line in report.all_violations().iter().chain(&missed) {
         text += &format!("! {line}\n");
     }
-    text += match (report.has_passed(), missed.is_empty()) {
-        (true, true) => "passed: no acknowledged order is missing, none was executed twice\n",
-        (true, false) => "failed: nothing was lost, but it took too long\n",
-        (false, _) => "failed: a guarantee was violated\n",
+    text += if !report.has_kept_guarantees() {
+        "failed: a guarantee was violated\n"
+    } else if report.is_interrupted {
+        "incomplete: the drill was interrupted; the runs until then violated no guarantee\n"
+    } else if missed.is_empty() {
+        "passed: no acknowledged order is missing, none was executed twice\n"
+    } else {
+        "failed: nothing was lost, but it took too long\n"
     };
     text
 }

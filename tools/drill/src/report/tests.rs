@@ -111,6 +111,20 @@ fn a_lost_order_fails_every_form_and_no_text_becomes_markup() {
 }
 
 #[test]
+fn an_interrupted_drill_passes_in_no_form() {
+    let report = Report { is_interrupted: true, ..Report::of(&outcome(), false) };
+    assert!(!report.has_passed());
+    let text = table(&report, false);
+    assert!(text.contains("\nincomplete: ") && !text.contains("passed"), "{text}");
+    let page = html::page(&report, false);
+    assert!(page.contains(">Incomplete<") && !page.contains(">Passed<"));
+    let document: serde_json::Value =
+        serde_json::from_str(&json::document(&report, false)).unwrap();
+    assert_eq!([&document["isPassed"], &document["isComplete"]], [false, false]);
+    assert!(junit::suite(&report, false).contains("failures=\"1\""));
+}
+
+#[test]
 fn every_form_tells_a_passed_check_from_a_failed_one_and_from_one_that_did_not_run() {
     for (verdict, result, junit_tag) in [
         (Verdict::Passed("<seen>".to_owned()), "passed", None),
