@@ -120,7 +120,7 @@ impl std::error::Error for PlanError {}
 /// Compares the configuration with the state.
 pub fn plan(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
     check_names(&[&config.venue], state)?;
-    compare(config, state, sealer)?.checked()
+    compare(config, &[], state, sealer)?.checked()
 }
 
 /// Like [`plan`], for a configuration on top of the demo's. The demo's contracts and deposits come last, because
@@ -134,7 +134,8 @@ pub fn plan_with_demo(
     check_names(&[&config.venue, &demo.venue], state)?;
     let mut spot = demo.clone();
     spot.venue.remove_contracts(|_| true);
-    let (configured, of_demo) = (compare(config, state, sealer)?, compare(&spot, state, sealer)?);
+    let configured = compare(config, &[], state, sealer)?;
+    let of_demo = compare(&spot, &config.venue.accounts, state, sealer)?;
     let mut contracts = Planner::new(state, sealer);
     contracts.contracts(&demo.venue);
     let mut contracts = contracts.finish()?.steps;
@@ -168,7 +169,13 @@ fn check_names(venues: &[&Venue], state: &VenueState) -> Result<(), PlanError> {
     if found.is_empty() { Ok(()) } else { Err(PlanError(found)) }
 }
 
-fn compare(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan, PlanError> {
+/// `other_accounts` are defined elsewhere, and may get deposits too.
+fn compare(
+    config: &Config,
+    other_accounts: &[Account],
+    state: &VenueState,
+    sealer: &Sealer,
+) -> Result<Plan, PlanError> {
     let mut planner = Planner::new(state, sealer);
     let venue = &config.venue;
     let is_new = state.rules.is_none();
@@ -193,7 +200,8 @@ fn compare(config: &Config, state: &VenueState, sealer: &Sealer) -> Result<Plan,
         planner.idempotency_window(config.local.idempotency_window_s);
     }
     venue.risk.iter().for_each(|it| planner.at(&it.source).risk(it));
-    let holders = venue.accounts.iter().map(|it| (it.name, it.permissions)).collect();
+    let accounts = venue.accounts.iter().chain(other_accounts);
+    let holders = accounts.map(|account| (account.name, account.permissions)).collect();
     venue.deposits.iter().for_each(|it| planner.at(&it.source).deposit(it, &holders));
     planner.finish()
 }

@@ -27,6 +27,9 @@ use std::path::Path;
 /// Reads a file that the configuration names, or returns an error message.
 pub(crate) type ReadFile<'f> = &'f dyn Fn(&Path) -> std::result::Result<Vec<u8>, String>;
 
+/// The beginning of the transfer id of an account's `balances`.
+const OPENING: &str = "open/";
+
 const ACCOUNT_PERMISSIONS: &[(&str, u32)] = &[
     ("TRADE", account_permission::TRADE as u32),
     ("DEPOSIT", account_permission::DEPOSIT as u32),
@@ -194,6 +197,10 @@ impl Venue {
         };
         self.instruments.retain(|it| !other.instruments.iter().any(|o| may_replace(o, it)));
         self.accounts.retain(|it| !other.accounts.iter().any(|o| o.name == it.name));
+        let opening =
+            other.deposits.iter().filter(|deposit| deposit.id.as_str().starts_with(OPENING));
+        let with_balances = BTreeSet::from_iter(opening.map(|deposit| deposit.account));
+        self.deposits.retain(|deposit| !with_balances.contains(&deposit.account));
         self.keys.retain(|it| !other.keys.iter().any(|o| o.key == it.key));
         self.fees
             .retain(|it| !other.fees.iter().any(|o| (o.scope, &o.name) == (it.scope, &it.name)));
@@ -451,7 +458,7 @@ impl VenueReader<'_> {
             section.take("bnb_burn").map(|it| it.noted(|item| item.flag())).transpose()?;
         self.venue.accounts.push(Account { name, trade_group, permissions, bnb_burn, source });
         for (asset, item) in section.section("balances")?.entries() {
-            let id = TransferId::new(&format!("open/{name}/{asset}"));
+            let id = TransferId::new(&format!("{OPENING}{name}/{asset}"));
             let id = id.map_err(|error| item.error(error.to_string(), "a shorter name"))?;
             let asset = self.asset(asset, &item)?;
             self.put_deposit(id, name, asset, &item)?;

@@ -16,6 +16,7 @@ mod cluster_faults;
 mod controls;
 mod decisions;
 mod demo;
+mod demo_account;
 mod demo_history;
 mod depth;
 mod events;
