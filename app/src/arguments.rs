@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use certify::account::AccountFlags;
 use certify::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
 
@@ -16,6 +17,7 @@ pub(crate) const CLUSTER_DEMO_ENV: &str = "./outcry-cluster/demo.env";
 
 #[derive(Debug, Clone, Args)]
 #[command(mut_arg("data", |it| it.help("Data folder of a running exchange; default: a temporary demo")))]
+#[command(mut_group("AccountFlags", |group| group.conflicts_with_all(["data", "url"])))]
 pub struct Exec {
     #[command(flatten)]
     pub settings: Settings,
@@ -24,6 +26,8 @@ pub struct Exec {
     pub url: Option<String>,
     #[command(flatten)]
     pub access: BotAccess,
+    #[command(flatten)]
+    pub account: AccountFlags,
     /// Only check that this system allows the namespaces
     #[arg(long, exclusive = true)]
     pub check: bool,
@@ -56,6 +60,7 @@ pub struct Trust {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_group("AccountFlags", |group| group.requires("demo")))]
 pub struct Serve {
     #[command(flatten)]
     pub settings: Settings,
@@ -83,6 +88,8 @@ pub struct Serve {
     /// Stop when standard input is closed, for example when the parent process exits
     #[arg(long)]
     pub with_parent: bool,
+    #[command(flatten)]
+    pub account: AccountFlags,
 }
 
 #[derive(Debug, Subcommand)]

@@ -12,6 +12,7 @@ pub mod commands;
 mod contact;
 pub mod copies;
 pub mod data_folder;
+mod demo_account;
 pub mod doctor;
 pub mod exec;
 pub mod feed;

@@ -33,6 +33,7 @@ pub fn backtest(options: &Backtest, signals: &Signals, out: &mut dyn Write) -> R
         speed: markets.speed,
         now: markets.now,
     })?;
+    options.account.check()?;
     options.isolation.check(&options.command)?;
     check_paths(options)?;
     crate::logging::hide_info();

@@ -4,13 +4,12 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use certify::account::AccountFlags;
 use certify::isolation::Isolation;
 use clap::builder::Resettable;
 use clap::{Arg, Args, value_parser};
 use cli_support::open::path_parser;
 use gateway_faults::parse_latency;
-use protocol::Amount;
-use protocol::instrument::AssetName;
 
 use crate::markets::Markets;
 
@@ -21,9 +20,6 @@ pub struct Backtest {
     /// or message
     #[arg(long, conflicts_with_all = ["speed", "lockstep"])]
     pub skip_idle: bool,
-    /// Starting balance of the bot's account; may be repeated; default: 10000 of the quote asset
-    #[arg(long, value_name = "ASSET=AMOUNT", value_parser = funds, value_delimiter = ',')]
-    pub funds: Vec<(AssetName, Amount)>,
     /// Delay orders and cancels by this much market time, as in 30ms
     #[arg(long, value_name = "TIME", value_parser = parse_latency)]
     pub latency: Option<Duration>,
@@ -56,6 +52,8 @@ pub struct Backtest {
     #[arg(long, value_name = "DIR", value_parser = path_parser(), help_heading = "Result")]
     pub data: Option<PathBuf>,
     #[command(flatten)]
+    pub account: AccountFlags,
+    #[command(flatten)]
     pub isolation: Isolation,
     #[command(flatten)]
     pub markets: Markets,
@@ -83,12 +81,4 @@ fn adapt_flag_of_serve(flag: Arg) -> Arg {
         "mirror" | "loops" | "own_clock" => flag.hide(true),
         _ => flag,
     }
-}
-
-fn funds(text: &str) -> Result<(AssetName, Amount), &'static str> {
-    let parsed = text.split_once('=').and_then(|(asset, amount)| {
-        let amount = Amount::parse(amount.trim()).ok().filter(|it| !it.is_zero())?;
-        Some((AssetName::new(&asset.trim().to_uppercase()).ok()?, amount))
-    });
-    parsed.ok_or("expected an asset and an amount above 0, as in USDT=10000")
 }

@@ -7,7 +7,7 @@ use protocol::futures::LiquidationBegan;
 use protocol::mirror::ClockAction;
 use protocol::{AccountId, Event, Stamp};
 
-use super::venue::ACCOUNT;
+use crate::demo_account::ACCOUNT;
 use crate::serve::embedded::Handles;
 use crate::serve::performance::rejected_orders;
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
+use certify::account::AccountFlags;
 use config::{Config, Deposit, Source};
 use feed::update::Detail;
 use pnl::default_quote;
@@ -17,14 +18,13 @@ use protocol::{Amount, InstrumentDefinition, SCALE};
 
 use super::options::Backtest;
 use crate::arguments;
+use crate::demo_account::{ACCOUNT, choices};
 use crate::markets::Markets;
 use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
 use crate::serve::serve_embedded;
 use backtest::plan::{Pace, Plan};
 
-/// The owner of `KEY_A`.
-pub(super) const ACCOUNT: &str = "demo-a";
 /// An account whose keys the bot does not get.
 const UNUSED_ACCOUNT: &str = "demo-maker";
 const FUNDS_DEFAULT: Amount = Amount(10_000 * SCALE as i128);
@@ -53,6 +53,8 @@ pub(super) fn start(
         latency: options.latency,
         ready_file: None,
         with_parent: false,
+        // The funds depend on the recording, so `deposits` makes them.
+        account: AccountFlags { funds: Vec::new(), ..options.account.clone() },
     };
     let now = options.markets.now || plan.pace == Pace::RealTime;
     let markets = Markets { lockstep: true, speed: None, now, ..options.markets.clone() };
@@ -137,11 +139,6 @@ fn usual_quote(recorded: Recorded<'_>) -> Result<AssetName> {
     Ok(AssetName::new(default_quote(&pairs).context("the recording has no symbol")?)?)
 }
 
-fn choices(assets: &BTreeSet<AssetName>) -> String {
-    let names = Vec::from_iter(assets.iter().take(20).map(|it| it.as_str()));
-    format!("no symbol has this asset; choose one of {}", names.join(", "))
-}
-
 fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Result<Vec<Deposit>> {
     quote(options, recorded)?;
     let mut known = recorded.assets();
@@ -149,9 +146,17 @@ fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Resu
         config.venue.instruments.iter().flat_map(|it| [it.definition.base, it.definition.quote]),
     );
     let mut funds =
-        Vec::from_iter(options.funds.iter().map(|it| (recorded.asset_named(it.0), it.1)));
+        Vec::from_iter(options.account.funds.iter().map(|it| (recorded.asset_named(it.0), it.1)));
     if funds.is_empty() && config.venue.deposits.iter().all(|it| it.account.as_str() != ACCOUNT) {
         funds.push((usual_quote(recorded)?, FUNDS_DEFAULT));
+    }
+    if options.account.fee_in_bnb {
+        let configured = config.venue.deposits.iter().map(|deposit| deposit.asset);
+        let mut held = funds.iter().map(|(asset, _)| *asset).chain(configured);
+        ensure!(
+            held.any(|asset| asset.as_str() == "BNB"),
+            "--fee-in-bnb needs BNB and its price: add a recording of BNBUSDT, and --funds USDT=10000,BNB=1"
+        );
     }
     for (at, (asset, _)) in funds.iter().enumerate() {
         ensure!(known.contains(asset), "--funds {asset}: {}", choices(&known));

@@ -74,6 +74,7 @@ fn not_isolated(error: io::Error) -> anyhow::Error {
 
 fn isolate(options: &Exec) -> Result<Command> {
     reject_launcher(&options.command)?;
+    options.account.check()?;
     let exit = linux::exit_descriptor().map_err(not_isolated)?;
     let mut channel = detach::run_detached(|channel| {
         if let Err(error) = stay_outside(options, &channel, exit) {
@@ -115,7 +116,7 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
     let namespace = BufReader::new(channel).lines().next().context("no namespaces")??;
     let folder = tempfile::Builder::new().prefix("outcry-exec-").tempdir();
     let folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
-    let target = Target::open(&options.settings, options.url.as_deref(), folder.path())?;
+    let target = Target::open(options, folder.path())?;
     let hosts = Hosts::with(&options.access.extra_host);
     let identity = files::write(folder.path(), &target, &hosts)?;
     let relay = Relay::new(&target, &options.access.forward, identity)?;

@@ -13,7 +13,7 @@ use certify::isolation::BotAccess;
 use sdk::{Process, this_program};
 use tempfile::TempDir;
 
-use crate::arguments::Settings;
+use crate::arguments::Exec;
 use crate::commands::load;
 use crate::contact::reachable;
 
@@ -31,7 +31,9 @@ pub(super) struct Target {
 }
 
 impl Target {
-    pub(super) fn open(settings: &Settings, url: Option<&str>, folder: &Path) -> Result<Target> {
+    pub(super) fn open(options: &Exec, folder: &Path) -> Result<Target> {
+        let settings = &options.settings;
+        let url = options.url.as_deref();
         let variables = match (url, &settings.data) {
             (Some(url), _) => of_url(url.trim_end_matches('/'))?,
             (None, Some(data)) if data.join("demo.env").exists() => of_demo(data)?,
@@ -43,7 +45,7 @@ impl Target {
                 );
                 of_url(&format!("http://{}", reachable(load(settings, None)?.local.listen)))?
             }
-            (None, None) => return start_demo(settings, folder),
+            (None, None) => return start_demo(options, folder),
         };
         let target = Target { variables, _demo: None };
         let addresses = target.addresses("BASE_HTTP");
@@ -119,7 +121,8 @@ fn of_demo(data: &Path) -> Result<Variables> {
     Ok(read.with_context(|| file.display().to_string())?.values)
 }
 
-fn start_demo(settings: &Settings, folder: &Path) -> Result<Target> {
+fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
+    let settings = &options.settings;
     let (data, memory) = (folder.join("data"), platform::memory_folder("outcry-exec-")?);
     let mut command = Command::new(this_program());
     command.args(["serve", "--demo", "--listen", "127.0.0.1:0", "--data"]).arg(&data);
@@ -129,6 +132,7 @@ fn start_demo(settings: &Settings, folder: &Path) -> Result<Target> {
     ];
     command.args(own.iter().chain(&settings.set).flat_map(|it| ["--set", it]));
     command.args(settings.config.iter().flat_map(|it| [Path::new("--config"), it]));
+    command.args(options.account.flags());
     let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
     process
         .wait_until_ready(START_TIMEOUT)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, bail, ensure};
 use config::import::import_response;
-use config::{Changes, Instrument, Source, Venue};
+use config::{Changes, Deposit, Instrument, Source, Venue};
 use feed::update::Listing;
 use node::venue::VenueState;
 use pnl::MIRROR_ACCOUNT;
@@ -17,6 +17,7 @@ use protocol::{
 };
 
 use super::contracts;
+use crate::demo_account;
 
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
@@ -155,11 +156,16 @@ fn deposits(
         true => [(it.quote, true); 2],
         false => [(it.base, false), (it.quote, false)],
     });
+    let has_chosen_funds = demo.is_some_and(|demo| demo_account::has_chosen_funds(demo, state));
     let mut commands = Vec::new();
     for (asset, is_wallet) in BTreeSet::from_iter(assets) {
-        let lacking = demo.filter(|demo| demo.deposits.iter().all(|it| it.asset != asset));
+        let is_usual =
+            |deposit: &Deposit| deposit.asset == asset && !demo_account::is_chosen(&deposit.id);
+        let lacking = demo.filter(|demo| !demo.deposits.iter().any(is_usual));
         let funds = if is_wallet { DEMO_WALLET_FUNDS } else { DEMO_FUNDS };
         let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, funds));
+        let users =
+            users.filter(|(name, _)| !has_chosen_funds || name.as_str() != demo_account::ACCOUNT);
         let mirror = (!is_wallet).then_some((AccountName::new(MIRROR_ACCOUNT)?, MIRROR_FUNDS));
         for (account, amount) in users.chain(mirror) {
             let transfer = Text::new(&format!("mirror/{account}/{asset}"))?;

@@ -38,6 +38,10 @@ const DOWNTIME_MAX: Duration = Duration::from_secs(8);
 
 /// Serves until a stop signal.
 pub fn run_gateway(args: &arguments::RunGateway, signals: &Signals) -> Result<()> {
+    ensure!(
+        args.serve.account.flags().is_empty(),
+        "a gateway cannot change the demo's account: use --funds and --fee with `outcry serve --demo`"
+    );
     let mut start = Startup::read(&args.serve, true)?;
     start.config.local.gateway.role = match args.role {
         arguments::Role::All => Role::All,

@@ -14,6 +14,7 @@ use super::demo;
 use super::demo_tls::Ed25519Key;
 use super::sources::is_mirrored;
 use super::start::Startup;
+use crate::demo_account;
 use crate::markets::instruments;
 
 /// Commands that the start proposes.
@@ -69,14 +70,17 @@ impl Startup<'_> {
         if !allows_futures {
             config.venue.remove_futures();
         }
-        let plan = match &self.demo {
+        let with_funds =
+            |demo| demo_account::with_funds(&self.args.account, &config.venue, demo, state);
+        let demo = self.demo.as_ref().map(with_funds).transpose()?;
+        let plan = match &demo {
             Some(demo) => plan_with_demo((&config, &changes.of(demo)?), state, sealer)?,
             None => plan(&config, state, sealer)?,
         };
         commands.extend(plan.genesis(u64::from_le_bytes(sealer.generate(&[b"genesis"])?)));
         commands.extend(plan.commands().cloned());
         let mirrored = self.sources.as_ref().map_or(&[][..], |sources| &sources.instruments);
-        let venues = (&self.config.venue, self.demo.as_ref().map(|demo| &demo.venue));
+        let venues = (&self.config.venue, demo.as_ref().map(|demo| &demo.venue));
         commands.extend(instruments::plan(mirrored, venues, state, &mut changes)?);
         if !self.is_single_node() {
             commands.retain(|it| !self.is_left_to_leader(it, state));

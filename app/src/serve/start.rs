@@ -17,8 +17,8 @@ use super::ready_file::remove_ready_file;
 use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, demo, descriptors, publishing, web_ui};
-use crate::arguments;
 use crate::commands::load;
+use crate::{arguments, demo_account};
 
 /// An admin token with fewer characters gives a warning.
 const TOKEN_LENGTH_MIN: usize = 16;
@@ -90,6 +90,8 @@ impl<'a> Startup<'a> {
         let mut demo = args.demo.then(|| demo::configuration(args.seed)).transpose()?;
         if let Some(demo) = &mut demo {
             demo.venue.remove_overridden_by(&config.venue);
+            args.account.check()?;
+            demo_account::set_commission(&args.account, &mut config.venue, &mut demo.venue)?;
         }
         // A killed process may have left its ready file behind.
         remove_ready_file(args);

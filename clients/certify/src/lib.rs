@@ -10,6 +10,7 @@
 //!
 //! `outcry drill bot` shares the judge and the bot's process, and all drills share the report files.
 
+pub mod account;
 pub mod bot;
 mod catalog;
 pub mod isolation;
@@ -46,6 +47,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
         return Ok(Status::Passed);
     }
     options.report.iter().try_for_each(|file| file.check())?;
+    options.account.check()?;
     options.isolation.check(&options.command)?;
     let folder = tempfile::Builder::new().prefix("outcry-certify-").tempdir();
     let mut folder = folder.context("cannot make a temporary folder: set TMPDIR")?;

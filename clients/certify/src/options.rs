@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum, value_parser};
 use cli_support::open::path_parser;
 
+use crate::account::AccountFlags;
 use crate::isolation::Isolation;
 use crate::report_file::ReportFile;
 use crate::scenario::Scenario;
@@ -80,6 +81,8 @@ pub struct Certify {
     #[arg(long, help_heading = "Bot")]
     pub restarts: bool,
     #[command(flatten)]
+    pub account: AccountFlags,
+    #[command(flatten)]
     pub isolation: Isolation,
     /// Command that starts the bot; it gets BASE_HTTP, BASE_WS, FIX_OE, KEY_A, SECRET_A, SYMBOL, BOT_DIR and more
     /// as environment variables
@@ -125,11 +128,10 @@ impl Certify {
         let futures = if self.futures { " --futures" } else { "" };
         let strict = if self.strict { " --strict" } else { "" };
         let isolate = if self.isolation.isolate { " --isolate" } else { "" };
-        let access = String::from_iter(
-            self.isolation.flags().iter().map(|it| format!(" {}", shell_word(it))),
-        );
+        let flags = [self.isolation.flags(), self.account.flags()].concat();
+        let flags = String::from_iter(flags.iter().map(|flag| format!(" {}", shell_word(flag))));
         format!(
-            "outcry certify{futures}{given}{restarts}{strict}{isolate}{access} -- {}",
+            "outcry certify{futures}{given}{restarts}{strict}{isolate}{flags} -- {}",
             self.command_line()
         )
     }

@@ -45,6 +45,15 @@ def test_a_blocked_host_is_named_once_and_can_be_added(shell):
     assert "blocked" not in printed
 
 
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [("exec", 0), ("certify --only calm --isolate", 1), ("backtest BTCUSDT_1m.csv --speed 1 --isolate", 1)],
+)
+def test_the_flags_of_the_account_mean_the_same_in_every_command(shell, command, status):
+    shell.run(f"outcry {command} --funds USDT=1000,BTC=0.5 --fee 0.02%,0.04% -- python3 account.py", status)
+    assert (shell.folder / "account.txt").read_text() == "BTC 0.5 USDT 1000.0 maker 0.0002 taker 0.0004"
+
+
 def test_the_host_name_selects_spot_or_futures(shell):
     spot = "stream.binance.com:9443 stream.testnet.binance.vision demo-stream.binance.com"
     futures = "fstream.binance.com stream.binancefuture.com demo-fstream.binance.com"

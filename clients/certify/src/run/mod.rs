@@ -172,7 +172,7 @@ fn check_user_rules(
     }
     let exchange = Exchange::start(options, &folder.join("rules"), (options.seed, None), stop)?;
     let instruments = venue::instruments(&exchange, options)?;
-    venue::bot_accounts(&exchange, &instruments, &scenarios[0])?;
+    venue::bot_accounts(&exchange, &instruments, &scenarios[0], &options.account)?;
     exchange.open_lane(None, &instruments[0].symbol)?;
     for (file, rules) in files {
         for rule in rules {

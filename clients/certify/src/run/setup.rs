@@ -69,7 +69,7 @@ impl Setup {
         }
         let instruments = venue::instruments(&exchange, options)?;
         let market = Market::open(&exchange, &instruments, seed)?;
-        let keys = venue::bot_accounts(&exchange, &instruments, scenario)?;
+        let keys = venue::bot_accounts(&exchange, &instruments, scenario, &options.account)?;
         let observer = Observer::start(&exchange, keys, options)?;
         let mut environment = exchange.open_lane(Some(options), &market.instrument.symbol)?;
         // Keys of their own keep copies of a bot that share a file from trading in each other's scenario.

@@ -8,13 +8,14 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use protocol::{Price, Quantity, SCALE, hex};
+use protocol::{Amount, Price, Quantity, SCALE, hex};
 use ring::digest::{SHA256, digest};
 use ring::signature::{Ed25519KeyPair, KeyPair};
 use sdk::Credentials;
 use serde_json::{Value, json};
 
 use super::exchange::Exchange;
+use crate::account::AccountFlags;
 use crate::bot::Environment;
 use crate::options::{Certify, KeyKind};
 use crate::scenario::{Scenario, WHOLE};
@@ -200,8 +201,54 @@ pub(super) fn bot_accounts(
     exchange: &Exchange,
     instruments: &[Instrument],
     scenario: &Scenario,
+    flags: &AccountFlags,
 ) -> Result<Vec<Credentials>> {
-    let amount = BOT_FUNDS * scenario.funds.map_or(WHOLE, |it| it.0) as u64 / WHOLE as u64;
+    let share = scenario.funds.map_or(WHOLE, |share| share.0);
+    let mut usual = usual_funds(instruments, share);
+    let mut chosen = chosen_funds(instruments, share, flags);
+    if let Some(own) = instruments.first().filter(|_| scenario.without_base) {
+        usual.remove(&*own.base);
+        chosen.remove(&*own.base);
+    }
+    let [(first_name, _), (second_name, _)] = BOT_ACCOUNTS;
+    let first = if flags.funds.is_empty() {
+        account(exchange, first_name, &usual)?
+    } else {
+        account(exchange, first_name, &chosen).context("--funds")?
+    };
+    if let Some(rates) = flags.fee {
+        let [maker, taker] = rates.fractions();
+        exchange.admin(
+            "PUT",
+            "fees",
+            &json!({ "account": first_name, "maker": maker, "taker": taker }),
+        )?;
+    }
+    if flags.fee_in_bnb {
+        exchange.signed(&first, "POST", "/sapi/v1/bnbBurn", &[("spotBNBBurn", "true")])?;
+    }
+    Ok(vec![first, account(exchange, second_name, &usual)?])
+}
+
+/// Returns a share of `--funds`. For a futures bot, the name of a quote asset means its wallet.
+fn chosen_funds<'a>(
+    instruments: &'a [Instrument],
+    share: i64,
+    flags: &'a AccountFlags,
+) -> BTreeMap<&'a str, String> {
+    let mut funds = BTreeMap::new();
+    for (asset, Amount(units)) in &flags.funds {
+        let mut quoted = instruments.iter().filter(|instrument| instrument.quote == asset.as_str());
+        let wallet =
+            quoted.find_map(|instrument| Some(instrument.contract.as_ref()?.wallet.as_str()));
+        let units = units.saturating_mul(share.into()) / i128::from(WHOLE);
+        funds.insert(wallet.unwrap_or(asset.as_str()), Amount(units.max(1)).to_string());
+    }
+    funds
+}
+
+fn usual_funds(instruments: &[Instrument], share: i64) -> BTreeMap<&str, String> {
+    let amount = BOT_FUNDS * share as u64 / WHOLE as u64;
     let mut funds = BTreeMap::new();
     for instrument in instruments {
         if let Some(contract) = &instrument.contract {
@@ -211,10 +258,7 @@ pub(super) fn bot_accounts(
         funds.entry(&*instrument.quote).or_insert(amount.to_string());
         funds.entry(&*instrument.base).or_insert(instrument.worth(amount).to_string());
     }
-    if let Some(own) = instruments.first().filter(|_| scenario.without_base) {
-        funds.remove(&*own.base);
-    }
-    BOT_ACCOUNTS.iter().map(|(name, _)| account(exchange, name, &funds)).collect()
+    funds
 }
 
 /// Adds the bot's keys to the exchange and to its environment. Equal `salt` gives equal keys.

@@ -37,3 +37,38 @@ fn a_configuration_changes_the_account_and_its_balances_replace_those_of_the_dem
         assert_eq!(funds(&mut owner).len(), assets);
     }
 }
+
+#[test]
+fn chosen_funds_are_all_that_the_account_has_also_after_a_restart() {
+    let folder = tempfile::tempdir().unwrap();
+    let plain = Setting::demo(folder.path()).with(&["--no-bots"]);
+    let chosen = plain.clone().with(&["--funds", "usdt=1000,ETH=2"]);
+    let expected = BTreeMap::from([("ETH".to_owned(), 2), ("USDT".to_owned(), 1_000)]);
+    for setting in [&chosen, &chosen, &plain] {
+        let server = setting.start();
+        assert_eq!(funds(&mut owner(&server)), expected);
+        assert_eq!(funds(&mut server.trader("demo-b"))["BTC"], 100);
+        server.stop();
+    }
+    for (funds, message) in [
+        ("USDT=1000", "already has other funds"),
+        ("USDT=1000,ETH=3", "already has other funds"),
+        ("EUR=1", "--funds EUR: no symbol has this asset"),
+    ] {
+        let mut process = plain.clone().with(&["--funds", funds]).spawn();
+        assert!(!process.wait().success());
+        let output = process.output();
+        assert!(output.lines().last().unwrap().contains(message), "{output}");
+    }
+}
+
+#[test]
+fn the_chosen_fee_is_paid_in_bnb() {
+    let folder = tempfile::tempdir().unwrap();
+    let flags = ["--no-bots", "--fee", "0.1%,0.4%", "--fee-in-bnb"];
+    let server = Setting::demo(folder.path()).with(&flags).start();
+    server.trader("demo-b").limit("LTCUSDT", "SELL", "6", "100").ok();
+    // 600 USDT are 1 BNB, and the discount is a quarter.
+    let fill = owner(&server).limit("LTCUSDT", "BUY", "6", "100").ok()["fills"][0].take();
+    assert_eq!([&fill["commission"], &fill["commissionAsset"]], ["0.00300000", "BNB"]);
+}

@@ -1,0 +1,110 @@
+//! The demo's account of `KEY_A`, as `--funds`, `--fee` and `--fee-in-bnb` describe it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Result, ensure};
+use certify::account::AccountFlags;
+use config::{Config, Deposit, Fees, Source, Venue};
+use node::venue::{Rates, VenueState};
+use protocol::FeeScope;
+use protocol::command::{AccountName, TransferId};
+use protocol::instrument::AssetName;
+
+/// The owner of `KEY_A`.
+pub(crate) const ACCOUNT: &str = "demo-a";
+/// The beginning of the transfer ids of `--funds`. A later start recognizes them by it.
+const FUNDS_PREFIX: &str = "--funds/";
+
+/// Sets the account's commission. The flags take precedence over the configuration.
+pub(crate) fn set_commission(
+    flags: &AccountFlags,
+    configured: &mut Venue,
+    demo: &mut Venue,
+) -> Result<()> {
+    let name = AccountName::new(ACCOUNT)?;
+    if let Some(fee) = flags.fee {
+        let scope = FeeScope::Account;
+        let rates = Rates { maker: fee.maker, taker: fee.taker };
+        configured.fees.retain(|fees| fees.scope != scope || fees.name != name);
+        configured.fees.push(Fees { scope, name, rates, source: Source::Flag("fee".to_owned()) });
+    }
+    if flags.fee_in_bnb {
+        let accounts = configured.accounts.iter_mut().chain(&mut demo.accounts);
+        accounts
+            .filter(|account| account.name == name)
+            .for_each(|account| account.bnb_burn = Some(true));
+    }
+    Ok(())
+}
+
+pub(crate) fn is_chosen(id: &TransferId) -> bool {
+    id.as_str().starts_with(FUNDS_PREFIX)
+}
+
+/// Whether `--funds` has set the account's balances, in this start or an earlier one.
+pub(crate) fn has_chosen_funds(demo: &Venue, state: &VenueState) -> bool {
+    demo.deposits.iter().map(|deposit| &deposit.id).chain(state.transfers.keys()).any(is_chosen)
+}
+
+/// Returns the demo with the chosen funds in place of its own. Only a new data folder can get them.
+pub(crate) fn with_funds(
+    flags: &AccountFlags,
+    configured: &Venue,
+    demo: &Config,
+    state: &VenueState,
+) -> Result<Config> {
+    let account = AccountName::new(ACCOUNT)?;
+    let mut demo = demo.clone();
+    let instruments = configured.instruments.iter().chain(&demo.venue.instruments);
+    let mut assets =
+        BTreeSet::from_iter(state.assets().filter_map(|asset| state.asset_name(asset)));
+    assets.extend(
+        instruments
+            .flat_map(|instrument| [instrument.definition.base, instrument.definition.quote]),
+    );
+    let mut chosen = BTreeMap::new();
+    for &(asset, amount) in &flags.funds {
+        ensure!(assets.contains(&asset), "--funds {asset}: {}", choices(&assets));
+        let id = TransferId::new(&format!("{FUNDS_PREFIX}{asset}"))?;
+        chosen.insert(
+            id,
+            Deposit { id, account, asset, amount, source: Source::Flag("funds".to_owned()) },
+        );
+    }
+    if !chosen.is_empty() {
+        ensure!(
+            configured.deposits.iter().all(|deposit| deposit.account != account),
+            "both --funds and the configuration give funds to {ACCOUNT}: keep one"
+        );
+        check_unchanged(&chosen, state)?;
+    }
+    demo.venue.deposits.extend(chosen.into_values());
+    if has_chosen_funds(&demo.venue, state) {
+        demo.venue.deposits.retain(|deposit| deposit.account != account || is_chosen(&deposit.id));
+    }
+    Ok(demo)
+}
+
+/// Fails if an earlier start has given the account other funds than these.
+fn check_unchanged(chosen: &BTreeMap<TransferId, Deposit>, state: &VenueState) -> Result<()> {
+    let Some(account) = state.accounts.get(&AccountName::new(ACCOUNT)?) else { return Ok(()) };
+    let earlier = Vec::from_iter(
+        state.transfers.iter().filter(|(_, transfer)| transfer.account == account.id),
+    );
+    let mut is_same = earlier.iter().filter(|(id, _)| is_chosen(id)).count() == chosen.len();
+    for (id, deposit) in chosen {
+        is_same &=
+            state.transfers.get(id).is_some_and(|transfer| transfer.amount == deposit.amount);
+    }
+    ensure!(
+        earlier.is_empty() || is_same,
+        "{ACCOUNT} already has other funds in this data folder: leave --funds out, or name a new folder with --data"
+    );
+    Ok(())
+}
+
+/// The end of a message about an unknown asset.
+pub(crate) fn choices(assets: &BTreeSet<AssetName>) -> String {
+    let names = Vec::from_iter(assets.iter().take(20).map(|asset| asset.as_str()));
+    format!("no symbol has this asset; choose one of {}", names.join(", "))
+}
