@@ -71,7 +71,7 @@ pub struct Serve {
     #[arg(long, requires = "demo")]
     pub no_bots: bool,
     /// Address to listen on: ADDRESS:PORT, or a PORT on 127.0.0.1; port 0 picks a free port
-    #[arg(long, value_name = "ADDR")]
+    #[arg(long, alias = "port", value_name = "ADDR")]
     pub listen: Option<String>,
     /// Random seed of the demo's bots, its past candles and the prices inside recorded candles; with --lockstep, of all generated values
     #[arg(long, default_value_t = 7)]
@@ -147,7 +147,7 @@ pub struct RunReport {
     #[command(flatten)]
     pub settings: Settings,
     /// Database URL, in the format of the setting `report.url`
-    #[arg(long, value_name = "URL")]
+    #[arg(long = "database", alias = "url", value_name = "URL")]
     pub url: Option<String>,
     /// Unregister this database and exit, so that log retention no longer waits for it
     #[arg(long)]
@@ -169,7 +169,7 @@ pub struct Cluster {
     pub data: PathBuf,
     /// Port of node 1, optionally with a loopback address; the other nodes use the following ports.
     /// Default: 8081, or free ports if one of those is in use
-    #[arg(long, value_name = "ADDR")]
+    #[arg(long, alias = "port", value_name = "ADDR")]
     pub listen: Option<String>,
     /// Do not restart a node that exits
     #[arg(long)]

@@ -132,8 +132,8 @@ pub enum Command {
         #[arg(long, value_name = "SEQ|TIME")]
         at: Option<PointInTime>,
         /// Folder to create
-        #[arg(long, value_name = "NEW", value_parser = path_parser())]
-        into: PathBuf,
+        #[arg(long, alias = "into", value_name = "NEW", value_parser = path_parser())]
+        out: PathBuf,
     },
     /// Create an archive that reproduces a run, for a bug report
     ///
@@ -206,7 +206,7 @@ pub enum Command {
         #[command(flatten)]
         data: DataFolder,
         /// Also check this history database, in the format of the setting `report.url`
-        #[arg(long, value_name = "URL")]
+        #[arg(long = "database", alias = "url", value_name = "URL")]
         url: Option<String>,
     },
     /// Rebuild a corrupt event log from the command log
@@ -275,6 +275,27 @@ mod tests {
             let (name, about) = (command.get_name(), command.get_about().unwrap().to_string());
             let is_row = |it: &str| it.starts_with(&format!("  {name} ")) && it.ends_with(&about);
             assert!(help.lines().any(is_row), "{name} is missing from:\n{help}");
+        }
+    }
+
+    #[test]
+    fn an_old_spelling_means_the_same_as_the_new_one() {
+        for (command, old, new, rest) in [
+            ("fork", "--into", "--out", "new"),
+            ("itch export", "--into", "--out", "files"),
+            ("verify", "--url", "--database", "sqlite:a"),
+            ("run report", "--url", "--database", "sqlite:a"),
+            ("report day", "--url", "--database", "sqlite:a"),
+            ("serve", "--port", "--listen", "9000"),
+            ("certify", "--port", "--listen", "9000 -- bot"),
+            ("feed read", "--depth", "--obi-depth", "5"),
+            ("feed replay a.gz", "--market", "--binance-market", "spot"),
+        ] {
+            let parse = |flag| {
+                let line = format!("outcry {command} {flag} {rest}");
+                format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap())
+            };
+            assert_eq!(parse(old), parse(new));
         }
     }
 

@@ -143,8 +143,8 @@ fn run(command: Command) -> Result<u8> {
             let (data, file) = data.split()?;
             bundle::pack(&data, (from, to), &file, out).map(|()| true)?
         }
-        Command::Fork { data, at, into } => {
-            copies::fork(&data.path(), at, &into, out).map(|()| true)?
+        Command::Fork { data, at, out: new } => {
+            copies::fork(&data.path(), at, &new, out).map(|()| true)?
         }
         Command::Diff { one, other } => {
             diff::diff(bundle::open(&one)?.folder(), bundle::open(&other)?.folder(), out)?

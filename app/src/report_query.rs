@@ -48,12 +48,13 @@ struct From {
     data: Option<PathBuf>,
     /// Database URL, in the format of the setting `report.url`; default: report.db in the data
     /// folder
-    #[arg(long, value_name = "URL", default_value = "", hide_default_value = true)]
+    #[arg(long = "database", alias = "url", value_name = "URL")]
+    #[arg(default_value = "", hide_default_value = true)]
     url: String,
 }
 
 impl From {
-    /// A database is compared with the log of its data folder, unless only `--url` names it.
+    /// A database is compared with the log of its data folder, unless only `--database` names it.
     fn report(&self) -> Result<Target> {
         let data = self.data.clone().unwrap_or_else(data_folder::newest);
         let target = Target::parse(&self.url, &data, None)?;
@@ -62,7 +63,7 @@ impl From {
             && let Err(error) = check_belongs(&target, &folder)
             && matches!(error.downcast_ref(), Some(history::Error::Mismatch { .. }))
         {
-            bail!("{error}. To read it anyway, name it with --url alone");
+            bail!("{error}. To read it anyway, name it with --database alone");
         }
         Ok(target)
     }

@@ -40,7 +40,7 @@ fn verify_databases(
         if Path::new(name).is_file() {
             targets.push(Target::parse(&format!("sqlite:{name}"), data, None)?);
         } else if !is_own {
-            writeln!(out, "history database: {name} is not checked; name it with --url")?;
+            writeln!(out, "history database: {name} is not checked; name it with --database")?;
         }
     }
     let mut is_intact = true;

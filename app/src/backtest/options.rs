@@ -27,7 +27,7 @@ pub struct Backtest {
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
     /// Address to listen on, for a bot that reads it from a file; default: a free port on 127.0.0.1
-    #[arg(long, value_name = "ADDR")]
+    #[arg(long, alias = "port", value_name = "ADDR")]
     pub listen: Option<String>,
     /// Seconds that the bot has for its first request, and for each move of a clock that waits for it
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]

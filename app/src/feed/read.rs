@@ -21,7 +21,7 @@ pub struct Read {
     #[arg(long, value_name = "DIR", default_value = "./outcry-data")]
     data: PathBuf,
     /// Depths of the imbalances: numbers of levels, or bands as in 10bps; default: 5,10,20
-    #[arg(long, value_name = "DEPTH,…")]
+    #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
     depth: Option<ObiDepths>,
 }
 

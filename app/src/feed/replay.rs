@@ -44,7 +44,8 @@ pub struct Replay {
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Depths of the imbalances in that file: numbers of levels, or bands as in 10bps
-    #[arg(long, value_name = "DEPTH,…", default_value = "5,10,20", requires = "out")]
+    #[arg(long = "obi-depth", alias = "depth", value_name = "DEPTH,…")]
+    #[arg(default_value = "5,10,20", requires = "out")]
     depth: ObiDepths,
 }
 

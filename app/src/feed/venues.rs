@@ -28,13 +28,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Which venues, and how they are reached.
 #[derive(Debug, Clone, Args)]
 pub struct Venues {
-    /// Venue to connect to: binance, binance-usdm, bitget, bitget-usdt-futures, bitget-coin-futures
-    /// or bitget-usdc-futures; may be repeated
-    #[arg(long = "venue", value_name = "VENUE", required = true)]
+    /// Venue of the symbols that name none; may be repeated
+    #[arg(long = "venue", value_name = "VENUE", hide = true)]
     pub(super) venues: Vec<String>,
-    /// Symbol in the venue's spelling: SYMBOL for all venues, or `VENUE:SYMBOL` for one; may be
-    /// repeated
-    #[arg(long = "symbol", value_name = "SYMBOL", required = true)]
+    /// Book to follow, as in binance:BTCUSDT; may be repeated. The venues are binance, binance-usdm, bitget,
+    /// bitget-usdt-futures, bitget-coin-futures and bitget-usdc-futures
+    #[arg(long = "symbol", value_name = "VENUE:SYMBOL", required = true)]
     pub(super) symbols: Vec<String>,
     /// WebSocket URL of the venue, `ws://…` or `wss://…`; with several venues, `VENUE=URL`
     #[arg(long, value_name = "URL")]
@@ -78,12 +77,7 @@ pub struct Venues {
 impl Venues {
     /// As `[feed]` of the configuration has it.
     pub(super) fn configured(settings: &FeedSettings) -> Venues {
-        let mut venues: Vec<String> = Vec::new();
-        for (venue, _) in settings.sources.iter().filter_map(|it| it.split_once(':')) {
-            if !venues.iter().any(|it| it == venue) {
-                venues.push(venue.to_owned());
-            }
-        }
+        let venues = venues_in(&settings.sources);
         // A configuration may have the addresses of venues that this run does not use.
         let is_used = |url: &&String| venues.iter().any(|it| url.starts_with(&format!("{it}=")));
         let [ws_url, rest_url] = [&settings.ws_urls, &settings.rest_urls]
@@ -107,9 +101,15 @@ impl Venues {
     }
 
     pub(super) fn options(&self) -> Result<FeedOptions> {
+        if self.venues.is_empty() && !self.symbols.is_empty() {
+            if let Some(symbol) = self.symbols.iter().find(|symbol| !symbol.contains(':')) {
+                bail!("--symbol {0}: add its venue, as in binance:{0}", Escaped(symbol));
+            }
+            return Venues { venues: venues_in(&self.symbols), ..self.clone() }.options();
+        }
         for name in &self.venues {
             let known = VENUE_NAMES.contains(&name.as_str());
-            ensure!(known, "--venue {name} is none of {}", VENUE_NAMES.join(", "));
+            ensure!(known, "the venue {name} is none of {}", VENUE_NAMES.join(", "));
         }
         let (ws_urls, rest_urls) =
             (self.of_venues("ws-url", &self.ws_url)?, self.of_venues("rest-url", &self.rest_url)?);
@@ -193,8 +193,8 @@ impl Venues {
                 _ => bail!("--{option} {text}: say of which venue, as VENUE=URL"),
             };
             let known = self.venues.iter().find(|it| *it == name);
-            let known =
-                known.with_context(|| format!("--{option} {text}: there is no --venue {name}"))?;
+            let known = known
+                .with_context(|| format!("--{option} {text}: no symbol is of the venue {name}"))?;
             ensure!(url.contains("://"), "--{option} {text} is no URL");
             if urls.insert(known.as_str(), url.to_owned()).is_some() {
                 bail!("{name} has two addresses of one kind: leave {text} out");
@@ -202,6 +202,17 @@ impl Venues {
         }
         Ok(urls)
     }
+}
+
+/// Returns each venue of these `VENUE:SYMBOL` once, in their order.
+fn venues_in(sources: &[String]) -> Vec<String> {
+    let mut venues: Vec<String> = Vec::new();
+    for (venue, _) in sources.iter().filter_map(|source| source.split_once(':')) {
+        if !venues.iter().any(|known| known == venue) {
+            venues.push(venue.to_owned());
+        }
+    }
+    venues
 }
 
 /// Accepts letters of any script and digits, but nothing that separates words, symbols or parts of a URL.

@@ -64,7 +64,8 @@ pub struct Export {
     #[command(flatten)]
     pub(super) data: DataFolder,
     /// Folder for the files, which are named like 2026-01-31.itch50
-    #[arg(long, value_name = "DIR", default_value = ".", value_parser = path_parser())]
+    #[arg(long = "out", alias = "into", value_name = "DIR", default_value = ".")]
+    #[arg(value_parser = path_parser())]
     pub(super) into: PathBuf,
     /// Write only this day
     #[arg(long, value_name = "YYYY-MM-DD", value_parser = parse_day)]

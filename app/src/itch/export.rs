@@ -99,7 +99,7 @@ impl DayFiles<'_> {
             let path = self.folder.join(format!("{}.itch50", day_text(day)));
             ensure!(
                 !path.exists(),
-                "{} exists: remove it, or name another folder with --into",
+                "{} exists: remove it, or name another folder with --out",
                 path.display()
             );
             let file = tempfile::Builder::new()

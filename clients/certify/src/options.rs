@@ -37,7 +37,7 @@ pub struct Certify {
     #[arg(long, default_value_t = SEED_DEFAULT, value_parser = value_parser!(u64).range(..=u64::from(u32::MAX)))]
     pub seed: u64,
     /// Repeat the run with this many consecutive seeds, each with its faults at other moments
-    #[arg(long, visible_alias = "runs", default_value_t = 1, value_parser = value_parser!(u64).range(1..=100))]
+    #[arg(long, alias = "runs", default_value_t = 1, value_parser = value_parser!(u64).range(1..=100))]
     pub seeds: u64,
     /// Exit with status 1 also if a scenario is unclear
     #[arg(long)]
@@ -61,10 +61,11 @@ pub struct Certify {
     /// Symbol that the bot trades; default: BTCUSDT, or that of the recording
     #[arg(long, help_heading = "Exchange")]
     pub symbol: Option<String>,
-    /// Use this port and fixed API keys, for a bot that reads them from a file; implies --jobs 1
-    #[arg(long, conflicts_with = "jobs", value_parser = value_parser!(u16).range(1..), help_heading = "Bot")]
+    /// Use this port on 127.0.0.1 and fixed API keys, for a bot that reads them from a file; implies --jobs 1
+    #[arg(long = "listen", alias = "port", conflicts_with = "jobs", value_parser = loopback_port)]
+    #[arg(help_heading = "Bot")]
     pub port: Option<u16>,
-    /// With --port: use this port for FIX order entry, and the next two for drop copy and market data
+    /// With --listen: use this port for FIX order entry, and the next two for drop copy and market data
     #[arg(long, value_name = "PORT", requires = "port", help_heading = "Bot")]
     #[arg(value_parser = value_parser!(u16).range(1..=65_533))]
     pub fix_port: Option<u16>,
@@ -96,6 +97,12 @@ pub enum KeyKind {
     Ed25519,
 }
 
+fn loopback_port(text: &str) -> Result<u16, &'static str> {
+    let port = text.strip_prefix("127.0.0.1:").unwrap_or(text).parse().ok();
+    port.filter(|port| *port > 0)
+        .ok_or("expected a port from 1 to 65535, as in 9000 or 127.0.0.1:9000")
+}
+
 impl Certify {
     /// The bot's command, as one would type it.
     pub(crate) fn command_line(&self) -> String {
@@ -113,7 +120,7 @@ impl Certify {
             ("patience", (self.patience != PATIENCE_DEFAULT).then(|| self.patience.to_string())),
             ("config", self.config.as_ref().map(path)),
             ("symbol", self.symbol.clone()),
-            ("port", self.port.map(|it| it.to_string())),
+            ("listen", self.port.map(|it| it.to_string())),
             ("fix-port", self.fix_port.map(|it| it.to_string())),
             ("key", (self.key == KeyKind::Ed25519).then(|| "ed25519".to_owned())),
             ("before", self.before.clone()),

@@ -307,7 +307,7 @@ impl<'a> Trial<'a> {
     fn ensure_may_connect(&self, has_ended: bool) -> Result<()> {
         let advice = match self.job.role == Role::Calm {
             true => {
-                "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or needs --isolate or --port"
+                "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or needs --isolate or --listen"
             }
             false => SHARING_ADVICE,
         };

@@ -38,7 +38,7 @@ pub struct Replay {
     #[arg(long, default_value = "max", value_name = "X")]
     pub speed: String,
     /// Binance market of the messages; default: detected from the recording
-    #[arg(long, value_enum)]
+    #[arg(long = "binance-market", alias = "market", value_enum)]
     pub market: Option<MarketName>,
     /// Compare with EXPECTED.obi.csv.gz and EXPECTED.summary.json; exit with 1 unless every row and
     /// the final books match
