@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use clap::{Parser, Subcommand};
+use clap::error::{ContextKind, ContextValue};
+use clap::{CommandFactory, Parser, Subcommand};
 use inspect::point_in_time::PointInTime;
 
 use cli_support::open::path_parser;
@@ -26,6 +27,28 @@ const ORDER_HELP: &str = "Data folder, and an order id (7 or #7) or a client ord
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
+}
+
+impl Cli {
+    /// Parses this process's arguments, or exits with an error.
+    pub fn parse_or_exit() -> Cli {
+        Cli::try_parse().unwrap_or_else(|error| with_tip(error).exit())
+    }
+
+    pub fn completions(shell: clap_complete::Shell) -> Vec<u8> {
+        let mut script = Vec::new();
+        clap_complete::generate(shell, &mut Cli::command(), "outcry", &mut script);
+        script
+    }
+}
+
+/// Newcomers type `outcry demo`, which no command's name resembles.
+fn with_tip(mut error: clap::Error) -> clap::Error {
+    if error.get(ContextKind::InvalidSubcommand) == Some(&ContextValue::String("demo".to_owned())) {
+        let tips = vec!["to start the demo, run `outcry serve --demo`".into()];
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
+    }
+    error
 }
 
 #[derive(Debug, Subcommand)]
@@ -69,9 +92,15 @@ pub enum Command {
     Doctor(Doctor),
     /// Read or search the manual
     Docs(manual::Docs),
+    /// Print a script that completes commands and flags in a shell
+    Completions {
+        /// Shell that reads the script
+        shell: clap_complete::Shell,
+    },
     /// Run random orders from a seed through sequencer, log and engine
     ///
     /// If it is killed, the next run resumes where it stopped.
+    #[command(hide = true)]
     Simulate(Simulate),
     /// Show the effective configuration, or what a start would change
     #[command(subcommand)]
@@ -237,7 +266,7 @@ pub enum Command {
     /// Check the matching engine against order flow from real exchanges
     ///
     /// Exits with 1 if a check fails.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     ReplayCapture(Capture),
     /// Watch, record or replay order books from Binance and Bitget
     #[command(subcommand)]
@@ -245,20 +274,19 @@ pub enum Command {
     /// Benchmark the matching engine or the shared-memory client
     ///
     /// Exits with 2 if an input file is malformed.
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Bench(Bench),
 }
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     #[test]
-    fn every_command_is_in_exactly_one_group() {
+    fn every_shown_command_is_in_exactly_one_group() {
         let cli = Cli::command();
-        let mut commands: Vec<&str> = cli.get_subcommands().map(|it| it.get_name()).collect();
+        let shown = cli.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut commands: Vec<&str> = shown.map(|command| command.get_name()).collect();
         let mut grouped: Vec<&str> =
             help::GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
         commands.sort_unstable();
@@ -274,7 +302,21 @@ mod tests {
         for command in Cli::command().get_subcommands() {
             let (name, about) = (command.get_name(), command.get_about().unwrap().to_string());
             let is_row = |it: &str| it.starts_with(&format!("  {name} ")) && it.ends_with(&about);
-            assert!(help.lines().any(is_row), "{name} is missing from:\n{help}");
+            assert_eq!(help.lines().any(is_row), !command.is_hide_set(), "{name} in:\n{help}");
+        }
+    }
+
+    #[test]
+    fn demo_gets_a_tip() {
+        let error = with_tip(Cli::try_parse_from(["outcry", "demo"]).unwrap_err());
+        assert!(error.to_string().contains("`outcry serve --demo`"), "{error}");
+    }
+
+    #[test]
+    fn every_shell_gets_the_flags() {
+        for shell in <clap_complete::Shell as clap::ValueEnum>::value_variants() {
+            let script = String::from_utf8(Cli::completions(*shell)).unwrap();
+            assert!(script.contains("skip-idle"), "{shell}");
         }
     }
 

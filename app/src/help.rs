@@ -10,10 +10,20 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
     ("Inspect", &["explain", "state", "report", "replay", "diff", "bundle", "inspect"]),
     (
         "Operate",
-        &["top", "config", "doctor", "backup", "restore", "verify", "repair", "unarchive", "clean"],
+        &[
+            "top",
+            "config",
+            "doctor",
+            "load",
+            "backup",
+            "restore",
+            "verify",
+            "repair",
+            "unarchive",
+            "clean",
+        ],
     ),
-    ("Benchmark", &["load", "bench", "simulate", "replay-capture"]),
-    ("Help", &["docs"]),
+    ("Help", &["docs", "completions"]),
 ];
 
 /// The help template of the top level. `root` supplies the summaries of the commands.

@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::Parser;
 use cli_support::Signals;
 use cli_support::escape::{EscapingWriter, escaped};
 use inspect::explain::{self, ExplainOptions};
@@ -38,7 +37,7 @@ const GRACE_PERIOD: Duration = Duration::from_secs(2);
 fn main() -> ExitCode {
     platform::nss::look_up_without_plugins();
     logging::init();
-    let command = Cli::parse().command;
+    let command = Cli::parse_or_exit().command;
     // For these, 1 means that the bot has failed or that its run is incomplete.
     let runs_bot = matches!(command, Command::Certify(_) | Command::Backtest(_));
     let measures_time = matches!(command, Command::Drill(_) | Command::Load(_) | Command::Bench(_));
@@ -127,6 +126,7 @@ fn run(command: Command) -> Result<u8> {
         Command::Top(args) => top::top(&args, &signals()?, out)?,
         Command::Doctor(args) => doctor::doctor(&args, out)?,
         Command::Docs(args) => manual::docs(&args, out).map(|()| true)?,
+        Command::Completions { shell } => out.write_all(&Cli::completions(shell)).map(|()| true)?,
         Command::Config(config) => commands::config(&config, out).map(|()| true)?,
         Command::Instruments(instruments) => commands::instruments(&instruments, out)?,
         Command::Replay { data, to, story, quiet } => {
@@ -257,6 +257,8 @@ fn stop_with_parent(signals: &Signals) {
 
 #[cfg(test)]
 mod tests {
+    use clap::Parser;
+
     use super::*;
 
     #[test]
