@@ -19,6 +19,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use certify::text::shell_word;
 use cli_support::Signals;
 use config::local::listen_address;
 use drill::{ClusterClient, NodeStatus};
@@ -182,7 +183,7 @@ fn announce(nodes: &Nodes, leader: usize, env: &Path, took: Duration) {
     let folder = env.parent().unwrap_or(env).display();
     let victim = nodes.all.get(leader - 1).and_then(node::Node::id).unwrap_or_default();
     let other = if leader == 1 && count > 1 { 2 } else { 1 };
-    banner!("  keys      . {}", env.display());
+    banner!("  keys      set -a; . {}; set +a", shell_word(&env.to_string_lossy()));
     if let Some(notice) = crate::logging::SLOW_BUILD_NOTICE {
         banner!("  speed     {notice}");
     }

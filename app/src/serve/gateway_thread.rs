@@ -8,6 +8,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use bus::{EventReader, FeedReader, Readers, Slot};
+use certify::text::shell_word;
 use config::Durability;
 use gateway::Apis;
 use gateway_core::options::Time;
@@ -288,13 +289,17 @@ impl GatewayThread {
         more.extend(fix_ports::variables(std::slice::from_ref(&self.fix_addresses)));
         more.extend(start.itch.iter().flat_map(|(_, it)| crate::itch::addresses::variables(it)));
         let path = demo::write_env(start.data(), addresses, keys, &reference, token, &more)?;
-        banner!("  demo           keys and addresses in {} (`. FILE`)", path.display());
+        banner!("  demo           keys and addresses in {}", path.display());
+        banner!("  in a shell     set -a; . {}; set +a", shell_word(&path.to_string_lossy()));
         if has_new_keys {
             for (name, pair) in [("A", &keys.a), ("B", &keys.b)] {
                 banner!("    account {name}    key {}  secret {}", pair.key, pair.secret);
             }
         }
-        banner!("  your bot       outcry exec --data {} -- COMMAND", start.data().display());
+        banner!(
+            "  your bot       outcry exec --data {} -- COMMAND",
+            shell_word(&start.data().to_string_lossy())
+        );
         banner!(
             "  ccxt           ex.urls['api'] = json.loads(re.sub(r'(http|ws)s?://[^/\"]+', \
              r'\\1://{address}', json.dumps(ex.urls['api'])))"
