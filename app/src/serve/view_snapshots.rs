@@ -20,6 +20,7 @@ use history_files::HistoryWriter;
 use marketdata::orders::OrderBooks;
 use node::venue::VenueState;
 use parking_lot::Mutex;
+use protocol::Sequence;
 use store::{CursorKind, SnapshotFacts};
 use tracing::warn;
 
@@ -93,11 +94,15 @@ impl ViewSnapshots {
     pub(super) fn prepare(&self, stop: &AtomicBool) -> Option<u64> {
         let ViewThread { queue, fix } = self.view_thread.as_ref()?.get()?.clone();
         let (sender, receiver) = mpsc::channel();
+        let cursors = self.readers.cursors.clone();
         queue.upgrade()?.push(
-            self.readers.cursors.position(CursorKind::Published),
+            cursors.position(CursorKind::Published),
             Box::new(move |core| {
-                if let Some(fix) = fix.upgrade() {
-                    let views = SerializedViews::of(&mut core.views, fix.save_sessions());
+                if let Some((fix, queue)) = fix.upgrade().zip(queue.upgrade()) {
+                    let views = queue.pause(
+                        || SerializedViews::of(&mut core.views, fix.save_sessions()),
+                        || Sequence(cursors.load(CursorKind::Published).sequence),
+                    );
                     // Nobody waits for them if the exchange stops.
                     let _ = sender.send((core.position(), views));
                 }

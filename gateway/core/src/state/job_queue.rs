@@ -27,6 +27,8 @@ pub struct JobQueue<S> {
     positions: Vec<AtomicU64>,
     /// The newest command in the views.
     sequence: AtomicU64,
+    /// The commands up to this one arrived during a [pause](JobQueue::pause), and do not hold orders back.
+    pause_end: AtomicU64,
     /// By position. A connection has one query here at a time, or in a cluster those of one read index.
     jobs: Mutex<VecDeque<(u64, Job<S>)>>,
     /// One guard for each connection that waits, with the command at which it is dropped.
@@ -41,6 +43,7 @@ impl<S> JobQueue<S> {
             job_added: Notify::new(),
             positions: (0..order_threads).map(|_| AtomicU64::new(position)).collect(),
             sequence: AtomicU64::new(sequence.0),
+            pause_end: AtomicU64::new(0),
             jobs: Mutex::default(),
             held_back: Mutex::default(),
         }
@@ -65,10 +68,27 @@ impl<S> JobQueue<S> {
         newest.0.saturating_sub(self.sequence.load(Ordering::Relaxed))
     }
 
+    /// Whether new orders must wait for the views, if this is the newest command.
+    #[inline]
+    pub fn holds_back(&self, newest: Sequence) -> bool {
+        self.lag(newest) > VIEW_LAG_MAX
+            && newest.0.saturating_sub(self.pause_end.load(Ordering::Relaxed)) > VIEW_LAG_MAX
+    }
+
+    /// Runs long work on the view thread while orders go on. Holding them back would not make the views any newer.
+    /// `newest` returns the newest command.
+    pub fn pause<T>(&self, work: impl FnOnce() -> T, newest: impl FnOnce() -> Sequence) -> T {
+        self.pause_end.store(u64::MAX, Ordering::Relaxed);
+        self.held_back.lock().clear();
+        let result = work();
+        self.pause_end.store(newest().0, Ordering::Relaxed);
+        result
+    }
+
     /// Keeps the guard until the views are at most [`VIEW_LAG_MAX`] commands behind this one.
     pub fn hold_back(&self, newest: Sequence, guard: impl Send + 'static) {
         let mut held_back = self.held_back.lock();
-        if self.lag(newest) > VIEW_LAG_MAX {
+        if self.holds_back(newest) {
             held_back.push((newest.0 - VIEW_LAG_MAX, Box::new(guard)));
         }
     }
@@ -100,5 +120,25 @@ impl<S> JobQueue<S> {
     pub(super) fn set_sequence(&self, sequence: Sequence) {
         self.sequence.store(sequence.0, Ordering::Relaxed);
         self.held_back.lock().retain(|(until, _)| *until > sequence.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+
+    #[test]
+    fn only_commands_after_a_pause_hold_orders_back() {
+        let queue = JobQueue::<()>::new(1, 0, Sequence(0));
+        let waiting = Arc::new(());
+        queue.hold_back(Sequence(VIEW_LAG_MAX + 1), Arc::clone(&waiting));
+        assert_eq!(Arc::strong_count(&waiting), 2);
+        let end = 5 * VIEW_LAG_MAX;
+        let work = || (queue.holds_back(Sequence(end)), Arc::strong_count(&waiting));
+        assert_eq!(queue.pause(work, || Sequence(end)), (false, 1));
+        assert!(!queue.holds_back(Sequence(end + VIEW_LAG_MAX)));
+        assert!(queue.holds_back(Sequence(end + VIEW_LAG_MAX + 1)));
     }
 }

@@ -13,7 +13,7 @@ use tracing::warn;
 use super::apis::{ActiveApis, Apis, ClientApi};
 use super::disconnect::{DisconnectCancels, DisconnectProtection};
 use super::failure::Failure;
-use super::job_queue::{Job, VIEW_LAG_MAX};
+use super::job_queue::Job;
 use super::limits::{Statuses, TooManyOrders};
 use super::link::{EventLogError, Link, RingFull, with_commands};
 use super::order_state::OrderState;
@@ -239,7 +239,7 @@ impl OrderCore {
     #[inline]
     pub fn hold_back<G: Send + 'static>(&self, guard: impl FnOnce() -> G) -> bool {
         let OrderState { view_queue, sequence, .. } = &self.state;
-        let must_wait = view_queue.lag(*sequence) > VIEW_LAG_MAX;
+        let must_wait = view_queue.holds_back(*sequence);
         if must_wait {
             view_queue.hold_back(*sequence, guard());
         }
