@@ -105,7 +105,7 @@ impl Lists {
     }
 
     /// Returns all kept lists, by ascending id.
-    pub fn iter(&self) -> impl Iterator<Item = &OrderList> {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &OrderList> {
         self.lists.values()
     }
 

@@ -25,15 +25,18 @@ pub fn point_after(views: &Views, stamp: Stamp) -> HistoryPoint {
     HistoryPoint { before: Stamp(stamp.0.saturating_add(1)), sequence: views.last_history_command }
 }
 
-/// Returns the first or the last `limit` items, in their order.
-pub fn bounded<T>(items: impl Iterator<Item = T>, from_start: bool, limit: usize) -> Vec<T> {
-    let mut items: Vec<T> = match from_start {
-        true => items.take(limit).collect(),
-        false => items.collect(),
-    };
-    let excess = items.len().saturating_sub(limit);
-    items.drain(..excess);
-    items
+/// Returns the first or the last `limit` items, in their order. The others are not read, and so not decoded.
+pub fn bounded<T>(
+    items: impl DoubleEndedIterator<Item = T>,
+    from_start: bool,
+    limit: usize,
+) -> Vec<T> {
+    if from_start {
+        return items.take(limit).collect();
+    }
+    let mut newest = Vec::from_iter(items.rev().take(limit));
+    newest.reverse();
+    newest
 }
 
 /// Merges rows from the history store and from the views into one page. If both have a row, the views win.
