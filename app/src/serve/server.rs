@@ -91,6 +91,8 @@ impl Server {
         let mirrors = mirrors.zip(start.sources.as_ref());
         let mirror_feed = mirrors.as_ref().and_then(|(it, sources)| it.mirror_feed(sources));
         let view_snapshots = pipeline.start_view_snapshots(start);
+        // Before the gateway, so that the first response of `/metrics` and `/readyz` covers the report.
+        let reporter = start_reporter(start, &pipeline)?;
         let client_gateway = start_client_gateway(start, &pipeline, port.zip(gateway))?;
         if let Some(gateway) = &client_gateway {
             view_snapshots.set_view_thread(gateway.view_thread.clone());
@@ -103,7 +105,7 @@ impl Server {
             feed_adapter: feed.map(|it| it.start(mirror_feed)).transpose()?,
             mirrors: mirrors.map(|(it, sources)| it.start(sources)).transpose()?,
             fanout: start_fanout(start, &pipeline)?,
-            reporter: start_reporter(start, &pipeline)?,
+            reporter,
             running: pipeline.running,
             supervisor,
             pending_changes,
