@@ -29,7 +29,7 @@ use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 11;
+pub const RULES_VERSION: u32 = 12;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -422,6 +422,8 @@ impl Engine {
             Command::SetBnbBurn(set) => self.set_bnb_burn(set, out),
             Command::DelistInstrument(delist) => self.delist_instrument(delist, out),
             Command::SetSyntheticHistory(set) => self.set_synthetic_history(set, out),
+            Command::SetPriceModel(set) => self.set_price_model(set, out),
+            Command::DefineAsset(define) => self.define_unlisted_asset(define, out),
             Command::PlayTrades(play) => self.play_trades(play, out),
             Command::SkipTradeIds(skip) => self.skip_trade_ids(skip, out),
             Command::ModifyOrder(modify) => self.modify_order(modify, out),

@@ -7,6 +7,7 @@ use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistory};
 use crate::mirror::{MoveClock, SetMirror, UpdateMirror, WithdrawMirror};
 use crate::number::{Amount, Price, Quantity};
+use crate::price_model::SetPriceModel;
 pub use crate::request::{AccountName, ClientOrderId, OrderRequest};
 use crate::synthetic::{PlayTrades, SkipTradeIds};
 use crate::text::{Bytes, Text};
@@ -573,6 +574,14 @@ record! { 0x012d, length 38,
     }
 }
 
+record! { 0x0144, length 47,
+    /// Defines an asset that no instrument has, so that accounts can hold it.
+    pub struct DefineAsset {
+        pub envelope: Envelope,
+        pub name: AssetName,
+    }
+}
+
 record_sum! {
     /// One command. Rare, large kinds are boxed so that the common ones stay small to move.
     pub enum Command: CommandRecord, schemas COMMAND_SCHEMA {
@@ -642,6 +651,8 @@ record_sum! {
         DeleveragePosition,
         RestorePosition,
         SkipOrderIds,
+        SetPriceModel in boxed,
+        DefineAsset,
     }
 }
 
@@ -684,7 +695,7 @@ envelope_accessors! {
     PlayTrades SkipTradeIds ModifyOrder UpdateFixSession DefineContract SetContractPrices
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
-    DeleveragePosition RestorePosition SkipOrderIds;
+    DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
 }
 

@@ -92,6 +92,8 @@ impl Command {
             | Command::SetPosition(_)
             | Command::DeleveragePosition(_)
             | Command::RestorePosition(_)
+            | Command::SetPriceModel(_)
+            | Command::DefineAsset(_)
             | Command::SkipOrderIds(_) => Class::Control,
         }
     }
@@ -166,6 +168,8 @@ impl Command {
             | Command::SetPosition(_)
             | Command::DeleveragePosition(_)
             | Command::RestorePosition(_)
+            | Command::SetPriceModel(_)
+            | Command::DefineAsset(_)
             | Command::SkipOrderIds(_)
             | Command::RestoreOrder(_) => AccountId::NONE,
         }

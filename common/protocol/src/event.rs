@@ -8,6 +8,7 @@ use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, SyntheticHistory};
 use crate::mirror::{ClockMoved, ImpactChanged, MirrorSet, MirrorWithdrawn, OrderRequeued};
 use crate::number::{Amount, LevelQuantity, Price, Quantity};
+use crate::price_model::PriceModelSet;
 use crate::reject::RejectReason;
 use crate::synthetic::{SourceTrade, SourceTraded, SyntheticBookSet, TradeIdsSkipped};
 use crate::text::Bytes;
@@ -645,6 +646,7 @@ record_sum! {
         AlgoActivated,
         ModifyIdSet,
         OrderIdsSkipped,
+        PriceModelSet in boxed,
     }
 }
 

@@ -26,6 +26,7 @@ pub mod layout;
 pub mod mirror;
 pub mod number;
 pub mod plain;
+pub mod price_model;
 pub mod random;
 pub mod reject;
 mod request;

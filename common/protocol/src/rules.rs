@@ -34,6 +34,10 @@ pub const LEADER_SLOT: u8 = 27;
 /// (docs/internals/rules-futures.md §31).
 pub const RULES_STRICT_FUTURES: u32 = 11;
 
+/// From this version on, an instrument can have a price model, and an asset needs no instrument
+/// (docs/internals/rules-venue.md §32).
+pub const RULES_PRICE_MODELS: u32 = 12;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -16,6 +16,7 @@ use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use protocol::command::{Calendar, TradingRules};
 use protocol::event::{BookChanged, SyntheticHistorySet};
+use protocol::price_model::PriceModelSet;
 use protocol::*;
 
 /// The instrument's id counters. Each holds the last id assigned.
@@ -65,6 +66,7 @@ pub(crate) struct Market {
     pub(crate) calendar: Option<Box<Calendar>>,
     /// Kept for the read models. No rule depends on it.
     pub(crate) history: Option<Box<SyntheticHistorySet>>,
+    pub(crate) price_model: Option<Box<PriceModelSet>>,
     /// `NEVER` unless a delisting is scheduled.
     pub(crate) delists_at: Stamp,
     /// Set only while the status is BREAK.
@@ -107,6 +109,7 @@ impl Market {
             buckets: Buckets::default(),
             calendar: None,
             history: None,
+            price_model: None,
             delists_at: Stamp::NEVER,
             is_delisted: false,
             counters: Counters::default(),

@@ -49,7 +49,10 @@ impl Engine {
             self.futures.account_mut(account).is_house = true;
         }
         self.venue.mirrored.insert(instrument);
-        self.venue.market_mut(instrument).history = None;
+        let market = self.venue.market_mut(instrument);
+        if market.price_model.is_none() {
+            market.history = None;
+        }
         out.emit(MirrorSet { instrument, account, policy });
         self.mirror_updater(instrument, out)?.update_status();
         Ok(())
@@ -66,11 +69,13 @@ impl Engine {
         Ok(())
     }
 
-    /// Suspends all mirrors, because another node is going to update them.
+    /// Suspends all mirrors, because another node is going to update them. Generated prices do not depend on a node.
     pub(crate) fn withdraw_all_mirrors(&mut self, out: &mut EventBuffer) {
         let reason = WithdrawalReason::new("the cluster has a new leader").expect("it fits");
         for instrument in self.venue.mirrored.iter().copied().collect::<Vec<_>>() {
-            MirrorUpdater { engine: self, instrument, out }.withdraw(reason, false);
+            if self.venue.market_mut(instrument).price_model.is_none() {
+                MirrorUpdater { engine: self, instrument, out }.withdraw(reason, false);
+            }
         }
     }
 

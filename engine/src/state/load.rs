@@ -200,7 +200,7 @@ impl Engine {
         Ok(Some(()))
     }
 
-    /// Loads the records of rules version 5. Returns `Ok(None)` if a record contradicts earlier ones.
+    /// Loads the records of rules versions 5 and 12. Returns `Ok(None)` if a record contradicts earlier ones.
     fn load_listing(&mut self, view: &RecordView<'_>) -> Result<Option<()>, LoadError> {
         let venue = &mut self.venue;
         Ok(if view.is::<BnbBurnSet>() {
@@ -210,6 +210,10 @@ impl Engine {
             let set: SyntheticHistorySet = view.decode()?;
             let known = venue.market(set.instrument).is_some();
             known.then(|| venue.market_mut(set.instrument).history = Some(Box::new(set)))
+        } else if view.is::<price_model::PriceModelSet>() {
+            let set: price_model::PriceModelSet = view.decode()?;
+            let fits = venue.market(set.instrument).is_some() && set.model.is_valid();
+            fits.then(|| venue.market_mut(set.instrument).price_model = Some(Box::new(set)))
         } else if view.is::<DelistingScheduled>() {
             let DelistingScheduled { instrument, at } = view.decode()?;
             venue.market(instrument).is_some().then(|| venue.schedule_delisting(instrument, at))

@@ -285,6 +285,7 @@ fn save_regulation(market: &Market, out: &mut Vec<u8>) {
         encode(&BucketState { instrument, open, count, sum }, out);
     }
     market.history.iter().for_each(|history| encode(&**history, out));
+    market.price_model.iter().for_each(|set| encode(&**set, out));
     market.scheduled_delisting().iter().for_each(|it| encode(it, out));
     market.delisting().iter().for_each(|it| encode(it, out));
     let Some(collection) = &market.collection else { return };

@@ -1,7 +1,7 @@
 //! The snapshot format of the state, and its hash. The format is canonical: equal states have equal bytes.
 //!
 //! A snapshot consists of records in this order: header, gateway slots, assets, instruments (each with its
-//! per-minute totals, trading rules, calendar, buckets, synthetic history, delisting and auction), accounts
+//! per-minute totals, trading rules, calendar, buckets, synthetic history, price model, delisting and auction), accounts
 //! (each with its choice to pay in BNB), mirrors, keys, rate limits,
 //! risk limits, kill switches, transfers, key changes, the recorded configuration, FIX connections,
 //! balances, futures (contracts, accounts with their positions, algo orders), today's traded
@@ -354,6 +354,7 @@ impl Engine {
         RecordLayout::of::<futures::ContractTermsSet>(),
         RecordLayout::of::<FillableVolumeState>(),
         RecordLayout::of::<futures::ContractOptionsSet>(),
+        RecordLayout::of::<price_model::PriceModelSet>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -367,6 +368,7 @@ impl Engine {
         const RULES_7_KINDS: usize = 36;
         const RULES_8_KINDS: usize = 42;
         const RULES_9_KINDS: usize = 43;
+        const RULES_11_KINDS: usize = 44;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -375,6 +377,7 @@ impl Engine {
             rules::RULES_FIX => schemas()[RULES_7_KINDS - 1],
             rules::RULES_FUTURES => schemas()[RULES_8_KINDS - 1],
             rules::RULES_RECORDED_VOLUME | rules::RULES_LEADER_SLOT => schemas()[RULES_9_KINDS - 1],
+            rules::RULES_STRICT_FUTURES => schemas()[RULES_11_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

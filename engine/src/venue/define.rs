@@ -160,6 +160,19 @@ impl Engine {
         })
     }
 
+    pub(crate) fn define_unlisted_asset(
+        &mut self,
+        command: &DefineAsset,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        require(self.rules >= rules::RULES_PRICE_MODELS, RejectReason::UnknownRules)?;
+        require(!command.name.is_empty(), RejectReason::InvalidDefinition)?;
+        require(self.venue.asset_named(&command.name).is_none(), RejectReason::NoChange)?;
+        require(self.venue.assets.len() < ASSETS_MAX, RejectReason::TooManyDefinitions)?;
+        self.define_asset(command.name, out);
+        Ok(())
+    }
+
     pub(crate) fn define_account(
         &mut self,
         command: &DefineAccount,

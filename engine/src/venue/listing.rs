@@ -1,4 +1,5 @@
-//! The beginning and the end of a listing: a synthetic history, and the delisting (docs/internals/rules.md §17).
+//! The beginning and the end of a listing: a synthetic history, a price model, and the delisting
+//! (docs/internals/rules-venue.md §17 and §32).
 
 use crate::engine::{CheckResult, Engine, require};
 use crate::event_buffer::EventBuffer;
@@ -6,7 +7,8 @@ use crate::matching::market::Market;
 use protocol::command::{DelistInstrument, SetSyntheticHistory};
 use protocol::event::{DelistingScheduled, InstrumentDelisted, SyntheticHistorySet};
 use protocol::instrument::SyntheticHistory;
-use protocol::rules::RULES_BNB;
+use protocol::price_model::{PriceModel, PriceModelSet, SetPriceModel};
+use protocol::rules::{RULES_BNB, RULES_PRICE_MODELS};
 use protocol::*;
 
 impl Engine {
@@ -22,12 +24,39 @@ impl Engine {
         let are_valid = numbers.iter().all(|number| (1..=Price::MAX.0).contains(number));
         require(are_valid, RejectReason::InvalidDefinition)?;
         let market = self.venue.market_mut(instrument);
-        let has_data =
-            market.history.is_some() || market.last_trade.is_some() || market.mirror.is_some();
-        require(!has_data, RejectReason::AlreadyDefined)?;
+        require(!market.has_past(), RejectReason::AlreadyDefined)?;
         let history = SyntheticHistorySet { instrument, until: self.now, history: set.history };
         market.history = Some(history.into());
         out.emit(history);
+        Ok(())
+    }
+
+    pub(crate) fn set_price_model(
+        &mut self,
+        set: &SetPriceModel,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        require(self.rules >= RULES_PRICE_MODELS, RejectReason::UnknownRules)?;
+        let instrument = self.instrument_of(&set.symbol)?;
+        let model = set.model;
+        let none = PriceModel::default();
+        require(model == none || model.is_valid(), RejectReason::InvalidDefinition)?;
+        let market = self.venue.market_mut(instrument);
+        let current = market.price_model.as_ref().map_or(none, |current| current.model);
+        require(model != current, RejectReason::NoChange)?;
+        let history = match &market.price_model {
+            Some(current) if !model.is_none() => current.history,
+            None if !market.has_past() => model,
+            _ => none,
+        };
+        let event = PriceModelSet { instrument, model, history };
+        if model.is_none() {
+            market.price_model = None;
+            market.history = None;
+        } else {
+            market.price_model = Some(event.into());
+        }
+        out.emit(event);
         Ok(())
     }
 
@@ -66,6 +95,14 @@ impl Engine {
 }
 
 impl Market {
+    /// Whether it has candles already, or gets them from a source.
+    fn has_past(&self) -> bool {
+        self.history.is_some()
+            || self.price_model.is_some()
+            || self.last_trade.is_some()
+            || self.mirror.is_some()
+    }
+
     /// The event that states its scheduled delisting, if it has one.
     pub(crate) fn scheduled_delisting(&self) -> Option<DelistingScheduled> {
         let (instrument, at) = (self.id, self.delists_at);

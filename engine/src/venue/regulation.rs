@@ -182,6 +182,7 @@ impl Engine {
                 out.emit(collection.indication);
             }
             market.history.iter().for_each(|history| out.emit(**history));
+            market.price_model.iter().for_each(|set| out.emit(**set));
             market.scheduled_delisting().into_iter().for_each(|it| out.emit(it));
             market.delisting().into_iter().for_each(|it| out.emit(it));
         }

@@ -206,6 +206,7 @@ fn named(command: &Command) -> Subject {
         Command::SetBnbBurn(it) => (text(&it.account), None),
         Command::DelistInstrument(it) => (None, text(&it.symbol)),
         Command::SetSyntheticHistory(it) => (None, text(&it.symbol)),
+        Command::SetPriceModel(set) => (None, text(&set.symbol)),
         Command::SetRiskLimits(it) => (text(&it.account), text(&it.symbol)),
         Command::DefineInstrument(it) => (None, text(&it.definition.symbol)),
         Command::DefineContract(it) => (None, text(&it.definition.symbol)),

@@ -102,6 +102,9 @@ mod tests {
             (0..=u16::MAX).filter(|&kind| name(kind).is_some()).count()
         };
         assert_eq!(commands.len(), named(Command::kind_name));
-        assert_eq!(events.len(), named(Event::kind_name));
+        let is_missing = |kind: &u16| events.iter().all(|event| event.kind() != *kind);
+        let missing =
+            Vec::from_iter((0..=u16::MAX).filter(is_missing).filter_map(Event::kind_name));
+        assert_eq!(events.len(), named(Event::kind_name), "{missing:?}");
     }
 }

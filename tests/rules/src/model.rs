@@ -150,6 +150,7 @@ struct Instrument {
     trading_rules: TradingRules,
     calendar: Calendar,
     has_history: bool,
+    price_model: Option<price_model::PriceModelSet>,
     delists_at: Option<Stamp>,
     is_delisted: bool,
     last_trade: Option<Price>,
@@ -278,7 +279,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=11;
+const RULES: std::ops::RangeInclusive<u32> = 2..=12;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -405,6 +406,8 @@ impl Model {
             Command::SetBnbBurn(command) => self.set_bnb_burn(command),
             Command::DelistInstrument(command) => self.delist_instrument(command),
             Command::SetSyntheticHistory(command) => self.set_synthetic_history(command),
+            Command::SetPriceModel(command) => self.set_price_model(command),
+            Command::DefineAsset(command) => self.define_asset(command),
             Command::SkipCommand(_) => Ok(()),
             Command::SkippedCommand(_) => Err(RejectReason::Skipped),
             Command::SetMirror(_)

@@ -80,7 +80,9 @@ fn cut<T>(rows: impl DoubleEndedIterator<Item = T>, page: &Page) -> Vec<T> {
 impl Tables {
     /// The tables hold only real trades, so they know nothing of a synthetic history.
     fn write(&mut self, (began, mut events): CommandEvents) {
-        events.retain(|event| !matches!(event, Event::SyntheticHistorySet(_)));
+        events.retain(|event| {
+            !matches!(event, Event::SyntheticHistorySet(_) | Event::PriceModelSet(_))
+        });
         follow(&mut self.written, &(began, events));
     }
 

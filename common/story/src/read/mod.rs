@@ -201,6 +201,14 @@ impl StoryParser {
                 let symbol = next_name(words)?;
                 SetSyntheticHistory { envelope, symbol, history: parse_history(words)? }.into()
             }
+            "model" if words.0.get(1) == Some(&"seed") => {
+                let symbol = next_name(words)?;
+                let model = parse_price_model(words)?;
+                price_model::SetPriceModel { envelope, symbol, model }.into()
+            }
+            "define" if words.take("asset") => {
+                DefineAsset { envelope, name: next_name(words)? }.into()
+            }
             "mirror" if mirror::is_mirror_line(words) => mirror::parse_mirror(words, |words| {
                 self.next_instrument(words, InstrumentId::NONE)
             })?,

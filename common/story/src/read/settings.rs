@@ -4,6 +4,7 @@ use protocol::command::*;
 use protocol::instrument::{
     InstrumentDefinition, LotSize, PriceFilter, Symbol, SyntheticHistory, filter,
 };
+use protocol::price_model::PriceModel;
 use protocol::*;
 
 use super::words::*;
@@ -100,6 +101,22 @@ pub(super) fn parse_history(words: &mut Words<'_>) -> ParseResult<SyntheticHisto
         tick: Price(key_units(words, "tick")?),
         step: Quantity(key_units(words, "step")?),
         volume_per_second: Quantity(key_units(words, "volume")?),
+    })
+}
+
+pub(super) fn parse_price_model(words: &mut Words<'_>) -> ParseResult<PriceModel> {
+    let SyntheticHistory { seed, price, tick, step, volume_per_second } = parse_history(words)?;
+    Ok(PriceModel {
+        seed,
+        price,
+        tick,
+        step,
+        volume_per_second,
+        origin: Stamp(key_number(words, "origin", 0)?),
+        time: Stamp(key_number(words, "time", 0)?),
+        volatility: key_number(words, "volatility", 0)?,
+        trend: key_number(words, "trend", 0)?,
+        has_book: words.take("book"),
     })
 }
 

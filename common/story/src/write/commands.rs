@@ -65,6 +65,13 @@ impl CommandFormatter<'_> {
                 write!(out, "history {}", self.named(&it.symbol))?;
                 write_history(&it.history, out)
             }
+            Command::SetPriceModel(set) => {
+                write!(out, "model {}", self.named(&set.symbol))?;
+                write_price_model(&set.model, out)
+            }
+            Command::DefineAsset(define) => {
+                write!(out, "define asset {}", self.named(&define.name))
+            }
             Command::SetMirror(_)
             | Command::UpdateMirror(_)
             | Command::WithdrawMirror(_)

@@ -195,6 +195,14 @@ impl Story {
                 write!(out, "history {}", self.names.symbol(it.instrument))?;
                 write_history(&it.history, out)
             }
+            Event::PriceModelSet(set) => {
+                write!(out, "model {}", self.names.symbol(set.instrument))?;
+                write_price_model(&set.model, out)?;
+                if set.history.is_none() {
+                    return Ok(());
+                }
+                write!(out, ", history up to {}", short(set.history.price))
+            }
             Event::RiskLimitsSet(it) => {
                 let symbol = match it.instrument {
                     InstrumentId::NONE => "all".into(),

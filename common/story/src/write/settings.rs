@@ -362,3 +362,15 @@ pub(super) fn write_history(
     write!(out, " seed {} price {price} tick {tick}", history.seed)?;
     write!(out, " step {} volume {}", short(history.step), short(history.volume_per_second))
 }
+
+pub(super) fn write_price_model(
+    model: &price_model::PriceModel,
+    out: &mut impl Write,
+) -> fmt::Result {
+    let price_model::PriceModel { seed, price, tick, step, volume_per_second, .. } = *model;
+    let history = instrument::SyntheticHistory { seed, price, tick, step, volume_per_second };
+    write_history(&history, out)?;
+    write!(out, " origin {} time {}", model.origin.0, model.time.0)?;
+    write!(out, " volatility {} trend {}", model.volatility, model.trend)?;
+    out.write_str(if model.has_book { " book" } else { "" })
+}

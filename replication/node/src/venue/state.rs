@@ -9,6 +9,7 @@ use protocol::event::{FeesSet, TransferExecuted};
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol};
 use protocol::mirror::{MirrorPolicy, MirrorSet};
+use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::{
     AccountId, AssetId, Bytes, Event, FeeScope, InstrumentDefinition, InstrumentId, KeyKind,
     RateLimitInterval, RateLimitKind,
@@ -62,6 +63,7 @@ pub struct VenueState {
     pub trading: BTreeMap<Symbol, TradingRules>,
     pub calendars: BTreeMap<Symbol, Calendar>,
     pub mirrors: BTreeMap<Symbol, MirrorPolicy>,
+    pub price_models: BTreeMap<Symbol, PriceModel>,
     /// An empty name is every account, every instrument.
     pub risk: BTreeMap<(AccountName, Symbol), RiskLimits>,
     /// Every transfer that was executed, by its id.
@@ -169,6 +171,7 @@ impl VenueState {
                 }
             }
             Event::MirrorSet(event) => self.set_mirror(event),
+            Event::PriceModelSet(event) => self.set_price_model(event),
             Event::RiskLimitsSet(event) => {
                 let account = self.names.get(&event.account).copied().unwrap_or_default();
                 let symbol = self.symbols.get(&event.instrument).copied().unwrap_or_default();
@@ -193,6 +196,15 @@ impl VenueState {
             AccountId::NONE => self.mirrors.remove(symbol),
             _ => self.mirrors.insert(*symbol, event.policy),
         };
+    }
+
+    fn set_price_model(&mut self, event: &PriceModelSet) {
+        let Some(symbol) = self.symbols.get(&event.instrument) else { return };
+        if event.model.is_none() {
+            self.price_models.remove(symbol);
+        } else {
+            self.price_models.insert(*symbol, event.model);
+        }
     }
 
     fn set_fees(&mut self, event: &FeesSet) {

@@ -631,6 +631,26 @@ impl Exchange {
                 };
                 SetSyntheticHistory { envelope, symbol: symbol(choices), history }.into()
             }
+            243 if choices.byte() < 96 => {
+                let model = protocol::price_model::PriceModel {
+                    seed: choices.number(),
+                    origin: Stamp(choices.extreme()),
+                    price: Price(choices.extreme()),
+                    time: Stamp(choices.extreme()),
+                    tick: Price(choices.extreme()),
+                    step: Quantity(choices.extreme()),
+                    volume_per_second: Quantity(choices.extreme()),
+                    volatility: choices.extreme(),
+                    trend: choices.extreme().cast_signed(),
+                    has_book: choices.byte() < 128,
+                };
+                let symbol = symbol(choices);
+                protocol::price_model::SetPriceModel { envelope, symbol, model }.into()
+            }
+            244 if choices.byte() < 32 => {
+                let name = Text::new(choices.pick(&["", "USDT", "LDBNB"])).unwrap_or_default();
+                DefineAsset { envelope, name }.into()
+            }
             241..245 => {
                 let scope = choices.pick(FeeScope::ALL);
                 let name = match scope {

@@ -1,4 +1,6 @@
-//! Synthetic histories and delistings. (§17)
+//! Synthetic histories, price models and delistings. (§17, §32)
+
+use protocol::price_model::{PriceModel, PriceModelSet, SetPriceModel};
 
 use super::*;
 
@@ -15,12 +17,43 @@ impl Model {
             return Err(RejectReason::InvalidDefinition);
         }
         let it = &mut self.instruments[at];
-        if it.has_history || it.trades > 0 {
+        if it.has_history || it.price_model.is_some() || it.trades > 0 {
             return Err(RejectReason::AlreadyDefined);
         }
         it.has_history = true;
         let instrument = it.id;
         self.emit(SyntheticHistorySet { instrument, until: Stamp(self.now), history });
+        Ok(())
+    }
+
+    pub(super) fn set_price_model(&mut self, command: &SetPriceModel) -> CheckResult {
+        if self.rules < 12 {
+            return Err(RejectReason::UnknownRules);
+        }
+        let at = self.find_instrument(&command.symbol).ok_or(RejectReason::UnknownInstrument)?;
+        let model = command.model;
+        let removes = model == PriceModel::default();
+        let numbers = [model.price.0, model.tick.0, model.step.0, model.volume_per_second.0];
+        let is_invalid = numbers.iter().any(|number| *number == 0 || *number > Price::MAX.0)
+            || model.volatility > 20 * SCALE
+            || model.trend.unsigned_abs() > SCALE / 10;
+        if is_invalid && !removes {
+            return Err(RejectReason::InvalidDefinition);
+        }
+        let instrument = &mut self.instruments[at];
+        if instrument.price_model.map(|set| set.model).unwrap_or_default() == model {
+            return Err(RejectReason::NoChange);
+        }
+        let mut set = PriceModelSet { instrument: instrument.id, model, history: model };
+        if removes {
+            instrument.has_history = false;
+        } else if let Some(before) = instrument.price_model {
+            set.history = before.history;
+        } else if instrument.has_history || instrument.trades > 0 {
+            set.history = PriceModel::default();
+        }
+        instrument.price_model = Some(set).filter(|_| !removes);
+        self.emit(set);
         Ok(())
     }
 

@@ -134,6 +134,23 @@ impl Model {
         asset
     }
 
+    pub(super) fn define_asset(&mut self, command: &DefineAsset) -> CheckResult {
+        if self.rules < 12 {
+            return Err(RejectReason::UnknownRules);
+        }
+        if command.name.is_empty() {
+            return Err(RejectReason::InvalidDefinition);
+        }
+        if self.find_asset(&command.name).is_some() {
+            return Err(RejectReason::NoChange);
+        }
+        if self.assets.len() >= ASSETS_MAX {
+            return Err(RejectReason::TooManyDefinitions);
+        }
+        self.find_or_define_asset(command.name);
+        Ok(())
+    }
+
     pub(super) fn define_account(&mut self, command: &DefineAccount) -> CheckResult {
         let DefineAccount { name, trade_group, permissions, .. } = *command;
         if name.is_empty() || permissions & !account_permission::ALL != 0 {
@@ -361,6 +378,7 @@ impl Instrument {
             trading_rules: TradingRules::default(),
             calendar: [CalendarEntry::NONE; CALENDAR_ENTRIES_MAX],
             has_history: false,
+            price_model: None,
             delists_at: None,
             is_delisted: false,
             last_trade: None,

@@ -8,7 +8,12 @@ impl RandomLog {
         let envelope = Envelope::INTERNAL;
         let account = self.random.below(u64::from(self.shape.accounts)) as u32;
         let instrument = self.random.below(u64::from(self.shape.instruments)) as u32;
-        match self.random.below(54) {
+        match self.random.below(57) {
+            54 | 55 => self.set_price_model(instrument),
+            56 => {
+                let name = text(self.random.pick(&["", "USDT", "LDBNB"]));
+                DefineAsset { envelope, name }.into()
+            }
             48..52 => {
                 let (account, is_enabled) = (account_name(account), !self.random.one_in(4));
                 SetBnbBurn { envelope, account, is_enabled }.into()
@@ -99,6 +104,28 @@ impl RandomLog {
         };
         let (envelope, symbol) = (Envelope::INTERNAL, symbol(instrument));
         SetSyntheticHistory { envelope, symbol, history }.into()
+    }
+
+    /// A valid model, an invalid one, or the removal.
+    pub(super) fn set_price_model(&mut self, instrument: u32) -> Command {
+        let Template { price, tick, step, .. } = *template_of(instrument);
+        let mut model = price_model::PriceModel {
+            seed: self.random.below(2),
+            origin: SlotTracker::BEGINNING,
+            price: Price(price),
+            time: SlotTracker::BEGINNING,
+            tick: Price(tick),
+            step: Quantity(step),
+            volume_per_second: Quantity(step * 1_000),
+            volatility: self.random.pick(&[0, SCALE, SCALE, 21 * SCALE]),
+            trend: self.random.pick(&[0, -1_000_000]),
+            has_book: false,
+        };
+        if self.random.one_in(4) {
+            model = price_model::PriceModel::default();
+        }
+        let symbol = symbol(instrument);
+        price_model::SetPriceModel { envelope: Envelope::INTERNAL, symbol, model }.into()
     }
 
     /// A command that starts an auction, ends one, or is sent during one.

@@ -106,8 +106,9 @@ impl RandomLog {
         // A history needs the newest rules, and can only be set before the first trade.
         if extended && seed % 4 == 1 {
             let upgrade = SetRules { envelope: Envelope::INTERNAL, rules: RULES_VERSION };
-            let steps = [Step::new(log.set_synthetic_history(0, 1_000)), Step::new(upgrade)];
-            log.setup.splice(0..0, steps);
+            let history = log.set_synthetic_history(0, 1_000);
+            let commands = [log.set_price_model(1), history, upgrade.into()];
+            log.setup.splice(0..0, commands.map(Step::new));
         }
         log
     }
