@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use certify::account::AccountFlags;
+use certify::generated::PriceFlags;
 use certify::isolation::BotAccess;
 use clap::{Args, Subcommand, ValueEnum};
 
@@ -18,6 +19,7 @@ pub(crate) const CLUSTER_DEMO_ENV: &str = "./outcry-cluster/demo.env";
 #[derive(Debug, Clone, Args)]
 #[command(mut_arg("data", |it| it.help("Data folder of a running exchange; default: a temporary demo")))]
 #[command(mut_group("AccountFlags", |group| group.conflicts_with_all(["data", "url"])))]
+#[command(mut_group("PriceFlags", |group| group.conflicts_with_all(["data", "url"])))]
 pub struct Exec {
     #[command(flatten)]
     pub settings: Settings,
@@ -26,6 +28,12 @@ pub struct Exec {
     pub url: Option<String>,
     #[command(flatten)]
     pub access: BotAccess,
+    /// Symbols to generate in place of the default ones, as in SOLUSDT,ETH/BTC,DOGEUSDT.P
+    #[arg(long, value_delimiter = ',', conflicts_with_all = ["data", "url"])]
+    #[arg(help_heading = "Generated prices")]
+    pub symbols: Vec<String>,
+    #[command(flatten)]
+    pub prices: PriceFlags,
     #[command(flatten)]
     pub account: AccountFlags,
     /// Only check that this system allows the namespaces
@@ -64,7 +72,7 @@ pub struct Trust {
 pub struct Serve {
     #[command(flatten)]
     pub settings: Settings,
-    /// Start a demo exchange: four symbols, two accounts with API keys, and bots that trade
+    /// Start a demo exchange: 20 pairs and 7 contracts with generated prices, and two accounts with API keys
     #[arg(long)]
     pub demo: bool,
     /// Run the demo without its bots, so that only your orders move the market
@@ -73,7 +81,7 @@ pub struct Serve {
     /// Address to listen on: ADDRESS:PORT, or a PORT on 127.0.0.1; port 0 picks a free port
     #[arg(long, alias = "port", value_name = "ADDR")]
     pub listen: Option<String>,
-    /// Random seed of the demo's bots, its past candles and the prices inside recorded candles; with --lockstep, of all generated values
+    /// Random seed of generated prices, the demo's bots and the prices inside recorded candles; with --lockstep, of all generated values
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
     /// Add the fault rules of a scenario of `outcry certify`, such as timeout-placed
@@ -174,9 +182,14 @@ pub struct Cluster {
     /// Do not restart a node that exits
     #[arg(long)]
     pub leave_dead: bool,
-    /// Random seed of the demo's bots and past candles
+    /// Random seed of the demo's prices and bots
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
+    /// Symbols to generate in place of the default ones, as in SOLUSDT,ETH/BTC,DOGEUSDT.P
+    #[arg(long, value_delimiter = ',')]
+    pub symbols: Vec<String>,
+    #[command(flatten)]
+    pub prices: PriceFlags,
     #[command(flatten)]
     pub mirrors: drill::MirrorFlags,
     #[command(subcommand)]

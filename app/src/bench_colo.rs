@@ -19,7 +19,7 @@ use protocol::{OrderId, Quantity, SCALE, Side};
 use sdk::{Process, this_program};
 
 use crate::arguments;
-use crate::serve::demo::QUIET_SYMBOL;
+use crate::generated::symbols::QUIET_SYMBOL;
 
 /// Orders in flight in the throughput test. The demo allows 200 open orders per account.
 const IN_FLIGHT: u64 = 190;

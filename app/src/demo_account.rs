@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
 use certify::account::AccountFlags;
+use config::contract::WALLET_SUFFIX;
 use config::{Config, Deposit, Fees, Source, Venue};
 use node::venue::{Rates, VenueState};
 use protocol::FeeScope;
 use protocol::command::{AccountName, TransferId};
 use protocol::instrument::AssetName;
+use tracing::warn;
 
 /// The owner of `KEY_A`.
 pub(crate) const ACCOUNT: &str = "demo-a";
@@ -62,9 +64,12 @@ pub(crate) fn with_funds(
         instruments
             .flat_map(|instrument| [instrument.definition.base, instrument.definition.quote]),
     );
+    assets.extend(&configured.assets);
     let mut chosen = BTreeMap::new();
     for &(asset, amount) in &flags.funds {
-        ensure!(assets.contains(&asset), "--funds {asset}: {}", choices(&assets));
+        if !assets.contains(&asset) {
+            add_unlisted(asset, &mut demo.venue)?;
+        }
         let id = TransferId::new(&format!("{FUNDS_PREFIX}{asset}"))?;
         chosen.insert(
             id,
@@ -85,6 +90,17 @@ pub(crate) fn with_funds(
     Ok(demo)
 }
 
+/// Adds an asset of `--funds` that no symbol has. The warning is for a typing error.
+pub(crate) fn add_unlisted(asset: AssetName, demo: &mut Venue) -> Result<()> {
+    ensure!(
+        !asset.as_str().ends_with(WALLET_SUFFIX),
+        "--funds {asset}: no contract has this wallet: add one with --symbols, or leave it out"
+    );
+    warn!("--funds {asset}: no symbol has this asset, so the bot cannot trade it");
+    demo.assets.push(asset);
+    Ok(())
+}
+
 /// Fails if an earlier start has given the account other funds than these.
 fn check_unchanged(chosen: &BTreeMap<TransferId, Deposit>, state: &VenueState) -> Result<()> {
     let Some(account) = state.accounts.get(&AccountName::new(ACCOUNT)?) else { return Ok(()) };
@@ -101,10 +117,4 @@ fn check_unchanged(chosen: &BTreeMap<TransferId, Deposit>, state: &VenueState) -
         "{ACCOUNT} already has other funds in this data folder: leave --funds out, or name a new folder with --data"
     );
     Ok(())
-}
-
-/// The end of a message about an unknown asset.
-pub(crate) fn choices(assets: &BTreeSet<AssetName>) -> String {
-    let names = Vec::from_iter(assets.iter().take(20).map(|asset| asset.as_str()));
-    format!("no symbol has this asset; choose one of {}", names.join(", "))
 }

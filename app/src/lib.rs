@@ -16,6 +16,7 @@ mod demo_account;
 pub mod doctor;
 pub mod exec;
 pub mod feed;
+pub mod generated;
 mod help;
 pub mod itch;
 pub mod load;

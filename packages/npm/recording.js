@@ -11,7 +11,7 @@ import { durationMs, timeMs } from './clock.js';
 /**
  * All but `market` are the flags of `outcry serve` with the same names.
  * @typedef {object} RecordingOptions
- * @property {string | URL | (string | URL)[]} [market] files or folders to play
+ * @property {string | URL | (string | URL)[]} [market] files or folders to play, or `'generated'`
  * @property {import('./clock.js').Time} [from]
  * @property {import('./clock.js').Time} [to]
  * @property {string | string[]} [symbol]
@@ -24,6 +24,8 @@ import { durationMs, timeMs } from './clock.js';
  * @property {boolean} [futures]
  * @property {string} [mark]
  * @property {Amount} [fundingRate]
+ * @property {Amount} [volatility]
+ * @property {Amount} [trend]
  */
 
 /** @type {(keyof RecordingOptions)[]} */
@@ -39,6 +41,8 @@ export const FLAGS = [
   'seed',
   'mark',
   'fundingRate',
+  'volatility',
+  'trend',
 ];
 
 /** @param {RecordingOptions} options */
@@ -49,7 +53,8 @@ export function recordingArguments(options) {
     if (given.length === 0) return [];
     throw new TypeError(`${given.join(', ')} can only be used with a recording: pass its path as \`market\``);
   }
-  const paths = [options.market].flat().map((it) => (it instanceof URL ? fileURLToPath(it) : resolve(it)));
+  const files = () => [options.market ?? []].flat().map((it) => (it instanceof URL ? fileURLToPath(it) : resolve(it)));
+  const paths = options.market === 'generated' ? ['generated'] : files();
   if (paths.length === 0) throw new TypeError('`market` is empty: pass the path of a recording');
   const flags = given.flatMap((name) => {
     const flag = name === 'fundingRate' ? 'funding-rate' : name;

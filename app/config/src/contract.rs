@@ -7,8 +7,9 @@ use protocol::command::account_permission;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{AssetName, Symbol, filter};
 
+pub use super::contract_table::WALLET_SUFFIX;
 use super::contract_table::{
-    CONTRACT_FILTERS, SYMBOL_SUFFIX, WALLET_SUFFIX, add_default_price_band, default_terms,
+    CONTRACT_FILTERS, SYMBOL_SUFFIX, add_default_price_band, default_terms,
 };
 use super::source::{ConfigError, Source};
 use super::venue::{Instrument, Venue};

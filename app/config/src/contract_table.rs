@@ -10,13 +10,14 @@ use protocol::instrument::{AssetName, PercentPrice, Symbol, filter};
 use protocol::{Amount, InstrumentDefinition, Price, SCALE, Text};
 
 use super::filters::filters;
+use super::generated::{self, Prices};
 use super::reader::{Item, Result, Section};
 use super::rules;
 use crate::history;
 
 /// The suffixes of the default names of a contract and of its wallet.
 pub(super) const SYMBOL_SUFFIX: &str = ".P";
-pub(super) const WALLET_SUFFIX: &str = ".F";
+pub const WALLET_SUFFIX: &str = ".F";
 
 /// The filters that apply to orders on a contract.
 pub(super) const CONTRACT_FILTERS: u32 = filter::PRICE
@@ -77,6 +78,7 @@ pub(super) struct ContractTable {
     pub(super) terms: ContractDefinition,
     pub(super) status_given: bool,
     pub(super) history_seed: Option<u32>,
+    pub(super) prices: Prices,
 }
 
 pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
@@ -106,8 +108,9 @@ pub(super) fn read(mut section: Section<'_, '_>) -> Result<ContractTable> {
         definition.quote_precision = item.noted(|it| it.integer(0, 7))? as u8;
     }
     let history_seed = history::seed(&mut section, &definition)?;
+    let prices = generated::read(&mut section, &definition)?;
     section.finish()?;
-    Ok(ContractTable { definition, terms, status_given: status.is_some(), history_seed })
+    Ok(ContractTable { definition, terms, status_given: status.is_some(), history_seed, prices })
 }
 
 fn name<const N: usize>(

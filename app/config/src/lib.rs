@@ -14,6 +14,7 @@ mod contract_table;
 mod dry_run;
 mod fault;
 mod filters;
+pub mod generated;
 pub mod history;
 pub mod import;
 mod key;

@@ -20,7 +20,7 @@ use node::venue::{KeyState, Rates, VenueState};
 use protocol::command::*;
 use protocol::event::TransferExecuted;
 use protocol::futures::{ContractDefinition, DefineContract};
-use protocol::instrument::Symbol;
+use protocol::instrument::{AssetName, Symbol};
 use protocol::{
     Amount, Bytes, Command, Envelope, FeeScope, InstrumentDefinition, KeyKind, OrderKind,
     RateLimitKind, StpMode, TransferDirection,
@@ -150,7 +150,7 @@ pub fn plan_with_demo(
 }
 
 /// The demo without those of its own contracts whose names are in use, and without funds that no contract needs.
-fn without_collisions(demo: &Config, configured: &Venue, state: &VenueState) -> Config {
+pub fn without_collisions(demo: &Config, configured: &Venue, state: &VenueState) -> Config {
     let mut fitting = demo.clone();
     fitting.venue.remove_contracts(|it| {
         matches!(it.source, Source::File(_))
@@ -187,6 +187,7 @@ fn compare(
         instrument.trading.iter().for_each(|rules| planner.trading(symbol, *rules));
         instrument.calendar.iter().for_each(|calendar| planner.calendar(symbol, *calendar));
     }
+    venue.assets.iter().for_each(|name| planner.at(&Source::Default).asset(*name));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).account(it));
     venue.accounts.iter().for_each(|it| planner.at(&it.source).bnb_burn(it));
     planner.contracts(venue);
@@ -329,10 +330,17 @@ impl<'p> Planner<'p> {
         }
     }
 
-    /// Only a new instrument gets a history: an older one may have trades of that time.
+    fn asset(&mut self, name: AssetName) {
+        if !self.state.assets().any(|asset| self.state.asset_name(asset) == Some(name)) {
+            self.propose(DefineAsset { envelope: ENVELOPE, name }, format!("+ asset {name}"));
+        }
+    }
+
+    /// Only a new instrument gets a history: an older one may have trades of that time. Generated prices bring their
+    /// own.
     fn history(&mut self, wanted: &Instrument, seed: u32) {
         let symbol = wanted.definition.symbol;
-        if !self.state.instruments.contains_key(&symbol) {
+        if !self.state.instruments.contains_key(&symbol) && wanted.prices.generated().is_none() {
             let history = history::of(&wanted.definition, seed);
             let text = format!("+ synthetic history of {symbol} from seed {seed}");
             self.propose(SetSyntheticHistory { envelope: ENVELOPE, symbol, history }, text);

@@ -1,6 +1,7 @@
 //! The venue as the file states it: instruments, accounts, keys, balances, fees, limits.
 
 use super::filters::filters;
+use super::generated::{self, Prices};
 use super::key::{Material, PUBLIC_KEY_ALLOWED, SECRET_LENGTH_MAX, public_key};
 use super::mirror::{self, Mirror};
 use super::reader::{Item, Result, Section};
@@ -61,6 +62,7 @@ pub struct Instrument {
     pub calendar: Option<Calendar>,
     /// The seed of the synthetic history that the instrument gets when it is first defined.
     pub history_seed: Option<u32>,
+    pub prices: Prices,
     /// `None` for a spot symbol. The quote asset of a contract's definition is its wallet.
     pub contract: Option<ContractDefinition>,
     pub source: Source,
@@ -69,8 +71,16 @@ pub struct Instrument {
 impl Instrument {
     /// A spot symbol that has only its definition.
     pub fn new(definition: InstrumentDefinition, source: Source) -> Instrument {
-        let (status_given, trading, calendar, history_seed, contract) = Default::default();
-        Instrument { definition, status_given, trading, calendar, history_seed, contract, source }
+        Instrument {
+            definition,
+            status_given: false,
+            trading: None,
+            calendar: None,
+            history_seed: None,
+            prices: Prices::NotGiven,
+            contract: None,
+            source,
+        }
     }
 }
 
@@ -177,6 +187,8 @@ impl Limits {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Venue {
     pub instruments: Vec<Instrument>,
+    /// Assets that accounts may hold although no instrument has them.
+    pub assets: Vec<AssetName>,
     pub accounts: Vec<Account>,
     pub keys: Vec<Key>,
     pub deposits: Vec<Deposit>,
@@ -264,6 +276,7 @@ pub(crate) fn read(top: &mut Section<'_, '_>, read_file: ReadFile<'_>) -> Result
     reader.venue.mirrors = mirror::read(top.sections("mirror")?)?;
     let definitions = reader.venue.instruments.iter().map(|it| &it.definition);
     reader.assets = definitions.flat_map(|it| [it.base, it.quote]).collect();
+    reader.assets.extend(&reader.venue.assets);
     for section in top.sections("account")? {
         reader.account(section)?;
     }
@@ -304,6 +317,10 @@ impl VenueReader<'_> {
             if let Some(item) = section.take(key) {
                 *limit = Some(item.noted(|item| item.integer(0, u32::MAX))?);
             }
+        }
+        if let Some(item) = section.take("assets") {
+            let names = item.noted(|item| item.list("a list of assets"))?;
+            self.venue.assets = names.iter().map(Item::name).collect::<Result<_>>()?;
         }
         let wanted = section.take("symbols");
         match (section.take("instruments_from"), wanted) {
@@ -404,11 +421,12 @@ impl VenueReader<'_> {
         let trading = trading.transpose()?;
         let calendar = section.take("calendar").map(|item| rules::calendar(&item)).transpose()?;
         let history_seed = history::seed(&mut section, &definition)?;
+        let prices = generated::read(&mut section, &definition)?;
         section.finish()?;
         // With a calendar, the calendar controls the status from then on.
         let status_given = status.is_some() && calendar.is_none();
         let plain = Instrument::new(definition, source);
-        self.put(Instrument { status_given, trading, calendar, history_seed, ..plain });
+        self.put(Instrument { status_given, trading, calendar, history_seed, prices, ..plain });
         Ok(())
     }
 
@@ -431,6 +449,7 @@ impl VenueReader<'_> {
             contract,
             status_given,
             history_seed: table.history_seed,
+            prices: table.prices,
             ..Instrument::new(table.definition, source)
         });
         Ok(())

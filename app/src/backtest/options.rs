@@ -23,7 +23,7 @@ pub struct Backtest {
     /// Delay orders and cancels by this much market time, as in 30ms
     #[arg(long, value_name = "TIME", value_parser = parse_latency)]
     pub latency: Option<Duration>,
-    /// Random seed of the prices inside candles, and of the bot's API keys
+    /// Random seed of generated prices, also of those inside candles, and of the bot's API keys
     #[arg(long, default_value_t = 7)]
     pub seed: u64,
     /// Address to listen on, for a bot that reads it from a file; default: a free port on 127.0.0.1
@@ -71,7 +71,7 @@ fn adapt_flag_of_serve(flag: Arg) -> Arg {
             .long(None)
             .index(1)
             .required(true)
-            .help("Recordings: files or folders")
+            .help("Recordings: files or folders, or `generated` for generated prices")
             .help_heading(None),
         "speed" => flag.value_name("X").help(
             "Speed for an unmodified bot, as a multiple of real time; needs libfaketime; default: 1",

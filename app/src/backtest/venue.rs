@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, ensure};
 use certify::account::AccountFlags;
-use config::{Config, Deposit, Source};
+use config::{Config, Deposit, Source, Venue};
 use feed::update::Detail;
 use pnl::default_quote;
 use pnl::text::exact;
@@ -18,7 +18,7 @@ use protocol::{Amount, InstrumentDefinition, SCALE};
 
 use super::options::Backtest;
 use crate::arguments;
-use crate::demo_account::{ACCOUNT, choices};
+use crate::demo_account::{ACCOUNT, add_unlisted};
 use crate::markets::Markets;
 use crate::markets::contracts::MirroredContract;
 use crate::serve::embedded::{EmbeddedExchange, Handles};
@@ -53,7 +53,7 @@ pub(super) fn start(
         latency: options.latency,
         ready_file: None,
         with_parent: false,
-        // The funds depend on the recording, so `deposits` makes them.
+        // The funds depend on the recording, so `add_funds` makes them.
         account: AccountFlags { funds: Vec::new(), ..options.account.clone() },
     };
     let now = options.markets.now || plan.pace == Pace::RealTime;
@@ -77,8 +77,7 @@ pub(super) fn start(
                 let factor = speed.and_then(|it| it.0.div_ceil(SCALE).try_into().ok());
                 *limit = limit.saturating_mul(factor.unwrap_or(0));
             }
-            demo.venue.deposits = deposits(&options, config, Recorded { instruments, contracts })?;
-            Ok(())
+            add_funds(&options, config, Recorded { instruments, contracts }, &mut demo.venue)
         },
     )
 }
@@ -134,12 +133,23 @@ pub(super) fn quote(options: &Backtest, recorded: Recorded<'_>) -> Result<AssetN
         .with_context(|| format!("--quote {name}: {}", choices(&assets)))
 }
 
+/// The end of a message about an unknown asset.
+fn choices(assets: &BTreeSet<AssetName>) -> String {
+    let names = Vec::from_iter(assets.iter().take(20).map(|asset| asset.as_str()));
+    format!("no symbol has this asset; choose one of {}", names.join(", "))
+}
+
 fn usual_quote(recorded: Recorded<'_>) -> Result<AssetName> {
     let pairs = Vec::from_iter(recorded.main().map(|it| (it.base.as_str(), it.quote.as_str())));
     Ok(AssetName::new(default_quote(&pairs).context("the recording has no symbol")?)?)
 }
 
-fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Result<Vec<Deposit>> {
+fn add_funds(
+    options: &Backtest,
+    config: &Config,
+    recorded: Recorded<'_>,
+    demo: &mut Venue,
+) -> Result<()> {
     quote(options, recorded)?;
     let mut known = recorded.assets();
     known.extend(
@@ -154,12 +164,14 @@ fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Resu
         let configured = config.venue.deposits.iter().map(|deposit| deposit.asset);
         let mut held = funds.iter().map(|(asset, _)| *asset).chain(configured);
         ensure!(
-            held.any(|asset| asset.as_str() == "BNB"),
+            held.any(|asset| asset.as_str() == "BNB" && known.contains(&asset)),
             "--fee-in-bnb needs BNB and its price: add a recording of BNBUSDT, and --funds USDT=10000,BNB=1"
         );
     }
     for (at, (asset, _)) in funds.iter().enumerate() {
-        ensure!(known.contains(asset), "--funds {asset}: {}", choices(&known));
+        if !known.contains(asset) && !config.venue.assets.contains(asset) {
+            add_unlisted(*asset, demo)?;
+        }
         ensure!(
             funds[..at].iter().all(|it| it.0 != *asset),
             "--funds names {asset} twice: keep one"
@@ -168,12 +180,13 @@ fn deposits(options: &Backtest, config: &Config, recorded: Recorded<'_>) -> Resu
     // A demo gives all its accounts funds in any recorded asset that none of them has.
     let unused = recorded.assets().into_iter().map(|it| (UNUSED_ACCOUNT, it, Amount(1)));
     let all = funds.into_iter().map(|(asset, amount)| (ACCOUNT, asset, amount)).chain(unused);
-    all.map(|(account, asset, amount)| {
+    let deposits = all.map(|(account, asset, amount)| {
         let id = TransferId::new(&format!("backtest/{account}/{asset}"))?;
         let (account, source) = (AccountName::new(account)?, Source::Flag("funds".to_owned()));
         Ok(Deposit { id, account, asset, amount, source })
-    })
-    .collect()
+    });
+    demo.deposits = deposits.collect::<Result<_>>()?;
+    Ok(())
 }
 
 /// The settings that decide the result, as the reports show them. Call it before the bot starts.

@@ -1,18 +1,22 @@
 //! The local nodes on which a drill runs, in a folder of their own.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use drill::{
     ClusterClient, DrillCluster, FakeClock, Feed, InterruptCheck, Layout, Links, ManagedCluster,
     NodeAction, traders_on,
 };
+use feed::shell::clock::now_ns;
 use gateway_fix::Role;
+use generator::PricePath;
 use load::LoadSymbol;
 use load::fix_client::FixAddress;
-use protocol::{Price, Quantity};
+use protocol::{Price, Quantity, Stamp};
 use sdk::Credentials;
 use sdk::{ReservedPort, Signal};
 use toml::Table;
@@ -23,6 +27,8 @@ use super::mirrors;
 use super::node::Node;
 use super::nodes::Nodes;
 use super::venue::Venue;
+use crate::generated::plan::first_model;
+use crate::generated::symbols::DemoMarket;
 use crate::serve::bots::Bots;
 
 struct LocalSite {
@@ -215,7 +221,16 @@ impl ManagedCluster for LocalSite {
 
     fn start_bots(&mut self, seed: u64) -> Result<()> {
         let (config, keys) = (self.nodes.venue.config()?, self.nodes.venue.keys()?);
-        self.bots = Some(Bots::start(&config, self.contacts.ws(), &keys, seed)?);
+        // The nodes of a drill have no price models, so that their log has only what the drill sends.
+        let generated = DemoMarket { seed, ..DemoMarket::default() }.generated(false);
+        let began = Stamp(now_ns());
+        let paths = BTreeMap::from_iter(config.venue.instruments.iter().map(|instrument| {
+            let definition = &instrument.definition;
+            let model = first_model(definition, generated, began);
+            (definition.symbol.to_string(), PricePath::new(model, definition))
+        }));
+        let prices = Arc::new(move |symbol: &str| Some(paths.get(symbol)?.price(Stamp(now_ns()))));
+        self.bots = Some(Bots::start(&config, self.contacts.ws(), &keys, seed, prices)?);
         Ok(())
     }
 }

@@ -3,6 +3,7 @@
 
 mod certificates;
 mod drill_site;
+mod fair_prices;
 mod feed_ports;
 mod fix_ports;
 mod mirrors;
@@ -28,10 +29,12 @@ use toml::Table;
 use tracing::{info, warn};
 
 use crate::arguments;
+use crate::generated::symbols::{DemoMarket, Pair};
 use crate::logging::banner;
 use crate::serve::bots::Bots;
 use crate::serve::{demo, web_ui};
 pub use drill_site::start_drill_site;
+use fair_prices::FairPrices;
 use feed_ports::FeedPorts;
 use fix_ports::FixPorts;
 use nodes::Nodes;
@@ -41,6 +44,8 @@ use venue::Venue;
 const FIRST_PORT: &str = "8081";
 /// The interval between checks of signals and nodes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The interval at which the bots get the generated prices.
+const PRICES_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a dead node stays down, so that the user sees the others continue without it.
 const RESTART_DELAY: Duration = Duration::from_secs(3);
 
@@ -53,8 +58,15 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
     };
     let has_tls = certificates::is_wanted()?;
     let mirrored = mirrors::instruments(&args.mirrors)?;
+    let market = DemoMarket {
+        named: Pair::parse_all(&args.symbols)?,
+        has_default_symbols: mirrored.is_empty(),
+        prices: args.prices,
+        seed: args.seed,
+        moves: true,
+    };
     let (mut nodes, page_token) =
-        prepare(&args.data, client_ports(args)?, (args.seed, &mirrored), has_tls)?;
+        prepare(&args.data, client_ports(args)?, (&market, &mirrored), has_tls)?;
     mirrors::pass_on(&args.mirrors, &mut nodes);
     let contacts = nodes.contacts();
     let started = nodes.start(running).and_then(|()| contacts.wait_for_all(running));
@@ -63,7 +75,10 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         started => started?,
     };
     let (mut config, keys) = (nodes.venue.config()?, nodes.venue.keys()?);
-    let mut bots = Bots::start(&config, contacts.ws(), &keys, args.seed)?;
+    let mut monitor = ClusterMonitor::new(&nodes, leader, args.leave_dead);
+    monitor.update_prices(&nodes);
+    let mut bots =
+        Bots::start(&config, contacts.ws(), &keys, args.seed, monitor.prices.for_bots())?;
     let addresses: Vec<String> = nodes.all.iter().map(|it| it.port.address.to_string()).collect();
     config.venue.instruments.splice(0..0, mirrored);
     let (price, token) = (demo::reference_price(&config), nodes.venue.admin_token());
@@ -82,8 +97,7 @@ pub fn demo(args: &arguments::Cluster, signals: &Signals) -> Result<()> {
         banner!("{}", web_ui::link(first.port.address, &page_token));
     }
     announce(&nodes, leader, &env, began.elapsed());
-    let watched =
-        ClusterMonitor::new(&nodes, leader, args.leave_dead).run(&mut nodes, &mut bots, signals);
+    let watched = monitor.run(&mut nodes, &mut bots, signals);
     bots.stop()?;
     nodes.stop()?;
     watched?;
@@ -134,17 +148,15 @@ fn ports_from(text: &str, nodes: u8) -> Result<Vec<ReservedPort>> {
 fn prepare(
     folder: &Path,
     ports: Vec<ReservedPort>,
-    (seed, mirrored): (u64, &[config::Instrument]),
+    (market, mirrored): (&DemoMarket, &[config::Instrument]),
     has_tls: bool,
 ) -> Result<(Nodes, String)> {
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
     let before = folder.join("node-1.toml");
-    let mut venue = if before.exists() {
-        Venue::of_file(&before)?.with_contracts()?
-    } else {
-        Venue::demo()?.with_history(seed)
-    };
+    let mut venue =
+        if before.exists() { Venue::of_file(&before)?.with_contracts()? } else { Venue::demo()? };
+    venue.add_market(market)?;
     venue.make_room_for(mirrored);
     let page_token = venue.generate_page_token()?;
     let config = crate::commands::load(
@@ -205,12 +217,22 @@ struct ClusterMonitor {
     down_since: Vec<Option<Instant>>,
     /// The number of status requests that nodes have responded to, each on a connection of its own.
     status_requests: u64,
+    prices: FairPrices,
+    prices_due: Instant,
 }
 
 impl ClusterMonitor {
     fn new(nodes: &Nodes, leader: usize, leave_dead: bool) -> ClusterMonitor {
         let (contacts, down_since) = (nodes.contacts(), vec![None; nodes.all.len()]);
-        ClusterMonitor { contacts, leader, leave_dead, down_since, status_requests: 0 }
+        ClusterMonitor {
+            contacts,
+            leader,
+            leave_dead,
+            down_since,
+            status_requests: 0,
+            prices: FairPrices::default(),
+            prices_due: Instant::now(),
+        }
     }
 
     fn run(mut self, nodes: &mut Nodes, bots: &mut Bots, signals: &Signals) -> Result<()> {
@@ -220,9 +242,19 @@ impl ClusterMonitor {
             self.kill_doomed(&statuses, nodes)?;
             self.check_clients(&statuses, bots);
             self.check_leader(statuses);
+            self.update_prices(nodes);
             thread::sleep(POLL_INTERVAL);
         }
         Ok(())
+    }
+
+    fn update_prices(&mut self, nodes: &Nodes) {
+        let leader = nodes.all.get(self.leader - 1);
+        if let Some(leader) = leader.filter(|_| Instant::now() >= self.prices_due) {
+            let has_responded = self.prices.update(&leader.http(), nodes.venue.admin_token());
+            self.status_requests += u64::from(has_responded);
+            self.prices_due = Instant::now() + PRICES_INTERVAL;
+        }
     }
 
     fn check_processes(&mut self, nodes: &mut Nodes) -> Result<()> {

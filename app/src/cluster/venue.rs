@@ -5,11 +5,13 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use config::contract::DEMO_WALLET;
-use config::{Config, Instrument, history};
+use config::contract::{DEMO_WALLET, WALLET_SUFFIX};
+use config::{Config, Instrument};
+use protocol::Amount;
 use sdk::Credentials;
 use toml::{Table, Value};
 
+use crate::generated::symbols::{DemoMarket, VENUE};
 use crate::markets::instruments::{DEMO_FUNDS, DEMO_WALLET_FUNDS};
 use crate::serve::demo;
 use crate::serve::demo_tls::{self, Ed25519Key};
@@ -21,7 +23,7 @@ pub(crate) struct Venue(Table);
 impl Venue {
     /// The demo's symbols and accounts, with keys and a token that are new.
     pub(crate) fn demo() -> Result<Venue> {
-        let mut venue = Venue(demo::VENUE.parse().context("the demo's venue")?);
+        let mut venue = Venue(VENUE.parse().context("the demo's venue")?);
         for (name, is_unlimited) in demo::USERS {
             let key = key(is_unlimited)?;
             let account = venue.accounts().find(|it| name_of(it) == Some(name));
@@ -33,16 +35,26 @@ impl Venue {
         Ok(venue)
     }
 
-    /// Gives every symbol a synthetic history from this seed.
-    pub(crate) fn with_history(mut self, seed: u64) -> Venue {
-        let lists =
-            self.0.iter_mut().filter(|it| ["instrument", "contract"].contains(&it.0.as_str()));
-        for instrument in
-            lists.filter_map(|it| it.1.as_array_mut()).flatten().filter_map(Value::as_table_mut)
-        {
-            instrument.insert(history::SEED_KEY.to_owned(), history::seed_of_flag(seed).into());
+    pub(crate) fn add_market(&mut self, market: &DemoMarket) -> Result<()> {
+        market.add_to(&mut self.0)?;
+        for pair in &market.named {
+            if pair.is_contract {
+                self.add_funds(&format!("{}{WALLET_SUFFIX}", pair.quote), DEMO_WALLET_FUNDS);
+            } else {
+                self.add_funds(&pair.base, DEMO_FUNDS);
+                self.add_funds(&pair.quote, DEMO_FUNDS);
+            }
         }
-        self
+        Ok(())
+    }
+
+    /// Gives the asset to the accounts that lack it.
+    fn add_funds(&mut self, asset: &str, amount: Amount) {
+        for account in self.accounts() {
+            if let Some(balances) = account.get_mut("balances").and_then(Value::as_table_mut) {
+                balances.entry(asset).or_insert_with(|| amount.to_string().into());
+            }
+        }
     }
 
     /// Reads the venue from a node's file, so that the keys and the token stay the same.
@@ -54,7 +66,7 @@ impl Venue {
 
     /// Adds the demo's contracts and their funds to the venue of a release that had none.
     pub(crate) fn with_contracts(mut self) -> Result<Venue> {
-        let mut demo = Venue(demo::VENUE.parse().context("the demo's venue")?);
+        let mut demo = Venue(VENUE.parse().context("the demo's venue")?);
         let Some(contracts) = demo.0.remove("contract") else { return Ok(self) };
         self.0.entry("contract").or_insert(contracts);
         for of_demo in demo.accounts() {
@@ -84,11 +96,8 @@ impl Venue {
                     .for_each(|all| all.retain(|it| it.get("symbol") != Some(&symbol)));
                 vec![(definition.base, DEMO_FUNDS), (definition.quote, DEMO_FUNDS)]
             };
-            for balances in self.accounts().filter_map(|it| it.get_mut("balances")?.as_table_mut())
-            {
-                for (asset, amount) in &funds {
-                    balances.entry(asset.as_str()).or_insert_with(|| amount.to_string().into());
-                }
+            for (asset, amount) in funds {
+                self.add_funds(asset.as_str(), amount);
             }
         }
     }

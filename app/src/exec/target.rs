@@ -132,11 +132,16 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     ];
     command.args(own.iter().chain(&settings.set).flat_map(|it| ["--set", it]));
     command.args(settings.config.iter().flat_map(|it| [Path::new("--config"), it]));
-    command.args(options.account.flags());
+    command.args(options.account.flags()).args(options.prices.flags());
+    command.args(options.symbols.iter().map(|symbol| format!("--symbols={symbol}")));
     let mut process = Process::serve(&mut command, &folder.join("exchange.log"))?;
     process
         .wait_until_ready(START_TIMEOUT)
         .map_err(|it| anyhow!("the temporary demo {}", it.to_string().trim_end()))?;
+    for (_, warning) in process.output().lines().filter_map(|line| line.split_once("WARN outcry: "))
+    {
+        notice(warning);
+    }
     let variables = of_demo(&data)?;
     let address = variables.get("BASE_HTTP").context("the demo has no address")?;
     notice(&format!("a temporary demo runs on {address}"));

@@ -2,14 +2,14 @@
 //! (docs/reference/futures-markets.md).
 
 use anyhow::{Context, Result, bail, ensure};
-use config::{Config, Instrument, contract, synthetic};
+use config::{Config, Instrument, contract};
 use feed::escaped::Escaped;
 use feed::update::{ContractCoverage, Detail, Listing};
 use inspect::point_in_time::utc;
 use pnl::text::exact;
 use protocol::futures::ContractDefinition;
 use protocol::instrument::{Filters, LotSize, Symbol, filter};
-use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SECOND_NS, Stamp};
+use protocol::{Amount, InstrumentDefinition, MINUTE_NS, Price, Quantity, SCALE, SECOND_NS, Stamp};
 use recordings::uncovered;
 use serde_json::Value;
 
@@ -83,8 +83,7 @@ pub(super) fn define(listing: &Listing, shown: InstrumentDefinition) -> Result<I
 
 /// Parses a signed percentage or fraction to units of 10^-8.
 pub(super) fn funding_rate(text: &str) -> Result<i64, &'static str> {
-    let (sign, size) = text.strip_prefix('-').map_or((1, text), |size| (-1, size));
-    let rate = synthetic::rate(size).ok().map(|size| sign * i64::from(size));
+    let rate = cli_support::rate::signed(text).filter(|rate| rate.unsigned_abs() <= SCALE / 10);
     rate.ok_or("expected a rate from -10% to 10%, as in 0.01%, or a fraction, as in 0.0001")
 }
 
@@ -163,6 +162,12 @@ fn set_filter(filters: &mut Filters, given: &Value) -> Option<()> {
 impl MirroredContract {
     pub(crate) fn live(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
         let (mark, funding) = ("the venue's".to_owned(), "the venue's".to_owned());
+        MirroredContract { symbol, terms: *terms, mark, funding, warnings: Vec::new() }
+    }
+
+    pub(crate) fn generated(symbol: Symbol, terms: &ContractDefinition) -> MirroredContract {
+        let mark = "the generated price".to_owned();
+        let funding = format!("fixed at {} %", exact(Amount(i128::from(terms.funding_rate) * 100)));
         MirroredContract { symbol, terms: *terms, mark, funding, warnings: Vec::new() }
     }
 

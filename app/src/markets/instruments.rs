@@ -18,6 +18,7 @@ use protocol::{
 
 use super::contracts;
 use crate::demo_account;
+use crate::generated::plan::GeneratedBooks;
 
 /// The mirror account's balance in each asset: more than any book holds.
 const MIRROR_FUNDS: Amount = Amount(10i128.pow(33));
@@ -108,15 +109,19 @@ fn by_grid(listing: &Listing, mut open: InstrumentDefinition) -> InstrumentDefin
 
 /// Makes these instruments mirrors, initially suspended, and ends the other mirrors of an earlier run.
 pub(crate) fn plan(
-    mirrored: &[InstrumentDefinition],
+    of_sources: &[InstrumentDefinition],
+    generated: &GeneratedBooks,
     (configured, demo): (&Venue, Option<&Venue>),
     state: &VenueState,
     changes: &mut Changes<'_>,
 ) -> Result<Vec<Command>> {
     let (envelope, account) = (Envelope::INTERNAL, AccountName::new(MIRROR_ACCOUNT)?);
     let mut commands: Vec<Command> = Vec::new();
-    let symbols: BTreeSet<Symbol> = mirrored.iter().map(|it| it.symbol).collect();
-    for (&symbol, &policy) in &state.mirrors {
+    let mirrored = [of_sources, &generated.all].concat();
+    let symbols: BTreeSet<Symbol> = of_sources.iter().map(|it| it.symbol).collect();
+    let continued = BTreeSet::from_iter(generated.all.iter().map(|definition| definition.symbol));
+    for (&symbol, &policy) in state.mirrors.iter().filter(|(symbol, _)| !continued.contains(symbol))
+    {
         let reason = Text::new("the exchange has started")?;
         commands.push(match symbols.contains(&symbol) {
             true => WithdrawMirror { envelope, symbol, reason, keeps_orders: false }.into(),
@@ -130,9 +135,11 @@ pub(crate) fn plan(
             .push(SetFees { envelope, scope: FeeScope::Account, name, maker: 0, taker: 0 }.into());
     }
     let contracts = configured.contracts().chain(demo.into_iter().flat_map(Venue::contracts));
-    let contracts: BTreeSet<Symbol> = contracts.map(|it| it.definition.symbol).collect();
-    commands.extend(deposits(mirrored, &contracts, demo, state)?);
-    for &InstrumentDefinition { symbol, .. } in mirrored {
+    let mut contracts: BTreeSet<Symbol> = contracts.map(|it| it.definition.symbol).collect();
+    contracts.extend(state.contracts.keys());
+    let requested = &symbols | &generated.requested;
+    commands.extend(deposits(&mirrored, &requested, &contracts, demo, state)?);
+    for &InstrumentDefinition { symbol, .. } in &mirrored {
         let table = |symbol| configured.mirrors.iter().find(|it| it.symbol == symbol);
         let given = table(symbol).or(table(Symbol::EMPTY));
         let given = given.map(|it| changes.mirror(symbol, it.policy)).transpose()?;
@@ -145,23 +152,32 @@ pub(crate) fn plan(
     Ok(commands)
 }
 
+/// The mirror's account gets all assets, and the demo's accounts those of the `requested` symbols.
 fn deposits(
     mirrored: &[InstrumentDefinition],
+    requested: &BTreeSet<Symbol>,
     contracts: &BTreeSet<Symbol>,
     demo: Option<&Venue>,
     state: &VenueState,
 ) -> Result<Vec<Command>> {
     // With whether it is a futures wallet, in which the mirror's account needs no funds.
-    let assets = mirrored.iter().flat_map(|it| match contracts.contains(&it.symbol) {
-        true => [(it.quote, true); 2],
-        false => [(it.base, false), (it.quote, false)],
-    });
+    let assets_of = |definition: &InstrumentDefinition| {
+        if contracts.contains(&definition.symbol) {
+            [(definition.quote, true); 2]
+        } else {
+            [(definition.base, false), (definition.quote, false)]
+        }
+    };
+    let assets = mirrored.iter().flat_map(assets_of);
+    let requested = mirrored.iter().filter(|definition| requested.contains(&definition.symbol));
+    let requested = BTreeSet::from_iter(requested.flat_map(assets_of));
     let has_chosen_funds = demo.is_some_and(|demo| demo_account::has_chosen_funds(demo, state));
     let mut commands = Vec::new();
     for (asset, is_wallet) in BTreeSet::from_iter(assets) {
         let is_usual =
             |deposit: &Deposit| deposit.asset == asset && !demo_account::is_chosen(&deposit.id);
         let lacking = demo.filter(|demo| !demo.deposits.iter().any(is_usual));
+        let lacking = lacking.filter(|_| requested.contains(&(asset, is_wallet)));
         let funds = if is_wallet { DEMO_WALLET_FUNDS } else { DEMO_FUNDS };
         let users = lacking.iter().flat_map(|demo| &demo.accounts).map(|it| (it.name, funds));
         let users =

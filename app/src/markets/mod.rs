@@ -15,6 +15,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::Result;
+use certify::generated::{PriceFlags, is_generated};
 use clap::{ArgGroup, Args, Subcommand};
 use cli_support::open::path_parser;
 use marketdata::mirror::Speed;
@@ -31,7 +32,7 @@ pub struct Markets {
     /// Paper trade against a live order book, as in binance:BTCUSDT; may be repeated
     #[arg(long, value_name = "VENUE:SYMBOL")]
     pub mirror: Vec<String>,
-    /// Backtest against these recordings; the exchange's clock follows the recorded time
+    /// Backtest against these recordings, or against `generated` prices; the exchange's clock follows the recorded time
     #[arg(long, value_name = "RECORDING", num_args = 1.., value_parser = path_parser())]
     pub market: Vec<PathBuf>,
     /// Trade the recorded symbols and the binance-usdm mirrors as USD-M perpetual futures, on /fapi
@@ -43,6 +44,8 @@ pub struct Markets {
     pub funding_rate: Option<i64>,
     #[command(flatten)]
     pub read: ReadOptions,
+    #[command(flatten)]
+    pub prices: PriceFlags,
     #[command(flatten)]
     pub shape: ShapeFlags,
     /// Replay speed, as a multiple of real time, or max; default: 1
@@ -72,6 +75,11 @@ pub struct Markets {
 }
 
 impl Markets {
+    /// Whether generated prices are played like a recording.
+    pub(crate) fn is_generated(&self) -> bool {
+        is_generated(&self.market)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.mirror.is_empty() && self.market.is_empty()
     }

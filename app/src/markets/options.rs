@@ -8,9 +8,10 @@ use recordings::{DateOrder, Interval, Zone};
 
 #[derive(Debug, Clone, Default, Args)]
 pub struct ReadOptions {
-    /// Use only this symbol of the files, or set their symbol, as in BTC/USDT; may be repeated
-    #[arg(long)]
-    pub symbol: Vec<String>,
+    /// Symbols of the market, as in SOLUSDT,ETH/BTC,DOGEUSDT.P: those to generate, or those to read from the files.
+    /// A single one also names files that have none
+    #[arg(long, alias = "symbol", value_delimiter = ',')]
+    pub symbols: Vec<String>,
     /// Time zone of times that have none, as in America/New_York or +03:00; default: UTC
     #[arg(long, value_name = "ZONE", allow_hyphen_values = true)]
     pub timezone: Option<Zone>,
@@ -26,10 +27,9 @@ pub struct ReadOptions {
 }
 
 impl ReadOptions {
-    /// Whether any flag was given.
+    /// Whether any flag was given that only files need.
     pub(crate) fn is_given(&self) -> bool {
-        !self.symbol.is_empty()
-            || self.timezone.is_some()
+        self.timezone.is_some()
             || self.interval.is_some()
             || self.date_order.is_some()
             || !self.mark.is_empty()
@@ -37,7 +37,7 @@ impl ReadOptions {
 
     pub(crate) fn to_options(&self) -> recordings::Options {
         recordings::Options {
-            symbols: self.symbol.clone(),
+            symbols: self.symbols.clone(),
             timezone: self.timezone.clone(),
             interval: self.interval,
             date_order: self.date_order,

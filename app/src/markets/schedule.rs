@@ -25,7 +25,8 @@ pub(crate) struct Extent {
 
 /// `now` is the system time.
 pub(crate) fn schedule(markets: &Markets, extent: &Extent, now: Stamp) -> Result<Schedule> {
-    let requested = first_time(markets.from, extent)?;
+    // Generated prices begin at `--from`.
+    let requested = first_time(markets.from.filter(|_| !markets.is_generated()), extent)?;
     let last = last_time(markets.to, requested, extent)?;
     let step_ns = shift_step(&extent.candles_ns);
     let (mut from, mut shift_ns) = (requested, 0);

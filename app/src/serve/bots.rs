@@ -6,7 +6,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use bots::{BotOptions, BotSymbol, Rates};
+use bots::{BotOptions, BotSymbol, FairPrices, Rates};
 use config::{Config, Instrument};
 use protocol::{Quantity, SCALE};
 use tokio::sync::watch;
@@ -15,6 +15,7 @@ use tracing::warn;
 use super::demo;
 use super::sources::is_mirrored;
 use super::threads::{joined, runtime, spawn};
+use crate::generated::symbols::QUIET_SYMBOL;
 
 /// Requests per second of each bot, which give about 200 book changes per second in total.
 const RATES: Rates = Rates { maker: 120, noise: 40, taker: 40 };
@@ -49,9 +50,13 @@ impl Bots {
         ws: Vec<String>,
         keys: &demo::Keys,
         seed: u64,
+        fair_prices: FairPrices,
     ) -> Result<Bots> {
         let instruments = demo.venue.instruments.iter();
-        let traded = instruments.filter(|it| api_symbol(it) != demo::QUIET_SYMBOL);
+        let traded = instruments.filter(|instrument| {
+            let has_book = instrument.prices.generated().is_some_and(|prices| prices.has_book);
+            !has_book && api_symbol(instrument) != QUIET_SYMBOL
+        });
         let (contracts, spot): (Vec<_>, Vec<_>) = traded.partition(|it| it.contract.is_some());
         let contracts = contracts.into_iter().filter(|it| !is_mirrored(it));
         let contracts: Vec<_> = contracts.map(symbol).collect();
@@ -64,6 +69,7 @@ impl Bots {
             ws,
             symbols: spot.into_iter().map(symbol).collect(),
             contracts,
+            fair_prices,
             maker: keys.maker.clone(),
             noise: keys.noise.clone(),
             taker: keys.taker.clone(),
@@ -122,6 +128,10 @@ fn symbol(instrument: &Instrument) -> BotSymbol {
         base: definition.base.as_str().to_owned(),
         quote: definition.quote.as_str().to_owned(),
         reference_price: price,
+        spacing: instrument
+            .prices
+            .generated()
+            .map_or(1, |prices| (prices.volatility / SCALE).max(1)),
         tick: definition.filters.price.tick,
         step,
         order_quantity: Quantity(quantity),

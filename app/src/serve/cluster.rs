@@ -13,12 +13,13 @@ use node::seal::{Sealer, link_key, random_bytes};
 use node::venue::VenueState;
 use node::{ClusterView, Links, NodeFile, NodeHandle, NodeOptions, venue};
 use protocol::instrument::InstrumentDefinition;
-use protocol::{Bytes, Command, KeyKind, RollingHash};
+use protocol::{Bytes, Command, KeyKind, RollingHash, Stamp};
 use tracing::{info, warn};
 
 use super::pending_changes::{applicable, set_deadline};
 use super::read_models::{self, ReadModels};
 use super::start::Startup;
+use crate::generated::plan::{first_model, set_model};
 
 /// A clean shutdown waits this long for another node to lead, or for an election timeout if that is longer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(300);
@@ -185,6 +186,14 @@ fn venue_hash(start: &Startup<'_>, sealer: &Sealer) -> Result<u64> {
         let mut record = Vec::new();
         command.encode(&mut record);
         hash.add(&record);
+    }
+    for instrument in &start.config.venue.instruments {
+        if let Some(generated) = instrument.prices.generated() {
+            let model = first_model(&instrument.definition, generated, Stamp(0));
+            let mut record = Vec::new();
+            set_model(instrument.definition.symbol, model).encode(&mut record);
+            hash.add(&record);
+        }
     }
     Ok(hash.0)
 }

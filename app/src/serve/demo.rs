@@ -15,10 +15,8 @@ use protocol::command::{AccountName, AddKey, ApiKey, key_permission};
 use protocol::{Bytes, Command, Envelope, KeyKind, Price};
 use sdk::Credentials;
 
-/// The venue of the demo, as a configuration file.
-pub(crate) const VENUE: &str = include_str!("demo.toml");
-/// The symbol that no bot trades, on spot and on `/fapi`.
-pub(crate) const QUIET_SYMBOL: &str = "LTCUSDT";
+use crate::generated::symbols::QUIET_SYMBOL;
+
 /// The default size limit of a demo's logs.
 pub(crate) const RETENTION_BYTES: u32 = 2 << 30;
 const FILE_NAME: &str = "demo.env";
@@ -41,15 +39,6 @@ pub(crate) struct Keys {
     pub maker: Credentials,
     pub noise: Credentials,
     pub taker: Credentials,
-}
-
-/// The configuration of the demo's venue, with a synthetic history from `seed`. Its local settings are the
-/// defaults.
-pub(crate) fn configuration(seed: u64) -> Result<Config> {
-    let mut demo = config::parse(VENUE, "the demo's venue")?;
-    let history_seed = Some(config::history::seed_of_flag(seed));
-    demo.venue.instruments.iter_mut().for_each(|it| it.history_seed = history_seed);
-    Ok(demo)
 }
 
 /// The commands that add the missing keys.

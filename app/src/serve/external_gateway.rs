@@ -27,6 +27,7 @@ use super::supervisor::DURABILITIES;
 use super::{demo, host, modes};
 use crate::arguments;
 use crate::logging::banner;
+use crate::markets::Markets;
 
 /// How often signals, the node and the shared files are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -42,7 +43,7 @@ pub fn run_gateway(args: &arguments::RunGateway, signals: &Signals) -> Result<()
         args.serve.account.flags().is_empty(),
         "a gateway cannot change the demo's account: use --funds and --fee with `outcry serve --demo`"
     );
-    let mut start = Startup::read(&args.serve, true)?;
+    let mut start = Startup::read(&args.serve, &Markets::default(), true)?;
     start.config.local.gateway.role = match args.role {
         arguments::Role::All => Role::All,
         arguments::Role::Api => Role::Api,

@@ -96,6 +96,14 @@ impl JoinedGateway {
     }
 }
 
+fn fair_prices(gateway: Weak<Gateway>) -> bots::FairPrices {
+    Arc::new(move |symbol| {
+        let gateway = gateway.upgrade()?;
+        let core = gateway.views();
+        Some(core.views.market.by_symbol(symbol)?.price_path()?.price(core.now()))
+    })
+}
+
 fn order_book_source(data: PathBuf, readers: Readers) -> Arc<OrderBookSource> {
     Arc::new(move || match stored_order_books(&data, &readers) {
         Ok((books, sequence, reader)) => Ok((books, sequence, Box::new(EventLog(reader)) as _)),
@@ -176,10 +184,14 @@ impl GatewayThread {
                 venue
                     .venue
                     .remove_contracts(|it| !state.contracts.contains_key(&it.definition.symbol));
-                Some(Bots::start(&venue, vec![format!("ws://{address}")], keys, start.args.seed)?)
+                let ws = vec![format!("ws://{address}")];
+                Some(Bots::start(&venue, ws, keys, start.args.seed, fair_prices(gateway.clone()))?)
             }
             _ => None,
         };
+        if let Some(gateway) = gateway.upgrade() {
+            gateway::generated_markets::wait_for_books(&gateway);
+        }
         Ok(GatewayThread {
             thread,
             standby,
@@ -339,6 +351,10 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
     let local = &start.config.local;
     let (admin_token, page_token) = (start.admin_token.clone(), start.page_token.clone());
     let mut options = Options { admin_token, web_ui_token: page_token, ..local.gateway.clone() };
+    let instruments = &start.config.venue.instruments;
+    let is_configured = instruments.iter().any(|wanted| wanted.prices.generated().is_some());
+    options.plays_generated_markets =
+        options.time == Time::Machine && (!start.args.no_bots || is_configured);
     if local.durability == Durability::Sync || local.cluster.node > 0 {
         // Responses wait for a disk or for other nodes, so allow as many requests in flight as possible.
         options.in_flight_max = options.pending_max;

@@ -12,7 +12,7 @@ use cli_support::Signals;
 use node::seal::{Sealer, random_bytes};
 use node::venue::{self, VenueState};
 use node::{NodeHandle, RunningNode};
-use protocol::rules::{RULES_BNB, RULES_FUTURES};
+use protocol::rules::{RULES_BNB, RULES_FUTURES, RULES_PRICE_MODELS};
 use protocol::{Command, Stamp};
 use tracing::{error, info, warn};
 
@@ -108,6 +108,17 @@ pub(super) fn applicable(
     if rules < RULES_BNB {
         missing
             .retain(|it| !matches!(it, Command::SetBnbBurn(_) | Command::SetSyntheticHistory(_)));
+    }
+    if rules < RULES_PRICE_MODELS {
+        let generated = Vec::from_iter(missing.iter().filter_map(|command| match command {
+            Command::SetPriceModel(set) => Some(set.symbol),
+            _ => None,
+        }));
+        missing.retain(|command| match command {
+            Command::SetPriceModel(_) | Command::DefineAsset(_) => false,
+            Command::SetMirror(set) => !generated.contains(&set.symbol),
+            _ => true,
+        });
     }
     Ok(missing)
 }

@@ -4,17 +4,19 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Result, ensure};
-use config::{Changes, plan, plan_with_demo};
+use config::plan::without_collisions;
+use config::{Changes, Venue, plan, plan_with_demo};
 use node::seal::Sealer;
 use node::venue::VenueState;
 use protocol::{Command, KeyKind};
 use tracing::info;
 
-use super::demo;
 use super::demo_tls::Ed25519Key;
 use super::sources::is_mirrored;
 use super::start::Startup;
+use super::{demo, link};
 use crate::demo_account;
+use crate::generated::plan::{self as generated, GeneratedBooks};
 use crate::markets::instruments;
 
 /// Commands that the start proposes.
@@ -72,7 +74,11 @@ impl Startup<'_> {
         }
         let with_funds =
             |demo| demo_account::with_funds(&self.args.account, &config.venue, demo, state);
-        let demo = self.demo.as_ref().map(with_funds).transpose()?;
+        let mut demo = self.demo.as_ref().map(with_funds).transpose()?;
+        if let Some(demo) = &mut demo {
+            generated::remove_taken(&mut demo.venue, &self.demo_market, state);
+            *demo = without_collisions(demo, &config.venue, state);
+        }
         let plan = match &demo {
             Some(demo) => plan_with_demo((&config, &changes.of(demo)?), state, sealer)?,
             None => plan(&config, state, sealer)?,
@@ -81,7 +87,9 @@ impl Startup<'_> {
         commands.extend(plan.commands().cloned());
         let mirrored = self.sources.as_ref().map_or(&[][..], |sources| &sources.instruments);
         let venues = (&self.config.venue, demo.as_ref().map(|demo| &demo.venue));
-        commands.extend(instruments::plan(mirrored, venues, state, &mut changes)?);
+        let (models, books) = self.plan_generated(venues, state);
+        commands.extend(models);
+        commands.extend(instruments::plan(mirrored, &books, venues, state, &mut changes)?);
         if !self.is_single_node() {
             commands.retain(|it| !self.is_left_to_leader(it, state));
         }
@@ -93,6 +101,29 @@ impl Startup<'_> {
         }
         commands.extend(changes.into_records());
         Ok(commands)
+    }
+
+    /// The commands that set the price models, and the instruments whose books are generated.
+    fn plan_generated(
+        &self,
+        (configured, demo): (&Venue, Option<&Venue>),
+        state: &VenueState,
+    ) -> (Vec<Command>, GeneratedBooks) {
+        let sources = self.sources.as_ref();
+        let recorded_from = sources.and_then(|sources| sources.recorded_from);
+        let mirrored = sources.map_or(&[][..], |sources| &sources.instruments);
+        let planner = generated::Planner {
+            state,
+            configured,
+            demo: demo.map(|demo| (demo, &self.demo_market)),
+            mirrored,
+            is_recorded: recorded_from.is_some(),
+            now: recorded_from.unwrap_or_else(link::now),
+        };
+        let (mut commands, books) = planner.plan();
+        let played = mirrored.iter().zip(sources.iter().flat_map(|sources| &sources.models));
+        commands.extend(played.map(|(played, model)| generated::set_model(played.symbol, *model)));
+        (commands, books)
     }
 
     /// Whether a command would disturb a mirror that the leader of the cluster keeps up to date.

@@ -7,6 +7,7 @@ use std::sync::mpsc::{self, Receiver};
 
 use anyhow::{Context, Result, ensure};
 use cli_support::Signals;
+use config::generated::Prices;
 use config::{Config, Instrument, Source};
 use feed::escaped::Escaped;
 use feed::update::{Detail, Listing};
@@ -15,6 +16,7 @@ use inspect::point_in_time::utc;
 use marketdata::{ContractPast, Past, PastLimits};
 use mirror::{MirrorStatus, Rounds};
 use node::offline::Folder;
+use protocol::price_model::PriceModel;
 use protocol::{InstrumentDefinition, Stamp};
 use recordings::Recording;
 use tracing::{info, warn};
@@ -22,6 +24,7 @@ use tracing::{info, warn};
 use crate::arguments;
 use crate::feed::rules::{self, WatchedSymbol};
 use crate::feed::{history, mirroring};
+use crate::generated::recorded;
 use crate::logging::banner;
 use crate::markets::contracts::{self, MirroredContract};
 use crate::markets::replay::Replay;
@@ -51,6 +54,8 @@ pub(super) struct Sources {
     pasts: Receiver<(usize, Past)>,
     /// For each listing of a recording.
     pub(super) contract_pasts: Vec<ContractPast>,
+    /// For each listing of generated prices, the model of its history.
+    pub(super) models: Vec<PriceModel>,
 }
 
 impl Sources {
@@ -63,8 +68,8 @@ impl Sources {
         signals: &Signals,
     ) -> Result<Option<Sources>> {
         ensure!(
-            !markets.market.is_empty() || !markets.read.is_given(),
-            "--symbol and the other flags about files need a recording: add --market FILE"
+            (!markets.market.is_empty() && !markets.is_generated()) || !markets.read.is_given(),
+            "--timezone and the other flags about files need a recording: add --market FILE"
         );
         ensure!(
             markets.futures || markets.read.mark.is_empty(),
@@ -84,19 +89,39 @@ impl Sources {
         let mut contract_pasts = Vec::new();
         let (mut venues, mut rounds, mut past_trades) = (None, None, Vec::new());
         let (mut span, mut recording, mut first_marks) = (None, None, Vec::new());
+        let mut models = Vec::new();
+        let mut generated_instruments = None;
         let listings = if is_live {
             let options = mirroring::add_sources(&markets.mirror, &mut config.local.feed)?;
             let described = mirroring::listings(&markets.mirror, &options)?;
             venues.insert((options, described)).1.iter().map(|it| it.0.clone()).collect()
         } else {
             prepare_recorded(args, markets, config)?;
-            let options = recordings::Options {
-                seed: args.seed,
-                shape,
-                is_futures: markets.futures,
-                ..markets.read.to_options()
+            let replay = if markets.is_generated() {
+                let generated = recorded::open(markets, args.seed, config)?;
+                let mut replay = prepare_replay(generated.recording, markets, config, signals)?;
+                // The models give the history, which ends where the clock begins.
+                let time = replay.rounds.start();
+                let shifted = |model| PriceModel { origin: time, time, ..model };
+                models = generated.models.into_iter().map(shifted).collect();
+                replay.pasts.clear();
+                replay.contract_pasts.clear();
+                generated_instruments = Some(generated.instruments);
+                replay
+            } else {
+                let options = recordings::Options {
+                    seed: args.seed,
+                    shape,
+                    is_futures: markets.futures,
+                    ..markets.read.to_options()
+                };
+                prepare_replay(
+                    Recording::open(&markets.market, &options)?,
+                    markets,
+                    config,
+                    signals,
+                )?
             };
-            let replay = open_recording(markets, &options, config, signals)?;
             contract_pasts = replay.contract_pasts;
             past_trades = replay.pasts.iter().map(Past::trade_count).collect();
             replay.pasts.into_iter().enumerate().try_for_each(|past| sender.send(past))?;
@@ -104,17 +129,23 @@ impl Sources {
             (recording, first_marks) = (Some(replay.recording), replay.first_marks);
             replay.listings
         };
-        let mut defined = instruments::define(&listings, is_live, markets.futures)?;
+        let mut defined = match generated_instruments {
+            Some(generated) => generated,
+            None => instruments::define(&listings, is_live, markets.futures)?,
+        };
         // The mark of a contract starts at its reference price.
         for (it, mark) in defined.iter_mut().zip(first_marks).filter(|it| it.0.contract.is_some()) {
             it.definition.reference_price = mark;
         }
-        if !is_live {
+        if !is_live && (!markets.is_generated() || markets.funding_rate.is_some()) {
             contracts::set_fixed_rates(&listings, &mut defined, markets.funding_rate, config)?;
         }
         add_instruments(&mut defined, !is_live, config, demo)?;
         let contracts = listings.iter().zip(&defined).filter_map(|(listing, it)| {
             let (symbol, terms) = (it.definition.symbol, it.contract.as_ref()?);
+            if markets.is_generated() {
+                return Some(Ok(MirroredContract::generated(symbol, terms)));
+            }
             let recorded = |span| MirroredContract::recorded(listing, (symbol, terms), span);
             Some(span.map_or_else(|| Ok(MirroredContract::live(symbol, terms)), recorded))
         });
@@ -153,6 +184,7 @@ impl Sources {
             past_trades,
             pasts,
             contract_pasts,
+            models,
         }))
     }
 
@@ -176,7 +208,8 @@ impl Sources {
         for MirroredContract { symbol, mark, funding, .. } in &self.contracts {
             banner!("  futures        {symbol}: mark price: {mark}; funding: {funding}");
         }
-        if !self.requested.futures && self.listings.iter().any(|it| it.market == contracts::USDM) {
+        if self.contracts.is_empty() && self.listings.iter().any(|it| it.market == contracts::USDM)
+        {
             banner!(
                 "  futures        trade as spot here; --futures adds margin, funding and /fapi"
             );
@@ -221,6 +254,7 @@ fn add_instruments(
             configured.definition.reference_price = reference_price;
         }
         configured.history_seed = None;
+        configured.prices = Prices::Still;
         (wanted.definition, wanted.contract) = (configured.definition, configured.contract);
         wanted.source = configured.source.clone();
     }
@@ -231,13 +265,12 @@ fn add_instruments(
     Ok(())
 }
 
-fn open_recording(
+fn prepare_replay(
+    recording: Recording,
     markets: &Markets,
-    options: &recordings::Options,
     config: &Config,
     signals: &Signals,
 ) -> Result<Replay> {
-    let recording = Recording::open(&markets.market, options)?;
     recording
         .warnings()
         .iter()

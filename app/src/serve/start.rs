@@ -18,6 +18,8 @@ use super::sources::Sources;
 use super::views::Rebuild;
 use super::{certificate, demo, descriptors, publishing, web_ui};
 use crate::commands::load;
+use crate::generated::symbols::{DemoMarket, Pair};
+use crate::markets::Markets;
 use crate::{arguments, demo_account};
 
 /// An admin token with fewer characters gives a warning.
@@ -29,6 +31,7 @@ pub(super) struct Startup<'a> {
     pub(super) has_gateway: bool,
     pub(super) config: Config,
     pub(super) demo: Option<Config>,
+    pub(super) demo_market: DemoMarket,
     pub(super) admin_token: Option<String>,
     pub(super) page_token: Option<String>,
     /// Set if this node's log ends before the logs of the other nodes begin.
@@ -52,7 +55,11 @@ pub(super) struct Startup<'a> {
 }
 
 impl<'a> Startup<'a> {
-    pub(super) fn read(args: &'a arguments::Serve, has_gateway: bool) -> Result<Startup<'a>> {
+    pub(super) fn read(
+        args: &'a arguments::Serve,
+        markets: &Markets,
+        has_gateway: bool,
+    ) -> Result<Startup<'a>> {
         let mut settings = args.settings.clone();
         if let Some(listen) = &args.listen {
             settings.set.push(format!("server.listen={listen}"));
@@ -87,7 +94,8 @@ impl<'a> Startup<'a> {
             !args.demo || config.local.cluster.node == 0,
             "--demo runs one node alone: leave cluster.node out, or take `outcry cluster --demo`"
         );
-        let mut demo = args.demo.then(|| demo::configuration(args.seed)).transpose()?;
+        let demo_market = demo_market(args, markets)?;
+        let mut demo = args.demo.then(|| demo_market.configuration()).transpose()?;
         if let Some(demo) = &mut demo {
             demo.venue.remove_overridden_by(&config.venue);
             args.account.check()?;
@@ -114,6 +122,7 @@ impl<'a> Startup<'a> {
             has_gateway,
             config,
             demo,
+            demo_market,
             admin_token,
             page_token,
             log_gap,
@@ -197,4 +206,25 @@ impl<'a> Startup<'a> {
             format!("cannot write into {there}; choose another data folder with --data")
         })
     }
+}
+
+fn demo_market(args: &arguments::Serve, markets: &Markets) -> Result<DemoMarket> {
+    // With a recording, `--symbols` is about that.
+    let symbols = if markets.market.is_empty() { &markets.read.symbols[..] } else { &[] };
+    ensure!(
+        args.demo || symbols.is_empty(),
+        "--symbols needs generated prices or a recording: add --demo, or --market"
+    );
+    let moves = args.demo && !args.no_bots && !markets.lockstep;
+    ensure!(
+        !markets.prices.is_given() || markets.is_generated() || moves && markets.market.is_empty(),
+        "--volatility and --trend need generated prices that move: take --demo without --no-bots, or --market generated"
+    );
+    Ok(DemoMarket {
+        named: Pair::parse_all(symbols)?,
+        has_default_symbols: moves && markets.is_empty(),
+        prices: markets.prices,
+        seed: args.seed,
+        moves,
+    })
 }

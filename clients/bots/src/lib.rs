@@ -1,7 +1,7 @@
 //! Three bots that generate activity for the demo: a market maker, a noise trader and a taker. The maker and
 //! the taker also trade perpetual contracts.
 //!
-//! A bot's decisions depend only on its seed and on the server's messages. The strategies ([`Trader`]) use no
+//! A bot's decisions depend only on its seed, the fair prices and the server's messages. The strategies ([`Trader`]) use no
 //! sockets or clocks. Each bot has its own connection and account.
 
 mod connection;
@@ -12,7 +12,6 @@ mod market;
 mod message;
 mod noise;
 mod options;
-mod random_walk;
 mod state;
 mod taker;
 mod trader;
@@ -29,7 +28,7 @@ use tokio::sync::watch;
 
 pub use connection::open_socket;
 pub use market::BotSymbol;
-pub use options::{BotOptions, Rates};
+pub use options::{BotOptions, FairPrices, Rates};
 pub use trading::Tally;
 
 use connection::stopped;
@@ -91,6 +90,7 @@ pub async fn run(
     let seed = |lane| protocol::random::Random::lane(options.seed, lane).number();
     let made: Vec<_> = symbols.iter().filter(|symbol| !symbol.is_mirror).cloned().collect();
     let mut maker = Maker::new(&made, options.levels.min(LEVELS_MAX), seed(0));
+    maker.source = Some(options.fair_prices.clone());
     maker.deep_levels = options.deep_levels.min(DEEP_LEVELS_MAX);
     let rates = options.rates;
     let mut maker = Bot::new("maker", maker, options.maker.clone(), &made, rates.maker);

@@ -1,10 +1,10 @@
-//! The market maker: a ladder of orders on both sides of a fair price that follows a random walk.
+//! The market maker: a ladder of orders on both sides of a fair price.
 
 use protocol::{OrderKind, Price, Quantity, Side, TimeInForce};
 
 use super::deep::{DeepLadder, is_deep};
 use super::market::BotSymbol;
-use super::random_walk::RandomWalk;
+use super::options::FairPrices;
 use super::state::{BotState, DRIFT_MAX, Intent, NewOrder, OwnOrder, Phase};
 use super::trader::Trader;
 use protocol::random::Random;
@@ -27,9 +27,18 @@ const REPLACE_PERCENT: u64 = 35;
 /// The percentage of new orders that are LIMIT instead of LIMIT_MAKER, and so may take liquidity.
 const LIMIT_PERCENT: u64 = 25;
 
+/// A change of the fair price by more than one part in this many is a jump. The maker then hurries for some ticks, so
+/// that nobody trades at the old price.
+const JUMP_PARTS: u64 = 400;
+const CATCH_UP_TICKS: u32 = 12;
+
 pub(super) struct Maker {
     random: Random,
-    walks: Vec<RandomWalk>,
+    /// For each instrument, its symbol and its fair price.
+    fair: Vec<(String, Price)>,
+    /// Without it, the fair prices are the reference prices.
+    pub(super) source: Option<FairPrices>,
+    ticks_behind: u32,
     /// Levels per side.
     levels: u64,
     /// Deep orders per side.
@@ -40,12 +49,14 @@ pub(super) struct Maker {
 
 impl Maker {
     pub(super) fn new(symbols: &[BotSymbol], levels: u64, seed: u64) -> Maker {
-        let walk = |(lane, symbol): (usize, &BotSymbol)| {
-            RandomWalk::new(symbol.reference_price, Random::lane(seed, lane as u64))
-        };
         Maker {
             random: Random::new(seed),
-            walks: symbols.iter().enumerate().map(walk).collect(),
+            fair: symbols
+                .iter()
+                .map(|known| (known.symbol.clone(), known.reference_price))
+                .collect(),
+            source: None,
+            ticks_behind: 0,
             levels,
             deep_levels: 0,
             cursor: 0,
@@ -55,7 +66,19 @@ impl Maker {
 
 impl Trader for Maker {
     fn tick(&mut self) {
-        self.walks.iter_mut().for_each(RandomWalk::step);
+        let Some(source) = &self.source else { return };
+        self.ticks_behind = self.ticks_behind.saturating_sub(1);
+        for (symbol, fair) in &mut self.fair {
+            let new = source(symbol).unwrap_or(*fair);
+            if new.0.abs_diff(fair.0) > fair.0 / JUMP_PARTS {
+                self.ticks_behind = CATCH_UP_TICKS;
+            }
+            *fair = new;
+        }
+    }
+
+    fn is_behind(&self) -> bool {
+        self.ticks_behind > 0
     }
 
     fn decide(&mut self, state: &BotState) -> Option<Intent> {
@@ -170,7 +193,7 @@ impl Maker {
     /// Returns the target ladder, or `None` for a side that is paused until the inventory has recovered.
     fn ladder<'a>(&self, state: &'a BotState, instrument: usize, side: Side) -> Option<Ladder<'a>> {
         let symbol = state.symbols.get(instrument)?;
-        let fair = self.walks.get(instrument)?.fair();
+        let &(_, fair) = self.fair.get(instrument)?;
         let drift = state.drift(instrument);
         let gap = symbol.gap();
         // Too much inventory moves the ladder down, too little up.

@@ -8,8 +8,10 @@ pub struct BotSymbol {
     pub symbol: String,
     pub base: String,
     pub quote: String,
-    /// The price that the fair price returns to.
+    /// The first fair price.
     pub reference_price: Price,
+    /// The levels are this many times as far apart as usual, so that the maker can follow a more volatile price.
+    pub spacing: u64,
     pub tick: Price,
     pub step: Quantity,
     /// Usual quantity of an order on the first level.
@@ -40,7 +42,8 @@ impl BotSymbol {
 
     /// Returns the distance between two price levels, in whole ticks.
     pub(super) fn gap(&self) -> Price {
-        let wanted = u128::from(self.reference_price.0) * GAP_PPM / MILLION;
+        let wanted =
+            u128::from(self.reference_price.0) * GAP_PPM * u128::from(self.spacing) / MILLION;
         self.down_to_tick(Price(wanted as u64))
     }
 
@@ -89,6 +92,7 @@ pub(super) mod tests {
             base: base.to_owned(),
             quote: quote.to_owned(),
             reference_price: Price::parse(price).unwrap(),
+            spacing: 1,
             tick: Price::parse(tick).unwrap(),
             step: Quantity::parse(step).unwrap(),
             order_quantity: Quantity(Quantity::parse(step).unwrap().0 * 20),

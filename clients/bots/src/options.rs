@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::SyncSender;
 use std::time::Duration;
 
+use protocol::Price;
 use sdk::Credentials;
 
 use super::market::BotSymbol;
@@ -27,13 +28,17 @@ impl Default for Rates {
     }
 }
 
-#[derive(Debug, Clone)]
+/// Returns the price around which the maker has to quote a symbol now. With `None` it keeps the last one.
+pub type FairPrices = Arc<dyn Fn(&str) -> Option<Price> + Send + Sync>;
+
+#[derive(Clone)]
 pub struct BotOptions {
     /// `ws://host:port` of each node of the venue. A bot whose node is down moves to the next.
     pub ws: Vec<String>,
     pub symbols: Vec<BotSymbol>,
     /// Perpetual contracts, by their symbols on `/fapi`. The maker and the taker trade them.
     pub contracts: Vec<BotSymbol>,
+    pub fair_prices: FairPrices,
     pub maker: Credentials,
     pub noise: Credentials,
     pub taker: Credentials,

@@ -3,6 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use futures_util::FutureExt;
@@ -131,6 +133,18 @@ impl Venue {
     }
 }
 
+/// A maker whose fair prices rise and fall by a little at each tick.
+fn maker(seed: u64) -> Maker {
+    let ticks = AtomicU64::new(0);
+    let mut maker = Maker::new(&symbols(), LEVELS, seed);
+    maker.source = Some(Arc::new(move |name| {
+        let symbol = symbols().into_iter().find(|symbol| symbol.symbol == name)?;
+        let ppm = (ticks.fetch_add(1, Ordering::Relaxed) % 1_200).abs_diff(600);
+        Some(protocol::Price(symbol.reference_price.0 + symbol.reference_price.0 * ppm / 1_000_000))
+    }));
+    maker
+}
+
 fn trade(seed: u64, trader: &mut impl Trader) -> Vec<Intent> {
     let mut venue = venue(seed);
     venue.run(trader, 1_500);
@@ -141,7 +155,7 @@ fn trade(seed: u64, trader: &mut impl Trader) -> Vec<Intent> {
 fn no_bot_crosses_itself_or_leaves_tick_step_and_min_notional() {
     for seed in 0..20 {
         println!("seed {seed}");
-        let maker = trade(seed, &mut Maker::new(&symbols(), LEVELS, seed));
+        let maker = trade(seed, &mut maker(seed));
         let noise = trade(seed, &mut Noise::new(seed));
         let taker = trade(seed, &mut Taker::new(seed));
         let lengths = [maker.len(), noise.len(), taker.len()];
@@ -151,7 +165,7 @@ fn no_bot_crosses_itself_or_leaves_tick_step_and_min_notional() {
 
 #[test]
 fn one_seed_gives_one_sequence_of_decisions() {
-    let decisions = |seed| trade(9, &mut Maker::new(&symbols(), LEVELS, seed));
+    let decisions = |seed| trade(9, &mut maker(seed));
     assert_eq!(decisions(4), decisions(4));
     assert_ne!(decisions(4), decisions(5));
     assert_eq!(trade(9, &mut Noise::new(4)), trade(9, &mut Noise::new(4)));
@@ -161,7 +175,7 @@ fn one_seed_gives_one_sequence_of_decisions() {
 #[test]
 fn the_maker_uses_every_kind_of_request_and_keeps_its_ladder() {
     let mut venue = venue(3);
-    venue.run(&mut Maker::new(&symbols(), LEVELS, 3), 1_500);
+    venue.run(&mut maker(3), 1_500);
     let count = |is: fn(&Intent) -> bool| venue.log.iter().filter(|intent| is(intent)).count();
     assert!(count(|intent| matches!(intent, Intent::Place(_))) > 100);
     assert!(count(|intent| matches!(intent, Intent::Cancel { .. })) > 20);
@@ -175,7 +189,7 @@ fn the_maker_uses_every_kind_of_request_and_keeps_its_ladder() {
 
 #[test]
 fn the_maker_keeps_deep_orders_and_replaces_them_after_a_large_market_order() {
-    let (mut venue, mut maker) = (venue(3), Maker::new(&symbols(), LEVELS, 3));
+    let (mut venue, mut maker) = (venue(3), maker(3));
     maker.deep_levels = 12;
     let symbol = symbols().swap_remove(0);
     for _ in 0..3 {
@@ -191,7 +205,7 @@ fn the_maker_keeps_deep_orders_and_replaces_them_after_a_large_market_order() {
 
 #[test]
 fn filters_that_change_the_size_of_orders_do_not_change_their_number() {
-    let (mut venue, mut maker) = (venue(3), Maker::new(&symbols(), LEVELS, 3));
+    let (mut venue, mut maker) = (venue(3), maker(3));
     maker.deep_levels = 12;
     // The minimum notional makes the orders of the second symbol far larger than its usual quantity.
     venue.state.symbols[0].max_quantity = Quantity(symbols()[0].order_quantity.0 * 50);
@@ -249,6 +263,7 @@ fn options(ws: &str) -> BotOptions {
     let credentials = |key| Credentials::new(key, "secret");
     BotOptions {
         deep_levels: 0,
+        fair_prices: Arc::new(|_| None),
         opened: None,
         contracts: Vec::new(),
         ws: vec![ws.to_owned()],

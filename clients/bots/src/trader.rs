@@ -10,6 +10,11 @@ pub(super) trait Trader {
     /// Returns the next action, if any. It is recorded in the state before the next call.
     fn decide(&mut self, state: &BotState) -> Option<Intent>;
 
+    /// Whether its orders are so far off that it should exceed its rate.
+    fn is_behind(&self) -> bool {
+        false
+    }
+
     /// Returns the next of the orders that are placed at once after connecting, regardless of the bot's rate.
     fn opening_order(&mut self, _: &BotState) -> Option<NewOrder> {
         None

@@ -213,6 +213,7 @@ impl<T: Trader> Bot<T> {
         connection_state: &mut ConnectionState,
         connection: &mut Connection,
     ) -> Result<(), ConnectionError> {
+        self.trader.tick();
         for _ in 0..OPENING_ORDERS_MAX {
             let Some(new) = self.trader.opening_order(&self.state) else { break };
             self.send_intent(Intent::Place(new), connection_state, connection).await?;
@@ -242,6 +243,9 @@ impl<T: Trader> Bot<T> {
         let per_tick = self.rate * TICK_MS / slowdown;
         connection_state.allowance =
             (connection_state.allowance + per_tick).min(per_tick.max(REQUEST_COST) * 2);
+        if self.trader.is_behind() {
+            connection_state.allowance = PENDING_MAX as u64 * REQUEST_COST;
+        }
         if connection_state.tick < connection_state.paused_until {
             return Ok(());
         }

@@ -88,12 +88,7 @@ fn fee(text: &str) -> Result<FeeRates, &'static str> {
 }
 
 fn rate(text: &str) -> Option<u32> {
-    let text = text.trim();
-    let (number, divisor) =
-        text.strip_suffix('%').map_or((text, 1), |number| (number.trim_end(), 100));
-    let Price(units) = Price::parse(number).ok()?;
-    let rate = u32::try_from(units / divisor).ok()?;
-    (units.is_multiple_of(divisor) && rate < RATE_MAX).then_some(rate)
+    cli_support::rate::unsigned(text).filter(|rate| *rate < RATE_MAX)
 }
 
 #[cfg(test)]

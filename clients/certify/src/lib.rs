@@ -13,6 +13,7 @@
 pub mod account;
 pub mod bot;
 mod catalog;
+pub mod generated;
 pub mod isolation;
 pub mod judge;
 mod options;
@@ -48,6 +49,10 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     }
     options.report.iter().try_for_each(|file| file.check())?;
     options.account.check()?;
+    anyhow::ensure!(
+        !options.prices.is_given() || generated::is_generated(&options.market),
+        "--volatility and --trend need prices that move: add --market generated"
+    );
     options.isolation.check(&options.command)?;
     let folder = tempfile::Builder::new().prefix("outcry-certify-").tempdir();
     let mut folder = folder.context("cannot make a temporary folder: set TMPDIR")?;

@@ -7,6 +7,7 @@ use clap::{Args, ValueEnum, value_parser};
 use cli_support::open::path_parser;
 
 use crate::account::AccountFlags;
+use crate::generated::PriceFlags;
 use crate::isolation::Isolation;
 use crate::report_file::ReportFile;
 use crate::scenario::Scenario;
@@ -55,12 +56,15 @@ pub struct Certify {
     /// Configuration file that adds to the demo exchange, for example your own symbols
     #[arg(long, value_name = "FILE", value_parser = path_parser(), help_heading = "Exchange")]
     pub config: Option<PathBuf>,
-    /// Play this recording in place of the generated market; may be repeated
+    /// Play this recording, or `generated` prices, in place of a standing price; may be repeated
     #[arg(long, value_name = "RECORDING", value_parser = path_parser(), help_heading = "Exchange")]
     pub market: Vec<PathBuf>,
     /// Symbol that the bot trades; default: BTCUSDT, or that of the recording
     #[arg(long, help_heading = "Exchange")]
     pub symbol: Option<String>,
+    /// Further symbols that the bot needs, as in SOLUSDT,ETHBTC,DOGEUSDT.P
+    #[arg(long, value_delimiter = ',', help_heading = "Exchange")]
+    pub symbols: Vec<String>,
     /// Use this port on 127.0.0.1 and fixed API keys, for a bot that reads them from a file; implies --jobs 1
     #[arg(long = "listen", alias = "port", conflicts_with = "jobs", value_parser = loopback_port)]
     #[arg(help_heading = "Bot")]
@@ -81,6 +85,8 @@ pub struct Certify {
     /// Start the bot again when it exits, as a supervisor would
     #[arg(long, help_heading = "Bot")]
     pub restarts: bool,
+    #[command(flatten)]
+    pub prices: PriceFlags,
     #[command(flatten)]
     pub account: AccountFlags,
     #[command(flatten)]
@@ -120,6 +126,7 @@ impl Certify {
             ("patience", (self.patience != PATIENCE_DEFAULT).then(|| self.patience.to_string())),
             ("config", self.config.as_ref().map(path)),
             ("symbol", self.symbol.clone()),
+            ("symbols", Some(self.symbols.join(",")).filter(|symbols| !symbols.is_empty())),
             ("listen", self.port.map(|it| it.to_string())),
             ("fix-port", self.fix_port.map(|it| it.to_string())),
             ("key", (self.key == KeyKind::Ed25519).then(|| "ed25519".to_owned())),
@@ -135,7 +142,7 @@ impl Certify {
         let futures = if self.futures { " --futures" } else { "" };
         let strict = if self.strict { " --strict" } else { "" };
         let isolate = if self.isolation.isolate { " --isolate" } else { "" };
-        let flags = [self.isolation.flags(), self.account.flags()].concat();
+        let flags = [self.isolation.flags(), self.prices.flags(), self.account.flags()].concat();
         let flags = String::from_iter(flags.iter().map(|flag| format!(" {}", shell_word(flag))));
         format!(
             "outcry certify{futures}{given}{restarts}{strict}{isolate}{flags} -- {}",

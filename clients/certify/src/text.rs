@@ -18,7 +18,7 @@ pub fn duration(ms: Millis) -> String {
 }
 
 /// A decimal number without trailing zeros.
-pub(crate) fn decimal(number: impl ToString) -> String {
+pub fn decimal(number: impl ToString) -> String {
     let text = number.to_string();
     match text.contains('.') {
         true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),

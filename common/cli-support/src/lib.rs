@@ -5,6 +5,7 @@ pub mod escape;
 pub mod open;
 pub mod progress;
 pub mod progress_line;
+pub mod rate;
 mod signals;
 
 pub use signals::Signals;

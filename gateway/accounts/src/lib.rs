@@ -113,6 +113,13 @@ impl Account {
         self.open_orders(true)
     }
 
+    /// Returns the instruments on which it has open orders, conditional ones included.
+    pub fn instruments_with_orders(&self) -> impl Iterator<Item = InstrumentId> {
+        let plain = self.activity.iter().filter(|(_, activity)| activity.open_count() > 0);
+        let conditional = self.futures.open_algos().map(|algo| algo.request.instrument);
+        plain.map(|(instrument, _)| *instrument).chain(conditional)
+    }
+
     fn open_orders(&self, with_contracts: bool) -> Vec<OrderId> {
         let activities = self.activity.values().filter(|it| with_contracts || !it.is_contract);
         let mut open: Vec<OrderId> = activities.flat_map(|it| it.open.keys().copied()).collect();

@@ -116,6 +116,8 @@ pub struct Options {
     pub addresses: Vec<String>,
     /// The web UI may kill nodes. The process that started them restarts them.
     pub kills_nodes: bool,
+    /// This gateway moves the generated markets that its clients read.
+    pub plays_generated_markets: bool,
     /// The admin API accepts callers that are not on this machine.
     pub admin_remote: bool,
     /// Pages of these origins may use the WebSocket API and the admin API, beside those of this machine
@@ -179,6 +181,7 @@ impl Default for Options {
             web_ui_token: None,
             addresses: Vec::new(),
             kills_nodes: false,
+            plays_generated_markets: false,
             admin_remote: false,
             origins: Vec::new(),
             rate_limits: true,

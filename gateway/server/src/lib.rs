@@ -9,6 +9,7 @@ mod admin;
 mod apis;
 mod connections;
 pub mod description;
+pub mod generated_markets;
 mod metrics;
 mod readiness;
 pub mod server;

@@ -85,6 +85,9 @@ pub async fn serve(
     threads.views.spawn(tasks::pump_feed(Arc::clone(gateway)));
     threads.views.spawn(sse::exchange_announcements(apis.clone()));
     threads.views.spawn(web_ui::state::follow(Arc::clone(&apis.spot), faults.clone()));
+    if gateway.options.plays_generated_markets {
+        threads.views.spawn(crate::generated_markets::play(Arc::clone(gateway)));
+    }
     if gateway.shared.latency.is_on() {
         tokio::spawn(tasks::aggregate_latency(Arc::clone(gateway)));
         threads.views.spawn(tasks::publish_latency(Arc::clone(gateway)));

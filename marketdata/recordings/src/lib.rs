@@ -22,6 +22,7 @@ mod date;
 mod files;
 mod formats;
 mod gaps;
+mod generated;
 mod info;
 mod input;
 mod interval;
@@ -34,6 +35,7 @@ mod recording;
 mod symbol;
 mod time;
 
+pub use captures::listing::split_symbol;
 pub use contracts::uncovered;
 pub use convert::convert;
 pub use date::{DateOrder, Zone};

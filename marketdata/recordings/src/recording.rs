@@ -1,12 +1,14 @@
 //! A recorded market: a set of files that are played together.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
 use feed::escaped::Escaped;
 use feed::update::{Detail, Listing, MarketUpdate};
+use generator::PricePath;
 use protocol::Stamp;
 
 use crate::archives::Archives;
@@ -17,6 +19,7 @@ use crate::contracts::{self, ContractFiles, MarkPaths};
 use crate::files::Files;
 use crate::formats::number::divisor;
 use crate::gaps::WithGaps;
+use crate::generated::GeneratedTrades;
 use crate::merge::{Lane, MergedUpdates};
 use crate::part::{Findings, Part, UpdateIterator};
 use crate::path::{Expanded, with_depth};
@@ -52,6 +55,29 @@ impl Recording {
         let mut findings = Findings::default();
         let recording = Recording::of_good_files(paths, options, &mut findings);
         findings.rejections.into_iter().next().map_or(recording, Err)
+    }
+
+    /// A recording of generated prices. `paths` has those of each listing, and `span` is not empty.
+    pub fn generated(
+        listings: Vec<Listing>,
+        paths: Vec<PricePath>,
+        span: Range<Stamp>,
+    ) -> Recording {
+        let caveat = "The prices are generated and cannot be predicted, so a profit says nothing about a real market.";
+        Recording {
+            listings: listings.clone(),
+            start: span.start,
+            seed: 0,
+            has_mixed_books: false,
+            contracts: None,
+            warnings: Vec::new(),
+            caveats: vec![caveat.to_owned()],
+            parts: vec![NamedPart {
+                name: "generated prices".to_owned(),
+                listing_indices: (0..listings.len()).map(Some).collect(),
+                part: Arc::new(GeneratedTrades { listings, paths, span }),
+            }],
+        }
     }
 
     pub fn listings(&self) -> &[Listing] {
@@ -163,7 +189,7 @@ impl Recording {
             (Err(_), Ok(given), &[found]) if !options.wants(found) => {
                 let own = Options { symbols: vec![found.clone()], ..options.clone() };
                 let note = format!(
-                    "the files name {found}: played as {}, as --symbol says",
+                    "the files name {found}: played as {}, as --symbols says",
                     Escaped(&given)
                 );
                 *findings = Findings { notes: vec![note], ..Findings::default() };
@@ -286,7 +312,7 @@ impl Recording {
             findings.symbols.iter().take(NAMED_MAX).map(String::as_str).collect();
         let more = if findings.symbols.len() > NAMED_MAX { ", …" } else { "" };
         bail!(
-            "the files have nothing of {}: give --symbol one of {}{more}",
+            "the files have nothing of {}: give --symbols one of {}{more}",
             Escaped(missing),
             there.join(", ")
         )

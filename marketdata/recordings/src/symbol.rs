@@ -61,7 +61,7 @@ impl Options {
             }
             _ => bail!(
                 "neither the file nor its name says the symbol: give exactly one, as in \
-                 `--symbol BTC/USDT`, or begin the file's name with it"
+                 `--symbols BTC/USDT`, or begin the file's name with it"
             ),
         }
     }

@@ -31,6 +31,10 @@ pub struct Depth {
 }
 
 impl Depth {
+    pub fn has_synthetic_book(&self) -> bool {
+        !self.synthetic[1].is_empty()
+    }
+
     /// Returns the id of the newest applied change; 0 before the first.
     pub fn last_update(&self) -> UpdateId {
         self.last_update

@@ -7,18 +7,12 @@ use protocol::{Price, Stamp};
 use crate::bar::Bar;
 use crate::interval::Calendar;
 use crate::past::PastCandles;
-use crate::synthetic::{self, SyntheticCandles};
+use crate::synthetic::SyntheticCandles;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Earlier {
-    Synthetic(SyntheticCandles),
+    Synthetic(Box<SyntheticCandles>),
     Past(Arc<PastCandles>),
-}
-
-/// Reads the bars of an [`Earlier`], in ascending order.
-pub(crate) enum Reader<'a> {
-    Synthetic(synthetic::Reader<'a>),
-    Past(&'a PastCandles),
 }
 
 impl Earlier {
@@ -40,7 +34,7 @@ impl Earlier {
     /// The price and the time of the last trade.
     pub(crate) fn last(&self) -> Option<(Price, Stamp)> {
         match self {
-            Earlier::Synthetic(it) => Some((it.last_price(), it.ends())),
+            Earlier::Synthetic(it) => Some((it.price_before(Stamp::NEVER), it.ends())),
             Earlier::Past(it) => Some((it.price_before(Stamp::NEVER)?, it.last_stamp)),
         }
     }
@@ -48,16 +42,16 @@ impl Earlier {
     /// Returns the last price before `stamp`, which is on a full second.
     pub(crate) fn price_before(&self, stamp: Stamp) -> Option<Price> {
         match self {
-            Earlier::Synthetic(it) if stamp >= it.ends() => Some(it.last_price()),
             Earlier::Synthetic(it) => Some(it.price_before(stamp)),
             Earlier::Past(it) => it.price_before(stamp),
         }
     }
 
-    pub(crate) fn reader(&self) -> Reader<'_> {
+    /// Returns the bar from `open` to `end`, or `None` if that time has no trades. Both are on full seconds.
+    pub(crate) fn bar(&self, open: Stamp, end: Stamp) -> Option<Bar> {
         match self {
-            Earlier::Synthetic(it) => Reader::Synthetic(it.reader()),
-            Earlier::Past(it) => Reader::Past(it),
+            Earlier::Synthetic(synthetic) => synthetic.bar(open, end),
+            Earlier::Past(past) => past.bar(open, end),
         }
     }
 
@@ -65,17 +59,6 @@ impl Earlier {
         match self {
             Earlier::Synthetic(_) => None,
             Earlier::Past(it) => Some(it),
-        }
-    }
-}
-
-impl Reader<'_> {
-    /// Returns the bar from `open` to `end`, or `None` if that time has no trades. Both are on full seconds,
-    /// and not before the end of the previous bar.
-    pub(crate) fn bar(&mut self, open: Stamp, end: Stamp) -> Option<Bar> {
-        match self {
-            Reader::Synthetic(it) => it.bar(open, end),
-            Reader::Past(it) => it.bar(open, end),
         }
     }
 }

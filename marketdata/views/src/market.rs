@@ -13,12 +13,14 @@ use crate::reference::{Bucket, Reference};
 use crate::synthetic::SyntheticCandles;
 use crate::ticker::{self, AveragePrice, Ticker};
 use crate::trades::{TradeRow, Trades};
+use generator::PricePath;
 use protocol::event::{AssetDefined, InstrumentDefined, Trade};
 use protocol::futures::ContractDefined;
 use protocol::instrument::AssetName;
+use protocol::price_model::{PriceModel, PriceModelSet};
 use protocol::{
-    AccountId, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus, Price, Side,
-    Stamp,
+    AccountId, AssetId, Event, InstrumentDefinition, InstrumentId, InstrumentStatus, Price,
+    Quantity, Side, Stamp,
 };
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
@@ -65,6 +67,7 @@ pub struct Instrument {
     pub is_delisted: bool,
     /// `None` for a spot symbol.
     pub contract: Option<Box<Contract>>,
+    pub price_model: Option<Box<PriceModelSet>>,
 }
 
 impl Market {
@@ -91,6 +94,7 @@ impl Market {
             candles: Candles::new(history.candles),
             reference: it.reference.clone(),
             contract: it.contract.clone(),
+            price_model: None,
             ..*it
         };
         Market {
@@ -110,7 +114,7 @@ impl Market {
     pub fn apply_to_definitions(&mut self, event: &Event, stamp: Stamp) {
         let has_traded = |id| self.any_instrument(id).is_some_and(|it| it.last_trade().is_some());
         match event {
-            Event::BookChanged(_) | Event::SyntheticBookSet(_) => {}
+            Event::BookChanged(_) | Event::SyntheticBookSet(_) | Event::PriceModelSet(_) => {}
             Event::ContractPricesSet(set) => {
                 self.contract_mut(set.instrument).into_iter().for_each(|it| it.set_prices(set));
             }
@@ -173,12 +177,19 @@ impl Market {
             }
             Event::SyntheticHistorySet(set) => {
                 if let Some(instrument) = self.instrument_mut(set.instrument) {
-                    instrument.candles.earlier = Some(Earlier::Synthetic(SyntheticCandles(*set)));
-                    instrument.set_contract_past(ContractPast { prices: None, fundings: None });
+                    let candles = SyntheticCandles::of_event(*set, &instrument.definition);
+                    instrument.set_synthetic_history(candles);
+                }
+            }
+            Event::PriceModelSet(set) => {
+                if let Some(instrument) = self.instrument_mut(set.instrument) {
+                    instrument.set_price_model(set);
                 }
             }
             Event::MirrorSet(set) if set.account != AccountId::NONE => {
-                if let Some(instrument) = self.instrument_mut(set.instrument) {
+                if let Some(instrument) = self.instrument_mut(set.instrument)
+                    && instrument.price_model.is_none()
+                {
                     instrument.remove_synthetic_history();
                 }
             }
@@ -428,6 +439,7 @@ impl Instrument {
             delists_at: None,
             is_delisted: false,
             contract: None,
+            price_model: None,
         }
     }
 
@@ -440,6 +452,33 @@ impl Instrument {
         {
             contract.set_past(past, traded);
         }
+    }
+
+    fn set_synthetic_history(&mut self, candles: Box<SyntheticCandles>) {
+        self.candles.earlier = Some(Earlier::Synthetic(candles));
+        self.set_contract_past(ContractPast { prices: None, fundings: None });
+    }
+
+    fn set_price_model(&mut self, set: &PriceModelSet) {
+        if set.model.is_none() {
+            self.price_model = None;
+            return self.remove_synthetic_history();
+        }
+        self.price_model = Some(Box::new(*set));
+        if self.candles.earlier.is_none() && !set.history.is_none() {
+            self.set_synthetic_history(SyntheticCandles::of_model(set.history, &self.definition));
+        }
+    }
+
+    /// The generated prices from now on, which follow the current filters.
+    pub fn price_path(&self) -> Option<PricePath> {
+        let filters = &self.definition.filters;
+        let model = PriceModel {
+            tick: filters.price.tick.max(Price(1)),
+            step: filters.lot_size.step.max(Quantity(1)),
+            ..self.price_model.as_ref()?.model
+        };
+        Some(PricePath::new(model, &self.definition))
     }
 
     fn remove_synthetic_history(&mut self) {

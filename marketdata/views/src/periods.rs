@@ -67,7 +67,7 @@ impl Periods {
         mut close: Option<Price>,
         bars: impl Iterator<Item = Bar>,
     ) -> Vec<Candle> {
-        let (mut reader, mut bars) = (earlier.map(Earlier::reader), bars.peekable());
+        let mut bars = bars.peekable();
         let first_earlier = earlier.and_then(|it| it.first_period(&self.calendar));
         let mut candles = Vec::new();
         for index in self.ranges.into_iter().flatten() {
@@ -80,8 +80,7 @@ impl Periods {
             close = traded.map(|bar| bar.close).or(close);
             let is_earlier = first_earlier.is_some_and(|first| first <= index)
                 && earlier.is_some_and(|it| open <= it.ends());
-            let before =
-                reader.as_mut().filter(|_| is_earlier).and_then(|it| it.bar(open, next_open));
+            let before = earlier.filter(|_| is_earlier).and_then(|it| it.bar(open, next_open));
             let bar = Bar::merged(before.into_iter().chain(traded));
             let bar = bar.or_else(|| {
                 let close =

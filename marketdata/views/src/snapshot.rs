@@ -21,6 +21,7 @@ use protocol::event::{
     SyntheticHistorySet, TradingRulesSet,
 };
 use protocol::futures::{ContractDefined, ContractPricesSet, FundingSettled, PositionSide};
+use protocol::price_model::PriceModelSet;
 use protocol::saved::{LoadError, Writer, load};
 use protocol::synthetic::SyntheticBookSet;
 use protocol::{
@@ -246,9 +247,14 @@ fn listing(writer: &mut Writer, it: &Instrument) {
     let instrument = it.id;
     it.candles.stops.iter().for_each(|stop| writer.write(&StopState { instrument, stop: *stop }));
     match &it.candles.earlier {
-        Some(Earlier::Synthetic(synthetic)) => writer.write(&synthetic.0),
+        Some(Earlier::Synthetic(synthetic)) => {
+            synthetic.event.iter().for_each(|set| writer.write(set))
+        }
         Some(Earlier::Past(past)) => past.save(instrument, writer),
         None => {}
+    }
+    if let Some(set) = &it.price_model {
+        writer.write(&**set);
     }
     if it.is_delisted {
         writer.write(&InstrumentDelisted { instrument });
@@ -308,6 +314,7 @@ fn restore(market: &mut Market, view: &RecordView<'_>) -> Result<bool, RecordErr
         }
         SyntheticBookSet::KIND
         | SyntheticHistorySet::KIND
+        | PriceModelSet::KIND
         | ContractDefined::KIND
         | FundingSettled::KIND
         | DelistingScheduled::KIND

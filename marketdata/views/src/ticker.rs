@@ -133,7 +133,7 @@ fn since(candles: &Candles, open: Stamp) -> Option<Bar> {
     };
     let minutes = candles.bars_from(Interval::Minutes1, open);
     let minutes = minutes.take_while(|bar| bar.open_stamp < hour);
-    let earlier = candles.earlier.as_ref().and_then(|it| it.reader().bar(open, Stamp::NEVER));
+    let earlier = candles.earlier.as_ref().and_then(|it| it.bar(open, Stamp::NEVER));
     let traded = minutes.chain(candles.bars_from(Interval::Hours1, hour));
     Bar::merged(earlier.into_iter().chain(traded))
 }
@@ -152,7 +152,7 @@ pub(crate) fn average_price(
     let traded = match minutes {
         0 => None,
         _ => {
-            let earlier = earlier.and_then(|it| it.reader().bar(from, Stamp::NEVER));
+            let earlier = earlier.and_then(|it| it.bar(from, Stamp::NEVER));
             Bar::merged(earlier.into_iter().chain(candles.bars_from(Interval::Minutes1, from)))
         }
     };

@@ -64,6 +64,8 @@ impl Exchange {
         if let Some(config) = &options.config {
             command.arg("--config").arg(config);
         }
+        command.args(options.symbols.iter().map(|symbol| format!("--symbols={symbol}")));
+        command.args(options.prices.flags());
         if !options.market.is_empty() {
             command.args(["--now", "--loop", "--own-clock", "--market"]).args(&options.market);
             if options.futures {

@@ -168,7 +168,7 @@ fn account(exchange: &Exchange, name: &str, funds: &BTreeMap<&str, String>) -> R
         exchange.admin(
             "POST",
             "deposits",
-            &json!({ "account": name, "asset": asset, "amount": amount }),
+            &json!({ "account": name, "asset": asset, "amount": amount, "createsAsset": true }),
         )?;
     }
     let permissions = json!({ "permissions": ["TRADE", "USER_DATA", "UNLIMITED"] });

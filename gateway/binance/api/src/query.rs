@@ -11,7 +11,7 @@ use gateway_core::json::TimeUnit;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::{OrderCore, OrderState, SharedState, ViewCore, Views};
 use gateway_core::wire::fairness::TIME_SLICE;
-use methods::Method;
+use methods::{Kind, Method};
 use protocol::command::key_permission;
 use protocol::{ApiKey, Stamp};
 
@@ -129,6 +129,7 @@ impl Query {
 
     fn respond(self, core: &mut ViewCore) {
         while self.caller.is_none() && core.pump_feed() {}
+        self.note_read_prices(core);
         let outcome =
             self.run_on_stale_views(core).unwrap_or_else(|| self.run(&core.shared, &core.views));
         let Query { endpoint, params, now, caller, mut reply, used, .. } = self;
@@ -163,6 +164,23 @@ impl Query {
                     core.shared.console.publish(&core.views.accounts);
                 }
                 reply.send(ApiResponse { result: Err(error), used });
+            }
+        }
+    }
+
+    fn note_read_prices(&self, core: &mut ViewCore) {
+        if core.views.controls.mirrors.is_empty() || self.endpoint.method.kind() != Kind::PriceQuery
+        {
+            return;
+        }
+        let named =
+            ["symbol", "symbols", "pair"].into_iter().find_map(|name| self.params.get(name));
+        let Some(symbols) = named else { return core.price_readers.note_all() };
+        let market = &core.views.market;
+        for symbol in symbols.split(['[', '"', ',', ']']) {
+            let contract = market.contract_by_symbol(symbol).map(|(instrument, _)| instrument);
+            for instrument in market.by_symbol(symbol).into_iter().chain(contract) {
+                core.price_readers.note(instrument.id);
             }
         }
     }

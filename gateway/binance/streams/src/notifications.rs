@@ -75,6 +75,14 @@ impl MarketDataPublisher for Streams {
     fn uses_order_books(&mut self) -> bool {
         self.has_order_streams()
     }
+
+    fn has_subscribers_of(
+        &self,
+        instrument: protocol::InstrumentId,
+        market: &marketdata::Market,
+    ) -> bool {
+        self.has_streams_of(instrument, market)
+    }
 }
 
 impl FeedPublisher for Streams {

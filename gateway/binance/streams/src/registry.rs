@@ -388,6 +388,16 @@ impl Streams {
         self.active.is_empty() && self.market_streams.is_empty() && self.venue_streams.is_empty()
     }
 
+    pub(super) fn has_streams_of(&self, id: InstrumentId, market: &Market) -> bool {
+        let has_prices = |stream: &MarketStream| {
+            use MarketTopic::{BookTickers, MarkPrices, Tickers};
+            matches!(stream.topic, BookTickers | Tickers(_) | MarkPrices(_))
+        };
+        self.publisher.dialect.instrument(market, id).is_some()
+            && (index_of(id).is_some_and(|index| self.active.contains(&index))
+                || self.market_streams.iter().any(has_prices))
+    }
+
     /// Whether it needs no events: it has no streams, and no connection that could wait for a symbol.
     pub fn is_unused(&self) -> bool {
         self.connections.is_empty() && self.is_idle()

@@ -24,6 +24,7 @@ pub mod link;
 mod order_core;
 mod order_state;
 pub mod pending;
+mod price_readers;
 pub mod publishers;
 mod reads;
 pub mod rejections;

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use marketdata::FeedSource;
+use marketdata::{FeedSource, Market};
 use parking_lot::{Mutex, MutexGuard};
-use protocol::Stamp;
+use protocol::{InstrumentId, Stamp};
 
 use super::views::Views;
 use crate::latency::{LatencyReport, LatencySelection};
@@ -21,6 +21,9 @@ pub trait MarketDataPublisher: Send {
 
     /// Whether a client subscribes to an order-by-order book.
     fn uses_order_books(&mut self) -> bool;
+
+    /// Whether a client subscribes to this instrument's market data.
+    fn has_subscribers_of(&self, instrument: InstrumentId, market: &Market) -> bool;
 }
 
 /// Sends the books of other venues from the view thread.

@@ -15,6 +15,7 @@ use super::job_queue::{Job, JobQueue};
 use super::link::{
     EventLink, EventLogError, FeedLink, FeedPollResult, OrderBookSource, with_commands,
 };
+use super::price_readers::PriceReaders;
 use super::publishers::{FeedPublisher, LatencyPublisher, MarketDataPublisher, Publishers};
 use super::shared::SharedState;
 use super::stale::StaleViews;
@@ -40,6 +41,7 @@ pub struct ViewCore {
     pub views: Views,
     pub apis: Apis,
     pub market_data_publishers: Publishers<dyn MarketDataPublisher>,
+    pub price_readers: PriceReaders,
     pub feed_publishers: Publishers<dyn FeedPublisher>,
     pub latency_publishers: Publishers<dyn LatencyPublisher>,
     /// The copies of the views for fault rules.
@@ -75,6 +77,7 @@ impl ViewCore {
             queue: Arc::new(JobQueue::new(shared.options.order_threads, position, views.sequence)),
             stale_views: apis.register(StaleViews::default(), &views),
             market_data_publishers: Publishers::default(),
+            price_readers: PriceReaders::default(),
             feed_publishers: Publishers::default(),
             latency_publishers: Publishers::default(),
             checkpoints: BTreeMap::new(),

@@ -250,6 +250,10 @@ impl MarketDataPublisher for MarketData {
         false
     }
 
+    fn has_subscribers_of(&self, instrument: InstrumentId, _: &Market) -> bool {
+        self.subscriptions.contains_key(&instrument)
+    }
+
     fn next_message(&self, next_update: Stamp) -> Stamp {
         if self.is_idle() { Stamp::NEVER } else { next_update }
     }

@@ -67,12 +67,15 @@ struct KeyTerms {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Moved {
     id: Option<String>,
     account: String,
     asset: String,
     amount: String,
+    /// Without it an unknown asset is rejected, because it is usually a typing error.
+    #[serde(default)]
+    creates_asset: bool,
 }
 
 impl Admin<'_> {
@@ -234,6 +237,9 @@ impl Admin<'_> {
         let asset =
             AssetName::new(&requested.asset).map_err(|_| rejection(404, "no such asset"))?;
         let envelope = Envelope::INTERNAL;
+        if requested.creates_asset {
+            self.ensure(DefineAsset { envelope, name: asset }).await?;
+        }
         self.execute(Transfer { envelope, transfer, account, asset, direction, amount }).await?;
         Ok(object(|json| {
             json.text_field("id", transfer.as_str());

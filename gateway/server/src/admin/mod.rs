@@ -8,6 +8,7 @@ mod cluster;
 mod counterparty;
 mod fill;
 mod futures;
+mod generated_move;
 mod latency;
 mod listing;
 mod mirror;
@@ -39,6 +40,7 @@ use gateway_core::wire::listener::Peer;
 use gateway_core::wire::origin::{allow_origin, check_operator, configured_origin};
 use gateway_faults::{Faults, handle_admin};
 use protocol::TransferDirection;
+pub(crate) use request::send;
 use request::{Admin, AdminResult, rejection};
 
 /// A request from a throttled address waits at most this long for its token check.

@@ -1,5 +1,6 @@
-//! The admin route that moves a price by trading through the book.
+//! The admin route that moves a price: by trading through the book, or by moving the generated prices.
 
+use gateway_core::options::Time;
 use protocol::command::{SetTradingRules, TradingRules};
 use protocol::futures::{PriceMode, SetContractPrices};
 use protocol::{
@@ -15,7 +16,8 @@ const STEPS_MAX: u32 = 10_000;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Move {
-    account: String,
+    /// It makes the trades. Generated prices need none.
+    account: Option<String>,
     price: String,
     steps: Option<u32>,
     liquidity: Option<String>,
@@ -28,6 +30,28 @@ struct Move {
 impl Admin<'_> {
     pub(super) async fn move_price(&self, symbol: &str) -> AdminResult {
         let Move { account, price, steps, liquidity, partner, mark_only } = self.read()?;
+        let target = Price(decimal("price", &price)?);
+        if target.is_zero() {
+            return Err(rejection(400, "price: a number above zero"));
+        }
+        let response = object(|json| {
+            json.text_field("symbol", symbol);
+            json.decimal_field("price", target);
+        });
+        let Some(account) = account else {
+            if steps.is_some() || liquidity.is_some() || partner.is_some() || mark_only {
+                return Err(rejection(400, "body: without an account, only price is allowed"));
+            }
+            if self.gateway.options.time != Time::Machine
+                || !self.move_generated(symbol, target).await?
+            {
+                let text = format!(
+                    "{symbol} has no generated prices on the real clock: name an account that trades its price there"
+                );
+                return Err(rejection(400, text));
+            }
+            return self.wait_for_generated_price(symbol).await.map(|()| response);
+        };
         let party = Counterparty::new(self, &account, symbol)?;
         let partner = partner
             .filter(|it| *it != account)
@@ -39,16 +63,17 @@ impl Admin<'_> {
                 "body: a contract needs either a second account as partner, or markOnly; a spot symbol takes neither",
             ));
         }
-        let (target, steps) = (Price(decimal("price", &price)?), steps.unwrap_or(1));
+        let steps = steps.unwrap_or(1);
         let liquidity = liquidity.map(|it| decimal("liquidity", &it).map(Quantity)).transpose()?;
         if !(1..=STEPS_MAX).contains(&steps) {
             return Err(rejection(400, format!("steps: from 1 to {STEPS_MAX}")));
         }
-        if target.is_zero() {
-            return Err(rejection(400, "price: a number above zero"));
-        }
         if !mark_only {
             party.check_move(target)?;
+        }
+        // Otherwise the generated prices would pull it back. A contract's mark is pinned.
+        if self.gateway.options.plays_generated_markets && !party.is_contract {
+            self.move_generated(symbol, target).await?;
         }
         self.run_alone(async move {
             for price in path(party.price()?.unwrap_or(target), target, steps, party.tick()) {
@@ -57,10 +82,7 @@ impl Admin<'_> {
                     false => party.move_spot(price, liquidity).await?,
                 }
             }
-            Ok(object(|json| {
-                json.text_field("symbol", party.definition.symbol.as_str());
-                json.decimal_field("price", target);
-            }))
+            Ok(response)
         })
         .await
     }

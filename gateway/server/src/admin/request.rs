@@ -159,7 +159,7 @@ impl PendingRequest for PendingAdminRequest {
 }
 
 /// Sends an operator's command. Its result is the number of orders that it closed.
-pub(super) fn send(
+pub(crate) fn send(
     core: &mut OrderCore,
     mut command: Command,
 ) -> Result<oneshot::Receiver<Result<u64, ApiError>>, ApiError> {

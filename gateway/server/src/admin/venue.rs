@@ -57,11 +57,17 @@ impl Admin<'_> {
 
     pub(super) fn instruments(&self) -> AdminResult {
         let core = self.core()?;
+        let now = crate::generated_markets::now(&core);
+        // On recorded time it could be a price that has not been played yet.
+        let is_generating = self.gateway.options.plays_generated_markets;
         Ok(list(|json| {
             for instrument in core.views.market.all_instruments() {
                 json.object(|json| {
                     json.text_field("symbol", instrument.definition.symbol.as_str());
                     json.text_field("status", instrument.definition.status.as_str());
+                    if let Some(path) = instrument.price_path().filter(|_| is_generating) {
+                        json.decimal_field("generatedPrice", path.price(now));
+                    }
                     write_contract(json, instrument);
                 });
             }

@@ -26,7 +26,7 @@ pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
             ["orders", _, "life"] | ["accounts", _, "performance"] | ["trace" | "accounts", _],
         )
         | ("PUT", ["instruments", _, "status"])
-        | ("POST", ["cluster", "leader" | "kill"]) => true,
+        | ("POST", ["cluster", "leader" | "kill"] | ["instruments", _, "move"]) => true,
         _ => false,
     };
     let text = "the web UI's token does not allow this: send the admin token";

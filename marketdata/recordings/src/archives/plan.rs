@@ -206,7 +206,7 @@ impl Archives {
         known.push(self.markets.len());
         ensure!(
             self.markets.len() < SYMBOLS_MAX,
-            "more than {SYMBOLS_MAX} symbols: pick some with --symbol"
+            "more than {SYMBOLS_MAX} symbols: pick some with --symbols"
         );
         self.markets.push(Market {
             name: name.clone(),

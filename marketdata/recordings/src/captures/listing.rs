@@ -21,7 +21,7 @@ const BEFORE_USD: &[&str] = &[
 ];
 
 /// Returns base and quote of `BTCUSDT`, `btcusdt` or `BTCUSDT_210625`. `None` if the quote asset is unknown.
-pub(crate) fn split_symbol(symbol: &str) -> Option<(String, String)> {
+pub fn split_symbol(symbol: &str) -> Option<(String, String)> {
     let symbol = symbol.split('_').next()?.to_ascii_uppercase();
     let split = |quote: &'static str| {
         Some((symbol.strip_suffix(quote).filter(|it| !it.is_empty())?, quote))

@@ -68,7 +68,7 @@ impl FramePosition {
         let packed = zstd::bulk::compress(body, LEVEL)?;
         ensure!(
             body.len().max(packed.len()) <= BODY_BYTES_MAX,
-            "the books take more than {BODY_BYTES_MAX} bytes: pick fewer with --symbol"
+            "the books take more than {BODY_BYTES_MAX} bytes: pick fewer with --symbols"
         );
         let words = [kind, packed.len() as u32, time as u32, (time >> 32) as u32, crc32c(&packed)];
         let words = words.map(u32::to_le_bytes);

@@ -124,7 +124,7 @@ fn a_rejection_names_the_missing_column_or_the_flag() {
         (NAME, table("open,high,low,close,volume\n", "*"), "no column `time`"),
         (NAME, format!("time,price\n{MS},5\n"), "no column `quantity`"),
         (NAME, format!(r#"[{{"time":{MS},"open":1,"high":1,"low":1}}]"#), "no column `close`"),
-        ("data.csv", table(HEADER, "@,*"), "--symbol BTC/USDT"),
+        ("data.csv", table(HEADER, "@,*"), "--symbols BTC/USDT"),
         (NAME, format!("{HEADER}{MS},{}", ROWS[0]), "--interval 1m"),
         (NAME, table(HEADER, "01/02/2024 00:0#,*"), "--date-order dmy"),
         (

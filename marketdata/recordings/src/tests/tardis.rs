@@ -98,7 +98,10 @@ fn symbols_are_picked_and_other_files_rejected() {
     assert_eq!(both.open().listings().len(), 2);
     let one = both.symbol("eth/usdt");
     assert_eq!(one.described(), ["1: whole, Sell 2@101"]);
-    has(&one.symbol("X").failure().1, "nothing of X: give --symbol one of BTC-PERPETUAL, ETH-USDT");
+    has(
+        &one.symbol("X").failure().1,
+        "nothing of X: give --symbols one of BTC-PERPETUAL, ETH-USDT",
+    );
     let mixed = given("a", book(&[])).and("list", "milk\nhttp://localhost/\neggs\n");
     has(&mixed.failure().1, "list: line 1 begins no recording");
     has(&mixed.info(), "BTC-PERPETUAL (BTC/USD), deribit futures");

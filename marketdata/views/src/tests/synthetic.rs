@@ -42,6 +42,12 @@ fn merged(market: &Market, interval: Interval, (start, end): (Stamp, Stamp), now
     parts.into_iter().filter(|it| it.trades > 0).reduce(merge).unwrap()
 }
 
+/// A generated candle values its volume at the mean of its four prices, so quote volumes add up only roughly.
+#[track_caller]
+fn assert_near(actual: Amount, expected: Amount) {
+    assert!((actual - expected).0.abs() * 20 <= expected.0, "{actual} {expected}");
+}
+
 /// Adds trades in the minutes after the history, and returns a time after them.
 fn trade_on(market: &mut Market) -> Stamp {
     let mut trades = random_trades(&mut Random::new(1), 40, MINUTE_NS);
@@ -86,8 +92,17 @@ fn short_candles_add_up_to_long_ones_in_every_time_zone_and_across_the_first_tra
             for candle in newest(&market, interval(long), now, offset).into_iter().rev().take(7) {
                 let span = (candle.open_stamp, candle.close_stamp);
                 let sum = merged(&market, interval(short), span, now);
+                assert_near(sum.quote, candle.quote);
+                assert_near(sum.taker_buy_quote, candle.taker_buy_quote);
+                let Candle { quote, taker_buy_quote, .. } = candle;
                 assert_eq!(
-                    Candle { open_stamp: span.0, close_stamp: span.1, ..sum },
+                    Candle {
+                        open_stamp: span.0,
+                        close_stamp: span.1,
+                        quote,
+                        taker_buy_quote,
+                        ..sum
+                    },
                     candle,
                     "{long} {offset}"
                 );
@@ -108,10 +123,8 @@ fn tickers_summarize_the_same_candles() {
             (ticker.open, ticker.high, ticker.low, ticker.last),
             (sum.open, sum.high, sum.low, sum.close)
         );
-        assert_eq!(
-            (ticker.volume, ticker.quote, ticker.trades),
-            (sum.volume, sum.quote, sum.trades)
-        );
+        assert_eq!((ticker.volume, ticker.trades), (sum.volume, sum.trades));
+        assert_near(ticker.quote, sum.quote);
     }
 }
 

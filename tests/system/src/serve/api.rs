@@ -26,7 +26,13 @@ pub(super) fn avoid_end_of_window(length_ms: u64) {
 pub(super) fn units(text: &Value) -> i128 {
     let text = text.as_str().unwrap_or_else(|| panic!("not a decimal as text: {text}"));
     let (bare, sign) = text.strip_prefix('-').map_or((text, 1), |bare| (bare, -1));
-    sign * i128::try_from(parse_decimal(bare).unwrap()).unwrap()
+    match bare.split_once('.') {
+        // The balances of a mirror's account have more digits than a request may have.
+        Some((whole, fraction)) if fraction.len() == 8 => {
+            sign * [whole, fraction].concat().parse::<i128>().unwrap()
+        }
+        _ => sign * i128::try_from(parse_decimal(bare).unwrap()).unwrap(),
+    }
 }
 
 /// The parameters of `session.logon`, with the longest `recvWindow`.

@@ -308,7 +308,7 @@ fn with_libfaketime_the_bot_has_the_recorded_time_and_a_stall_is_reported() {
 #[test]
 fn bad_input_ends_with_2_before_the_bot_starts() {
     for (flags, expected) in [
-        (["--funds", "EUR=5"], "--funds EUR: no symbol has this asset; choose one of BTC, USDT"),
+        (["--funds", "EUR"], "expected an asset and an amount"),
         (["--speed", "max"], "such as --speed 60"),
         (["--data", "."], "needs a new or empty folder"),
         (["--from", "2025-01-01"], "the recording has ended by then"),

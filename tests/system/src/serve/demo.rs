@@ -83,7 +83,9 @@ fn prints_its_addresses(setting: &Setting, server: &Server) {
     assert_eq!(http.get("/readyz").ok(), json!({ "state": "ready" }));
     let info = http.get("/api/v3/exchangeInfo").ok();
     let symbols = rows(&info["symbols"]).iter().map(|it| it["symbol"].as_str().unwrap());
-    assert_eq!(symbols.collect::<Vec<_>>(), ["BTCUSDT", "ETHUSDT", "BNBUSDT", "LTCUSDT"]);
+    let symbols = Vec::from_iter(symbols);
+    assert_eq!(symbols[..4], ["BTCUSDT", "ETHUSDT", "BNBUSDT", "LTCUSDT"]);
+    assert!(symbols.len() == 20 && symbols.contains(&"ETHBTC"), "{symbols:?}");
 }
 
 /// Makes one trade on the quiet symbol, where every resulting number is known.

@@ -42,8 +42,10 @@ fn a_configuration_changes_the_account_and_its_balances_replace_those_of_the_dem
 fn chosen_funds_are_all_that_the_account_has_also_after_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let plain = Setting::demo(folder.path()).with(&["--no-bots"]);
-    let chosen = plain.clone().with(&["--funds", "usdt=1000,ETH=2"]);
-    let expected = BTreeMap::from([("ETH".to_owned(), 2), ("USDT".to_owned(), 1_000)]);
+    let chosen = plain.clone().with(&["--funds", "usdt=1000,ETH=2,LDBNB=3"]);
+    let expected = BTreeMap::from(
+        [("ETH", 2), ("LDBNB", 3), ("USDT", 1_000)].map(|(asset, free)| (asset.to_owned(), free)),
+    );
     for setting in [&chosen, &chosen, &plain] {
         let server = setting.start();
         assert_eq!(funds(&mut owner(&server)), expected);
@@ -53,7 +55,7 @@ fn chosen_funds_are_all_that_the_account_has_also_after_a_restart() {
     for (funds, message) in [
         ("USDT=1000", "already has other funds"),
         ("USDT=1000,ETH=3", "already has other funds"),
-        ("EUR=1", "--funds EUR: no symbol has this asset"),
+        ("EUR=1", "already has other funds"),
     ] {
         let mut process = plain.clone().with(&["--funds", funds]).spawn();
         assert!(!process.wait().success());

@@ -24,7 +24,8 @@ def arguments(market: Paths | None, options: Mapping[str, Any]) -> list[str]:
     paths = [market] if isinstance(market, (str, os.PathLike)) else list(market)
     if not paths:
         raise ValueError("`market` is empty: pass the path of a recording")
-    words = ["--market", *(os.path.abspath(it) for it in paths), "--own-clock"]
+    sources = ["generated"] if market == "generated" else [os.path.abspath(it) for it in paths]
+    words = ["--market", *sources, "--own-clock"]
     words += [] if "speed" in given else ["--lockstep"]
     for name, value in given.items():
         values = value if isinstance(value, (list, tuple)) else [value]

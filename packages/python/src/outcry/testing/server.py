@@ -176,8 +176,8 @@ class Server(Running):
     `rate_limits`: true for Binance's, or as in `{"weight_per_minute": 100}`. `funds`: the default balances of accounts.
     `tls`: also serve `https` and `wss`. `itch`: send the ITCH feed.
 
-    `market`: a recording to play. Its clock waits for `exchange.clock`, unless `speed` is given. The options after it
-    are the flags of `outcry serve` with the same names.
+    `market`: a recording to play, or `"generated"`. Its clock waits for `exchange.clock`, unless `speed` is given. The
+    options after it are the flags of `outcry serve` with the same names.
     """
 
     def __init__(
@@ -207,6 +207,8 @@ class Server(Running):
         futures: bool = False,
         mark: str | os.PathLike[str] | None = None,
         funding_rate: Number | None = None,
+        volatility: Number | None = None,
+        trend: Number | None = None,
     ) -> None:
         limits = rate_limits if isinstance(rate_limits, Mapping) else {}
         configuration = venue.configuration(symbols or {}, fees or {}, limits)
@@ -218,7 +220,8 @@ class Server(Running):
         options += [] if config is None else ["--config", os.path.abspath(config)]
         playback = {"from": from_, "to": to, "symbol": symbol, "speed": speed, "latency": latency, "seed": seed}
         book = {"spread": spread, "slippage": slippage, "depth": depth}
-        options += recording.arguments(market, {**playback, **book, "funding-rate": funding_rate})
+        prices = {"funding-rate": funding_rate, "volatility": volatility, "trend": trend}
+        options += recording.arguments(market, {**playback, **book, **prices})
         if (futures or mark) and market is None:
             raise ValueError("`futures` and `mark` can only be used with a recording: pass its path as `market`")
         options += ["--futures"] if futures else []

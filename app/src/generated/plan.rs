@@ -1,0 +1,198 @@
+//! The commands with which a start gives instruments their price models, or takes them away.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::generated::{Generated, Prices};
+use config::{Instrument, Venue, history};
+use generator::{PricePath, is_dollar};
+use node::venue::VenueState;
+use protocol::instrument::{AssetName, Symbol, SyntheticHistory};
+use protocol::price_model::{PriceModel, SetPriceModel};
+use protocol::{Command, Envelope, InstrumentDefinition, InstrumentStatus, Price, Stamp};
+
+use super::symbols::{DemoMarket, QUIET_SYMBOL};
+
+/// The instruments that are mirrors of generated prices.
+#[derive(Debug, Default)]
+pub(crate) struct GeneratedBooks {
+    pub(crate) all: Vec<InstrumentDefinition>,
+    /// Those that the user has asked for. The demo's accounts get their assets.
+    pub(crate) requested: BTreeSet<Symbol>,
+}
+
+pub(crate) struct Planner<'a> {
+    pub(crate) state: &'a VenueState,
+    pub(crate) configured: &'a Venue,
+    pub(crate) demo: Option<(&'a Venue, &'a DemoMarket)>,
+    /// The instruments that follow a live or a recorded market.
+    pub(crate) mirrored: &'a [InstrumentDefinition],
+    /// On recorded time nobody plays generated books.
+    pub(crate) is_recorded: bool,
+    pub(crate) now: Stamp,
+}
+
+/// Whether the data folder has this symbol without generated prices. Its orders would be filled at invented prices,
+/// so it gets a generated book only on request.
+fn is_taken(symbol: &Symbol, state: &VenueState) -> bool {
+    state.instruments.contains_key(symbol) && !state.price_models.contains_key(symbol)
+}
+
+/// Removes the demo's default symbols that the data folder has for another purpose.
+pub(crate) fn remove_taken(demo: &mut Venue, market: &DemoMarket, state: &VenueState) {
+    demo.instruments.retain(|instrument| {
+        let symbol = &instrument.definition.symbol;
+        let has_book = instrument.prices.generated().is_some_and(|prices| prices.has_book);
+        !has_book || market.is_named(symbol.as_str()) || !is_taken(symbol, state)
+    });
+}
+
+pub(crate) fn set_model(symbol: Symbol, model: PriceModel) -> Command {
+    SetPriceModel { envelope: Envelope::INTERNAL, symbol, model }.into()
+}
+
+/// The model that begins at the reference price at this time.
+pub(crate) fn first_model(
+    definition: &InstrumentDefinition,
+    generated: Generated,
+    time: Stamp,
+) -> PriceModel {
+    let Generated { seed, volatility, trend, has_book } = generated;
+    let SyntheticHistory { seed, price, tick, step, volume_per_second } =
+        history::of(definition, seed);
+    PriceModel {
+        seed,
+        origin: time,
+        price,
+        time,
+        tick,
+        step,
+        volume_per_second,
+        volatility,
+        trend,
+        has_book,
+    }
+}
+
+impl Planner<'_> {
+    pub(crate) fn plan(&self) -> (Vec<Command>, GeneratedBooks) {
+        let mut commands = Vec::new();
+        let mut books = GeneratedBooks::default();
+        let changes = self.price_changes();
+        for (definition, prices) in self.instruments() {
+            let symbol = definition.symbol;
+            let current = self.state.price_models.get(&symbol).copied().unwrap_or_default();
+            let model = match prices {
+                Prices::NotGiven => current,
+                Prices::Still => PriceModel::default(),
+                Prices::Generated(generated) if current.is_none() => {
+                    self.new_model(definition, generated, &changes)
+                }
+                Prices::Generated(generated) => self.changed(current, definition, generated),
+            };
+            if model != current {
+                commands.push(set_model(symbol, model));
+            }
+            // The demo leaves a symbol without a statement still: with `--no-bots`, and its quiet symbol.
+            let is_paused = prices == Prices::NotGiven && self.demo.is_some();
+            if model.has_book && !is_paused && !self.is_recorded {
+                books.all.push(*definition);
+            }
+        }
+        let configured = self.configured.instruments.iter().map(|wanted| wanted.definition.symbol);
+        let named = self.demo.iter().flat_map(|(_, market)| &market.named);
+        books.requested.extend(configured);
+        books.requested.extend(named.filter_map(|pair| Symbol::new(&pair.symbol()).ok()));
+        (commands, books)
+    }
+
+    /// All instruments that may have a model, each with what this start wants for it.
+    fn instruments(&self) -> Vec<(&InstrumentDefinition, Prices)> {
+        let mut all = BTreeMap::new();
+        let moving = self.demo.map(|(_, market)| market).filter(|market| market.moves);
+        // The symbols of earlier starts follow the flags too, so that cross rates stay consistent.
+        for (symbol, model) in &self.state.price_models {
+            let prices = moving.map(|market| Prices::Generated(market.generated(model.has_book)));
+            all.insert(symbol, (&self.state.instruments[symbol], prices.unwrap_or_default()));
+        }
+        for Instrument { definition, prices, .. } in
+            self.demo.iter().flat_map(|(demo, _)| &demo.instruments)
+        {
+            all.insert(&definition.symbol, (definition, *prices));
+        }
+        for instrument in &self.configured.instruments {
+            let prices = match moving.filter(|market| self.gets_demo_prices(instrument, market)) {
+                Some(market) => Prices::Generated(market.generated(true)),
+                None => instrument.prices,
+            };
+            all.insert(&instrument.definition.symbol, (&instrument.definition, prices));
+        }
+        for definition in self.mirrored {
+            all.insert(&definition.symbol, (definition, Prices::Still));
+        }
+        all.into_values().collect()
+    }
+
+    /// Whether the demo gives a market to an instrument of the configuration. One with a history, a calendar or
+    /// another status is meant for a test that makes the market itself.
+    fn gets_demo_prices(&self, instrument: &Instrument, market: &DemoMarket) -> bool {
+        let Instrument { definition, contract, .. } = instrument;
+        let shown = contract.map_or(definition.symbol, |terms| terms.name);
+        let is_plain = instrument.history_seed.is_none()
+            && instrument.calendar.is_none()
+            && definition.status == InstrumentStatus::Trading
+            && shown.as_str() != QUIET_SYMBOL
+            && !is_taken(&definition.symbol, self.state);
+        instrument.prices == Prices::NotGiven
+            && !definition.reference_price.is_zero()
+            && (is_plain || market.is_named(definition.symbol.as_str()))
+    }
+
+    /// For each asset that has a generated price in dollars: that price now, and its reference price.
+    fn price_changes(&self) -> BTreeMap<AssetName, [Price; 2]> {
+        let mut changes = BTreeMap::new();
+        for (symbol, model) in &self.state.price_models {
+            let definition = &self.state.instruments[symbol];
+            if is_dollar(definition.quote.as_str()) && !definition.reference_price.is_zero() {
+                let price = PricePath::new(*model, definition).model_at(self.now).price;
+                changes.insert(definition.base, [price, definition.reference_price]);
+            }
+        }
+        changes
+    }
+
+    /// A symbol that is added later joins the others: it shares their origin, and fits their current prices.
+    fn new_model(
+        &self,
+        definition: &InstrumentDefinition,
+        generated: Generated,
+        changes: &BTreeMap<AssetName, [Price; 2]>,
+    ) -> PriceModel {
+        let mut model = first_model(definition, generated, self.now);
+        if let Some(other) = self.state.price_models.values().next() {
+            model.origin = other.origin;
+        }
+        if let Some(&[now, reference]) = changes.get(&definition.base) {
+            model.price = generator::scaled(model.price, now, reference);
+        }
+        if let Some(&[now, reference]) = changes.get(&definition.quote) {
+            model.price = generator::scaled(model.price, reference, now);
+        }
+        model
+    }
+
+    /// Other settings apply from now on, at the current price.
+    fn changed(
+        &self,
+        current: PriceModel,
+        definition: &InstrumentDefinition,
+        generated: Generated,
+    ) -> PriceModel {
+        let Generated { seed, volatility, trend, has_book } = generated;
+        let with_settings =
+            |model| PriceModel { seed: seed.into(), volatility, trend, has_book, ..model };
+        if with_settings(current) == current {
+            return current;
+        }
+        with_settings(PricePath::new(current, definition).model_at(self.now))
+    }
+}

@@ -1,0 +1,95 @@
+//! `--market generated`: generated prices that are played like a recording.
+
+use anyhow::{Result, ensure};
+use config::{Config, Instrument, Source};
+use feed::update::{ContractCoverage, Detail, Listing};
+use generator::PricePath;
+use protocol::price_model::PriceModel;
+use protocol::{MINUTE_NS, SECOND_NS, Stamp};
+use recordings::Recording;
+
+use super::plan::first_model;
+use super::symbols::{DemoMarket, Pair};
+use crate::markets::Markets;
+use crate::markets::contracts::USDM;
+
+/// 2025-01-01. A fixed date makes a run repeatable.
+const START_DEFAULT: Stamp = Stamp(1_735_689_600 * SECOND_NS);
+const LENGTH_DEFAULT_NS: u64 = 7 * 24 * 60 * MINUTE_NS;
+const SYMBOL_DEFAULT: &str = "BTCUSDT";
+
+pub(crate) struct GeneratedRecording {
+    pub(crate) recording: Recording,
+    /// For each listing. The models are in recorded time.
+    pub(crate) instruments: Vec<Instrument>,
+    pub(crate) models: Vec<PriceModel>,
+}
+
+/// A symbol that `config` defines keeps that definition, and its reference price if it has one.
+pub(crate) fn open(markets: &Markets, seed: u64, config: &Config) -> Result<GeneratedRecording> {
+    let from = markets.from.map_or(START_DEFAULT, |from| Stamp(from.0 - from.0 % SECOND_NS));
+    let until = markets.to.unwrap_or(Stamp(from.0 + LENGTH_DEFAULT_NS));
+    ensure!(
+        until > from,
+        "--to is not after the start, which is 2025-01-01 unless --from names another"
+    );
+    let mut named = Pair::parse_all(&markets.read.symbols)?;
+    if named.is_empty() {
+        named.push(Pair::parse(SYMBOL_DEFAULT)?);
+    }
+    named.iter_mut().for_each(|pair| pair.is_contract |= markets.futures);
+    let market = DemoMarket { named, prices: markets.prices, seed, ..DemoMarket::default() };
+    let mut known = market.configuration()?.venue.instruments;
+    known.retain(|instrument| market.is_named(instrument.definition.symbol.as_str()));
+    let mut instruments = Vec::new();
+    let mut listings = Vec::new();
+    let mut models = Vec::new();
+    let mut paths = Vec::new();
+    for pair in &market.named {
+        let is_meant = |other: &Instrument| other.definition.symbol.as_str() == pair.symbol();
+        // A symbol that is named twice is gone the second time.
+        let Some(index) = known.iter().position(is_meant) else { continue };
+        let instrument = with_flags(known.swap_remove(index), markets);
+        let configured = config.venue.instruments.iter().find(|other| is_meant(other));
+        let mut definition = configured.unwrap_or(&instrument).definition;
+        if definition.reference_price.is_zero() {
+            definition.reference_price = instrument.definition.reference_price;
+        }
+        let model = first_model(&definition, market.generated(false), from);
+        let path = PricePath::new(model, &definition);
+        listings.push(listing(pair, &path, &instrument));
+        instruments.push(Instrument { definition, ..instrument });
+        models.push(model);
+        paths.push(path);
+    }
+    let recording = Recording::generated(listings, paths, from..until);
+    Ok(GeneratedRecording { recording, instruments, models })
+}
+
+fn with_flags(mut instrument: Instrument, markets: &Markets) -> Instrument {
+    if let Some(terms) = &mut instrument.contract {
+        terms.index_symbol = protocol::instrument::Symbol::EMPTY;
+        terms.funding_rate = markets.funding_rate.unwrap_or(terms.funding_rate);
+    }
+    Instrument { history_seed: None, source: Source::Flag("mirror".to_owned()), ..instrument }
+}
+
+fn listing(pair: &Pair, path: &PricePath, instrument: &Instrument) -> Listing {
+    let model = path.model();
+    Listing {
+        venue: "generated".to_owned(),
+        market: if pair.is_contract { USDM } else { "spot" }.to_owned(),
+        symbol: format!("{}{}", pair.base, pair.quote),
+        base: pair.base.clone(),
+        quote: pair.quote.clone(),
+        multiplier: 1,
+        tick: model.tick,
+        lot: model.step,
+        notional_min: instrument.definition.filters.notional.min,
+        price: path.price(model.time),
+        detail: Detail::Trades,
+        candle_ns: 0,
+        exchange_info: None,
+        contract: ContractCoverage::default(),
+    }
+}

@@ -1,0 +1,199 @@
+//! Adds symbols with generated prices to the demo's venue, as tables of a configuration file.
+
+use anyhow::{Context, Result, ensure};
+use certify::generated::PriceFlags;
+use certify::text::decimal;
+use config::generated::{self, Generated};
+use config::{Config, history};
+use feed::escaped::Escaped;
+use generator::Listing;
+use protocol::{Price, SCALE};
+use toml::{Table, Value, toml};
+
+/// The symbols and accounts that every demo has, as a configuration file.
+pub(crate) const VENUE: &str = include_str!("../serve/demo.toml");
+/// The symbol that no bot trades, on spot and on `/fapi`.
+pub(crate) const QUIET_SYMBOL: &str = "LTCUSDT";
+/// What the demo has beside the symbols of its file, unless `--symbols` names others.
+const DEFAULT_SYMBOLS: &str = "SOLUSDT XRPUSDT DOGEUSDT ADAUSDT TRXUSDT LINKUSDT AVAXUSDT DOTUSDT SUIUSDT PEPEUSDT \
+    BTCUSDC USDCUSDT ETHBTC BNBBTC BNBETH SOLBTC ETHUSDT.P BNBUSDT.P SOLUSDT.P XRPUSDT.P DOGEUSDT.P";
+const SYMBOLS_MAX: usize = 5_000;
+const CONTRACT_SUFFIX: &str = ".P";
+/// A price of fewer ticks would hardly ever move.
+const PRICE_TICKS_MIN: u64 = 20;
+
+/// A symbol as `--symbols` names it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Pair {
+    pub(crate) base: String,
+    pub(crate) quote: String,
+    pub(crate) is_contract: bool,
+}
+
+impl Pair {
+    /// Reads `SOLUSDT`, `sol/usdt` and `SOL-USDT`, and for a contract `SOLUSDT.P` and ccxt's `SOL/USDT:USDT`.
+    pub(crate) fn parse(text: &str) -> Result<Pair> {
+        let upper = text.trim().to_uppercase();
+        let contract = upper.strip_suffix(CONTRACT_SUFFIX).or(upper.split_once(':').unzip().0);
+        let name = contract.unwrap_or(&upper);
+        let is_asset = |name: &str| {
+            (1..=14).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        };
+        let assets = match name.split_once(['/', '-', '_']) {
+            Some((base, quote)) => Some((base.to_owned(), quote.to_owned())),
+            None => {
+                recordings::split_symbol(name).filter(|(base, quote)| base.clone() + quote == name)
+            }
+        };
+        let assets =
+            assets.filter(|(base, quote)| is_asset(base) && is_asset(quote) && base != quote);
+        let (base, quote) = assets.with_context(|| {
+            format!(
+                "--symbols {}: expected two assets of up to 14 letters and digits, as in SOLUSDT or SOL/USDT, and for \
+                 a contract SOLUSDT.P",
+                Escaped(text)
+            )
+        })?;
+        Ok(Pair { base, quote, is_contract: contract.is_some() })
+    }
+
+    pub(crate) fn parse_all(texts: &[String]) -> Result<Vec<Pair>> {
+        ensure!(texts.len() <= SYMBOLS_MAX, "--symbols takes at most {SYMBOLS_MAX} symbols");
+        texts.iter().filter(|text| !text.trim().is_empty()).map(|text| Pair::parse(text)).collect()
+    }
+
+    /// The stored symbol.
+    pub(crate) fn symbol(&self) -> String {
+        let suffix = if self.is_contract { CONTRACT_SUFFIX } else { "" };
+        format!("{}{}{suffix}", self.base, self.quote)
+    }
+
+    fn list_name(&self) -> &'static str {
+        if self.is_contract { "contract" } else { "instrument" }
+    }
+
+    /// Everything that does not depend on the price is as in the first table of its kind in `demo`.
+    fn table(&self, demo: &Table) -> Result<Table> {
+        let listing = Listing::of(&self.base, &self.quote, self.is_contract);
+        ensure!(
+            listing.price.0 / listing.tick.0 >= PRICE_TICKS_MIN
+                && listing.price < listing.price_max,
+            "--symbols {}: its price would not fit into 8 decimal places: take another quote asset",
+            self.symbol()
+        );
+        let first = demo.get(self.list_name()).and_then(|tables| tables.get(0)?.as_table());
+        let mut table = first.context("the demo has no symbol of this kind")?.clone();
+        table.remove("index");
+        let tick = decimal(listing.tick);
+        let step = decimal(listing.step);
+        let market_max = decimal(Price(listing.quantity_max.0 / 10));
+        let market_step = if self.is_contract { step.as_str() } else { "0" };
+        table.extend(toml! {
+            symbol = (self.symbol())
+            base = (self.base.as_str())
+            quote = (self.quote.as_str())
+            reference_price = (decimal(listing.price))
+            price_filter = { min_price = (tick.as_str()), max_price = (decimal(listing.price_max)), tick_size = (tick.as_str()) }
+            lot_size = { min_qty = (step.as_str()), max_qty = (decimal(listing.quantity_max)), step_size = (step.as_str()) }
+            market_lot_size = { min_qty = market_step, max_qty = market_max, step_size = market_step }
+        });
+        let filter = if self.is_contract { "min_notional" } else { "notional" };
+        table[filter]["min_notional"] = decimal(listing.notional_min).into();
+        Ok(table)
+    }
+}
+
+/// What the command line says about the demo's prices.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DemoMarket {
+    pub(crate) named: Vec<Pair>,
+    pub(crate) has_default_symbols: bool,
+    pub(crate) prices: PriceFlags,
+    pub(crate) seed: u64,
+    /// Otherwise the symbols have only a history.
+    pub(crate) moves: bool,
+}
+
+impl DemoMarket {
+    pub(crate) fn generated(&self, has_book: bool) -> Generated {
+        Generated {
+            seed: history::seed_of_flag(self.seed),
+            volatility: self.prices.volatility.unwrap_or(SCALE),
+            trend: self.prices.trend.unwrap_or(0),
+            has_book,
+        }
+    }
+
+    pub(crate) fn is_named(&self, symbol: &str) -> bool {
+        self.named.iter().any(|pair| pair.symbol() == symbol)
+    }
+
+    /// The configuration of the demo's venue. Its local settings are the defaults.
+    pub(crate) fn configuration(&self) -> Result<Config> {
+        let mut venue = VENUE.parse().context("the demo's venue")?;
+        self.add_to(&mut venue)?;
+        Ok(config::parse(&venue.to_string(), "the demo's venue")?)
+    }
+
+    /// Adds the symbols that `venue` lacks, and says for each of its symbols where its prices come from.
+    pub(crate) fn add_to(&self, venue: &mut Table) -> Result<()> {
+        let demo: Table = VENUE.parse().context("the demo's venue")?;
+        let defaults = DEFAULT_SYMBOLS.split_whitespace();
+        let defaults = defaults.filter(|_| self.has_default_symbols && self.named.is_empty());
+        let defaults = defaults.map(Pair::parse).collect::<Result<Vec<_>>>()?;
+        for pair in self.named.iter().chain(&defaults) {
+            if !has_symbol(venue, pair.list_name(), &pair.symbol()) {
+                let tables = venue.entry(pair.list_name()).or_insert(Value::Array(Vec::new()));
+                tables.as_array_mut().context("a list of tables")?.push(pair.table(&demo)?.into());
+            }
+        }
+        for list in ["instrument", "contract"] {
+            let tables = venue.get_mut(list).and_then(Value::as_array_mut);
+            for table in tables.into_iter().flatten().filter_map(Value::as_table_mut) {
+                let symbol = table.get("symbol").and_then(Value::as_str).unwrap_or_default();
+                let is_quiet = symbol.trim_end_matches(CONTRACT_SUFFIX) == QUIET_SYMBOL;
+                let is_still = !self.moves || (is_quiet && !self.is_named(symbol));
+                // The demo's bots make the books of the others in its file.
+                let has_book = is_quiet || !has_symbol(&demo, list, symbol);
+                table.insert(history::SEED_KEY.to_owned(), history::seed_of_flag(self.seed).into());
+                table.remove(generated::KEY);
+                if !is_still {
+                    table.insert(generated::KEY.to_owned(), self.generated_table(has_book).into());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn generated_table(&self, has_book: bool) -> Table {
+        let mut table = toml! {
+            seed = (history::seed_of_flag(self.seed))
+            book = has_book
+        };
+        table.extend(self.prices.values().map(|(key, value)| (key.to_owned(), value.into())));
+        table
+    }
+}
+
+fn has_symbol(venue: &Table, list: &str, symbol: &str) -> bool {
+    let mut tables = venue.get(list).and_then(Value::as_array).into_iter().flatten();
+    tables.any(|table| table.get("symbol").and_then(Value::as_str) == Some(symbol))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_symbol_can_be_written_as_the_usual_clients_write_it() {
+        for text in ["SOLUSDT", " solusdt ", "SOL/USDT", "SOL-USDT", "sol_usdt"] {
+            assert_eq!(Pair::parse(text).unwrap().symbol(), "SOLUSDT", "{text}");
+        }
+        for text in ["1000PEPEUSDT.P", "1000PEPE/USDT:USDT", "1000pepeusdt.p"] {
+            assert_eq!(Pair::parse(text).unwrap().symbol(), "1000PEPEUSDT.P", "{text}");
+        }
+        for text in ["SOL", "USDT", "USDT/USDT", "SOL/", "S\"OLUSDT", "A/B/C", "SOL USDT"] {
+            assert!(Pair::parse(text).is_err(), "{text}");
+        }
+    }
+}

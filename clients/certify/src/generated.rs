@@ -1,0 +1,56 @@
+//! The flags of generated prices. They mean the same in every command that makes an exchange.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use cli_support::rate;
+use protocol::Amount;
+
+use crate::text::decimal;
+
+/// The name that stands for generated prices where a recording is expected.
+const RECORDING: &str = "generated";
+
+/// In units of 10^-8.
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub struct PriceFlags {
+    /// Volatility of generated prices, as a multiple of the usual one; default: 1
+    #[arg(long, value_name = "X", value_parser = volatility, help_heading = "Generated prices")]
+    pub volatility: Option<u64>,
+    /// Expected change of generated prices per day, as in 2% or -0.5%; default: 0
+    #[arg(long, value_name = "RATE", value_parser = trend, allow_hyphen_values = true)]
+    #[arg(help_heading = "Generated prices")]
+    pub trend: Option<i64>,
+}
+
+impl PriceFlags {
+    pub fn is_given(&self) -> bool {
+        self.volatility.is_some() || self.trend.is_some()
+    }
+
+    /// Returns the names and the values of the flags that were given.
+    pub fn values(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let volatility =
+            self.volatility.map(|factor| ("volatility", decimal(Amount(factor.into()))));
+        let trend = self.trend.map(|rate| ("trend", decimal(Amount(rate.into()))));
+        volatility.into_iter().chain(trend)
+    }
+
+    /// Returns the flags that were given, as arguments for another command.
+    pub fn flags(&self) -> Vec<String> {
+        self.values().map(|(name, value)| format!("--{name}={value}")).collect()
+    }
+}
+
+/// Whether these recordings are just the word `generated`. A file of that name is `./generated`.
+pub fn is_generated(recordings: &[PathBuf]) -> bool {
+    matches!(recordings, [only] if only.as_os_str() == Path::new(RECORDING))
+}
+
+fn volatility(text: &str) -> Result<u64, String> {
+    rate::volatility(text).ok_or_else(|| format!("expected {}", rate::VOLATILITIES))
+}
+
+fn trend(text: &str) -> Result<i64, String> {
+    rate::trend(text).ok_or_else(|| format!("expected {}", rate::TRENDS))
+}

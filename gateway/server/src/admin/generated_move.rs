@@ -1,0 +1,94 @@
+//! Moves generated prices. The price of the base asset jumps, so all its pairs and contracts follow.
+
+use std::time::{Duration, Instant};
+
+use gateway_core::error::ApiError;
+use generator::scaled;
+use protocol::price_model::SetPriceModel;
+use protocol::{Envelope, Price};
+
+use super::counterparty::short;
+use super::request::{Admin, find_instrument, rejection};
+use crate::generated_markets::now;
+
+/// The demo's bots need some seconds to move a whole book.
+const FOLLOW_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// A trade has followed if it is within one part in this many of the generated price.
+const NEAR_PARTS: u64 = 500;
+
+impl Admin<'_> {
+    /// Returns false if the symbol has no generated prices.
+    pub(super) async fn move_generated(
+        &self,
+        symbol: &str,
+        target: Price,
+    ) -> Result<bool, ApiError> {
+        let Some(commands) = self.moved_models(symbol, target)? else { return Ok(false) };
+        for command in commands {
+            self.ensure(command).await?;
+        }
+        Ok(true)
+    }
+
+    fn moved_models(
+        &self,
+        symbol: &str,
+        target: Price,
+    ) -> Result<Option<Vec<SetPriceModel>>, ApiError> {
+        let core = self.core()?;
+        let moved = find_instrument(&core.views, symbol)?;
+        let Some(path) = moved.price_path() else { return Ok(None) };
+        let filter = moved.definition.filters.price;
+        let highest = if filter.max.is_zero() { Price::MAX } else { filter.max };
+        if target < filter.min.max(filter.tick) || target > highest {
+            let range =
+                [filter.min.max(filter.tick), highest].map(|price| short(price.0)).join(" to ");
+            return Err(rejection(400, format!("price: {symbol} has prices from {range}")));
+        }
+        let now = now(&core);
+        let current = path.model_at(now).price;
+        let mut commands = Vec::new();
+        for other in core.views.market.all_instruments() {
+            let Some(mut model) = other.price_path().map(|path| path.model_at(now)) else {
+                continue;
+            };
+            if other.base == moved.base {
+                model.price = scaled(model.price, target, current);
+            } else if other.quote == moved.base {
+                model.price = scaled(model.price, current, target);
+            } else {
+                continue;
+            }
+            let symbol = other.definition.symbol;
+            commands.push(SetPriceModel { envelope: Envelope::INTERNAL, symbol, model });
+        }
+        Ok(Some(commands))
+    }
+
+    /// Waits until the symbol has traded at its generated price.
+    pub(super) async fn wait_for_generated_price(&self, symbol: &str) -> Result<(), ApiError> {
+        let began = Instant::now();
+        while !self.has_generated_price(symbol)? {
+            if began.elapsed() > FOLLOW_TIMEOUT {
+                let text = "the generated price has moved, but no trade follows it: is the symbol halted, or does \
+                            the demo run with --no-bots?";
+                return Err(rejection(409, text));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    fn has_generated_price(&self, symbol: &str) -> Result<bool, ApiError> {
+        let core = self.core()?;
+        let instrument = find_instrument(&core.views, symbol)?;
+        let Some(path) = instrument.price_path() else { return Ok(true) };
+        let traded = instrument.candles.latest();
+        let Some(last) = instrument.last_price().filter(|_| traded >= path.model().time) else {
+            return Ok(false);
+        };
+        let generated = path.price(traded).0;
+        Ok(last.0.abs_diff(generated) <= generated / NEAR_PARTS + path.model().tick.0)
+    }
+}

@@ -1,0 +1,136 @@
+//! The prices, trades and candles of one instrument.
+
+use protocol::price_model::PriceModel;
+use protocol::synthetic::SourcePoint;
+use protocol::{Amount, InstrumentDefinition, Price, Quantity, SECOND_NS, Side, Stamp};
+
+use crate::assets::Asset;
+use crate::walk::{Point, Walk};
+
+/// The number of trades in a second of average volume, beside the one that every second has.
+const TRADES_PER_SECOND: f64 = 5.0;
+
+/// The price changes at each full second. All times are rounded down to one.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct PricePath {
+    model: PriceModel,
+    walk: Walk,
+    /// The level at which the price is that of the model.
+    model_level: f64,
+}
+
+/// None of its numbers is NaN.
+impl Eq for PricePath {}
+
+/// Prices, volumes and trades of short candles add up to those of long ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GeneratedCandle {
+    pub open: Price,
+    pub high: Price,
+    pub low: Price,
+    pub close: Price,
+    /// The volumes that takers bought and sold.
+    pub bought: Amount,
+    pub sold: Amount,
+    pub trades: u64,
+}
+
+impl PricePath {
+    /// Only the assets of the definition count.
+    pub fn new(model: PriceModel, definition: &InstrumentDefinition) -> PricePath {
+        let base = Asset::named(definition.base.as_str());
+        let quote = Asset::named(definition.quote.as_str());
+        let walk = Walk::new(&model, base, quote);
+        let path = PricePath { model, walk, model_level: 0.0 };
+        PricePath { model_level: walk.level(&path.point(model.time)), ..path }
+    }
+
+    pub fn model(&self) -> &PriceModel {
+        &self.model
+    }
+
+    /// The price on the nearest tick.
+    pub fn price(&self, time: Stamp) -> Price {
+        self.on_tick(self.walk.level(&self.point(time)))
+    }
+
+    /// Returns a model with the same prices, whose `time` is this one. Changing it then causes no jump.
+    pub fn model_at(&self, time: Stamp) -> PriceModel {
+        let exact = self.exact(self.walk.level(&self.point(time))).round() as u64;
+        PriceModel { price: Price(exact.clamp(1, Price::MAX.0)), time, ..self.model }
+    }
+
+    /// The trade at a full second. It has the volume since the second before.
+    pub fn trade(&self, time: Stamp) -> SourcePoint {
+        let second = self.second(time);
+        let before = self.walk.point(second - 1);
+        let point = self.walk.point(second);
+        let [bought, sold] = self.volumes(&before, &point, 1);
+        let quantity = u64::try_from((bought + sold).0).unwrap_or(u64::MAX);
+        let step = self.model.step.0.max(1);
+        SourcePoint {
+            stamp: time,
+            price: self.on_tick(self.walk.level(&point)),
+            quantity: Quantity(quantity.min(Quantity::MAX.0 / step * step)),
+            taker: if bought > sold { Side::Buy } else { Side::Sell },
+            is_trade: true,
+            is_continuous: false,
+        }
+    }
+
+    /// The candle that opens with the price at `from`, and closes with the price at `until`.
+    pub fn candle(&self, from: Stamp, until: Stamp) -> GeneratedCandle {
+        let first = self.point(from);
+        let last = self.point(until);
+        let seconds = self.second(until).abs_diff(self.second(from));
+        let [low, high] = self.walk.extremes(&first, &last);
+        let [bought, sold] = self.volumes(&first, &last, seconds);
+        let trades_until = |point: &Point| (point.clock * TRADES_PER_SECOND).floor() as i64;
+        GeneratedCandle {
+            open: self.on_tick(self.walk.level(&first)),
+            high: self.on_tick(high),
+            low: self.on_tick(low),
+            close: self.on_tick(self.walk.level(&last)),
+            bought,
+            sold,
+            trades: seconds + trades_until(&last).abs_diff(trades_until(&first)),
+        }
+    }
+
+    /// What takers bought and sold. Each is the difference of two rounded totals, so volumes add up exactly. Every
+    /// second has one more step, so that it is never empty.
+    fn volumes(&self, first: &Point, last: &Point, seconds: u64) -> [Amount; 2] {
+        let step = self.model.step.0.max(1);
+        let steps_per_second = self.model.volume_per_second.0 as f64 / step as f64;
+        let steps = |clock: f64| (clock * steps_per_second).floor() as i128;
+        let all = steps(last.clock) - steps(first.clock) + i128::from(seconds);
+        let bought = (steps(last.bought) - steps(first.bought)).max(0).min(all);
+        [bought, all - bought].map(|steps| Amount(steps * i128::from(step)))
+    }
+
+    fn second(&self, time: Stamp) -> i64 {
+        (time.0 / SECOND_NS).cast_signed() - (self.model.origin.0 / SECOND_NS).cast_signed()
+    }
+
+    fn point(&self, time: Stamp) -> Point {
+        self.walk.point(self.second(time))
+    }
+
+    fn exact(&self, level: f64) -> f64 {
+        self.model.price.0 as f64 * libm::exp(level - self.model_level)
+    }
+
+    fn on_tick(&self, level: f64) -> Price {
+        let tick = self.model.tick.0.clamp(1, Price::MAX.0);
+        let ticks = (self.exact(level) / tick as f64).round() as u64;
+        Price(ticks.clamp(1, Price::MAX.0 / tick) * tick)
+    }
+}
+
+/// Returns `price × numerator / denominator`, as a valid price above 0.
+pub fn scaled(price: Price, numerator: Price, denominator: Price) -> Price {
+    let product = u128::from(price.0) * u128::from(numerator.0);
+    let denominator = u128::from(denominator.0.max(1));
+    let rounded = (product + denominator / 2) / denominator;
+    Price(rounded.clamp(1, Price::MAX.0.into()) as u64)
+}

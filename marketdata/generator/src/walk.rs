@@ -1,0 +1,225 @@
+//! The logarithm of a pair's price: a Brownian motion on a clock that runs at a random speed.
+//!
+//! The walk is built by halving. The point in the middle of two others follows from those and from random numbers that
+//! depend only on the seed and on its second. Each halving also divides the clock's time unevenly, which makes
+//! volatility and volume come in clusters. All pairs share the clock.
+
+use protocol::SCALE;
+use protocol::price_model::PriceModel;
+use protocol::random::Random;
+
+use crate::assets::Asset;
+
+const DAY_SECONDS: i64 = 86_400;
+const YEAR_SECONDS: f64 = 365.0 * DAY_SECONDS as f64;
+
+/// The length of the longest part that is halved: 388 days. The levels at its ends are independent, so without a
+/// trend a price never drifts away for good.
+const BLOCK_SECONDS: i64 = 1 << 25;
+/// The position of second 0 in its block. It is the middle of no long part.
+const ORIGIN_SECOND: i64 = BLOCK_SECONDS / 3;
+/// The trend begins this long before second 0, so that indicators show it and old prices stay plausible.
+const TREND_SECONDS_BEFORE: i64 = 30 * DAY_SECONDS;
+
+/// One half of a part gets up to this much more than its even share of the clock.
+const UNEVENNESS: f64 = 0.62;
+/// The same for parts of more than 24 days, whose volatility differs less.
+const LONG_UNEVENNESS: f64 = 0.4;
+const LONG_SECONDS: i64 = 1 << 21;
+
+/// The seconds of volume that takers buy in excess, for a rise of one standard deviation of a second.
+const BUYING_PER_RISE: f64 = 1.0;
+
+/// A part is not searched if the chance that it has a new extreme is below e to the minus this.
+const UNLIKELY: f64 = 18.0;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Point {
+    second: i64,
+    /// Without the trend.
+    level: f64,
+    /// The clock's time. On average it advances by 1 in a second.
+    pub(crate) clock: f64,
+    /// The part of `clock` in which takers bought.
+    pub(crate) bought: f64,
+}
+
+/// One source of randomness, and its standard deviation in a second of the clock.
+#[derive(Debug, Clone, Copy, PartialEq)]
+struct Factor {
+    key: u64,
+    deviation: f64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Walk {
+    clock_key: u64,
+    /// The whole market, the base asset and the quote asset.
+    factors: [Factor; 3],
+    /// Of all factors together.
+    variance: f64,
+    trend_per_second: f64,
+}
+
+/// The search for the highest level from one second to another, both included.
+struct Search {
+    from: i64,
+    until: i64,
+    /// -1 turns the walk upside down, to find the lowest level.
+    sign: f64,
+    best: f64,
+}
+
+impl Walk {
+    pub(crate) fn new(model: &PriceModel, base: Asset, quote: Asset) -> Walk {
+        let scale = model.volatility as f64 / SCALE as f64 / YEAR_SECONDS.sqrt();
+        let factor = |lane, volatility: f64| Factor {
+            key: Random::lane(model.seed, lane).number(),
+            deviation: volatility * scale,
+        };
+        let factors = [
+            factor(1, base.market_volatility - quote.market_volatility),
+            factor(base.key, base.own_volatility),
+            factor(quote.key, -quote.own_volatility),
+        ];
+        let trend_per_day = libm::log1p(model.trend as f64 / SCALE as f64);
+        let direction = f64::from(base.is_coin) - f64::from(quote.is_coin);
+        Walk {
+            clock_key: Random::lane(model.seed, 0).number(),
+            factors,
+            variance: factors.iter().map(|factor| factor.deviation * factor.deviation).sum(),
+            trend_per_second: direction * trend_per_day / DAY_SECONDS as f64,
+        }
+    }
+
+    pub(crate) fn point(&self, second: i64) -> Point {
+        let block = block_of(second);
+        let mut left = self.block_start(block);
+        let mut right = self.block_start(block + 1);
+        while left.second != second {
+            let middle = self.middle(&left, &right);
+            if middle.second <= second {
+                left = middle;
+            } else {
+                right = middle;
+            }
+        }
+        left
+    }
+
+    /// The logarithm of the price, up to a constant.
+    pub(crate) fn level(&self, point: &Point) -> f64 {
+        point.level + self.trend(point.second)
+    }
+
+    /// Returns the lowest and the highest level from one point to a later one.
+    pub(crate) fn extremes(&self, first: &Point, last: &Point) -> [f64; 2] {
+        [-1.0, 1.0].map(|sign| {
+            let best = f64::max(sign * self.level(first), sign * self.level(last));
+            let mut search = Search { from: first.second, until: last.second, sign, best };
+            for block in block_of(first.second)..=block_of(last.second) {
+                let start = self.block_start(block);
+                self.consider(&start, &mut search);
+                self.search(&start, &self.block_start(block + 1), &mut search);
+            }
+            sign * search.best
+        })
+    }
+
+    fn consider(&self, point: &Point, search: &mut Search) {
+        if (search.from..=search.until).contains(&point.second) {
+            search.best = search.best.max(search.sign * self.level(point));
+        }
+    }
+
+    /// Considers the points between two others.
+    fn search(&self, left: &Point, right: &Point, search: &mut Search) {
+        let is_outside = right.second <= search.from || left.second >= search.until;
+        if is_outside || right.second - left.second < 2 || !self.may_exceed(left, right, search) {
+            return;
+        }
+        let middle = self.middle(left, right);
+        self.consider(&middle, search);
+        // The higher half goes first, so that more of the other is skipped.
+        if search.sign * left.level >= search.sign * right.level {
+            self.search(left, &middle, search);
+            self.search(&middle, right, search);
+        } else {
+            self.search(&middle, right, search);
+            self.search(left, &middle, search);
+        }
+    }
+
+    /// A Brownian bridge whose ends are `a` and `b` below a level reaches it with the chance exp(-2ab / variance).
+    fn may_exceed(&self, left: &Point, right: &Point, search: &Search) -> bool {
+        let sign = search.sign;
+        let trend = f64::max(sign * self.trend(left.second), sign * self.trend(right.second));
+        let left_gap = search.best - trend - sign * left.level;
+        let right_gap = search.best - trend - sign * right.level;
+        let variance = self.variance * (right.clock - left.clock);
+        left_gap < 0.0 || right_gap < 0.0 || 2.0 * left_gap * right_gap < UNLIKELY * variance
+    }
+
+    fn trend(&self, second: i64) -> f64 {
+        self.trend_per_second * second.max(-TREND_SECONDS_BEFORE) as f64
+    }
+
+    fn block_start(&self, block: i64) -> Point {
+        let second = block * BLOCK_SECONDS - ORIGIN_SECOND;
+        let level = self.noise(second) * (BLOCK_SECONDS as f64 / 2.0).sqrt();
+        Point { second, level, clock: second as f64, bought: second as f64 / 2.0 }
+    }
+
+    fn middle(&self, left: &Point, right: &Point) -> Point {
+        let length = right.second - left.second;
+        let second = left.second + length / 2;
+        // Every market begins at the average speed, so that its first minutes are neither dead nor wild.
+        let unevenness = if (left.second..right.second).contains(&0) {
+            0.0
+        } else if length > LONG_SECONDS {
+            LONG_UNEVENNESS
+        } else {
+            UNEVENNESS
+        };
+        let share = (1.0 + unevenness * uniform(self.clock_key, second)) / 2.0;
+        let between = |from: f64, to: f64| from + share * (to - from);
+        let clock = between(left.clock, right.clock);
+        let bridge = (share * (1.0 - share) * (right.clock - left.clock)).sqrt();
+        let noise = self.noise(second);
+        let rise = if self.variance > 0.0 { noise / self.variance.sqrt() } else { 0.0 };
+        // Takers cannot buy less than nothing in either half, nor more than its volume.
+        let bought_min = left.bought.max(right.bought - (right.clock - clock));
+        let bought_max = right.bought.min(left.bought + (clock - left.clock));
+        let bought = between(left.bought, right.bought) + BUYING_PER_RISE * bridge * rise;
+        Point {
+            second,
+            level: between(left.level, right.level) + bridge * noise,
+            clock,
+            bought: bought.max(bought_min).min(bought_max),
+        }
+    }
+
+    fn noise(&self, second: i64) -> f64 {
+        self.factors.iter().map(|factor| factor.deviation * normal(factor.key, second)).sum()
+    }
+}
+
+fn block_of(second: i64) -> i64 {
+    (second + ORIGIN_SECOND).div_euclid(BLOCK_SECONDS)
+}
+
+fn random_bits(key: u64, second: i64) -> u64 {
+    Random::new(key ^ Random::new(second.cast_unsigned()).number()).number()
+}
+
+/// From -1 to 1.
+fn uniform(key: u64, second: i64) -> f64 {
+    random_bits(key, second).cast_signed() as f64 / i64::MAX as f64
+}
+
+/// Nearly a standard normal number: the sum of four uniform ones.
+fn normal(key: u64, second: i64) -> f64 {
+    let bits = random_bits(key, second);
+    let sum: u32 = [0, 16, 32, 48].map(|shift| u32::from((bits >> shift) as u16)).iter().sum();
+    (f64::from(sum) / f64::from(u16::MAX) - 2.0) * 3.0_f64.sqrt()
+}
