@@ -106,6 +106,9 @@ methods! {
     ApiRestrictions: AccountQuery, spot GET "/sapi/v1/account/apiRestrictions";
     BnbBurn: AccountQuery, spot GET "/sapi/v1/bnbBurn";
     FundingAssets: AccountQuery, spot POST "/sapi/v1/asset/get-funding-asset";
+    UserAssets: AccountQuery, spot POST "/sapi/v3/asset/getUserAsset";
+    WalletBalances: AccountQuery, spot GET "/sapi/v1/asset/wallet/balance";
+    AccountStanding: AccountQuery, spot GET "/sapi/v1/account/status";
     LiquidationOrders: AccountQuery, futures GET "/fapi/v1/forceOrders";
     SymbolConfig: AccountQuery, futures GET "/fapi/v1/symbolConfig";
     AccountConfig: AccountQuery, futures GET "/fapi/v1/accountConfig";

@@ -2,6 +2,7 @@
 
 mod account;
 mod history;
+mod holdings;
 pub(crate) mod identifiers;
 mod latency;
 mod lists;

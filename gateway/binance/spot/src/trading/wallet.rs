@@ -13,6 +13,7 @@ use protocol::Stamp;
 use protocol::command::{SetBnbBurn, key_permission};
 use protocol::rules::RULES_BNB;
 
+use super::holdings::{user_assets, wallet_balances};
 use super::identifiers::instrument;
 use crate::expect::CommandResult;
 use crate::expect::Expect;
@@ -34,6 +35,9 @@ pub(crate) const WALLET_ENDPOINTS: &[Endpoint] = &[
     },
     crate::market::query(Method::DelistSchedule, &[], &[], weight::<1>, delist_schedule),
     signed_query(Method::FundingAssets, &["asset", "needBtcValuation"], funding_assets),
+    signed_query(Method::UserAssets, &["asset", "needBtcValuation"], user_assets),
+    signed_query(Method::WalletBalances, &["quoteAsset"], wallet_balances),
+    signed_query(Method::AccountStanding, &[], account_standing),
 ];
 
 const fn signed_query(method: Method, optional: &'static [&'static str], query: Query) -> Endpoint {
@@ -129,6 +133,11 @@ fn delist_schedule(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
             });
         }
     }))
+}
+
+/// No account is ever suspected of abuse.
+fn account_standing(_: &Views, _: &Call<'_>) -> Result<String, ApiError> {
+    Ok(r#"{"data":"Normal"}"#.to_owned())
 }
 
 /// All funds are in the spot wallet.

@@ -83,6 +83,57 @@
         "418": { $ref: "#/components/responses/Banned" }
         "429": { $ref: "#/components/responses/TooMany" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /sapi/v3/asset/getUserAsset:
+    post:
+      operationId: userAssets
+      tags: [Other APIs]
+      summary: The spot balances that are not zero
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - { name: asset, in: query, schema: { type: string } }
+        - { name: needBtcValuation, in: query, schema: { type: string } }
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { type: object } } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoSuchKey" }
+        "418": { $ref: "#/components/responses/Banned" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /sapi/v1/asset/wallet/balance:
+    get:
+      operationId: walletBalances
+      tags: [Other APIs]
+      summary: The value of the spot and the futures wallet
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - { name: quoteAsset, in: query, schema: { type: string } }
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: array, items: { type: object } } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoSuchKey" }
+        "418": { $ref: "#/components/responses/Banned" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /sapi/v1/account/status:
+    get:
+      operationId: accountStanding
+      tags: [Other APIs]
+      summary: "The standing of the account: always Normal"
+      security: [{ Key: [], Signature: [] }]
+      parameters:
+        - $ref: "#/components/parameters/timestamp"
+        - $ref: "#/components/parameters/recvWindow"
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { type: object } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoSuchKey" }
+        "418": { $ref: "#/components/responses/Banned" }
+        "429": { $ref: "#/components/responses/TooMany" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /sapi/v1/spot/delist-schedule:
     get:
       operationId: delistSchedule

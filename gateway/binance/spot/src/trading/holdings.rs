@@ -1,0 +1,92 @@
+//! The routes of Binance's wallet API that list what an account holds, and what that is worth.
+
+use std::collections::BTreeMap;
+
+use gateway_core::error::ApiError;
+use gateway_core::json::Json;
+use gateway_core::state::Views;
+use marketdata::Market;
+use protocol::{Amount, SCALE};
+
+use binance_api::endpoint::Call;
+
+const BITCOIN: &str = "BTC";
+/// Two assets without a pair are compared through this one.
+const BRIDGE: &str = "USDT";
+
+/// `POST /sapi/v3/asset/getUserAsset`: the spot balances that are not zero.
+pub(super) fn user_assets(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+    let needs_value = call.params.boolean("needBtcValuation")?.unwrap_or(false);
+    Ok(Json::list(call.unit, |json| {
+        for (asset, name) in views.market.assets() {
+            let balance = account.balances.get(&asset).copied().unwrap_or_default();
+            let total = balance.free + balance.locked;
+            let is_wanted = call.params.get("asset").is_none_or(|wanted| wanted == name.as_str());
+            if total.is_zero() || !is_wanted {
+                continue;
+            }
+            let valued = if needs_value { total } else { Amount(0) };
+            json.object(|json| {
+                json.text_field("asset", name.as_str());
+                json.text_field("free", &text(balance.free));
+                json.text_field("locked", &text(balance.locked));
+                for never in ["freeze", "withdrawing", "ipoable"] {
+                    json.text_field(never, "0");
+                }
+                json.text_field(
+                    "btcValuation",
+                    &text(value(&views.market, valued, name.as_str(), BITCOIN)),
+                );
+            });
+        }
+    }))
+}
+
+/// `GET /sapi/v1/asset/wallet/balance`: the value of the spot and the futures wallet, without open positions.
+pub(super) fn wallet_balances(views: &Views, call: &Call<'_>) -> Result<String, ApiError> {
+    let account = views.accounts.account(call.account()?).ok_or_else(ApiError::key)?;
+    let quote = call.params.get("quoteAsset").unwrap_or(BITCOIN);
+    let balances = BTreeMap::from_iter(account.all_balances());
+    let value_of = |asset, name: &str| {
+        let balance = balances.get(&asset).copied().unwrap_or_default();
+        value(&views.market, balance.free + balance.locked, name, quote)
+    };
+    let spot = views.market.assets().map(|(asset, name)| value_of(asset, name.as_str())).sum();
+    let futures = views.market.wallets().map(|(asset, name)| value_of(asset, name)).sum();
+    Ok(Json::list(call.unit, |json| {
+        for (name, total) in [("Spot", spot), ("USDⓈ-M Futures", futures)] {
+            json.object(|json| {
+                json.flag_field("activate", true);
+                json.text_field("balance", &text(total));
+                json.text_field("walletName", name);
+            });
+        }
+    }))
+}
+
+/// What has no price is worth 0.
+fn value(market: &Market, amount: Amount, asset: &str, quote: &str) -> Amount {
+    let bridged = || converted(market, converted(market, amount, asset, BRIDGE)?, BRIDGE, quote);
+    converted(market, amount, asset, quote).or_else(bridged).unwrap_or_default()
+}
+
+fn converted(market: &Market, amount: Amount, from: &str, to: &str) -> Option<Amount> {
+    let price_of = |base, quote| {
+        let price = market.by_symbol(&format!("{base}{quote}"))?.ticker_price()?;
+        Some(i128::from(price.0))
+    };
+    if from == to {
+        return Some(amount);
+    }
+    let units = match price_of(from, to) {
+        Some(price) => amount.0.checked_mul(price)? / i128::from(SCALE),
+        None => amount.0.checked_mul(SCALE.into())?.checked_div(price_of(to, from)?)?,
+    };
+    Some(Amount(units))
+}
+
+/// Without trailing zeros.
+fn text(amount: Amount) -> String {
+    amount.to_string().trim_end_matches('0').trim_end_matches('.').to_owned()
+}
