@@ -8,6 +8,7 @@ import {
   grouped,
   h,
   on,
+  plural,
   prepareCanvas,
   set,
   setAttr,
@@ -160,7 +161,7 @@ function drawLog() {
   const voters = nodes().length;
   const trades = `${grouped(count())} trades seen, ${missing()} missing`;
   const orders = acknowledged.asked
-    ? `; ${acknowledged.asked} acknowledged orders, ${acknowledged.lost} lost`
+    ? `; ${plural(acknowledged.asked, 'acknowledged order')}, ${acknowledged.lost} lost`
     : '';
   set(
     view.sum,

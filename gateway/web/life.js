@@ -183,6 +183,9 @@ async function fetchTrace(life) {
   return admin('trace/' + life.orderId).catch(() => null);
 }
 
+/** @param {number} ns */
+const duration = (ns) => (ns < 1e7 ? `${micros(ns)} \u00b5s` : `${(ns / 1e6).toFixed(1)} ms`);
+
 /** @param {any} trace */
 function renderTrace({ whole, stages }) {
   const took = STAGES.map(([key, name]) => {
@@ -191,15 +194,15 @@ function renderTrace({ whole, stages }) {
   });
   const bar = h('div', { class: 'stack' });
   for (const { name, ns } of took) {
-    const part = h('i', { title: `${name} ${micros(ns)} \u00b5s` });
+    const part = h('i', { title: `${name} ${duration(ns)}` });
     part.style.flexGrow = String(ns);
     bar.append(part);
   }
   const longest = took.reduce((most, it) => (it.ns > most.ns ? it : most));
-  const text = `Response after ${micros(whole)} \u00b5s. The slowest stage was ${longest.name}: `;
+  const text = `Response after ${duration(whole)}. The slowest stage was ${longest.name}: `;
   return [
     h('h3', {}, 'Latency by stage'),
-    h('p', { class: 'dim num' }, text + micros(longest.ns) + ' \u00b5s'),
+    h('p', { class: 'dim num' }, text + duration(longest.ns)),
     bar,
   ];
 }

@@ -82,7 +82,7 @@ impl Bots {
         };
         let (stop, stopping) = watch::channel(false);
         let thread = spawn("bots", move || {
-            let report = |line: &str| warn!("bots: {line}");
+            let report = |line: &str| warn!("the demo's own bots: {line}");
             runtime()?.block_on(bots::run(options, stopping, report));
             Ok(())
         })?;

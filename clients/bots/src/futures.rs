@@ -79,7 +79,7 @@ pub(super) async fn run(
             if rounds > 0 {
                 (pause, is_reported) = (BACK_OFF_MIN, false);
             }
-            if !std::mem::replace(&mut is_reported, true) {
+            if pause == BACK_OFF_MAX && !std::mem::replace(&mut is_reported, true) {
                 report(&format!("futures {}: {lost}; trying again", bot.name()));
             }
             tokio::time::sleep(pause).await;

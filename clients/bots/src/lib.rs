@@ -77,7 +77,7 @@ pub async fn run(
     let endpoints = match options.ws.iter().map(|ws| Endpoint::parse(ws)).collect() {
         Ok::<Vec<_>, _>(endpoints) => endpoints,
         Err(error) => {
-            report(&format!("bots: {error}"));
+            report(&error.to_string());
             return BotsReport::default();
         }
     };
@@ -118,7 +118,7 @@ pub async fn run(
 fn usable(symbols: &[BotSymbol], report: &impl Fn(&str)) -> Vec<BotSymbol> {
     let (good, bad): (Vec<_>, Vec<_>) = symbols.iter().cloned().partition(BotSymbol::is_usable);
     for symbol in bad {
-        report(&format!("bots: {} has no usable price, tick, step or quantity", symbol.symbol));
+        report(&format!("{} has no usable price, tick, step or quantity", symbol.symbol));
     }
     good
 }
@@ -131,7 +131,7 @@ async fn run_bot<'a, T: Trader>(
     report: &impl Fn(&str),
 ) {
     let mut pause = BACK_OFF_MIN;
-    // While the server is unreachable, only the first failure is reported.
+    // A failure is reported once, and only if it lasts. After a failover it would look like one of the user's bot.
     let mut is_reported = false;
     for endpoint in nodes {
         let connections = bot.tally.connections;
@@ -143,7 +143,7 @@ async fn run_bot<'a, T: Trader>(
         if bot.tally.connections > connections {
             (pause, is_reported) = (BACK_OFF_MIN, false);
         }
-        if !is_reported {
+        if pause == BACK_OFF_MAX && !is_reported {
             report(&format!("{}: {lost}; trying again", bot.name));
             is_reported = true;
         }

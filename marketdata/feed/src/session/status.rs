@@ -27,11 +27,11 @@ pub(super) fn set_state<S: Sink>(
     sink.change(FeedEvent::FeedStatusChanged(source.status()));
 }
 
-/// Truncates a text to the length that fits into a record.
+/// Truncates a text to the length that fits into a record. A part of a word could be misread, as "error 11" for 111.
 pub(super) fn truncated(text: &str) -> FeedReason {
-    let mut end = text.len().min(64);
-    while !text.is_char_boundary(end) {
-        end -= 1;
+    let mut end = text.floor_char_boundary(64);
+    if end < text.len() && !text[end..].starts_with(' ') {
+        end = text[..end].rfind(' ').unwrap_or(end);
     }
     FeedReason::new(text.get(..end).unwrap_or("")).unwrap_or_default()
 }

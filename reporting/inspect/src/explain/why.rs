@@ -191,14 +191,17 @@ fn resting(trail: &AuditTrail, reasons: &mut Vec<String>) {
     if let Some(position) = position {
         let (ahead, orders) = (sum(&position.ahead), position.ahead.len());
         let (levels, better) = trail.book_context.better;
-        let mut words = match orders {
+        reasons.push(match orders {
             0 => "nothing was ahead of it in its level".to_owned(),
             orders => format!("{} in {} was ahead of it", short(ahead), count(orders, "order")),
-        };
+        });
         if levels > 0 {
-            words += &format!(", {} in {}", short(better), count(levels, "better level"));
+            reasons.push(format!(
+                "other orders waited for a quantity of {} in {}",
+                short(better),
+                count(levels, "better level")
+            ));
         }
-        reasons.push(words);
     }
     reasons.push(traded(trail));
 }

@@ -20,9 +20,11 @@ const COLUMNS: [Column; 11] = [
     ("lost", 6, |row| row.lost.to_string()),
     ("twice", 7, |row| (row.twice + row.denied).to_string()),
     ("no response", 13, |row| row.unknown.to_string()),
-    ("of these done", 15, |row| row.executed.to_string()),
+    ("but executed", 14, |row| row.executed.to_string()),
     ("elections", 11, |row| row.elections.to_string()),
-    ("of budget", 11, |row| format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)),
+    ("downtime budget", 17, |row| {
+        format!("{}.{} %", row.budget_share() / 10, row.budget_share() % 10)
+    }),
 ];
 
 pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
@@ -37,13 +39,18 @@ pub(crate) fn table(report: &Report, enforce_targets: bool) -> String {
     let unknown = |count: fn(&Row) -> u64| rows.iter().map(count).sum::<u64>();
     text += &format!(
         "\n\n{orders} orders in {seconds} s on {nodes} {}, {commands} commands in every log.\n\
-         ms: from the fault to the first new response. Of the orders without a response traders found \
-         {} executed\nand {} not, by querying them; they sent none again.\n\
-         of budget: the longest failover as a share of the 8.64 s a day that 99.99 % allows.\n",
+         ms: from the fault to the first new response.\n\
+         downtime budget: the longest failover as a share of the 8.64 s a day that 99.99 % allows.\n",
         if *nodes == 1 { "node" } else { "nodes" },
-        unknown(|row| row.executed),
-        unknown(|row| row.not_executed),
     );
+    let executed = unknown(|row| row.executed);
+    let not_executed = unknown(|row| row.not_executed);
+    if executed + not_executed > 0 {
+        text += &format!(
+            "no response: the traders queried these orders, and sent none again. Executed: {executed}. Not executed: \
+             {not_executed}.\n"
+        );
+    }
     left_out.iter().for_each(|line| text += &format!("{line}\n"));
     for Check { name, verdict } in checks {
         text += &match verdict {
