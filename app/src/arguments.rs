@@ -36,6 +36,9 @@ pub struct Exec {
     pub prices: PriceFlags,
     #[command(flatten)]
     pub account: AccountFlags,
+    /// Append blocked host names to this file, for a command that prints the bot's problems itself
+    #[arg(long, hide = true, value_name = "FILE")]
+    pub blocked_hosts: Option<PathBuf>,
     /// Only check that this system allows the namespaces
     #[arg(long, exclusive = true)]
     pub check: bool,

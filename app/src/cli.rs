@@ -14,8 +14,8 @@ use crate::arguments::{
 };
 use crate::backtest::Backtest;
 use crate::data_folder::{DataFolder, DataFolderAnd};
-use crate::help;
 use crate::markets::{Market, Markets};
+use crate::{help, steer};
 
 const ORDER_HELP: &str = "Data folder, and an order id (7 or #7) or a client order id; write a numeric client \
                           order id as `id:7`";
@@ -79,6 +79,15 @@ pub enum Command {
     /// Exits with 1 if the bot fails a scenario, and with 2 if nothing was tried or the run is
     /// incomplete.
     Certify(certify::Certify),
+    /// Show your bot's requests and their responses as they happen
+    Requests(steer::Requests),
+    /// Move a price of the running demo
+    Move(steer::Move),
+    /// Add funds to an account of the running exchange
+    Deposit(steer::Deposit),
+    /// Add or remove a fault in the running exchange
+    #[command(subcommand)]
+    Fault(steer::Fault),
     /// Inject faults into a cluster, to test your bot or the failover
     #[command(subcommand)]
     Drill(Drill),

@@ -67,7 +67,24 @@ impl AdminClient {
         }
     }
 
-    fn request_at(&self, base: &str, method: &str, path: &str, body: &Value) -> Result<Value> {
+    /// The URLs of the nodes that respond. There is at least one.
+    pub(crate) fn running_nodes(&self) -> Result<Vec<String>> {
+        let running = Vec::from_iter(self.bases.iter().filter(|base| is_alive(base)).cloned());
+        if running.is_empty() { Err(self.unreachable_error()) } else { Ok(running) }
+    }
+
+    /// Sends a request to each of those nodes.
+    pub(crate) fn request_all(&self, method: &str, path: &str, body: &Value) -> Result<Vec<Value>> {
+        self.running_nodes()?.iter().map(|base| self.request_at(base, method, path, body)).collect()
+    }
+
+    pub(crate) fn request_at(
+        &self,
+        base: &str,
+        method: &str,
+        path: &str,
+        body: &Value,
+    ) -> Result<Value> {
         let sent =
             Rest::new(base).with_token(&self.token).with_timeout(TIMEOUT).admin(method, path, body);
         let response = sent.with_context(|| format!("the request to {base} failed"))?;

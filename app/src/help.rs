@@ -7,6 +7,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
         "Test a bot",
         &["exec", "backtest", "certify", "drill", "market", "feed", "itch", "instruments", "fork"],
     ),
+    ("Watch and steer a bot's exchange", &["requests", "move", "deposit", "fault"]),
     ("Inspect", &["explain", "state", "report", "replay", "diff", "bundle", "inspect"]),
     (
         "Operate",

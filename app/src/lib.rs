@@ -29,5 +29,6 @@ mod report_check;
 pub mod report_query;
 pub mod serve;
 pub mod snapshot_state;
+pub mod steer;
 pub mod top;
 pub mod verify;

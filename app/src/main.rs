@@ -20,7 +20,7 @@ use outcry::feed::{self, Feed};
 use outcry::repair_clock::repair_clock;
 use outcry::{
     admin, backtest, bench_colo, bundle, cluster, commands, copies, doctor, load, logging, markets,
-    repair, report, report_query, serve, top,
+    repair, report, report_query, serve, steer, top,
 };
 use tracing::warn;
 
@@ -123,6 +123,10 @@ fn run(command: Command) -> Result<u8> {
             let status = certify::certify(&args, &signals()?, out)?;
             return Ok(out.flush().map(|()| status as u8)?);
         }
+        Command::Requests(args) => steer::requests(&args, &signals()?, out).map(|()| true)?,
+        Command::Move(args) => steer::move_price(&args, out).map(|()| true)?,
+        Command::Deposit(args) => steer::deposit(&args, out).map(|()| true)?,
+        Command::Fault(command) => steer::fault(&command, out).map(|()| true)?,
         Command::Load(args) => load::load(&args, &signals()?, out)?,
         Command::Top(args) => top::top(&args, &signals()?, out)?,
         Command::Doctor(args) => doctor::doctor(&args, out)?,

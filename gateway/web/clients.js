@@ -7,8 +7,8 @@ const ws = http.replace(/^http/, 'ws');
 /** @type {Record<string, string>} */
 const LINES = {
   'any bot': `# Binance's URLs lead here, and nothing else is reachable.
-# It needs Linux.
-outcry exec --url http://${location.hostname}:${location.port || 80} -- python3 bot.py`,
+# It needs Linux. --data is the demo's folder, which has the keys.
+outcry exec --data outcry-data -- python3 bot.py`,
   ccxt: `http, ws = "${http}", "${ws}"
 # Replace every URL, or some calls go to the real Binance.
 def local(url):

@@ -13,11 +13,13 @@ import { buildOrders } from './order-table.js';
 import { cancelAll } from './orders.js';
 import { S, connect, forgetToken, health, isSafe, watch } from './net.js';
 import './performance.js';
+import './price-move.js';
 import './recording.js';
+import { openRequests } from './requests.js';
 import { focusTicket, openTicket } from './ticket.js';
 import { openVenues } from './venues.js';
 
-const VIEWS = ['trade', 'orders', 'faults', 'venues', 'cluster', 'latency'];
+const VIEWS = ['trade', 'orders', 'faults', 'venues', 'cluster', 'latency', 'requests'];
 /** The number of orders in the Trade view. The Orders view shows all that are kept. */
 const TRADE_VIEW_ROWS = 60;
 
@@ -133,7 +135,7 @@ function openLoginDialog() {
       h(
         'p',
         {},
-        'This tab can trade for any account, halt symbols and inject faults. Closing it logs you out.',
+        'This tab can trade for any account, move prices, halt symbols and inject faults. Closing it logs you out.',
       ),
       logOut,
     );
@@ -181,7 +183,7 @@ function openLoginDialog() {
 // ---- Keyboard shortcuts, disabled while the user types in a field
 
 const KEYS = [
-  ['1 \u2013 6', 'switch view'],
+  ['1 \u2013 7', 'switch view'],
   ['[  ]', 'previous, next symbol'],
   ['b  s', 'buy, sell'],
   ['Enter', 'send the order'],
@@ -264,6 +266,7 @@ openTicket();
 openFaults();
 openCluster();
 openLatency();
+openRequests();
 openVenues();
 buildOrders($('mine'), TRADE_VIEW_ROWS);
 buildOrders($('all-orders'), Infinity);

@@ -258,3 +258,22 @@ interface Events {
   /** A message of `!latency`. */
   latency: any;
 }
+
+/** An entry of `GET /admin/v1/requests`. */
+interface LoggedRequest {
+  time: number;
+  via: 'rest' | 'socket' | 'stream' | 'fault';
+  account?: string;
+  request: string;
+  params: string;
+  status?: number;
+  code?: number;
+  response: string;
+}
+
+/** An entry of `GET /admin/v1/problems`. */
+interface Problem {
+  text: string;
+  count: number;
+  advice: string;
+}

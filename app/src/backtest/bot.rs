@@ -10,6 +10,8 @@ use anyhow::{Context, Result};
 use backtest::faketime::BotClock;
 use backtest::progress::forward_output;
 use certify::bot::{BotProcess, Destination, Environment};
+use certify::isolation::blocked_hosts;
+use certify::problems::{self, Problem};
 use platform::faketime;
 use pnl::text::exact;
 use protocol::Amount;
@@ -32,6 +34,7 @@ pub(super) struct Bot {
     pub(super) schedule: Option<Arc<Schedule>>,
     pub(super) skipper: Option<IdleSkipper>,
     has_faketime: bool,
+    environment: Environment,
 }
 
 impl Bot {
@@ -72,7 +75,22 @@ impl Bot {
         let process = BotProcess::start_printing_to(&command, &environment, destination(options))?;
         schedule.iter().for_each(|it| _ = it.bot_started.set(Instant::now()));
         let skipper = controller.map(|it| it.start(&process)).transpose()?;
-        Ok(Bot { process, schedule, skipper, has_faketime })
+        Ok(Bot { process, schedule, skipper, has_faketime, environment })
+    }
+
+    /// What it has asked for in vain so far, as warnings.
+    pub(super) fn problems(&self, exchange: &Handles) -> Vec<String> {
+        let mut found = blocked_hosts(&self.environment);
+        if let Some(log) = &exchange.gateway.shared.request_log {
+            let of_exchange = log.problems(&exchange.gateway.views().views);
+            found.extend(of_exchange.into_iter().map(|problem| Problem {
+                kind: problem.kind.to_owned(),
+                text: problem.text,
+                count: problem.count,
+                advice: problem.advice,
+            }));
+        }
+        problems::lines(&found).iter().map(|line| format!("In vain: {line}.")).collect()
     }
 
     /// Ends the bot and all its children.

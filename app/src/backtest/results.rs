@@ -79,7 +79,6 @@ impl Results {
         let account = self.account;
         let summary = self.tracker.summary(rejected_orders(rejections.orders_of(account)))?;
         let mut late = rejections.newest(Some(account)).filter(|it| it.stamp > self.end);
-        let wrong_key = rejections.orders_of(AccountId::NONE);
         let all = [
             (
                 self.has_jumped,
@@ -89,10 +88,6 @@ impl Results {
                 late.next().is_some(),
                 "Requests were rejected after the end of the recording, and are not counted. A run with \
                  \"until\": \"end\" stops while the market is still open.",
-            ),
-            (
-                !wrong_key.is_empty(),
-                "Orders with an unknown API key were rejected: use $KEY_A and $SECRET_A.",
             ),
             (
                 self.has_gaps,

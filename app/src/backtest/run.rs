@@ -72,6 +72,7 @@ impl Run<'_> {
         // The market does not move on while the bot shuts down.
         watch.warnings.extend(bot.skipper.iter().flat_map(|it| it.stop_market()));
         let paused = clock::request(&exchange.player, "pause");
+        watch.warnings.extend(bot.problems(exchange));
         bot.end(self.is_stopped(), stop);
         let problem = match ending? {
             Ending::Restart(plan) => return Ok(ControlFlow::Continue(plan)),

@@ -177,7 +177,10 @@ fn prepare(
     let cluster = ("cluster".to_owned(), Table::from_iter(cluster).into());
     let faults =
         ("faults".to_owned(), Table::from_iter([("enabled".to_owned(), true.into())]).into());
-    let settings = Table::from_iter([limits, cluster, faults, certificates::section(has_tls)]);
+    let server =
+        ("server".to_owned(), Table::from_iter([("request_log".to_owned(), true.into())]).into());
+    let settings =
+        Table::from_iter([limits, cluster, faults, server, certificates::section(has_tls)]);
     let feed =
         if config.local.demo_extras.itch { FeedPorts::take(folder, ports.len())? } else { None };
     let fix = FixPorts::take(folder, if has_fix { ports.len() } else { 0 })?;

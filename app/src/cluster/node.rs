@@ -56,7 +56,8 @@ impl Node {
             ("listen".to_owned(), Value::from(port.address.to_string())),
             ("connects_per_five_minutes".to_owned(), Value::from(0)),
         ]);
-        settings.insert("server".to_owned(), server.into());
+        let server_section = settings.entry("server").or_insert_with(|| Table::new().into());
+        server_section.as_table_mut().context("server is a section")?.extend(server);
         let data_section = settings.entry("data").or_insert_with(|| Table::new().into());
         let data_section = data_section.as_table_mut().context("data is a section")?;
         data_section.extend(section("directory", text(&data)));

@@ -1,9 +1,12 @@
 //! The host names that lead to the exchange, and a DNS server that reports the other names that a bot looks up.
 
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use backtest::progress::notice;
+use certify::problems::Problem;
 use tokio::net::UdpSocket;
 
 /// Binance's domains with their hosts. Clients also ask those of other products for their markets.
@@ -28,6 +31,8 @@ pub(super) const FIX_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 pub(super) const DNS_ADDRESS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 53);
 
 const REPORTED_HOSTS_MAX: usize = 20;
+const LOOKUPS_MAX: usize = 100_000;
+const TYPE_A: [u8; 2] = [0, 1];
 const DNS_HEADER_BYTES: usize = 12;
 const DNS_MESSAGE_BYTES_MAX: usize = 1_500;
 const LABEL_BYTES_MAX: usize = 63;
@@ -62,17 +67,24 @@ impl Hosts {
         text
     }
 
-    /// Responds to every query that the name does not exist, and prints each blocked name once.
-    pub(super) async fn serve_dns(self, socket: UdpSocket) {
+    /// Responds to every query that the name does not exist, and prints each blocked name once. `record` gets a
+    /// line for each lookup of one.
+    pub(super) async fn serve_dns(self, socket: UdpSocket, mut record: File) {
         let mut reported = BTreeSet::new();
+        let mut recorded = 0;
         let mut query = [0; DNS_MESSAGE_BYTES_MAX];
         while let Ok((length, client)) = socket.recv_from(&mut query).await {
             let Some(question) = Question::parse(&query[..length]) else { continue };
-            if self.is_blocked(&question.name)
-                && reported.len() < REPORTED_HOSTS_MAX
-                && reported.insert(question.name.clone())
-            {
-                notice(&format!("blocked {}: {}", question.name, advice(&question.name)));
+            let name = question.name.escape_debug().to_string();
+            // A lookup also asks for the IPv6 address.
+            if question.is_for_ipv4 && self.is_blocked(&question.name) && recorded < LOOKUPS_MAX {
+                recorded += 1;
+                // Without it the list at the end lacks this lookup, which must not end the bot's DNS.
+                let _ = record.write_all(format!("{name}\n").as_bytes());
+                if reported.len() < REPORTED_HOSTS_MAX && reported.insert(name.clone()) {
+                    let Problem { text, advice, .. } = Problem::of_blocked_host(&name, 1);
+                    notice(&format!("{text}: {advice}"));
+                }
             }
             // A client that has given up needs no response.
             let _ = socket.send_to(&question.response, client).await;
@@ -88,21 +100,10 @@ impl Hosts {
     }
 }
 
-fn advice(name: &str) -> String {
-    if name == "data.binance.vision" {
-        "it has Binance's archives, which the exchange lacks; download them before the run"
-            .to_owned()
-    } else if name.contains("binance") {
-        format!("if it serves Binance's API, add --extra-host {name}")
-    } else {
-        "only Binance's hosts lead to the exchange; turn off the part of the bot that calls it"
-            .to_owned()
-    }
-}
-
 /// The first question of a DNS query.
 struct Question {
     name: String,
+    is_for_ipv4: bool,
     response: Vec<u8>,
 }
 
@@ -114,10 +115,10 @@ impl Question {
             let label = rest.split_off(..length).filter(|_| length <= LABEL_BYTES_MAX)?;
             labels.push(String::from_utf8_lossy(label).to_lowercase());
         }
-        let _type_and_class = rest.split_off(..4)?;
+        let is_for_ipv4 = rest.split_off(..4)?.starts_with(&TYPE_A);
         let question = &query[DNS_HEADER_BYTES..query.len() - rest.len()];
         let response = [&query[..2], &NO_SUCH_NAME[..], question].concat();
-        Some(Question { name: labels.join("."), response })
+        Some(Question { name: labels.join("."), is_for_ipv4, response })
     }
 }
 

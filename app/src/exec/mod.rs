@@ -22,7 +22,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
 use backtest::progress::notice;
-use certify::isolation::reject_launcher;
+use certify::isolation::{blocked_hosts_in, reject_launcher};
+use certify::problems;
 use platform::neighbors::{self, Neighbor};
 use platform::{detach, linux};
 use tokio::net::unix::pipe;
@@ -120,6 +121,11 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
     let hosts = Hosts::with(&options.access.extra_host);
     let identity = files::write(folder.path(), &target, &hosts)?;
     let relay = Relay::new(&target, &options.access.forward, identity)?;
+    let own_record = folder.path().join("blocked-hosts");
+    let record = options.blocked_hosts.as_ref().unwrap_or(&own_record);
+    let record = File::options().create(true).append(true).open(record)?;
+    let lists_problems = options.blocked_hosts.is_none();
+    let earlier_problems = if lists_problems { target.problems() } else { Vec::new() };
     send(
         channel,
         Ok((folder.path().to_owned(), target.variables_for(&options.access)?, relay.addresses())),
@@ -128,9 +134,15 @@ fn stay_outside(options: &Exec, channel: &UnixStream, exit: OwnedFd) -> Result<(
     dns_socket.set_nonblocking(true)?;
     let listeners = Vec::from_iter(std::iter::from_fn(|| detach::receive_descriptor(channel)));
     gateway::server::runtime()?.block_on(async {
-        tokio::spawn(hosts.serve_dns(tokio::net::UdpSocket::from_std(dns_socket)?));
+        tokio::spawn(hosts.serve_dns(tokio::net::UdpSocket::from_std(dns_socket)?, record));
         relay.spawn(listeners)?;
         pipe::Receiver::from_owned_fd_unchecked(exit)?.readable().await?;
+        if lists_problems {
+            let mut found = blocked_hosts_in(&own_record);
+            found.extend(problems::since(target.problems(), &earlier_problems));
+            // The reader of the command's output may be gone.
+            let _ = io::stderr().write_all(problems::text(&found).as_bytes());
+        }
         wait_for_background(&namespace).await
     })
 }

@@ -1,6 +1,6 @@
 //! The exchange that an isolated command reaches, with its addresses and keys.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::path::Path;
@@ -10,7 +10,9 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use backtest::progress::notice;
 use certify::isolation::BotAccess;
-use sdk::{Process, this_program};
+use certify::problems::{self, Problem};
+use certify::text::shell_word;
+use sdk::{Process, Rest, this_program};
 use tempfile::TempDir;
 
 use crate::arguments::Exec;
@@ -19,6 +21,7 @@ use crate::contact::reachable;
 
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const PROBLEMS_TIMEOUT: Duration = Duration::from_secs(1);
 /// The variables with addresses. Those of a cluster's nodes add a number.
 const ADDRESS_VARIABLES: [&str; 4] = ["BASE_HTTP", "FIX_OE", "FIX_DC", "FIX_MD"];
 
@@ -80,6 +83,15 @@ impl Target {
 
     pub(super) fn variable(&self, name: &str) -> Option<String> {
         self.variables.get(name).cloned().or_else(|| env::var(name).ok())
+    }
+
+    /// The problems that the exchange has counted since its start. The bot of a cluster reaches any of its nodes.
+    pub(super) fn problems(&self) -> Vec<Problem> {
+        let Some(token) = self.variable("ADMIN_TOKEN") else { return Vec::new() };
+        problems::merged(BTreeSet::from_iter(self.addresses("BASE_HTTP")).iter().flat_map(|node| {
+            let admin = Rest::new(&node.to_string()).with_token(&token);
+            problems::of_exchange(&admin.with_timeout(PROBLEMS_TIMEOUT))
+        }))
     }
 
     /// Adds the key and the secret under the names that the user has given.
@@ -144,6 +156,9 @@ fn start_demo(options: &Exec, folder: &Path) -> Result<Target> {
     }
     let variables = of_demo(&data)?;
     let address = variables.get("BASE_HTTP").context("the demo has no address")?;
-    notice(&format!("a temporary demo runs on {address}"));
+    let data = shell_word(&data.to_string_lossy());
+    notice(&format!(
+        "a temporary demo runs on {address}; to watch it: outcry requests --data {data}"
+    ));
     Ok(Target { variables, _demo: Some((process, memory)) })
 }

@@ -351,6 +351,8 @@ pub(super) fn gateway_options(start: &Startup<'_>) -> Options {
     let local = &start.config.local;
     let (admin_token, page_token) = (start.admin_token.clone(), start.page_token.clone());
     let mut options = Options { admin_token, web_ui_token: page_token, ..local.gateway.clone() };
+    // A backtest lists them at its end.
+    options.warns_of_problems = start.embedding.is_none();
     let instruments = &start.config.venue.instruments;
     let is_configured = instruments.iter().any(|wanted| wanted.prices.generated().is_some());
     options.plays_generated_markets =

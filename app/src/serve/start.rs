@@ -68,6 +68,9 @@ impl<'a> Startup<'a> {
         if args.demo && !config.is_given("limits.retention_bytes_max") {
             config.local.retention_bytes_max = demo::RETENTION_BYTES.into();
         }
+        if args.demo && !config.is_given("server.request_log") {
+            config.local.gateway.logs_requests = true;
+        }
         if args.demo {
             certificate::apply_demo_defaults(&mut config);
         }

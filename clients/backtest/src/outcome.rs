@@ -80,6 +80,8 @@ impl Problem {
     }
 }
 
+const REACHING: &str = "Unless it runs with --isolate, it must connect to $BASE_HTTP.";
+
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -88,7 +90,7 @@ impl fmt::Display for Problem {
             Problem::BotExited => f.write_str("The bot exited before the end of the recording."),
             Problem::NoRequest(time) => write!(
                 f,
-                "The bot sent no request within {}: add --isolate, point it at $BASE_HTTP, or raise --patience.",
+                "The bot sent no request within {}: see its output, or raise --patience. {REACHING}",
                 span_text(*time)
             ),
             Problem::ClockNotMoved(time) => write!(
@@ -97,7 +99,7 @@ impl fmt::Display for Problem {
                 span_text(*time)
             ),
             Problem::NeverConnected => {
-                f.write_str("The bot sent no request: add --isolate, or point it at $BASE_HTTP.")
+                write!(f, "The bot sent no request: see its output. {REACHING}")
             }
             Problem::Uncontrolled(why) => write!(
                 f,

@@ -68,7 +68,8 @@ impl AccountFlags {
     }
 }
 
-fn funds(text: &str) -> Result<(AssetName, Amount), &'static str> {
+/// Parses `ASSET=AMOUNT`.
+pub fn funds(text: &str) -> Result<(AssetName, Amount), &'static str> {
     let parsed = text.split_once('=').and_then(|(asset, amount)| {
         let amount = Amount::parse(amount.trim()).ok().filter(|amount| !amount.is_zero())?;
         Some((AssetName::new(&asset.trim().to_uppercase()).ok()?, amount))

@@ -1,5 +1,6 @@
 //! The flags with which a command runs its bot under `outcry exec`.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,6 +11,7 @@ use cli_support::open::path_parser;
 use sdk::this_program;
 
 use crate::bot::Environment;
+use crate::problems::Problem;
 
 /// Programs that have a daemon start their command, and how to isolate a bot with each.
 const LAUNCHERS: [(&[&str], &str); 8] = [
@@ -90,8 +92,28 @@ impl Isolation {
         let url = environment.get("BASE_HTTP").context("the exchange has no address")?;
         let mut words = vec![this_program().into(), "exec".into(), format!("--url={url}").into()];
         words.extend(self.flags().into_iter().map(OsString::from));
+        if let Some(file) = blocked_hosts_file(environment) {
+            words.extend(["--blocked-hosts".into(), file.into()]);
+        }
         Ok([&words, &["--".into()][..], bot].concat())
     }
+}
+
+/// The file to which `exec` appends each name that it blocks. It lies beside the bot's folder.
+fn blocked_hosts_file(environment: &Environment) -> Option<PathBuf> {
+    environment.get("BOT_DIR").map(|folder| PathBuf::from(format!("{folder}.blocked-hosts")))
+}
+
+/// The hosts that were blocked for a bot with this environment.
+pub fn blocked_hosts(environment: &Environment) -> Vec<Problem> {
+    blocked_hosts_file(environment).map_or_else(Vec::new, |file| blocked_hosts_in(&file))
+}
+
+pub fn blocked_hosts_in(file: &Path) -> Vec<Problem> {
+    let names = std::fs::read_to_string(file).unwrap_or_default();
+    let mut counts = BTreeMap::<&str, u64>::new();
+    names.lines().for_each(|name| *counts.entry(name).or_default() += 1);
+    counts.into_iter().map(|(name, count)| Problem::of_blocked_host(name, count)).collect()
 }
 
 /// Fails if a daemon would start the bot. That would be outside the namespaces, with the real Binance.

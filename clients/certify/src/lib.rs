@@ -18,6 +18,7 @@ pub mod isolation;
 pub mod judge;
 mod options;
 pub mod positions;
+pub mod problems;
 pub mod record;
 mod report;
 pub mod report_file;
@@ -66,14 +67,25 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     };
     let (began, position) =
         (text::now(), |name: &str| scenarios.iter().position(|it| it.name == name));
-    run::run_all(options, &scenarios, folder.path(), &signals.stop, &mut |mut verdict| {
-        let scenario =
-            position(&verdict.scenario).map(|at| &scenarios[at]).context("a scenario")?;
-        verdict.again = options.repeating(scenario, verdict.seed);
-        write!(out, "{}", terminal::verdict(&report, &verdict))?;
-        report.verdicts.push(verdict);
-        Ok(out.flush()?)
-    })?;
+    let problems = std::sync::OnceLock::new();
+    let ran = run::run_all(
+        options,
+        &scenarios,
+        folder.path(),
+        &signals.stop,
+        &problems,
+        &mut |mut verdict| {
+            let scenario =
+                position(&verdict.scenario).map(|at| &scenarios[at]).context("a scenario")?;
+            verdict.again = options.repeating(scenario, verdict.seed);
+            write!(out, "{}", terminal::verdict(&report, &verdict))?;
+            report.verdicts.push(verdict);
+            Ok(out.flush()?)
+        },
+    );
+    // The list often says why the bot could not be run.
+    write!(out, "{}", problems::text(&problems.into_inner().unwrap_or_default()))?;
+    ran?;
     report.duration = text::now().saturating_sub(began);
     report.verdicts.sort_by_key(|it| (position(&it.scenario), it.seed));
     folder.disable_cleanup(report.verdicts.iter().any(|it| it.folder.is_some()));

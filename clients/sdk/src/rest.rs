@@ -96,6 +96,10 @@ impl Rest {
         if let Some(token) = &self.token {
             request = request.header("Authorization", format!("Bearer {token}"));
         }
+        // The exchange leaves such requests out of its list.
+        if headers.iter().all(|(name, _)| !name.eq_ignore_ascii_case("User-Agent")) {
+            request = request.header("User-Agent", concat!("outcry/", env!("CARGO_PKG_VERSION")));
+        }
         let close = (!self.keeps_alive).then_some(&("Connection", "close"));
         for (name, value) in headers.iter().chain(close) {
             request = request.header(*name, *value);

@@ -17,6 +17,7 @@ pub mod json;
 pub mod latency;
 pub mod mirror;
 pub mod options;
+pub mod request_log;
 pub mod state;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

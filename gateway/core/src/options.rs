@@ -116,6 +116,10 @@ pub struct Options {
     pub addresses: Vec<String>,
     /// The web UI may kill nodes. The process that started them restarts them.
     pub kills_nodes: bool,
+    /// It keeps the recent requests of bots, and their problems.
+    pub logs_requests: bool,
+    /// It logs the first time of each such problem.
+    pub warns_of_problems: bool,
     /// This gateway moves the generated markets that its clients read.
     pub plays_generated_markets: bool,
     /// The admin API accepts callers that are not on this machine.
@@ -181,6 +185,8 @@ impl Default for Options {
             web_ui_token: None,
             addresses: Vec::new(),
             kills_nodes: false,
+            logs_requests: false,
+            warns_of_problems: true,
             plays_generated_markets: false,
             admin_remote: false,
             origins: Vec::new(),

@@ -6,13 +6,13 @@ use std::sync::atomic::Ordering;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::Request as HttpRequest;
-use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, HOST, REFERER, RETRY_AFTER};
+use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTER};
 use axum::http::request::Parts as RequestParts;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
+use axum::http::{HeaderValue, Method, StatusCode, Uri};
 use axum::response::Response;
 use binance_api::params::Params;
 use binance_api::rest::{KEY_HEADER, to_http};
-use binance_api::routes::{query_value, stream_names};
+use binance_api::routes::{is_web_ui_socket, query_value, stream_names};
 use binance_api::{ApiResponse, Sbe};
 use binance_futures::streams::Address;
 use futures_util::{StreamExt, stream};
@@ -20,6 +20,7 @@ use gateway_core::error::ApiError;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::wire::http::{error_response, json, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
+use gateway_core::wire::origin::is_of_web_ui;
 use protocol::ApiKey;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -63,9 +64,9 @@ fn is_handshake(path: &str) -> bool {
 
 /// Whether a request has to go through [`handle_http`]. Those of operators and of the web UI never do.
 pub fn is_intercepted<B>(faults: &Faults, peer: &Peer, request: &HttpRequest<B>) -> bool {
-    let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
+    let path = request.uri().path();
     if is_handshake(path) {
-        return query_value(query, "webUi").is_none();
+        return !is_web_ui_socket(request.uri());
     }
     let own = [
         "",
@@ -82,13 +83,6 @@ pub fn is_intercepted<B>(faults: &Faults, peer: &Peer, request: &HttpRequest<B>)
         && !own.contains(&api_of(path))
         && request.method() != Method::OPTIONS
         && !is_of_web_ui(request.headers(), &faults.state.gateway.options.addresses)
-}
-
-/// Whether a page of this server, or of another node of its cluster, has sent the request.
-fn is_of_web_ui(headers: &HeaderMap, nodes: &[String]) -> bool {
-    let text = |name| headers.get(name).and_then(|it| it.to_str().ok());
-    let page_host = text(REFERER).and_then(|it| it.split('/').nth(2));
-    page_host.is_some_and(|page| Some(page) == text(HOST) || nodes.iter().any(|it| it == page))
 }
 
 /// Applies the rules to a request, which `serve` executes.

@@ -321,6 +321,10 @@ impl Request {
             effect: format!("{fate} {result}"),
             ..self.details(real, at)
         };
+        if let Some(log) = state.gateway.shared.request_log.as_ref().filter(|_| !result.is_empty())
+        {
+            log.add_fault(&self.method, self.account.as_deref(), details.effect.clone());
+        }
         state.log(&self.plan, &details);
     }
 

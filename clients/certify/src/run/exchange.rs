@@ -31,7 +31,7 @@ pub(super) struct Exchange {
     process: Process,
     /// The main port, which no rule of a scenario touches.
     pub(super) http: String,
-    admin: Rest,
+    pub(super) admin: Rest,
     /// `None` if the user's configuration turns TLS off.
     ca_file: Option<String>,
     /// Removed after the process has ended.

@@ -19,12 +19,14 @@ mod venue;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::ptr;
+use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result};
 
 use crate::judge::{Habits, Outcome};
 use crate::options::{Certify, SEED_DEFAULT};
+use crate::problems::Problem;
 use crate::scenario::{Scenario, rule_name};
 use crate::variants::Controls;
 use crate::verdict::Verdict;
@@ -35,6 +37,7 @@ use progress::Progress;
 use trial::{Job, Plan, Role};
 
 /// Runs all scenarios, and calls `finished` with each verdict. After `stop` the running ones get none.
+/// `problems` gets what the bot asked for in vain.
 ///
 /// Fails if a scenario's rules are wrong, or if the bot cannot be run even in `calm`.
 pub(crate) fn run_all(
@@ -42,12 +45,13 @@ pub(crate) fn run_all(
     scenarios: &[Scenario],
     folder: &Path,
     stop: &AtomicBool,
+    problems: &OnceLock<Vec<Problem>>,
     finished: &mut dyn FnMut(Verdict) -> Result<()>,
 ) -> Result<()> {
     check_user_rules(options, scenarios, folder, stop)?;
     let mut progress = Progress::new();
     for seed in options.seed..options.seed + options.seeds {
-        let plan = Plan { options, folder, habits: &Habits::default(), stop, seed };
+        let plan = Plan { options, folder, habits: &Habits::default(), stop, seed, problems };
         run_seed(plan, scenarios, &mut progress, &mut |verdict| {
             finished(Verdict { seed, ..verdict })
         })?;

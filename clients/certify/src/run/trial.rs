@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
@@ -17,8 +18,10 @@ use super::group::{Group, Length};
 use super::setup::Setup;
 use super::steps::Steps;
 use crate::bot::{BotProcess, Output};
+use crate::isolation::blocked_hosts;
 use crate::judge::{Belief, Case, Check, Habits, Outcome, TIMING_NOISE, Trace, judge};
 use crate::options::Certify;
+use crate::problems::{self, Problem};
 use crate::record::Kind;
 use crate::scenario::Scenario;
 use crate::text::{Millis, duration, now, one_line};
@@ -47,6 +50,8 @@ pub(super) struct Plan<'a> {
     pub(super) habits: &'a Habits,
     pub(super) stop: &'a AtomicBool,
     pub(super) seed: u64,
+    /// What the bot asked for in vain in the first run of `calm`, where no fault is to blame.
+    pub(super) problems: &'a OnceLock<Vec<Problem>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -165,13 +170,22 @@ impl<'a> Trial<'a> {
     pub(super) fn run(mut self, connected: impl FnOnce()) -> Result<FinishedRun> {
         let (output, stop) = (self.output.clone(), self.plan.stop);
         let is_judged = matches!(self.job.role, Role::Calm | Role::Fault);
-        let result = self.follow(connected).and_then(|()| self.finish());
-        result.map_err(|error| {
+        let followed = self.follow(connected);
+        if self.job.role == Role::Calm {
+            self.plan.problems.get_or_init(|| self.problems());
+        }
+        followed.and_then(|()| self.finish()).map_err(|error| {
             match (is_judged && !stop.load(Ordering::Acquire)).then(|| saved(&output)).flatten() {
                 Some(file) => anyhow!("{error:#}; the bot's output is in {}", file.display()),
                 None => error,
             }
         })
+    }
+
+    fn problems(&self) -> Vec<Problem> {
+        let mut found = blocked_hosts(&self.setup.environment);
+        found.extend(problems::of_exchange(&self.setup.exchange.admin));
+        found
     }
 
     fn follow(&mut self, connected: impl FnOnce()) -> Result<()> {
@@ -305,11 +319,12 @@ impl<'a> Trial<'a> {
     }
 
     fn ensure_may_connect(&self, has_ended: bool) -> Result<()> {
-        let advice = match self.job.role == Role::Calm {
-            true => {
-                "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or needs --isolate or --listen"
-            }
-            false => SHARING_ADVICE,
+        let advice = if self.job.role != Role::Calm {
+            SHARING_ADVICE
+        } else if self.plan.options.isolation.isolate {
+            "try it with `outcry exec` first, which shows its whole output"
+        } else {
+            "it must connect to BASE_HTTP, BASE_WS or FIX_OE from its environment, or needs --isolate or --listen"
         };
         // A bot that has started alone in `calm` may need longer beside its copies.
         let limit = if self.job.role == Role::Calm { self.patience } else { 3 * self.patience };

@@ -1,7 +1,9 @@
 //! Responses, and their delivery over REST or the WebSocket API.
 
+use gateway_core::error::ApiError;
 use gateway_core::json::{Json, TimeUnit};
 use gateway_core::latency::RequestTiming;
+use gateway_core::request_log::LoggedRequest;
 use gateway_core::state::limits::{RateLimitStatus, RateLimitUsage};
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::outbox::PendingResponse;
@@ -15,11 +17,22 @@ use crate::binary::Sbe;
 /// The id of a request as it is echoed: JSON, a short text or a number.
 pub(crate) type RequestId = protocol::Text<160>;
 
+/// What the request log shows of a result that was never JSON.
+pub(crate) const SBE_RESULT: &str = "(SBE)";
+
 /// The destination of a response.
 #[derive(Debug)]
 pub enum Reply {
-    Rest { sender: oneshot::Sender<(RestResponse, Option<RequestTiming>)>, is_sbe: bool },
-    Socket { outbox: PendingResponse, id: RequestId, with_limits: bool },
+    Rest {
+        sender: oneshot::Sender<(RestResponse, Option<RequestTiming>)>,
+        is_sbe: bool,
+    },
+    Socket {
+        outbox: PendingResponse,
+        id: RequestId,
+        with_limits: bool,
+        logged: Option<Box<LoggedRequest>>,
+    },
     SbeSocket(SbeReply),
 }
 
@@ -38,11 +51,13 @@ pub struct SbeReply {
     pub(crate) id: RequestId,
     pub(crate) with_limits: bool,
     pub(crate) sbe: Sbe,
+    pub(crate) logged: Option<Box<LoggedRequest>>,
 }
 
 impl SbeReply {
     /// Translates the response and queues it; a long one on a thread that may block.
     pub(crate) fn send(mut self, response: ApiResponse, measured: Option<RequestTiming>) {
+        log(self.logged.take(), response.result.as_deref());
         let runtime = Sbe::is_slow(&response).then(Handle::try_current);
         if runtime.is_some() {
             // Later requests wait, so that the responses keep their order.
@@ -66,7 +81,8 @@ impl SbeReply {
         used: &RateLimitUsage,
         measured: Option<RequestTiming>,
     ) {
-        let SbeReply { outbox, id, with_limits, sbe } = self;
+        let SbeReply { outbox, id, with_limits, sbe, logged } = self;
+        log(logged, Ok(SBE_RESULT));
         outbox.respond_framed(measured, |out| {
             sbe.push_frame(out, |writer| {
                 let writer = sbe.envelope(writer, id.as_str(), 200, with_limits.then_some(used));
@@ -114,10 +130,13 @@ impl Reply {
         used: &RateLimitUsage,
         measured: Option<RequestTiming>,
     ) {
-        let Reply::Socket { outbox, id, with_limits } = self else {
+        let Reply::Socket { outbox, id, with_limits, logged } = self else {
             let result = Ok(String::from_utf8(result.to_vec()).unwrap_or_default());
             return self.send_measured(ApiResponse { result, used: *used }, measured);
         };
+        if logged.is_some() {
+            log(logged, Ok(&String::from_utf8_lossy(result)));
+        }
         let list = with_limits
             .then(|| Json::list(TimeUnit::Millisecond, |json| limits(json, used.iter())));
         let (start, id, status) = (b"{\"id\":", id.as_bytes(), b",\"status\":200,\"result\":");
@@ -138,13 +157,22 @@ impl Reply {
                 drop(sender.send((RestResponse::Json(response), measured)))
             }
             Reply::SbeSocket(reply) => reply.send(response, measured),
-            Reply::Socket { outbox, id, with_limits } => {
+            Reply::Socket { outbox, id, with_limits, logged } => {
+                log(logged, response.result.as_deref());
                 outbox.respond(
                     &[socket_response(id.as_str(), &response, with_limits).bytes()],
                     measured,
                 );
             }
         }
+    }
+}
+
+/// Adds a request of the WebSocket API to the request log, if that wants it.
+#[inline]
+pub(crate) fn log(logged: Option<Box<LoggedRequest>>, result: Result<&str, &ApiError>) {
+    if let Some(logged) = logged {
+        logged.finish(result);
     }
 }
 

@@ -5,17 +5,20 @@ use std::sync::Arc;
 use std::time::Instant as Moment;
 
 use axum::extract::Request as HttpRequest;
+use axum::http::header::USER_AGENT;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
+use gateway_core::request_log::{Received, Via};
 use gateway_core::state::host::Cluster;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::Fault;
 use gateway_core::wire::http::{empty, read_full_body, with_cors};
 use gateway_core::wire::listener::Peer;
+use gateway_core::wire::origin::is_of_web_ui;
 use protocol::ApiKey;
 use protocol::Stamp;
 use tokio::sync::oneshot;
@@ -31,11 +34,13 @@ use crate::params::Params;
 use crate::payload::payload_of_rest;
 use crate::query;
 use crate::rate_limit_key::over_the_limit;
-use crate::reply::{ApiResponse, Reply, RestResponse};
+use crate::reply::{ApiResponse, Reply, RestResponse, SBE_RESULT};
 use crate::request::{Dispatch, Request};
 
 pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
+/// The beginning of the `User-Agent` of outcry's own commands.
+const OWN_AGENT: &[u8] = b"outcry/";
 /// How long to wait for this node to catch up when an API key is unknown.
 const KEY_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The maximum number of characters of an unknown path that are echoed.
@@ -198,6 +203,11 @@ impl RestRequest<'_> {
                 Err(_) => RestResponse::Json(shutting_down()),
             },
         };
+        let result = match &response {
+            RestResponse::Json(response) => response.result.as_deref(),
+            RestResponse::Sbe(..) => Ok(SBE_RESULT),
+        };
+        self.log(gateway, Some(endpoint.method), params, result);
         let mut response = match (response, sbe) {
             (RestResponse::Json(response), None) => to_http(response),
             (RestResponse::Json(response), Some(sbe)) => translate(sbe, response).await,
@@ -208,6 +218,36 @@ impl RestRequest<'_> {
         // The latency trace ends when the response is written.
         measured.map(|measured| response.extensions_mut().insert(measured));
         response
+    }
+
+    fn log(
+        &self,
+        gateway: &Gateway,
+        method: Option<methods::Method>,
+        params: &Params<'_>,
+        result: Result<&str, &ApiError>,
+    ) {
+        let Some(log) = &gateway.shared.request_log else { return };
+        let agent = self.headers.get(USER_AGENT).map_or(&b""[..], HeaderValue::as_bytes);
+        let is_own =
+            agent.starts_with(OWN_AGENT) || is_of_web_ui(self.headers, &gateway.options.addresses);
+        if is_own || self.path == "/favicon.ico" {
+            return;
+        }
+        // A stream's address that has no route may end in a listen key.
+        let path = self.path.split_once("/ws/").map_or(self.path, |(start, _)| start);
+        let received = Received {
+            via: Via::Rest,
+            is_futures: self.api.table.scope == LimitScope::Futures,
+            name: &format!("{} {path}", self.method),
+            method,
+            key: self.key(),
+            session: None,
+        };
+        let logged = log.begin(&gateway.orders(self.thread).state, &received, params.pairs());
+        if let Some(logged) = logged {
+            logged.finish(result);
+        }
     }
 
     /// Waits while the views are too far behind.
@@ -257,7 +297,14 @@ impl RestRequest<'_> {
         respond: impl FnOnce(Stamp) -> Result<String, ApiError>,
     ) -> Response {
         let (charged, used) = self.charge_minimum(gateway);
-        encode(ApiResponse { result: charged.and_then(respond), used }, sbe)
+        let result = charged.and_then(respond);
+        self.log(
+            gateway,
+            None,
+            &Params::of_rest(self.query, "").unwrap_or_default(),
+            result.as_deref(),
+        );
+        encode(ApiResponse { result, used }, sbe)
     }
 
     /// Rejects a request whose weight is not known yet.
@@ -320,6 +367,7 @@ impl RestRequest<'_> {
             Ok((RestResponse::Json(response), _)) => response,
             _ => ApiResponse { result: submitted.and(Err(ApiError::shutting_down())), used },
         };
+        self.log(gateway, method, &Params::default(), response.result.as_deref());
         encode(response, self.sbe.map(|sbe| sbe.for_method(method, &Params::default())))
     }
 }

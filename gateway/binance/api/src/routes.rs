@@ -53,6 +53,11 @@ pub fn query_value(query: &str, name: &str) -> Option<String> {
     decode(&value.replace('+', "%2B")).ok().map(Cow::into_owned)
 }
 
+/// The web UI marks its WebSockets, because their handshakes have no `Referer`.
+pub fn is_web_ui_socket(uri: &Uri) -> bool {
+    query_value(uri.query().unwrap_or(""), "webUi").is_some()
+}
+
 /// Returns the names of the streams that an address subscribes to.
 pub fn stream_names(uri: &Uri) -> Vec<String> {
     stream_names_of(stream_path(uri), uri.query().unwrap_or(""))
@@ -215,6 +220,7 @@ pub async fn socket_api_route(
         connection,
         cancel_on_disconnect,
         is_operator_allowed,
+        is_of_web_ui: is_web_ui_socket(&uri),
     };
     let codec =
         Codec::new(websocket::Role::Server, gateway.options.request_bytes_max, REQUESTS_READ_BYTES);
@@ -251,7 +257,7 @@ pub async fn streams_route(
         Ok(key) => key,
         Err(error) => return *reject(error),
     };
-    let start = Start { is_combined, names, unit, sbe_key };
+    let start = Start { is_combined, names, unit, sbe_key, is_of_web_ui: is_web_ui_socket(&uri) };
     let has_listen_keys = api.gateway.options.listen_keys && encoding == Encoding::Json;
     let route = Route {
         stream_of: |name| name.stream.clone(),

@@ -4,12 +4,14 @@
 //! all queued output with one flush.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::sync::Arc;
 
 use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::gateway::{ConnectionPermit, is_slice_over};
 use gateway_core::json::{Json, TimeUnit};
+use gateway_core::request_log::{LoggedRequest, Received, Via};
 use gateway_core::state::OrderCore;
 use gateway_core::state::disconnect::DisconnectProtection;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
@@ -38,7 +40,7 @@ use crate::endpoint::Caller;
 use crate::params::Params;
 use crate::payload::payload_of_ws;
 use crate::rate_limit_key::{over_the_limit, rate_limit_key};
-use crate::reply::{ApiResponse, Reply, RequestId, SbeReply, socket_response};
+use crate::reply::{self, ApiResponse, Reply, RequestId, SbeReply, socket_response};
 use crate::request::{
     Dispatch, LOGON, Request, SUBSCRIBE, check_session_names, session_methods, sign_in,
 };
@@ -70,6 +72,7 @@ pub struct ConnectParams {
     pub cancel_on_disconnect: bool,
     /// The client's address and origin may use operator methods.
     pub is_operator_allowed: bool,
+    pub is_of_web_ui: bool,
 }
 
 /// Serves one connection until it ends.
@@ -96,6 +99,7 @@ pub async fn serve(
         sbe,
         connected,
         logged_on: None,
+        logged: Cell::new(None),
         next_subscription: 0,
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
@@ -335,6 +339,8 @@ struct Session<'a> {
     connected: Stamp,
     /// The key it is logged on with, and since when.
     logged_on: Option<(Caller, Stamp)>,
+    /// The current request, until it has its response or a [`Reply`].
+    logged: Cell<Option<Box<LoggedRequest>>>,
     next_subscription: u32,
     protection: DisconnectProtection,
 }
@@ -352,7 +358,10 @@ impl Session<'_> {
     fn respond(&mut self, id: &str, response: ApiResponse, with_limits: bool) {
         self.record_validity(response.result.as_ref().err().and_then(Fault::of));
         match self.sbe {
-            None => self.outbox.push(&[socket_response(id, &response, with_limits).bytes()]),
+            None => {
+                reply::log(self.logged.take(), response.result.as_deref());
+                self.outbox.push(&[socket_response(id, &response, with_limits).bytes()]);
+            }
             Some(sbe) => self.sbe_reply(id, with_limits, sbe).send(response, None),
         }
     }
@@ -363,13 +372,24 @@ impl Session<'_> {
             Some(sbe) => Reply::SbeSocket(self.sbe_reply(id, with_limits, sbe)),
             None => {
                 let outbox = PendingResponse::of(&self.outbox);
-                Reply::Socket { outbox, id: request_id(id), with_limits }
+                Reply::Socket {
+                    outbox,
+                    id: request_id(id),
+                    with_limits,
+                    logged: self.logged.take(),
+                }
             }
         }
     }
 
     fn sbe_reply(&self, id: &str, with_limits: bool, sbe: Sbe) -> SbeReply {
-        SbeReply { outbox: PendingResponse::of(&self.outbox), id: request_id(id), with_limits, sbe }
+        SbeReply {
+            outbox: PendingResponse::of(&self.outbox),
+            id: request_id(id),
+            with_limits,
+            sbe,
+            logged: self.logged.take(),
+        }
     }
 
     /// Rejects a request that cannot be parsed, and charges the minimum weight.
@@ -380,9 +400,31 @@ impl Session<'_> {
             }
             None => (ClientId::unproven(self.connect_params.peer, None), false),
         };
+        self.begin_logging(core, "an unreadable request", None, &Params::default());
         let scope = self.api.table.scope;
         let error = charge(core, scope, limit_key, 1).err().unwrap_or(error);
         self.respond(id, ApiResponse { result: Err(error), used: RateLimitUsage::NOTHING }, false);
+    }
+
+    #[inline]
+    fn begin_logging(
+        &self,
+        core: &OrderCore,
+        name: &str,
+        method: Option<Method>,
+        params: &Params<'_>,
+    ) {
+        let log = core.state.shared.request_log.as_ref();
+        let Some(log) = log.filter(|_| !self.connect_params.is_of_web_ui) else { return };
+        let received = Received {
+            via: Via::Socket,
+            is_futures: self.api.table.scope == LimitScope::Futures,
+            name,
+            method,
+            key: params.get("apiKey"),
+            session: self.logged_on.map(|(caller, _)| caller.key),
+        };
+        self.logged.set(log.begin(&core.state, &received, params.pairs()));
     }
 
     /// Returns the session's credentials, for a request that has none of its own.
@@ -429,6 +471,7 @@ impl Session<'_> {
             signature: params.get("signature"),
             ..self.session_credentials()
         };
+        self.begin_logging(core, name, method, &params);
         if self.is_unidentified
             && let Some(key) = credentials.key.and_then(|key| ApiKey::new(key).ok())
         {

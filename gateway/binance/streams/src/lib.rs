@@ -25,6 +25,7 @@ pub mod payload;
 mod position;
 mod registry;
 mod relay;
+mod request_log;
 mod route;
 mod sbe_payload;
 mod sbe_stream;

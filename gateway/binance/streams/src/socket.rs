@@ -18,6 +18,7 @@ use websocket::{Codec, InvalidFrame, Message};
 use super::ccxt_symbols::CcxtSymbols;
 use super::connected::ConnectionGuard;
 use super::control::{Rejection, Request, parse_control};
+use super::request_log::log_subscriptions;
 use super::route::{Route, Subscriber};
 use super::server::StreamServer;
 use super::subscribers::Sink;
@@ -32,6 +33,7 @@ pub struct Start {
     pub unit: TimeUnit,
     /// The key of a connection with SBE. One with JSON needs none.
     pub sbe_key: Option<ApiKey>,
+    pub is_of_web_ui: bool,
 }
 
 /// Serves one connection to its end.
@@ -56,7 +58,7 @@ pub async fn serve(
     };
     let control = |text: &str| {
         fairness.interceptor().into_iter().for_each(|it| it.control(text));
-        handle_control(&connected, &outbox, subscriber.as_ref(), text);
+        handle_control(&connected, &outbox, subscriber.as_ref(), &start, text);
     };
     let mut listener = Listener::new(route.messages_per_second, &outbox, control);
     let read =
@@ -104,6 +106,10 @@ fn connect(
     if streams.subscribe(id, &names, &views.market) == Err(TooManyStreams) {
         close_for_too_many_streams(outbox, None);
     }
+    let connected = ConnectionGuard { server: Arc::clone(server), id };
+    if !start.is_of_web_ui {
+        log_subscriptions(&connected, &core, &streams, &names, subscriber.is_some());
+    }
     if let Some(subscriber) = subscriber {
         server.users.lock().follow(
             &core,
@@ -112,7 +118,7 @@ fn connect(
             start.is_combined,
         );
     }
-    Some(ConnectionGuard { server: Arc::clone(server), id })
+    Some(connected)
 }
 
 fn close_for_too_many_streams(outbox: &Outbox, id: Option<&str>) {
@@ -125,6 +131,7 @@ fn handle_control(
     connected: &ConnectionGuard,
     outbox: &Outbox,
     subscriber: Option<&Subscriber>,
+    start: &Start,
     text: &str,
 ) {
     let response = match parse_control(text) {
@@ -137,6 +144,11 @@ fn handle_control(
             };
             // Queued under the lock, so that a later event cannot overtake it.
             outbox.push(&[response.as_bytes()]);
+            if let Request::Subscribe(names) = &control.request
+                && !start.is_of_web_ui
+            {
+                log_subscriptions(connected, &core, &streams, names, subscriber.is_some());
+            }
             if let Some(subscriber) = subscriber {
                 let is_combined = streams.is_combined(connected.id);
                 connected.server.users.lock().follow(

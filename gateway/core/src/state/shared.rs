@@ -15,6 +15,7 @@ use super::link::HistoryLink;
 use super::request_ids::RequestIds;
 use crate::latency::Latency;
 use crate::options::{Options, Time};
+use crate::request_log::RequestLog;
 
 /// The most order-by-order snapshots that are encoded at a time.
 const SNAPSHOTS_MAX: usize = 64;
@@ -26,6 +27,8 @@ pub struct SharedState {
     pub history: Option<Box<dyn HistoryLink>>,
     pub latency: Arc<Latency>,
     pub console: Console,
+    /// `None` unless `server.request_log` is on.
+    pub request_log: Option<Arc<RequestLog>>,
     /// A single permit to read the log for an order's audit trail.
     pub audit_trail_permit: Arc<Semaphore>,
     /// One permit for each order-by-order snapshot that is being encoded.
@@ -64,6 +67,7 @@ impl SharedState {
             history: None,
             latency: Arc::new(Latency::new(since, stage_times, options.traced_orders)),
             console: Console::default(),
+            request_log: RequestLog::new(&options),
             audit_trail_permit: Arc::new(Semaphore::new(1)),
             snapshot_permits: Arc::new(Semaphore::new(SNAPSHOTS_MAX)),
             keys_acknowledged: Mutex::default(),

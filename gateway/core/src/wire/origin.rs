@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
-    ACCESS_CONTROL_MAX_AGE, HOST, ORIGIN, VARY,
+    ACCESS_CONTROL_MAX_AGE, HOST, ORIGIN, REFERER, VARY,
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
@@ -20,6 +20,13 @@ fn host_of(authority: &str) -> &str {
         Some((host, _)) => host,
         None => authority.split(':').next().unwrap_or(authority),
     }
+}
+
+/// Whether a page of this server, or of another node of its cluster, has sent the request.
+pub fn is_of_web_ui(headers: &HeaderMap, nodes: &[String]) -> bool {
+    let text = |name| headers.get(name).and_then(|it| it.to_str().ok());
+    let page_host = text(REFERER).and_then(|it| it.split('/').nth(2));
+    page_host.is_some_and(|page| Some(page) == text(HOST) || nodes.iter().any(|it| it == page))
 }
 
 /// Whether a name or address always means this machine.

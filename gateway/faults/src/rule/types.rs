@@ -17,7 +17,7 @@ pub(crate) const CHANCE_UNITS: u64 = 100_000_000;
 /// What a rule matches, which matches it hits, and what it then does.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
-    pub(crate) definition: Definition,
+    pub definition: Definition,
     pub(crate) on: Vec<Target>,
     pub(crate) account: Option<String>,
     pub(crate) lane: Option<String>,

@@ -17,6 +17,7 @@ mod performance;
 mod price_move;
 mod repairs;
 mod request;
+mod requests;
 mod revert;
 mod risk;
 mod rules;
@@ -228,6 +229,8 @@ impl Admin<'_> {
             ("POST", ["orders", id, "fill"]) => self.fill_order(id).await,
             ("GET", ["orders", id, "life"]) => self.audit_trail(id).await,
             ("GET", ["refusals"]) => self.rejections(),
+            ("GET", ["requests"]) => self.requests(),
+            ("GET", ["problems"]) => self.problems(),
             ("GET", ["latency"]) => self.latency(None).await,
             ("GET", ["accounts", name, "latency"]) => self.latency(Some(name)).await,
             ("GET", ["trace", id]) => self.trace(id).await,

@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// Errors: the web UI's token does not allow this route.
 pub(super) fn check(method: &Method, path: &[&str]) -> Result<(), ApiError> {
     let is_open = match (method.as_str(), path) {
-        (_, ["faults", ..]) | ("GET", ["lanes"]) => true,
+        (_, ["faults", ..]) | ("GET", ["lanes" | "requests" | "problems"]) => true,
         ("GET" | "POST", ["clock"]) => true,
         ("GET", [name]) => {
             ["state", "accounts", "instruments", "cluster", "refusals", "latency"].contains(name)

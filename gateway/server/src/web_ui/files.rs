@@ -53,6 +53,8 @@ const FILES: &[(&str, &str, &[u8])] = files![
     "cluster.js" SCRIPT,
     "faults.js" SCRIPT,
     "faults-view.js" SCRIPT,
+    "price-move.js" SCRIPT,
+    "requests.js" SCRIPT,
     "filters.js" SCRIPT,
     "futures.js" SCRIPT,
     "futures-net.js" SCRIPT,

@@ -30,6 +30,7 @@ mod futures_admin;
 mod futures_api;
 #[cfg(debug_assertions)]
 mod futures_streams;
+mod generated_market;
 mod halted;
 mod history;
 mod history_files;
@@ -63,6 +64,7 @@ mod raw;
 mod readiness;
 mod released;
 mod report;
+mod request_log;
 mod requests;
 mod responses;
 mod sbe_responses;

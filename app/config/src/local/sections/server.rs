@@ -180,6 +180,13 @@ pub(super) const SETTINGS: &[Setting] = &[
         value: Flag(|it| &mut it.gateway.listen_keys),
     },
     Setting {
+        key: "server.request_log",
+        default: "false",
+        about: "Keeps the newest requests of clients for the web UI and `outcry requests`, and \
+                counts those that were in vain. The demo turns it on.",
+        value: Flag(|it| &mut it.gateway.logs_requests),
+    },
+    Setting {
         key: "server.removed_fields",
         default: "true",
         about: "Keeps `avgPrice` and `cumQuote` in the responses to futures orders, which \

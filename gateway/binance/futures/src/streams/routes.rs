@@ -11,7 +11,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use binance_api::Api;
-use binance_api::routes::open_streams;
+use binance_api::routes::{is_web_ui_socket, open_streams};
 use binance_streams::{Route, Start};
 use gateway_core::wire::listener::Peer;
 use gateway_core::wire::websocket::UpgradeRequest;
@@ -61,5 +61,7 @@ async fn streams_route(
         // Binance allows 10 for futures, and 5 for spot.
         messages_per_second: api.gateway.options.stream_messages_per_second.saturating_mul(2),
     };
-    open_streams(api, peer, upgrade, Start { is_combined, names, ..Start::default() }, route)
+    let start =
+        Start { is_combined, names, is_of_web_ui: is_web_ui_socket(&uri), ..Start::default() };
+    open_streams(api, peer, upgrade, start, route)
 }

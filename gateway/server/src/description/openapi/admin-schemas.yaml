@@ -227,6 +227,7 @@
         account: { $ref: "#/components/schemas/AccountName" }
         asset: { type: string }
         amount: { $ref: "#/components/schemas/Quantity" }
+        createsAsset: { type: boolean, description: A deposit may name an asset that no symbol has. }
     Transfer:
       type: object
       required: [id, account, asset, amount]
@@ -241,7 +242,37 @@
       properties:
         symbol: { $ref: "#/components/schemas/Symbol" }
         status: { type: string }
+        generatedPrice: { $ref: "#/components/schemas/Decimal" }
         contract: { $ref: "#/components/schemas/AdminContract" }
+    RequestLog:
+      type: object
+      required: [requests, newest, lost]
+      properties:
+        requests:
+          type: array
+          items:
+            type: object
+            required: [number, time, via, request, params, response]
+            properties:
+              number: { type: integer }
+              time: { type: integer }
+              via: { type: string, enum: [rest, socket, stream, fault] }
+              account: { type: string }
+              request: { type: string }
+              params: { type: string }
+              status: { type: integer }
+              code: { type: integer }
+              response: { type: string }
+        newest: { type: integer }
+        lost: { type: integer }
+    BotProblem:
+      type: object
+      required: [kind, text, count, advice]
+      properties:
+        kind: { type: string }
+        text: { type: string }
+        count: { type: integer }
+        advice: { type: string }
     Listing:
       type: object
       required: [symbol, status, tickSize, minPrice, maxPrice, stepSize, minQty, maxQty, minNotional, delisted,
@@ -299,8 +330,9 @@
         fundingRate: { $ref: "#/components/schemas/AdminSignedDecimal" }
         follow: { type: boolean }
     PriceMove:
+      description: Without an account, it moves a generated price.
       type: object
-      required: [account, price]
+      required: [price]
       properties:
         account: { $ref: "#/components/schemas/AccountName" }
         price: { $ref: "#/components/schemas/AdminSignedDecimal" }

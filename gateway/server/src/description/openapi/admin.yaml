@@ -83,6 +83,38 @@
         "404": { $ref: "#/components/responses/NotFound" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/Unknown" }
+  /admin/v1/requests:
+    get:
+      operationId: adminRequests
+      tags: [Admin]
+      summary: The newest requests of bots with their responses, oldest first
+      description: 403 unless `server.request_log` is on.
+      security: [{ Token: [] }]
+      parameters:
+        - { name: after, in: query, schema: { type: integer, minimum: 0 } }
+      responses:
+        "200": { description: Success, content: { application/json: { schema: { $ref: "#/components/schemas/RequestLog" } } } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /admin/v1/problems:
+    get:
+      operationId: adminProblems
+      tags: [Admin]
+      summary: What bots asked for in vain
+      description: 403 unless `server.request_log` is on.
+      security: [{ Token: [] }]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/BotProblem" } }
+        "400": { $ref: "#/components/responses/Refused" }
+        "401": { $ref: "#/components/responses/NoToken" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /admin/v1/refusals:
     get:
       operationId: adminRefusals

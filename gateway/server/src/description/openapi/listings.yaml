@@ -133,7 +133,7 @@
     post:
       operationId: adminMovePrice
       tags: [Admin]
-      summary: Moves the price by trading through the book
+      summary: Moves a generated price, or trades the price through the book
       security: [{ Token: [] }]
       parameters:
         - { name: symbol, in: path, required: true, schema: { $ref: "#/components/schemas/Symbol" } }

@@ -1,0 +1,111 @@
+//! `outcry move`: makes a price jump.
+
+use std::io::Write;
+
+use anyhow::{Context, Result, ensure};
+use certify::text::decimal;
+use clap::Args;
+use cli_support::rate;
+use protocol::{Price, SCALE};
+use sdk::{Rest, encoded};
+use serde_json::{Value, json};
+
+use crate::arguments::Settings;
+use crate::contact::AdminClient;
+use crate::generated::symbols::Pair;
+
+/// The account that trades a price that is not generated to its target, and its funds in each asset.
+const MOVER: &str = "price-mover";
+const MOVER_FUNDS: &str = "10000000000";
+
+#[derive(Debug, Args)]
+pub struct Move {
+    /// Symbol, as in BTCUSDT or for a contract BTCUSDT.P
+    symbol: String,
+    /// New price, or a change such as -5% or +2%
+    #[arg(allow_hyphen_values = true)]
+    price: String,
+    /// For a symbol without generated prices: trade the price there, with invented funds in the account price-mover
+    #[arg(long)]
+    by_trading: bool,
+    #[command(flatten)]
+    settings: Settings,
+}
+
+pub fn move_price(args: &Move, out: &mut dyn Write) -> Result<()> {
+    let client = AdminClient::of(&args.settings)?;
+    let instrument = find(&client, &args.symbol)?;
+    let symbol = instrument["symbol"].as_str().unwrap_or_default();
+    let path = format!("instruments/{}", encoded(symbol));
+    let generated = price_in(&instrument["generatedPrice"]);
+    let is_contract = instrument["contract"].is_object();
+    ensure!(
+        generated.is_some() || args.by_trading,
+        "{symbol} has no generated prices: add --by-trading, which trades its price there"
+    );
+    let current = match generated {
+        Some(price) => Some(price),
+        None if is_contract => price_in(&instrument["contract"]["mark"]),
+        None => price_in(&public(&client, "ticker/price", symbol)?["price"]),
+    };
+    let tick = price_in(&client.request("GET", &path, &Value::Null)?["tickSize"]);
+    let price = target(&args.price, current, tick.unwrap_or(Price(1)))?;
+    let mut body = json!({ "price": price.to_string() });
+    if generated.is_none() {
+        prepare_mover(&client, symbol, is_contract)?;
+        body["account"] = MOVER.into();
+        body["markOnly"] = is_contract.into();
+    }
+    client.request("POST", &format!("{path}/move"), &body)?;
+    Ok(writeln!(out, "{symbol} has moved to {}", decimal(price))?)
+}
+
+/// Returns the symbol's entry in the list of instruments.
+fn find(client: &AdminClient, symbol: &str) -> Result<Value> {
+    let instruments = client.request("GET", "instruments", &Value::Null)?;
+    let instruments = instruments.as_array().map_or(&[][..], Vec::as_slice);
+    let usual_name = Pair::parse(symbol).map(|pair| pair.symbol()).unwrap_or_default();
+    let named = |name: &str| instruments.iter().find(|instrument| instrument["symbol"] == name);
+    let found = named(symbol).or_else(|| named(&usual_name)).cloned();
+    found.with_context(|| {
+        format!("the exchange has no symbol {symbol}: start the demo with --symbols {symbol}")
+    })
+}
+
+fn price_in(value: &Value) -> Option<Price> {
+    Price::parse(value.as_str()?).ok().filter(|price| !price.is_zero())
+}
+
+fn public(client: &AdminClient, route: &str, symbol: &str) -> Result<Value> {
+    let node = Rest::new(&client.running_nodes()?[0]);
+    Ok(node.get(&format!("/api/v3/{route}?symbol={}", encoded(symbol)))?.success()?)
+}
+
+fn target(text: &str, current: Option<Price>, tick: Price) -> Result<Price> {
+    let expected =
+        || format!("{text}: expected a price such as 59400, or a change such as -5% or +2%");
+    if !text.trim_end().ends_with('%') {
+        return Price::parse(text.trim()).ok().with_context(expected);
+    }
+    let factor = rate::signed(text).and_then(|change| SCALE.checked_add_signed(change));
+    let factor = factor.filter(|factor| *factor > 0).with_context(expected)?;
+    let current = current.context("the symbol has no price yet: give a price, not a change")?;
+    let exact = generator::scaled(current, Price(factor), Price(SCALE));
+    Ok(Price((exact.0 + tick.0 / 2) / tick.0 * tick.0))
+}
+
+/// Creates and funds the account. That fails from the second move on, and the move itself reports what is missing.
+fn prepare_mover(client: &AdminClient, symbol: &str, is_contract: bool) -> Result<()> {
+    let _ = client.request("POST", "accounts", &json!({ "name": MOVER }));
+    if is_contract {
+        return Ok(());
+    }
+    let listing = public(client, "exchangeInfo", symbol)?;
+    for side in ["baseAsset", "quoteAsset"] {
+        let asset = listing["symbols"][0][side].as_str().unwrap_or_default();
+        let id = format!("{MOVER}/{asset}");
+        let deposit = json!({ "id": id, "account": MOVER, "asset": asset, "amount": MOVER_FUNDS });
+        let _ = client.request("POST", "deposits", &deposit);
+    }
+    Ok(())
+}

@@ -1,0 +1,187 @@
+//! The cause of a rejection or of a silent stream, and the owner's next step.
+
+use methods::Method;
+
+use super::problems::Problem;
+use super::{LoggedRequest, Via};
+use crate::error::ApiError;
+
+/// A rejection of another request than an order is listed once it has happened this often.
+const REPEATED: u64 = 3;
+
+/// The rejections that only say that a setting is as the bot wants it.
+const HARMLESS_CODES: [i32; 3] = [-4046, -4059, -4171];
+
+/// The beginnings of paths that the exchange lacks, and why. The first that fits counts.
+const ROUTES: [(&str, &str); 12] = [
+    ("/api/v1/", "Binance has retired /api/v1: use /api/v3, or update the client library"),
+    ("/wapi/", "Binance has retired /wapi in 2021: update the client library"),
+    ("/fapi/v1/account", "Binance has retired it: use /fapi/v3/account"),
+    ("/fapi/v1/balance", "Binance has retired it: use /fapi/v3/balance"),
+    ("/fapi/v1/positionRisk", "Binance has retired it: use /fapi/v3/positionRisk"),
+    (
+        "/fapi/v1/apiReferral",
+        "the exchange has no referral program, and most bots go on without it",
+    ),
+    (
+        "/sapi/v1/apiReferral",
+        "the exchange has no referral program, and most bots go on without it",
+    ),
+    (
+        "/sapi/v1/margin",
+        "the exchange has no margin trading: let the bot use spot or USD-M futures",
+    ),
+    (
+        "/sapi/",
+        "the exchange lacks this part of Binance: turn off the part of the bot that calls it",
+    ),
+    ("/dapi/", "the exchange has no COIN-M futures: let the bot use USD-M futures"),
+    ("/papi/", "the exchange has no portfolio margin: turn that off in the bot"),
+    ("/bapi/", "it belongs to Binance's website: turn off the part of the bot that calls it"),
+];
+const OTHER_ROUTE: &str =
+    "compare it with `outcry docs reference/binance` and `outcry docs reference/futures`";
+
+/// Why a stream gets no messages.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Silence<'a> {
+    NoSuchStream,
+    NoSuchSymbol(&'a str),
+    /// It is sent only below this path.
+    OtherPath(&'static str),
+    NoSuchListenKey,
+}
+
+pub(super) fn of_stream(
+    name: &str,
+    silence: Silence<'_>,
+    is_futures: bool,
+    is_recorded: bool,
+) -> Problem {
+    let symbol =
+        name.split('@').next().filter(|symbol| !symbol.starts_with('!')).unwrap_or_default();
+    let advice = match silence {
+        Silence::NoSuchListenKey if is_futures => "the listen key has expired, or is spot's: request a new one".to_owned(),
+        Silence::NoSuchListenKey => {
+            "spot has retired listen keys: use userDataStream.subscribe.signature. One of futures works only below /private"
+                .to_owned()
+        }
+        _ if symbol.chars().any(char::is_uppercase) => "the symbol of a stream must be in lower case".to_owned(),
+        Silence::OtherPath(path) => {
+            format!("since 2026-04-23 Binance sends it only below {path}: connect to {path}/ws, or update the client library")
+        }
+        Silence::NoSuchSymbol(symbol) => missing_symbol(&symbol.to_uppercase(), is_futures, is_recorded),
+        Silence::NoSuchStream => "there is no stream of this name: check its spelling, and whether it belongs to spot or futures".to_owned(),
+    };
+    Problem::new("stream", format!("the stream {name} can never send"), advice)
+}
+
+/// Many clients look a symbol up in `exchangeInfo`, and fail without a request if it is not there.
+pub(super) fn of_unused_list() -> Problem {
+    let text = "the bot read exchangeInfo, and then asked about no symbol".to_owned();
+    Problem::new("symbol", text, "if it misses its symbol there, add that with --symbols")
+}
+
+/// Returns the problem, and the count from which it is listed.
+pub(super) fn of_rejection(request: &LoggedRequest, error: &ApiError) -> Option<(Problem, u64)> {
+    let name = &request.entry.request;
+    let problem = match error.code {
+        code if HARMLESS_CODES.contains(&code) => return None,
+        _ if error.status == 410
+            || request.method == Some(Method::StartListenKey) && error.code == -1020 =>
+        {
+            let advice = "Binance has retired spot's listen keys on 2026-02-20: update the client library, which then uses \
+                          userDataStream.subscribe.signature. `--set server.listen_keys=true` serves them here";
+            Problem::new("route", format!("{name} is retired"), advice)
+        }
+        _ if error.status == 404
+            || error.status == 405
+            || request.method.is_none() && error.code == -1020 =>
+        {
+            Problem::new("route", format!("{name} does not exist"), route_advice(request))
+        }
+        -2014 | -2015 | -2008 if request.account.is_none() => {
+            let advice = "give it $KEY_A and $SECRET_A. If it reads other variables, name them with --key-env and --secret-env";
+            Problem::new("key", "the bot sent an unknown API key, or none".to_owned(), advice)
+        }
+        -1022 => {
+            let advice = "give it the secret of its key: $SECRET_A for $KEY_A. --secret-env puts that into another variable";
+            Problem::new("key", "the bot's signature is wrong".to_owned(), advice)
+        }
+        -1121 | -4141 if let Some(symbol) = &request.symbol => {
+            let kind = if request.is_futures { "contract" } else { "symbol" };
+            let advice = missing_symbol(symbol, request.is_futures, request.log.is_recorded);
+            Problem::new("symbol", format!("there is no {kind} {symbol}"), advice)
+        }
+        _ => {
+            let is_order = request.method.is_some_and(|method| method.kind().creates_orders());
+            let text =
+                format!("{name} was rejected with {}, \"{}\"", error.code, stable_message(error));
+            let problem = Problem::new("rejection", text, rejection_advice(error));
+            return Some((problem, if is_order { 1 } else { REPEATED }));
+        }
+    };
+    Some((problem, 1))
+}
+
+/// The message of a ban has its end, which would make each of them a problem of its own.
+fn stable_message(error: &ApiError) -> &str {
+    let message = error.message.trim_end_matches('.');
+    if error.status == 418 { message.split(';').next().unwrap_or(message) } else { message }
+}
+
+fn route_advice(request: &LoggedRequest) -> &'static str {
+    let path = request.entry.request.split_once(' ').filter(|_| request.entry.via == Via::Rest);
+    let path = path.map_or("", |(_, path)| path);
+    ROUTES
+        .iter()
+        .find(|(start, _)| path.starts_with(start))
+        .map_or(OTHER_ROUTE, |(_, advice)| advice)
+}
+
+fn missing_symbol(symbol: &str, is_futures: bool, is_recorded: bool) -> String {
+    if symbol.starts_with('[') {
+        return "one of these is missing: compare them with exchangeInfo".to_owned();
+    }
+    if !symbol.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit()) {
+        return "a symbol has only capital letters and digits, as in BTCUSDT".to_owned();
+    }
+    let suffix = if is_futures { ".P" } else { "" };
+    if is_recorded {
+        let futures = if is_futures { " and --futures" } else { "" };
+        return format!(
+            "add its recording{futures}, or with generated prices --symbols {symbol}{suffix}"
+        );
+    }
+    format!("start the demo with --symbols {symbol}{suffix}")
+}
+
+fn rejection_advice(error: &ApiError) -> &'static str {
+    match error.code {
+        -2010 if error.message.contains("insufficient balance") => {
+            "give the account more with --funds or `outcry deposit`. A bot that sells all that it has bought needs --fee-in-bnb"
+        }
+        -2018 | -2019 => {
+            "give the futures wallet more, as with --funds USDT.F=100000, or raise the leverage"
+        }
+        -1013 | -1111 | -4003 | -4014 | -4023 | -4164 => {
+            "round the price and the quantity to the symbol's filters in exchangeInfo, and keep their limits"
+        }
+        -1021 => "the timestamp must be the current time in milliseconds",
+        -1003 | -1015 => "send fewer requests, and take prices and fills from streams",
+        -1100 if error.message.contains("quantity") || error.message.contains("price") => {
+            "write numbers as plain decimals, without an exponent"
+        }
+        -1106..=-1100 | -1130 => "check the request's parameters: `outcry requests` shows them",
+        -2011 | -2013 => "the order has ended already: follow its status before you ask",
+        -2021 => "the stop price is on the wrong side of the market",
+        -2022 => "there is no position to reduce",
+        -4061 => {
+            "positionSide must fit the account's position mode: POST /fapi/v1/positionSide/dual sets it"
+        }
+        -4120 => {
+            "since 2025-12-09 Binance takes conditional orders at /fapi/v1/algoOrder: update the bot or its client library"
+        }
+        _ => "`outcry requests` shows its parameters",
+    }
+}

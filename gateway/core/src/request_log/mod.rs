@@ -1,0 +1,296 @@
+//! The recent requests of users' bots with their responses, and what they asked for in vain
+//! (docs/guides/watch-a-bot.md). The web UI, outcry's own commands and unlimited keys are left out.
+
+mod advice;
+mod fills;
+mod problems;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use methods::{Kind, Method};
+use parking_lot::Mutex;
+use protocol::command::key_permission;
+use protocol::{AccountId, ApiKey, Stamp};
+
+use crate::error::ApiError;
+use crate::json::Json;
+use crate::options::{Options, Time};
+use crate::state::{OrderState, Views};
+pub use advice::Silence;
+use fills::Knowledge;
+pub use problems::Problem;
+use problems::Problems;
+
+const ENTRIES_MAX: usize = 2_000;
+/// Longer texts are cut, in characters.
+const NAME_LENGTH_MAX: usize = 100;
+const PARAMS_LENGTH_MAX: usize = 1_000;
+const RESPONSE_LENGTH_MAX: usize = 2_000;
+/// A parameter whose name has one of these is not shown.
+const SECRET_WORDS: [&str; 5] = ["key", "secret", "signature", "token", "pass"];
+const HIDDEN: &str = "(hidden)";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Via {
+    Rest,
+    Socket,
+    Stream,
+    /// Not a request: what a fault rule has made of one.
+    Fault,
+}
+
+impl Via {
+    const fn as_str(self) -> &'static str {
+        match self {
+            Via::Rest => "rest",
+            Via::Socket => "socket",
+            Via::Stream => "stream",
+            Via::Fault => "fault",
+        }
+    }
+}
+
+/// A request as an API has received it.
+pub struct Received<'a> {
+    pub via: Via,
+    pub is_futures: bool,
+    /// The verb and the path, or the method of the WebSocket API.
+    pub name: &'a str,
+    /// `None` if the API has no such request.
+    pub method: Option<Method>,
+    pub key: Option<&'a str>,
+    /// The key that its session is logged on with.
+    pub session: Option<ApiKey>,
+}
+
+/// A request that waits for its response.
+#[derive(Debug)]
+pub struct LoggedRequest {
+    log: Arc<RequestLog>,
+    entry: Entry,
+    is_futures: bool,
+    method: Option<Method>,
+    account: Option<AccountId>,
+    symbol: Option<String>,
+    /// The exchange's time.
+    received: Stamp,
+}
+
+#[derive(Debug)]
+struct Entry {
+    via: Via,
+    account: Option<String>,
+    request: String,
+    params: String,
+    /// 0 for what is no response.
+    status: u16,
+    code: Option<i32>,
+    response: String,
+}
+
+#[derive(Debug)]
+pub struct RequestLog {
+    state: Mutex<State>,
+    is_recorded: bool,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// Each with the system time in milliseconds.
+    entries: VecDeque<(u64, Entry)>,
+    /// The number of the newest entry, from 1.
+    newest: u64,
+    problems: Problems,
+    knowledge: Knowledge,
+    /// The requests for the list of symbols since a client last named a symbol.
+    unused_lists: u64,
+}
+
+impl RequestLog {
+    pub(crate) fn new(options: &Options) -> Option<Arc<RequestLog>> {
+        let problems = Problems::new(options.warns_of_problems);
+        let state = Mutex::new(State { problems, ..State::default() });
+        let is_recorded = options.time != Time::Machine;
+        options.logs_requests.then(|| Arc::new(RequestLog { state, is_recorded }))
+    }
+
+    /// Returns `None` for a request with an unlimited key.
+    pub fn begin<'p>(
+        self: &Arc<Self>,
+        state: &OrderState,
+        received: &Received<'_>,
+        params: impl Iterator<Item = (&'p str, &'p str)>,
+    ) -> Option<Box<LoggedRequest>> {
+        let named = received.key.map_or(received.session, |key| ApiKey::new(key).ok());
+        let key = named.and_then(|key| state.accounts.keys.get(&key));
+        if key.is_some_and(|key| key.may(key_permission::UNLIMITED)) {
+            return None;
+        }
+        let account = key.and_then(|key| state.accounts.account(key.account));
+        let params = Vec::from_iter(params);
+        let symbol = params.iter().find(|(name, _)| ["symbol", "symbols", "pair"].contains(name));
+        Some(Box::new(LoggedRequest {
+            log: Arc::clone(self),
+            entry: Entry {
+                account: account.map(|account| account.name.to_string()),
+                params: shown_params(&params),
+                ..Entry::new(received.via, received.name)
+            },
+            is_futures: received.is_futures,
+            method: received.method,
+            account: account.map(|account| account.id),
+            symbol: symbol.map(|(_, symbol)| cut(symbol, NAME_LENGTH_MAX)),
+            received: state.now(),
+        }))
+    }
+
+    /// Adds a subscription to a stream. `name` must not be a listen key.
+    pub fn add_stream(&self, name: &str, is_futures: bool, silence: Option<Silence<'_>>) {
+        let mut entry = Entry::new(Via::Stream, name);
+        let mut state = self.state.lock();
+        state.unused_lists = 0;
+        entry.response = match silence {
+            None => "subscribed".to_owned(),
+            Some(silence) => {
+                let problem =
+                    advice::of_stream(&entry.request, silence, is_futures, self.is_recorded);
+                let response = format!("subscribed, but it can never send: {}", problem.advice);
+                state.problems.count(problem, 1);
+                response
+            }
+        };
+        state.add(entry);
+    }
+
+    /// Notes that a bot listens to this account's user data.
+    pub fn add_listener(&self, account: AccountId) {
+        self.state.lock().knowledge.listen(account);
+    }
+
+    /// Adds what a client got in place of a response.
+    pub fn add_fault(&self, request: &str, account: Option<&str>, effect: String) {
+        let account = account.map(str::to_owned);
+        let entry = Entry { account, response: effect, ..Entry::new(Via::Fault, request) };
+        self.state.lock().add(entry);
+    }
+
+    /// Writes the entries after this number, and how many of them are no longer kept.
+    pub fn write_page(&self, after: u64, json: &mut Json) {
+        let state = self.state.lock();
+        let dropped = state.newest - state.entries.len() as u64;
+        json.array_field("requests", |json| {
+            for ((time, entry), number) in state.entries.iter().zip(dropped + 1..) {
+                if number > after {
+                    json.object(|json| entry.write(number, *time, json));
+                }
+            }
+        });
+        json.number_field("newest", state.newest);
+        json.number_field("lost", dropped.saturating_sub(after));
+    }
+
+    /// The problems so far, in the order in which they began.
+    pub fn problems(&self, views: &Views) -> Vec<Problem> {
+        let state = self.state.lock();
+        let mut problems = state.problems.listed();
+        problems.extend(state.knowledge.missed_fills(views));
+        if state.unused_lists > 0 {
+            problems.push(Problem { count: state.unused_lists, ..advice::of_unused_list() });
+        }
+        problems
+    }
+}
+
+impl LoggedRequest {
+    pub fn finish(mut self: Box<Self>, result: Result<&str, &ApiError>) {
+        let mut state = self.log.state.lock();
+        if self.symbol.is_some() {
+            state.unused_lists = 0;
+        } else if self.method == Some(Method::ExchangeInfo) && result.is_ok() {
+            state.unused_lists += 1;
+        }
+        match result {
+            Ok(body) => {
+                let kind = self.method.map(Method::kind);
+                // These responses have a listen key or an API key.
+                let is_secret = matches!(kind, Some(Kind::ListenKey | Kind::Session));
+                self.entry.status = 200;
+                self.entry.response =
+                    cut(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
+                if let Some((account, method)) = self.account.zip(self.method) {
+                    state.knowledge.follow(account, method, self.received);
+                }
+            }
+            Err(error) => {
+                self.entry.status = error.status;
+                self.entry.code = Some(error.code);
+                self.entry.response = cut(&error.message, RESPONSE_LENGTH_MAX);
+                if let Some((problem, listed_from)) = advice::of_rejection(&self, error) {
+                    state.problems.count(problem, listed_from);
+                }
+            }
+        }
+        state.add(self.entry);
+    }
+}
+
+impl State {
+    fn add(&mut self, entry: Entry) {
+        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        if self.entries.len() == ENTRIES_MAX {
+            self.entries.pop_front();
+        }
+        self.entries.push_back((since_epoch.as_millis() as u64, entry));
+        self.newest += 1;
+    }
+}
+
+impl Entry {
+    fn new(via: Via, request: &str) -> Entry {
+        Entry {
+            via,
+            account: None,
+            request: cut(request, NAME_LENGTH_MAX),
+            params: String::new(),
+            status: 0,
+            code: None,
+            response: String::new(),
+        }
+    }
+
+    fn write(&self, number: u64, time: u64, json: &mut Json) {
+        json.number_field("number", number);
+        json.number_field("time", time);
+        json.text_field("via", self.via.as_str());
+        if let Some(account) = &self.account {
+            json.text_field("account", account);
+        }
+        json.text_field("request", &self.request);
+        json.text_field("params", &self.params);
+        if self.status != 0 {
+            json.number_field("status", self.status);
+        }
+        if let Some(code) = self.code {
+            json.number_field("code", i64::from(code));
+        }
+        json.text_field("response", &self.response);
+    }
+}
+
+fn shown_params(params: &[(&str, &str)]) -> String {
+    let shown = params.iter().map(|&(name, value)| {
+        let lower = name.to_ascii_lowercase();
+        let is_secret = SECRET_WORDS.iter().any(|word| lower.contains(word));
+        format!("{name}={}", if is_secret { HIDDEN } else { value })
+    });
+    cut(&Vec::from_iter(shown).join(" "), PARAMS_LENGTH_MAX)
+}
+
+fn cut(text: &str, length_max: usize) -> String {
+    match text.char_indices().nth(length_max) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

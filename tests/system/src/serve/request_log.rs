@@ -1,0 +1,125 @@
+//! Tests of the list of a bot's requests, and of what it asked for in vain.
+
+use sdk::Credentials;
+use serde_json::{Value, json};
+
+use super::api::{Trader, rows};
+use super::child::{Server, Setting};
+use super::generated_market::steer;
+use super::http::{Http, Reply};
+use super::socket::Socket;
+
+/// A client that the exchange does not take for one of outcry's own commands.
+struct Bot {
+    http: Http,
+    signer: Trader,
+    key: String,
+}
+
+impl Bot {
+    fn new(server: &Server, credentials: &Credentials) -> Bot {
+        let signer = Trader::new(server, credentials);
+        Bot { http: Http::new(&server.http), signer, key: credentials.key.clone() }
+    }
+
+    fn send(&mut self, verb: &str, target: &str) -> Reply {
+        self.http.request(verb, target, &[("User-Agent", "bot"), ("X-MBX-APIKEY", &self.key)], "")
+    }
+
+    fn order(&mut self, quantity: &str) -> Reply {
+        let fields = [
+            ("symbol", "LTCUSDT"),
+            ("side", "BUY"),
+            ("type", "LIMIT_MAKER"),
+            ("price", "99"),
+            ("quantity", quantity),
+        ];
+        let query = self.signer.signed(&fields, sdk::unix_ms());
+        self.send("POST", &format!("/api/v3/order?{query}"))
+    }
+}
+
+fn problems(server: &Server) -> Vec<String> {
+    let problems = server.admin("GET", "problems", &Value::Null).ok();
+    let line =
+        |problem: &Value| format!("{} {} {}", problem["kind"], problem["count"], problem["advice"]);
+    rows(&problems).iter().map(line).collect()
+}
+
+#[test]
+fn each_kind_of_problem_is_listed_with_its_count_and_the_next_step() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::demo(folder.path()).with(&["--no-bots"]).start();
+    let own = server.demo_key("A");
+    let mut bot = Bot::new(&server, &own);
+    bot.order("1").ok();
+    assert_eq!(problems(&server), [""; 0]);
+
+    for _ in 0..2 {
+        bot.send("GET", "/api/v1/ping");
+        bot.send("GET", "/fapi/v1/depth?symbol=ARBUSDT");
+    }
+    bot.order("0.00000001");
+    Bot::new(&server, &Credentials { key: "a".repeat(64), ..own.clone() }).order("1");
+    Bot::new(&server, &Credentials { secret: "b".repeat(64), ..own }).order("1");
+    let mut stream = Socket::open(&server.ws, "/ws");
+    stream.send(
+        json!({ "id": 1, "method": "SUBSCRIBE", "params": ["BTCUSDT@trade", "btcusdt@trade"] })
+            .to_string(),
+    );
+    stream.next();
+    server.trader("demo-b").limit("LTCUSDT", "SELL", "1", "99").ok();
+    bot.send("GET", "/api/v3/exchangeInfo").ok();
+
+    let expected = [
+        r#""route" 2 "Binance has retired /api/v1"#,
+        r#""symbol" 2 "start the demo with --symbols ARBUSDT.P"#,
+        r#""rejection" 1 "round the price and the quantity"#,
+        r#""key" 1 "give it $KEY_A"#,
+        r#""key" 1 "give it the secret of its key"#,
+        r#""stream" 1 "the symbol of a stream must be in lower case"#,
+        r#""fill" 1 "subscribe to user data"#,
+        r#""symbol" 1 "if it misses its symbol"#,
+    ];
+    let found = problems(&server);
+    assert_eq!(found.len(), expected.len(), "{found:#?}");
+    for (found, expected) in found.iter().zip(expected) {
+        assert!(found.starts_with(expected), "{found}");
+    }
+    assert_eq!(server.process.output().matches("your bot: GET /api/v1/ping").count(), 1);
+}
+
+#[test]
+fn requests_and_faults_are_shown_without_secrets_and_without_the_bots_of_the_demo() {
+    let folder = tempfile::tempdir().unwrap();
+    let setting = Setting::demo(folder.path());
+    let server = setting.start();
+    let own = server.demo_key("A");
+    let mut bot = Bot::new(&server, &own);
+    let rule =
+        ["fault", "add", "busy", "on=order.place", "do=fail", "as=timeout", "executed=false"];
+    steer(&setting, &rule).unwrap();
+    assert_eq!(bot.order("1").rejection().1, -1007);
+    assert!(steer(&setting, &["fault", "list"]).unwrap().contains("hits: 1"));
+    steer(&setting, &["fault", "remove", "busy"]).unwrap();
+    bot.order("1").ok();
+    let listen_key = bot.send("POST", "/fapi/v1/listenKey").ok()["listenKey"].take();
+    bot.send("GET", "/api/v3/depth?symbol=%1b[2J");
+
+    let shown = steer(&setting, &["requests", "--once", "--full"]).unwrap();
+    assert_eq!(shown.matches('→').count(), 4, "{shown}");
+    assert!(
+        shown.contains("fault POST /api/v3/order") && shown.contains("signature=(hidden)"),
+        "{shown}"
+    );
+    for hidden in [&own.key, &own.secret, listen_key.as_str().unwrap(), "\u{1b}"] {
+        assert!(!shown.contains(hidden), "{shown}");
+    }
+}
+
+#[test]
+fn an_exchange_that_is_no_demo_keeps_no_requests() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Setting::quiet(folder.path(), "").start();
+    assert_eq!(server.admin("GET", "requests", &Value::Null).rejection().0, 403);
+}
