@@ -322,21 +322,17 @@ fn a_connection_that_is_lost_is_made_again() {
     let venue = FakeVenue::closes_after(5);
     let (stop, stopped) = tokio::sync::watch::channel(false);
     let lines = RefCell::new(Vec::<String>::new());
-    let losses = |name| lines.borrow().iter().filter(|line| line.starts_with(name)).count() as u64;
     let stopping = async {
-        until("each has lost two connections", || NAMES.iter().all(|name| losses(*name) >= 2))
-            .await;
+        until("they have reconnected", || venue.request_count("openOrders.status") >= 12).await;
         // Dropping the sender stops them too.
         drop(stop);
     };
     let bots = run(options(&venue.ws), stopped, |line| lines.borrow_mut().push(line.to_owned()));
     let (report, ()) = runtime().block_on(async { tokio::join!(bots, stopping) });
-    for (name, tally) in NAMES.into_iter().zip([&report.maker, &report.noise, &report.taker]) {
-        // Each loss is reported once. The newest connection may still be open.
-        assert!((losses(name)..=losses(name) + 1).contains(&tally.connections), "{report:?}");
-    }
+    let connections = [&report.maker, &report.noise, &report.taker].map(|tally| tally.connections);
+    assert!(connections.iter().all(|count| *count >= 2), "{report:?}");
+    assert_eq!(*lines.borrow(), [""; 0], "a loss that ends at once is not worth a line");
     assert_eq!(venue.request_count("openOrders.cancelAll"), 3, "a reconnect empties the book");
-    assert!(venue.request_count("openOrders.status") >= 3);
 }
 
 #[test]
@@ -347,8 +343,8 @@ fn an_unreachable_server_is_reported_once_per_bot() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let ws = format!("ws://{}", listener.local_addr().unwrap());
         let stopping = async {
-            // At least one bot makes a third attempt, so it has seen two failures.
-            for _ in 0..7 {
+            // Each bot fails six times before its pause is the longest.
+            for _ in 0..18 {
                 drop(listener.accept().await.unwrap());
             }
             until("each has failed", || lines.get() >= 3).await;

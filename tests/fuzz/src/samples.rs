@@ -10,7 +10,7 @@ use protocol::*;
 use random_market::{RandomLog, Shape, slots};
 
 /// A random log produces every kind within this many steps.
-const STEPS: u64 = 16_000;
+const STEPS: u64 = 24_000;
 
 /// One record of each kind that a long enough log contains.
 pub struct Samples {

@@ -150,7 +150,7 @@ mod random_markets {
     fn reach_every_event_and_every_rejection() {
         let (mut reasons, mut kinds) = (Vec::new(), Vec::new());
         let mut of_commands = std::collections::BTreeSet::new();
-        for seed in 0..32 {
+        for seed in 0..48 {
             let mut log = RandomLog::extended(seed, shape(seed));
             let (mut model, mut slots) = (Model::new(), slots());
             for sequence in 1..=10_000 {

@@ -108,10 +108,7 @@ fn requests_and_faults_are_shown_without_secrets_and_without_the_bots_of_the_dem
 
     let shown = steer(&setting, &["requests", "--once", "--full"]).unwrap();
     assert_eq!(shown.matches('→').count(), 4, "{shown}");
-    assert!(
-        shown.contains("fault POST /api/v3/order") && shown.contains("signature=(hidden)"),
-        "{shown}"
-    );
+    assert!(shown.contains("fault order.place") && shown.contains("signature=(hidden)"), "{shown}");
     for hidden in [&own.key, &own.secret, listen_key.as_str().unwrap(), "\u{1b}"] {
         assert!(!shown.contains(hidden), "{shown}");
     }
