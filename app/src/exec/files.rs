@@ -38,8 +38,11 @@ pub(super) fn write(folder: &Path, target: &Target, hosts: &Hosts) -> Result<tls
     let others =
         Vec::from_iter(services.lines().filter(|line| !line.trim_start().starts_with("hosts")));
     fs::write(folder.join("nsswitch.conf"), others.join("\n") + "\nhosts: files dns\n")?;
-    // Without `search`, each name would be tried again in the machine's domain.
-    fs::write(folder.join("resolv.conf"), format!("nameserver {}\nsearch .\n", DNS_ADDRESS.ip()))?;
+    // A name that fails is tried again in the search domain. This one keeps that from counting as a second lookup.
+    fs::write(
+        folder.join("resolv.conf"),
+        format!("nameserver {}\nsearch invalid\n", DNS_ADDRESS.ip()),
+    )?;
     let (identity, ca) = tls::temporary_identity(&hosts.names())?;
     // With the exchange's own CA, BASE_HTTPS works too.
     let own_ca = target.variable("CA_FILE").and_then(|file| fs::read_to_string(file).ok());

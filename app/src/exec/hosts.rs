@@ -91,12 +91,14 @@ impl Hosts {
         }
     }
 
-    /// Clients also ask for the IPv6 addresses of known names, and for the names of addresses.
+    /// Clients also ask for the IPv6 addresses of known names, and for the names of addresses, and for a name in the
+    /// search domain.
     fn is_blocked(&self, name: &str) -> bool {
         let machine = rustix::system::uname();
         let is_own =
             name == "localhost" || name.eq_ignore_ascii_case(&machine.nodename().to_string_lossy());
-        !is_own && !name.ends_with(".arpa") && self.0.iter().all(|(known, _)| known != name)
+        let is_of_resolver = name.ends_with(".arpa") || name.ends_with(".invalid");
+        !is_own && !is_of_resolver && self.0.iter().all(|(known, _)| known != name)
     }
 }
 

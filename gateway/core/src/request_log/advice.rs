@@ -9,6 +9,10 @@ use crate::error::ApiError;
 /// A rejection of another request than an order is listed once it has happened this often.
 const REPEATED: u64 = 3;
 
+/// To cancel an order that has just been filled is normal. It is a problem if this many in a row fail.
+const LATE_CANCELS: u64 = 20;
+pub(super) const LATE_CANCEL: &str = "cancel";
+
 /// The rejections that only say that a setting is as the bot wants it.
 const HARMLESS_CODES: [i32; 3] = [-4046, -4059, -4171];
 
@@ -118,6 +122,9 @@ pub(super) fn of_rejection(request: &LoggedRequest, error: &ApiError) -> Option<
             let text =
                 format!("{name} was rejected with {}, \"{}\"", error.code, stable_message(error));
             let problem = Problem::new("rejection", text, rejection_advice(error));
+            if error.code == -2011 {
+                return Some((Problem { kind: LATE_CANCEL, ..problem }, LATE_CANCELS));
+            }
             return Some((problem, if is_order { 1 } else { REPEATED }));
         }
     };

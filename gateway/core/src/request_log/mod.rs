@@ -219,6 +219,9 @@ impl LoggedRequest {
                 self.entry.status = 200;
                 self.entry.response =
                     cut(if is_secret { HIDDEN } else { body }, RESPONSE_LENGTH_MAX);
+                if kind == Some(Kind::Cancel) {
+                    state.problems.forget(advice::LATE_CANCEL);
+                }
                 if let Some((account, method)) = self.account.zip(self.method) {
                     state.knowledge.follow(account, method, self.received);
                 }

@@ -47,6 +47,10 @@ impl Problems {
         }
     }
 
+    pub(super) fn forget(&mut self, kind: &str) {
+        self.all.retain(|(problem, _)| problem.kind != kind);
+    }
+
     pub(super) fn listed(&self) -> Vec<Problem> {
         let listed = self.all.iter().filter(|(problem, listed_from)| problem.count >= *listed_from);
         listed.map(|(problem, _)| problem.clone()).collect()
