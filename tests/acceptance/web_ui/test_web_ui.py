@@ -10,3 +10,7 @@ def test_the_source_has_no_type_errors(node_modules):
 
 def test_every_view_works_in_chromium(run_in_browser, binary):
     assert "everything passed" in run_in_browser("walk.js", binary)
+
+
+def test_the_owner_sees_requests_and_moves_a_price(run_in_browser, binary):
+    assert "everything passed" in run_in_browser("requests.js", binary)

@@ -1,0 +1,43 @@
+// Checks the Requests view, and the buttons that move a generated price.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { SIZES, browse, has, isAccessible, isInView, isSilent, picture, scratch } from './browser.js';
+import { Exchange } from './exchange.js';
+
+const MARKUP = '<img src=x onerror=alert(1)>';
+const ORDER = { symbol: 'BTCUSDT', side: 'BUY', type: 'MARKET' };
+
+const exchange = new Exchange(process.argv[2], path.join(scratch, 'demo'), 'one', ['--volatility', '0']);
+await exchange.start();
+const page = await browse('desktop', 'dark');
+await page.goto(exchange.link);
+
+await page.click('#price-move >> text=\u22125 %');
+await has(page, '#last', /^5(7,0|6,9)/);
+await picture(page, 'price-move');
+
+await page.click('.views [href="#requests"]');
+await page.locator('text=No bot has sent a request yet.').waitFor();
+await exchange.send('A', 'order', { ...ORDER, quantity: '0.001' });
+await exchange.send('A', 'order', { ...ORDER, quantity: '0.00000001' });
+await exchange.send('A', 'order', { ...ORDER, symbol: MARKUP, quantity: '1' });
+await fetch(`${exchange.origin}/api/v1/ping`);
+await has(page, '.requests li', /404.*GET \/api\/v1\/ping/);
+await has(page, '.problems', /LOT_SIZE.*round the price.*Binance has retired/);
+assert.equal(await page.locator('.requests li').count(), 4, "the page's own requests are listed");
+await page.click('.requests li:last-child summary');
+await has(page, '.requests li:last-child', /signature=\(hidden\).*FILLED/);
+assert.equal(await page.locator('img').count(), 0, 'a parameter became an element');
+await isAccessible(page, 'the Requests view');
+await picture(page, 'requests');
+
+await page.click('text=only errors');
+assert.equal(await page.locator('.requests li').count(), 3);
+await page.setViewportSize(SIZES.phone);
+await isInView(page, '.problems li');
+await picture(page, 'requests-phone');
+isSilent(page);
+
+await page.context().close();
+await exchange.stop();
+console.log('everything passed');
