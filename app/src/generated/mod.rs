@@ -2,7 +2,6 @@
 //! set them up. The gateway plays them on the real clock, and the player of recordings on recorded time.
 
 pub(crate) mod plan;
-pub(crate) mod recorded;
 pub(crate) mod symbols;
 
 use certify::Certify;

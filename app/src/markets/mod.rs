@@ -3,6 +3,7 @@
 
 pub(crate) mod contracts;
 mod fetch;
+pub(crate) mod generated;
 pub(crate) mod instruments;
 mod options;
 mod progress_bar;

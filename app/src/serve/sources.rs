@@ -24,9 +24,9 @@ use tracing::{info, warn};
 use crate::arguments;
 use crate::feed::rules::{self, WatchedSymbol};
 use crate::feed::{history, mirroring};
-use crate::generated::recorded;
 use crate::logging::banner;
 use crate::markets::contracts::{self, MirroredContract};
+use crate::markets::generated;
 use crate::markets::replay::Replay;
 use crate::markets::{Markets, instruments};
 
@@ -98,7 +98,7 @@ impl Sources {
         } else {
             prepare_recorded(args, markets, config)?;
             let replay = if markets.is_generated() {
-                let generated = recorded::open(markets, args.seed, config)?;
+                let generated = generated::open(markets, args.seed, config)?;
                 let mut replay = prepare_replay(generated.recording, markets, config, signals)?;
                 // The models give the history, which ends where the clock begins.
                 let time = replay.rounds.start();

@@ -66,7 +66,8 @@ pub fn fault(command: &Fault, out: &mut dyn Write) -> Result<()> {
 /// Whole numbers, `true`, `false`, lists and objects are JSON. Everything else is a string.
 fn field(text: &str) -> Result<(String, Value), &'static str> {
     let (name, value) = text.split_once('=').ok_or("expected FIELD=VALUE, as in on=order.place")?;
-    let json = serde_json::from_str::<Value>(value).ok().filter(|json| !json.is_f64());
+    let json =
+        serde_json::from_str::<Value>(value).ok().filter(|json| !json.is_number() || json.is_i64());
     Ok((name.to_owned(), json.unwrap_or_else(|| value.into())))
 }
 

@@ -21,7 +21,8 @@ const SYSTEM_SPECIFIC: &[&str] = &["common/platform/", "tools/doctor/", "tests/"
 const SYSTEM_WORDS: &str = "target_os target_vendor libc nix core_affinity futex eventfd epoll inotify timerfd_create \
     memfd_create pidfd_open mkfifoat mknodat pipe_with SocketFlags sched_setaffinity nice current_exe";
 const SYSTEM_STRINGS: [&str; 4] = ["\"/proc", "\"/sys", "\"/dev/shm", "\"LD_PRELOAD"];
-/// The paths where floats show progress or statistics, and never a price, a quantity or money.
+/// The paths where floats show progress or statistics, or shape a random path. Every price, quantity and amount that
+/// leaves them is an integer.
 const FLOATS_ALLOWED: &[&str] = &[
     "tests/xtask/",
     "tests/bench/",
@@ -30,6 +31,7 @@ const FLOATS_ALLOWED: &[&str] = &[
     "gateway/core/src/latency/windows.rs",
     "gateway/faults/src/draw.rs",
     "gateway/server/src/metrics.rs",
+    "marketdata/generator/",
     "marketdata/recordings/src/path/related/",
 ];
 /// The crates that must be pure functions of their input.

@@ -244,7 +244,9 @@ impl RestRequest<'_> {
             key: self.key(),
             session: None,
         };
-        let logged = log.begin(&gateway.orders(self.thread).state, &received, params.pairs());
+        let core = gateway.orders(self.thread);
+        let logged = log.begin(&core.state.accounts, core.state.now(), &received, params.pairs());
+        drop(core);
         if let Some(logged) = logged {
             logged.finish(result);
         }

@@ -3,7 +3,6 @@
 use methods::Method;
 
 use super::problems::Problem;
-use super::{LoggedRequest, Via};
 use crate::error::ApiError;
 
 /// A rejection of another request than an order is listed once it has happened this often.
@@ -46,6 +45,16 @@ const ROUTES: [(&str, &str); 12] = [
 const OTHER_ROUTE: &str =
     "compare it with `outcry docs reference/binance` and `outcry docs reference/futures`";
 
+pub(super) struct Rejected<'a> {
+    /// The verb and the path, or the method of the WebSocket API.
+    pub(super) name: &'a str,
+    pub(super) method: Option<Method>,
+    pub(super) symbol: Option<&'a str>,
+    pub(super) has_account: bool,
+    pub(super) is_futures: bool,
+    pub(super) is_recorded: bool,
+}
+
 /// Why a stream gets no messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Silence<'a> {
@@ -87,8 +96,8 @@ pub(super) fn of_unused_list() -> Problem {
 }
 
 /// Returns the problem, and the count from which it is listed.
-pub(super) fn of_rejection(request: &LoggedRequest, error: &ApiError) -> Option<(Problem, u64)> {
-    let name = &request.entry.request;
+pub(super) fn of_rejection(request: &Rejected<'_>, error: &ApiError) -> Option<(Problem, u64)> {
+    let name = request.name;
     let problem = match error.code {
         code if HARMLESS_CODES.contains(&code) => return None,
         _ if error.status == 410
@@ -104,7 +113,7 @@ pub(super) fn of_rejection(request: &LoggedRequest, error: &ApiError) -> Option<
         {
             Problem::new("route", format!("{name} does not exist"), route_advice(request))
         }
-        -2014 | -2015 | -2008 if request.account.is_none() => {
+        -2014 | -2015 | -2008 if !request.has_account => {
             let advice = "give it $KEY_A and $SECRET_A. If it reads other variables, name them with --key-env and --secret-env";
             Problem::new("key", "the bot sent an unknown API key, or none".to_owned(), advice)
         }
@@ -112,9 +121,9 @@ pub(super) fn of_rejection(request: &LoggedRequest, error: &ApiError) -> Option<
             let advice = "give it the secret of its key: $SECRET_A for $KEY_A. --secret-env puts that into another variable";
             Problem::new("key", "the bot's signature is wrong".to_owned(), advice)
         }
-        -1121 | -4141 if let Some(symbol) = &request.symbol => {
+        -1121 | -4141 if let Some(symbol) = request.symbol => {
             let kind = if request.is_futures { "contract" } else { "symbol" };
-            let advice = missing_symbol(symbol, request.is_futures, request.log.is_recorded);
+            let advice = missing_symbol(symbol, request.is_futures, request.is_recorded);
             Problem::new("symbol", format!("there is no {kind} {symbol}"), advice)
         }
         _ => {
@@ -137,9 +146,8 @@ fn stable_message(error: &ApiError) -> &str {
     if error.status == 418 { message.split(';').next().unwrap_or(message) } else { message }
 }
 
-fn route_advice(request: &LoggedRequest) -> &'static str {
-    let path = request.entry.request.split_once(' ').filter(|_| request.entry.via == Via::Rest);
-    let path = path.map_or("", |(_, path)| path);
+fn route_advice(request: &Rejected<'_>) -> &'static str {
+    let path = request.name.split_once(' ').map_or("", |(_, path)| path);
     ROUTES
         .iter()
         .find(|(start, _)| path.starts_with(start))

@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use accounts::Accounts;
 use methods::{Kind, Method};
 use parking_lot::Mutex;
 use protocol::command::key_permission;
@@ -17,7 +18,8 @@ use protocol::{AccountId, ApiKey, Stamp};
 use crate::error::ApiError;
 use crate::json::Json;
 use crate::options::{Options, Time};
-use crate::state::{OrderState, Views};
+use crate::state::Views;
+use advice::Rejected;
 pub use advice::Silence;
 use fills::Knowledge;
 pub use problems::Problem;
@@ -119,16 +121,17 @@ impl RequestLog {
     /// Returns `None` for a request with an unlimited key.
     pub fn begin<'p>(
         self: &Arc<Self>,
-        state: &OrderState,
+        accounts: &Accounts,
+        now: Stamp,
         received: &Received<'_>,
         params: impl Iterator<Item = (&'p str, &'p str)>,
     ) -> Option<Box<LoggedRequest>> {
         let named = received.key.map_or(received.session, |key| ApiKey::new(key).ok());
-        let key = named.and_then(|key| state.accounts.keys.get(&key));
+        let key = named.and_then(|key| accounts.keys.get(&key));
         if key.is_some_and(|key| key.may(key_permission::UNLIMITED)) {
             return None;
         }
-        let account = key.and_then(|key| state.accounts.account(key.account));
+        let account = key.and_then(|key| accounts.account(key.account));
         let params = Vec::from_iter(params);
         let symbol = params.iter().find(|(name, _)| ["symbol", "symbols", "pair"].contains(name));
         Some(Box::new(LoggedRequest {
@@ -142,7 +145,7 @@ impl RequestLog {
             method: received.method,
             account: account.map(|account| account.id),
             symbol: symbol.map(|(_, symbol)| cut(symbol, NAME_LENGTH_MAX)),
-            received: state.now(),
+            received: now,
         }))
     }
 
@@ -230,7 +233,15 @@ impl LoggedRequest {
                 self.entry.status = error.status;
                 self.entry.code = Some(error.code);
                 self.entry.response = cut(&error.message, RESPONSE_LENGTH_MAX);
-                if let Some((problem, listed_from)) = advice::of_rejection(&self, error) {
+                let rejected = Rejected {
+                    name: &self.entry.request,
+                    method: self.method,
+                    symbol: self.symbol.as_deref(),
+                    has_account: self.account.is_some(),
+                    is_futures: self.is_futures,
+                    is_recorded: self.log.is_recorded,
+                };
+                if let Some((problem, listed_from)) = advice::of_rejection(&rejected, error) {
                     state.problems.count(problem, listed_from);
                 }
             }

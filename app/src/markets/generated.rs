@@ -8,10 +8,10 @@ use protocol::price_model::PriceModel;
 use protocol::{MINUTE_NS, SECOND_NS, Stamp};
 use recordings::Recording;
 
-use super::plan::first_model;
-use super::symbols::{DemoMarket, Pair};
-use crate::markets::Markets;
-use crate::markets::contracts::USDM;
+use super::Markets;
+use super::contracts::USDM;
+use crate::generated::plan::first_model;
+use crate::generated::symbols::{DemoMarket, Pair};
 
 /// 2025-01-01. A fixed date makes a run repeatable.
 const START_DEFAULT: Stamp = Stamp(1_735_689_600 * SECOND_NS);
