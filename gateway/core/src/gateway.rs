@@ -6,6 +6,7 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
+use marketdata::mirror::{ClockCallback, ClockRequest, ClockState};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -153,6 +154,20 @@ impl Gateway {
     /// Creates the send queue of one connection.
     pub fn outbox(&self) -> Outbox {
         Outbox::sharing(self.options.outbox, self.unsent.share())
+    }
+
+    /// Moves a recording's clock for a client. The response follows the stream messages that the move causes.
+    pub fn move_clock(&self, request: ClockRequest, respond: ClockCallback) {
+        let Some(mirrors) = &self.host.mirrors else { return };
+        let scheduler = Arc::clone(&self.scheduler);
+        let moved = move |state: Result<ClockState, String>| {
+            // A rejection may come on the caller's thread.
+            if state.is_ok() {
+                scheduler.pacer.wait_for_delivery();
+            }
+            respond(state);
+        };
+        mirrors.move_clock(request, Box::new(moved));
     }
 
     /// Returns a new connection number.

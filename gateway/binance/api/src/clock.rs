@@ -4,7 +4,6 @@ use std::net::IpAddr;
 
 use gateway_core::error::ApiError;
 use gateway_core::mirror;
-use gateway_core::state::OrderState;
 use gateway_core::state::access::AccessLevel;
 use gateway_core::state::limits::RateLimitUsage;
 use marketdata::mirror::ClockRequest;
@@ -13,25 +12,26 @@ use methods::Method;
 use crate::params::Params;
 use crate::reply::{ApiResponse, Reply};
 use crate::request::check_session_names;
+use gateway_core::Gateway;
 
 /// `clock.move`: responds when the clock has moved, after all events that this caused. It has no request
 /// weight, because used weight resets only when the clock moves.
 ///
 /// Errors: the caller is not authorized, or the request is invalid.
 pub(super) fn move_clock(
-    state: &OrderState,
+    gateway: &Gateway,
     is_operator_allowed: bool,
     from: IpAddr,
     params: &Params<'_>,
     reply: impl FnOnce() -> Reply,
 ) -> Result<(), ApiError> {
     check_session_names(Method::MoveClock, params)?;
-    let host = state.shared.host.as_ref();
+    let host = gateway.host.as_ref();
     if !is_operator_allowed {
         let text = "the clock is moved from this machine only, unless admin.remote is on";
         return Err(ApiError::new(-1000, text).with_status(403));
     }
-    if host.tokens.access_level(&state.shared.options, from, params.required("token")?)?
+    if host.tokens.access_level(&gateway.options, from, params.required("token")?)?
         != Some(AccessLevel::Admin)
     {
         return Err(ApiError::new(-1000, "send the admin token as `token`").with_status(401));
@@ -43,8 +43,6 @@ pub(super) fn move_clock(
     let respond = move |state| {
         reply.send(ApiResponse { result: mirror::moved(state), used: RateLimitUsage::NOTHING })
     };
-    if let Some(mirrors) = &host.mirrors {
-        mirrors.move_clock(clock_request, Box::new(respond));
-    }
+    gateway.move_clock(clock_request, Box::new(respond));
     Ok(())
 }

@@ -23,6 +23,7 @@ use crate::api::Api;
 use crate::binary::Sbe;
 use crate::rest;
 use crate::socket_api::{self, CONNECT_WEIGHT, ConnectParams};
+use binance_streams::socket::Connection;
 use binance_streams::{Encoding, Route, Start};
 
 /// Bytes read from a socket at once, before other connections get their time slice. API requests come in
@@ -293,11 +294,12 @@ fn serve_streams(
         api.gateway.options.request_bytes_max,
         SUBSCRIPTION_READ_BYTES,
     );
+    let Some(connection) = Connection::open(&api.streams, start, &route, &peer.fairness) else {
+        return *reject(ApiError::shutting_down());
+    };
     upgrade.on_upgrade(codec, move |socket| async move {
         peer.fairness.on_upgrade();
-        let server = Arc::clone(&api.streams);
-        binance_streams::socket::serve(server, socket, start, route, &peer.fairness, admitted)
-            .await;
+        connection.serve(socket, &peer.fairness, admitted).await;
     })
 }
 

@@ -573,7 +573,7 @@ impl Session<'_> {
     fn move_clock(&mut self, core: &mut OrderCore, id: &str, params: &Params<'_>) {
         let reply = || self.reply(id, false);
         match clock::move_clock(
-            &core.state,
+            &self.api.gateway,
             self.connect_params.is_operator_allowed,
             self.connect_params.peer.address,
             params,

@@ -135,6 +135,11 @@ impl PacedQueue for EventQueue {
         let waiting = self.lock();
         waiting.pacing == Pacing::Paused && !waiting.messages.is_empty()
     }
+
+    fn is_delivering(&self) -> bool {
+        let waiting = self.lock();
+        waiting.pacing != Pacing::Paused && !waiting.messages.is_empty()
+    }
 }
 
 impl Wake for EventQueue {

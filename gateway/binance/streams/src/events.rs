@@ -102,7 +102,7 @@ async fn open(
     };
     let moved = position.as_ref().filter(|it| Some(it.node) != node);
     let queue = Arc::new(EventQueue::sharing(gateway.options.outbox, gateway.unsent.share()));
-    gateway.scheduler.pacer.add_queue(&queue);
+    fairness.add_queue(&queue);
     let mut seen = SeenBooks::new();
     let (id, mut start) = {
         let views = &gateway.current_views().map_err(|_| ApiError::shutting_down())?.views;

@@ -36,41 +36,78 @@ pub struct Start {
     pub is_of_web_ui: bool,
 }
 
-/// Serves one connection to its end.
-pub async fn serve(
-    server: Arc<StreamServer>,
-    mut socket: ClientSocket,
+/// A connection with the subscriptions of its URL. It is made before the response to the handshake, so that a client
+/// whose stream is open misses no later event.
+pub struct Connection {
+    outbox: Arc<Outbox>,
     start: Start,
-    route: Route,
-    fairness: &Fairness,
-    admitted: ConnectionPermit,
-) {
-    let gateway = &server.gateway;
-    let outbox = Arc::new(gateway.outbox());
-    let subscriber = route.user_data.clone().map(|events| Subscriber {
-        events: Arc::new(events),
-        outbox: Arc::clone(&outbox),
-        connection: gateway.next_connection(),
-        unit: start.unit,
-    });
-    let Some(connected) = connect(&server, &outbox, &start, &route, subscriber.as_ref()) else {
-        return;
-    };
-    let control = |text: &str| {
-        fairness.interceptor().into_iter().for_each(|it| it.control(text));
-        handle_control(&connected, &outbox, subscriber.as_ref(), &start, text);
-    };
-    let mut listener = Listener::new(route.messages_per_second, &outbox, control);
-    let read =
-        |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
-    let ended = run_connection(&mut socket, &outbox, &gateway.options, fairness, read).await;
-    // Unsubscribe, so that nothing more is sent to it.
-    drop(connected);
-    if let Some(subscriber) = subscriber {
-        server.users.lock().disconnect(&subscriber);
+    messages_per_second: u32,
+    subscriptions: Subscriptions,
+}
+
+/// They end when this is dropped.
+struct Subscriptions {
+    of_market: ConnectionGuard,
+    of_users: Option<Subscriber>,
+}
+
+impl Drop for Subscriptions {
+    fn drop(&mut self) {
+        if let Some(subscriber) = &self.of_users {
+            self.of_market.server.users.lock().disconnect(subscriber);
+        }
     }
-    close_handshake(&mut socket, &outbox, ended).await;
-    drop(admitted);
+}
+
+impl Connection {
+    /// Returns `None` if the gateway has failed.
+    pub fn open(
+        server: &Arc<StreamServer>,
+        start: Start,
+        route: &Route,
+        fairness: &Fairness,
+    ) -> Option<Connection> {
+        let outbox = Arc::new(server.gateway.outbox());
+        fairness.set_outbox(&outbox);
+        let of_users = route.user_data.clone().map(|events| Subscriber {
+            events: Arc::new(events),
+            outbox: Arc::clone(&outbox),
+            connection: server.gateway.next_connection(),
+            unit: start.unit,
+        });
+        let of_market = connect(server, &outbox, &start, route, of_users.as_ref())?;
+        let subscriptions = Subscriptions { of_market, of_users };
+        Some(Connection {
+            outbox,
+            start,
+            messages_per_second: route.messages_per_second,
+            subscriptions,
+        })
+    }
+
+    /// Serves the connection to its end.
+    pub async fn serve(
+        self,
+        mut socket: ClientSocket,
+        fairness: &Fairness,
+        admitted: ConnectionPermit,
+    ) {
+        let Connection { outbox, start, messages_per_second, subscriptions } = self;
+        let Subscriptions { of_market, of_users } = &subscriptions;
+        let control = |text: &str| {
+            fairness.interceptor().into_iter().for_each(|it| it.control(text));
+            handle_control(of_market, &outbox, of_users.as_ref(), &start, text);
+        };
+        let mut listener = Listener::new(messages_per_second, &outbox, control);
+        let read =
+            |codec: &mut Codec, liveness: &mut Liveness, now| listener.read(codec, liveness, now);
+        let options = &of_market.server.gateway.options;
+        let ended = run_connection(&mut socket, &outbox, options, fairness, read).await;
+        // Unsubscribe, so that nothing more is sent to it.
+        drop(subscriptions);
+        close_handshake(&mut socket, &outbox, ended).await;
+        drop(admitted);
+    }
 }
 
 /// Subscribes to the streams in the URL. A malformed name, as in `/ws/0`, gets no messages. Returns `None`

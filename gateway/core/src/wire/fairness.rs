@@ -10,9 +10,9 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 pub use super::fault::Fault;
-use super::pacing::{Pacer, Requester};
+use super::pacing::{PacedQueue, Pacer, Requester};
 use crate::latency::{Latency, RequestTiming};
-use crate::options::Options;
+use crate::options::{Options, Time};
 use crate::wire::activity::Activity;
 use crate::wire::hold::HoldTimer;
 use crate::wire::intercept::Interceptor;
@@ -117,7 +117,7 @@ impl Scheduler {
             unread,
             sockets: Arc::default(),
             activity: Activity::default(),
-            pacer: Pacer::default(),
+            pacer: Pacer::new(options.time != Time::Machine),
             latency,
         }
     }
@@ -153,6 +153,8 @@ struct State {
 #[derive(Debug)]
 pub struct Fairness {
     scheduler: Arc<Scheduler>,
+    /// Rises in the order in which connections are accepted.
+    number: u64,
     unread: Share,
     receive_timeout: Duration,
     state: Mutex<State>,
@@ -185,6 +187,7 @@ impl Fairness {
             load_ends: None,
         };
         Fairness {
+            number: scheduler.sockets.all(),
             unread: scheduler.unread.share(),
             scheduler: Arc::clone(scheduler),
             receive_timeout,
@@ -213,8 +216,13 @@ impl Fairness {
     }
 
     pub fn set_outbox(&self, outbox: &Arc<Outbox>) {
-        self.outbox.get_or_init(|| Arc::downgrade(outbox));
-        self.scheduler.pacer.add_queue(outbox);
+        if self.outbox.set(Arc::downgrade(outbox)).is_ok() {
+            self.add_queue(outbox);
+        }
+    }
+
+    pub fn add_queue(&self, queue: &Arc<impl PacedQueue + 'static>) {
+        self.scheduler.pacer.add_queue(self.number, queue);
     }
 
     /// Whether the client waits for a response. Such a connection is not idle, however long that takes.

@@ -10,7 +10,7 @@ pub use shared::BinaryMessage;
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 
@@ -227,6 +227,17 @@ pub struct Outbox {
     pending_count: AtomicUsize,
     /// The number of [`ReadPause`]s.
     read_pauses: AtomicUsize,
+    /// A [`Writer`].
+    writer: AtomicU8,
+}
+
+/// What the connection's task does with the messages that it takes.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Writer {
+    Idle,
+    Writing,
+    /// The client does not read.
+    Blocked,
 }
 
 impl Outbox {
@@ -243,6 +254,7 @@ impl Outbox {
             share,
             pending_count: AtomicUsize::new(0),
             read_pauses: AtomicUsize::new(0),
+            writer: AtomicU8::new(Writer::Idle as u8),
         }
     }
 
@@ -426,6 +438,11 @@ impl Outbox {
         latency.written(measured.drain(..ended).map(|(_, measured)| measured));
     }
 
+    #[inline]
+    pub(super) fn set_writer(&self, writer: Writer) {
+        self.writer.store(writer as u8, Ordering::Release);
+    }
+
     /// Whether the connection must not read further requests now.
     #[inline]
     pub fn is_reading_paused(&self) -> bool {
@@ -519,6 +536,14 @@ impl PacedQueue for Outbox {
     fn has_paused_output(&self) -> bool {
         let queue = self.lock();
         queue.pacing == Pacing::Paused && !queue.is_empty()
+    }
+
+    fn is_delivering(&self) -> bool {
+        let queue = self.lock();
+        let has_output =
+            queue.close.is_none() && queue.pacing != Pacing::Paused && !queue.is_empty();
+        let writer = self.writer.load(Ordering::Acquire);
+        writer == Writer::Writing as u8 || has_output && writer == Writer::Idle as u8
     }
 }
 

@@ -1,13 +1,20 @@
 //! Lets `backtest --skip-idle` decide when a connection gets its queued messages, and tells it when the gateway has
-//! nothing to do. It does nothing until it is enabled.
+//! nothing to do. It also tells a move of a recording's clock when its messages are written. On the machine's time it
+//! does nothing.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
+use std::thread;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
 use super::threads::Threads;
+
+/// Only a WebSocket shows that its client has stopped reading.
+const DELIVERY_TIMEOUT: Duration = Duration::from_secs(1);
+const DELIVERY_POLL_INTERVAL: Duration = Duration::from_micros(20);
 
 /// Whether a send queue may be written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -32,6 +39,8 @@ impl Pacing {
 pub trait PacedQueue: Debug + Send + Sync {
     fn set_pacing(&self, pacing: Pacing);
     fn has_paused_output(&self) -> bool;
+    /// Whether it has messages that its connection is about to write.
+    fn is_delivering(&self) -> bool;
 }
 
 pub trait Requester: Debug + Send + Sync {
@@ -43,12 +52,17 @@ pub trait Requester: Debug + Send + Sync {
 pub struct Pacer {
     is_enabled: AtomicBool,
     threads: OnceLock<Threads>,
-    /// In the order in which they were opened.
-    queues: Mutex<Vec<Weak<dyn PacedQueue>>>,
-    connections: Mutex<Vec<Weak<dyn Requester>>>,
+    knows_queues: bool,
+    /// With the number of the connection, and in that order. Their threads add them in any order.
+    queues: Mutex<Vec<(u64, Weak<dyn PacedQueue>)>>,
+    connections: Mutex<Vec<(u64, Weak<dyn Requester>)>>,
 }
 
 impl Pacer {
+    pub(super) fn new(is_on_recorded_time: bool) -> Pacer {
+        Pacer { knows_queues: is_on_recorded_time, ..Pacer::default() }
+    }
+
     /// Applies to the connections that are opened from now on.
     pub fn enable(&self) {
         self.is_enabled.store(true, Ordering::Relaxed);
@@ -61,14 +75,29 @@ impl Pacer {
     ) {
         if self.is_enabled.load(Ordering::Relaxed) {
             self.threads.get_or_init(|| threads.clone());
-            self.connections.lock().push(Arc::downgrade(connection) as _);
+            self.connections.lock().push((0, Arc::downgrade(connection) as _));
         }
     }
 
-    pub fn add_queue(&self, queue: &Arc<impl PacedQueue + 'static>) {
+    pub(super) fn add_queue(&self, connection: u64, queue: &Arc<impl PacedQueue + 'static>) {
         if self.is_enabled.load(Ordering::Relaxed) {
             queue.set_pacing(Pacing::Paused);
-            self.queues.lock().push(Arc::downgrade(queue) as _);
+        }
+        if self.knows_queues {
+            let mut queues = self.queues.lock();
+            queues.retain(|(_, queue)| queue.strong_count() > 0);
+            let index = queues.partition_point(|(earlier, _)| *earlier <= connection);
+            queues.insert(index, (connection, Arc::downgrade(queue) as _));
+        }
+    }
+
+    /// Blocks until the queued messages of all clients that read are written. No thread of the gateway may call it.
+    pub fn wait_for_delivery(&self) {
+        let began = Instant::now();
+        while find(&self.queues, PacedQueue::is_delivering).is_some()
+            && began.elapsed() < DELIVERY_TIMEOUT
+        {
+            thread::sleep(DELIVERY_POLL_INTERVAL);
         }
     }
 
@@ -97,8 +126,11 @@ impl Pacer {
     }
 }
 
-fn find<T: ?Sized>(list: &Mutex<Vec<Weak<T>>>, is_wanted: impl Fn(&T) -> bool) -> Option<Arc<T>> {
+fn find<T: ?Sized>(
+    list: &Mutex<Vec<(u64, Weak<T>)>>,
+    is_wanted: impl Fn(&T) -> bool,
+) -> Option<Arc<T>> {
     let mut list = list.lock();
-    list.retain(|it| it.strong_count() > 0);
-    list.iter().filter_map(Weak::upgrade).find(|it| is_wanted(it))
+    list.retain(|(_, entry)| entry.strong_count() > 0);
+    list.iter().filter_map(|(_, entry)| entry.upgrade()).find(|it| is_wanted(it))
 }

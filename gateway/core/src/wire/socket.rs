@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use crate::options::Options;
 use crate::wire::fairness::Fairness;
 use crate::wire::intercept::{self, Forwarded, Interceptor};
-use crate::wire::outbox::{Close, Outbox};
+use crate::wire::outbox::{Close, Outbox, Writer};
 use crate::wire::websocket::Socket;
 use websocket::frame::{push_close, push_ping};
 use websocket::{Codec, Message};
@@ -50,6 +50,7 @@ pub async fn run_connection<S: AsyncRead + AsyncWrite + Unpin>(
     fairness.set_outbox(outbox);
     fairness.interceptor().into_iter().for_each(|it| it.opened(outbox));
     let ended = run_loop(socket, outbox, options, fairness, read).await;
+    outbox.set_writer(Writer::Blocked);
     fairness.interceptor().into_iter().for_each(|it| it.closed(ended.is_some()));
     ended
 }
@@ -122,6 +123,7 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
             out.splice(..0, rest);
         }
         let mut next = liveness.next();
+        outbox.set_writer(Writer::Writing);
         if let Some(interceptor) = interceptor {
             match intercept::forward(interceptor, outbox, outcome.is_err(), out) {
                 Forwarded::Continue(due) => next = due.map_or(next, |due| due.min(next)),
@@ -156,6 +158,7 @@ async fn run_loop<S: AsyncRead + AsyncWrite + Unpin>(
                 outbox.written(fairness.latency());
             }
         }
+        outbox.set_writer(Writer::Idle);
         // Yield to other connections, however much this one sends.
         match progress {
             ReadProgress::Some => fairness.yield_now().await,
@@ -175,6 +178,7 @@ async fn write<S: AsyncRead + AsyncWrite + Unpin>(
     if let Poll::Ready(written) = poll_fn(|it| Poll::Ready(socket.poll_flush(it))).await {
         return written.is_ok();
     }
+    outbox.set_writer(Writer::Blocked);
     tokio::select! {
         biased;
         written = socket.flush() => written.is_ok(),

@@ -99,9 +99,7 @@ impl Admin<'_> {
             ClockRequest::new(&action, speed, (r#for, until)).map_err(|why| rejection(400, why))?;
         let (sender, receiver) = oneshot::channel();
         // The client may have disconnected.
-        if let Some(mirrors) = &self.gateway.host.mirrors {
-            mirrors.move_clock(clock_request, Box::new(move |state| drop(sender.send(state))));
-        }
+        self.gateway.move_clock(clock_request, Box::new(move |state| drop(sender.send(state))));
         mirror::moved(receiver.await.map_err(|_| ApiError::shutting_down())?)
     }
 }
