@@ -1,7 +1,7 @@
 export type Amount = import('./amounts.js').Amount;
 export type RecordingOptions = {
     /**
-     * files or folders to play
+     * files or folders to play, or `'generated'`
      */
     market?: string | URL | (string | URL)[];
     from?: import('./clock.js').Time;
@@ -19,12 +19,14 @@ export type RecordingOptions = {
     futures?: boolean;
     mark?: string;
     fundingRate?: Amount;
+    volatility?: Amount;
+    trend?: Amount;
 };
 /** @typedef {import('./amounts.js').Amount} Amount */
 /**
  * All but `market` are the flags of `outcry serve` with the same names.
  * @typedef {object} RecordingOptions
- * @property {string | URL | (string | URL)[]} [market] files or folders to play
+ * @property {string | URL | (string | URL)[]} [market] files or folders to play, or `'generated'`
  * @property {import('./clock.js').Time} [from]
  * @property {import('./clock.js').Time} [to]
  * @property {string | string[]} [symbol]
@@ -37,6 +39,8 @@ export type RecordingOptions = {
  * @property {boolean} [futures]
  * @property {string} [mark]
  * @property {Amount} [fundingRate]
+ * @property {Amount} [volatility]
+ * @property {Amount} [trend]
  */
 /** @type {(keyof RecordingOptions)[]} */
 export declare const FLAGS: (keyof RecordingOptions)[];

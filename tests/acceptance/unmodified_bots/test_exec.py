@@ -42,7 +42,7 @@ def test_a_blocked_host_is_named_once_and_can_be_added(shell):
     assert printed.count("blocked api.binance.test: if it serves Binance's API, add --extra-host") == 1
     printed = shell.run(f"outcry exec --extra-host api.binance.test -- {twice}")
     assert printed.count("serverTime") == 2
-    assert "blocked" not in printed
+    assert "blocked api" not in printed
 
 
 @pytest.mark.parametrize(

@@ -19,9 +19,7 @@ def test_a_missing_symbol_is_explained_and_one_flag_adds_it(shell, symbol):
     assert shell.run(f"outcry exec --symbols {symbol} -- python3 bot.py {symbol}").endswith("closed\n")
 
 
-@pytest.mark.parametrize(
-    "command", ["exec", "certify --only calm --isolate", "backtest generated --speed 1 --isolate"]
-)
+@pytest.mark.parametrize("command", ["exec", "certify --only calm --isolate", "backtest generated --speed 1 --isolate"])
 def test_each_command_lists_what_the_bot_asked_for_in_vain(shell, command):
     bot = "curl -s https://api.binance.com/api/v1/ping https://api.binance.com/api/v1/ping https://signals.test"
     printed = shell.run(f"(outcry {command} -- {bot} || true) 2>&1 | cat")
