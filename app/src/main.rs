@@ -34,7 +34,13 @@ const INTERRUPTED: i32 = 130;
 /// How long the first Ctrl-C has to take effect before a second one forces an exit.
 const GRACE_PERIOD: Duration = Duration::from_secs(2);
 
+platform::redirect_clock_functions!();
+
 fn main() -> ExitCode {
+    if let Err(error) = platform::own_clock::attach() {
+        let _ = writeln!(std::io::stderr(), "outcry: cannot use the simulated clock: {error}");
+        return ExitCode::FAILURE;
+    }
     platform::nss::look_up_without_plugins();
     logging::init();
     let command = Cli::parse_or_exit().command;

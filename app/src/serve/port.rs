@@ -103,8 +103,8 @@ fn bind(start: &Startup<'_>) -> Result<std::net::TcpListener> {
         format!("cannot listen on {address}; choose another with --listen, or port 0")
     })?;
     listener.set_nonblocking(true)?;
-    if start.embedding.is_some() {
-        // Only `--skip-idle` depends on it.
+    if start.embedding.is_some() || platform::virtual_clock::is_in_use() {
+        // Only a virtual clock depends on it.
         let _ = platform::linux::disable_pacing(&listener);
     }
     Ok(listener)

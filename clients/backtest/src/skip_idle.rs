@@ -91,7 +91,8 @@ impl Controller {
         environment: &mut Environment,
     ) -> Result<Controller> {
         let start = player.clock().context("the recording is not played")?;
-        let clock = Arc::new(VirtualClock::create(folder, whole_milliseconds(start.time), port)?);
+        let clock = Arc::new(VirtualClock::create(folder, whole_milliseconds(start.time))?);
+        clock.set_exchange_ports(&[port]);
         clock.variables().iter().for_each(|(name, value)| environment.set(name, value));
         gateway.scheduler.pacer.enable();
         player.follower.get_or_init(|| {
@@ -119,7 +120,7 @@ impl Controller {
 
     pub fn start(mut self, bot: &BotProcess) -> Result<IdleSkipper> {
         if let Some(input) = bot.input() {
-            self.tree.set_empty_input(input)?;
+            self.tree.add_empty_input(input)?;
         }
         let (flags, ids, (sender, reports)) =
             (Arc::clone(&self.flags), (bot.id(), bot.guard_id()), channel());
@@ -203,7 +204,7 @@ impl Controller {
             );
         }
         let deadline =
-            self.clock.next_timer(&self.tree).map(|it| it.deadline.div_ceil(MILLISECOND_NS));
+            self.clock.timers(&self.tree).min().map(|it| it.deadline.div_ceil(MILLISECOND_NS));
         if deadline.is_none()
             && !self.gateway.scheduler.pacer.has_queues()
             && postponed < BLOCKED_TIME
@@ -228,7 +229,7 @@ impl Controller {
     }
 
     fn expire_timer(&self) -> bool {
-        let due = self.clock.next_timer(&self.tree).filter(|it| it.deadline <= self.clock.now());
+        let due = self.clock.timers(&self.tree).min().filter(|it| it.deadline <= self.clock.now());
         due.map(|it| self.clock.expire(it)).is_some()
     }
 

@@ -9,6 +9,8 @@ pub mod faketime;
 pub mod linux;
 pub mod neighbors;
 pub mod nss;
+#[cfg_attr(not(target_os = "linux"), path = "no_own_clock.rs")]
+pub mod own_clock;
 pub mod process;
 pub mod process_tree;
 #[path = "../preload/src/shared.rs"]

@@ -178,9 +178,15 @@ pub fn set_timer(timer: &OwnedFd, after: Duration) -> io::Result<()> {
     Ok(time::timerfd_settime(timer, TimerfdTimerFlags::empty(), &once).map(drop)?)
 }
 
-/// It may return early.
+/// It may return early. It calls the C library, so that a virtual clock can replace the timeout.
 pub(crate) fn futex_wait(word: &AtomicU32, value: u32, longest: Duration) {
-    let _ = futex::wait(word, futex::Flags::empty(), value, longest.try_into().ok().as_ref());
+    let timeout = libc::timespec {
+        tv_sec: longest.as_secs().cast_signed(),
+        tv_nsec: longest.subsec_nanos().into(),
+    };
+    let (operation, value) = (i64::from(libc::FUTEX_WAIT), i64::from(value));
+    // SAFETY: both pointers are valid during the call.
+    unsafe { libc::syscall(libc::SYS_futex, word.as_ptr(), operation, value, &raw const timeout) };
 }
 
 pub(crate) fn futex_wake(word: &AtomicU32) {

@@ -1,4 +1,4 @@
-//! Finds out from `/proc` whether all descendants of this process sleep.
+//! Finds out from `/proc` whether all descendants of this process, or of some others, sleep.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -23,6 +23,10 @@ const PROGRAM_HEAD_BYTES: u64 = 16 * 1024;
 
 pub struct ProcessTree {
     own_id: i32,
+    /// The tree has their descendants. This process is a root, unless there is a `variable`.
+    roots: BTreeSet<i32>,
+    /// `NAME=VALUE`. A process with it in its environment is a root too, so that one that has detached is found.
+    variable: Option<String>,
     /// Threads of this process whose names begin like this are watched too.
     own_threads: &'static [&'static str],
     processes: BTreeMap<i32, Process>,
@@ -33,8 +37,8 @@ pub struct ProcessTree {
     packets: Option<File>,
     /// The last id that the system had given out at the last scan, if that scan is still complete.
     scanned_to: Option<String>,
-    /// The inode of the pipe that the processes have in place of a terminal.
-    empty_input: Option<u64>,
+    /// The inodes of the pipes that the processes have in place of a terminal.
+    empty_inputs: BTreeSet<u64>,
     buffer: Vec<u8>,
 }
 
@@ -63,23 +67,40 @@ pub struct RealClockProcess {
 impl ProcessTree {
     pub fn new(own_threads: &'static [&'static str]) -> io::Result<ProcessTree> {
         adopt_orphans()?;
+        let mut tree = ProcessTree { own_threads, ..ProcessTree::empty()? };
+        tree.add_root(std::process::id());
+        Ok(tree)
+    }
+
+    pub(crate) fn with_variable(variable: &str) -> io::Result<ProcessTree> {
+        Ok(ProcessTree { variable: Some(variable.to_owned()), ..ProcessTree::empty()? })
+    }
+
+    pub fn add_root(&mut self, process: u32) {
+        self.roots.insert(process.cast_signed());
+        self.scanned_to = None;
+    }
+
+    fn empty() -> io::Result<ProcessTree> {
         Ok(ProcessTree {
             own_id: std::process::id().cast_signed(),
-            own_threads,
+            roots: BTreeSet::new(),
+            variable: None,
+            own_threads: &[],
             processes: BTreeMap::new(),
             unrelated: BTreeSet::new(),
             threads: Vec::new(),
             load: File::open("/proc/loadavg")?,
             packets: File::open("/proc/net/softnet_stat").ok(),
             scanned_to: None,
-            empty_input: None,
+            empty_inputs: BTreeSet::new(),
             buffer: vec![0; 64 * 1024],
         })
     }
 
     /// Names a pipe into which nothing is ever written. Having it as input does not make a process auxiliary.
-    pub fn set_empty_input(&mut self, pipe: impl AsFd) -> io::Result<()> {
-        self.empty_input = Some(File::from(pipe.as_fd().try_clone_to_owned()?).metadata()?.ino());
+    pub fn add_empty_input(&mut self, pipe: impl AsFd) -> io::Result<()> {
+        self.empty_inputs.insert(File::from(pipe.as_fd().try_clone_to_owned()?).metadata()?.ino());
         Ok(())
     }
 
@@ -102,7 +123,8 @@ impl ProcessTree {
         is_asleep
     }
 
-    fn cpu_time(&self) -> Duration {
+    /// Of the processes that are still alive.
+    pub fn cpu_time(&self) -> Duration {
         self.processes.keys().filter_map(|id| cpu_time_of(*id)).sum()
     }
 
@@ -134,18 +156,18 @@ impl ProcessTree {
         let all = ids_in("/proc");
         self.unrelated.retain(|id| all.contains(id));
         for &id in all.difference(&self.unrelated.clone()) {
-            let mut ancestors =
-                std::iter::successors(parent_of(id), |it| parent_of(*it)).peekable();
-            let Some(&parent) = ancestors.peek() else { continue };
-            // The chain is cut short if an ancestor ends meanwhile. The next scan then tries again.
-            match ancestors.find(|it| [self.own_id, 0].contains(it)) {
-                Some(0) => _ = self.unrelated.insert(id),
+            let Some(parent) = parent_of(id) else { continue };
+            let mut line = std::iter::successors(Some(id), |process| parent_of(*process));
+            // The line is cut short if an ancestor ends meanwhile. The next scan then tries again.
+            match line.find(|process| *process == 0 || self.is_root(*process)) {
+                Some(found) if found == 0 || id == self.own_id => _ = self.unrelated.insert(id),
                 Some(_) => self.processes.entry(id).or_default().parent = parent,
                 None => {}
             }
         }
         let known = BTreeSet::from_iter(self.threads.iter().map(|it| it.id));
-        for &process in self.processes.keys().chain([&self.own_id]) {
+        let own = (!self.own_threads.is_empty()).then_some(&self.own_id);
+        for &process in self.processes.keys().chain(own) {
             for &id in ids_in(&format!("/proc/{process}/task")).difference(&known) {
                 let Ok(stat) = File::open(format!("/proc/{process}/task/{id}/stat")) else {
                     continue;
@@ -159,6 +181,16 @@ impl ProcessTree {
         }
         self.processes.retain(|id, _| self.threads.iter().any(|it| it.process == *id));
         self.threads.len() > known.len()
+    }
+
+    fn is_root(&self, process: i32) -> bool {
+        let has_variable = |variable: &String| {
+            let environment = fs::read(format!("/proc/{process}/environ")).unwrap_or_default();
+            environment.split(|byte| *byte == 0).any(|entry| entry == variable.as_bytes())
+        };
+        self.roots.contains(&process)
+            || self.processes.contains_key(&process)
+            || self.variable.as_ref().is_some_and(has_variable)
     }
 
     /// Whether this process was alive when the tree was last found asleep.
@@ -185,7 +217,7 @@ impl ProcessTree {
         Vec::from_iter(found.map(|(&id, _)| {
             let is_from_process = |input: fs::Metadata| {
                 let kind = input.file_type();
-                kind.is_socket() || (kind.is_fifo() && Some(input.ino()) != self.empty_input)
+                kind.is_socket() || (kind.is_fifo() && !self.empty_inputs.contains(&input.ino()))
             };
             let is_auxiliary = fs::metadata(format!("/proc/{id}/fd/0")).is_ok_and(is_from_process)
                 || self.processes.values().any(|it| it.parent == id);
@@ -228,7 +260,7 @@ fn parent_of(process: i32) -> Option<i32> {
     field(read(&File::open(format!("/proc/{process}/stat")).ok()?, &mut [0; 256]), PARENT)
 }
 
-fn name_of(thread: i32) -> String {
+pub fn name_of(thread: i32) -> String {
     fs::read_to_string(format!("/proc/{thread}/comm")).unwrap_or_default().trim_end().to_owned()
 }
 

@@ -4,6 +4,7 @@
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::sync::atomic::Ordering::SeqCst;
 use std::{env, io};
 
@@ -11,9 +12,11 @@ use memmap2::MmapRaw;
 
 use crate::linux::signal_thread;
 use crate::process_tree::{ProcessTree, RealClockProcess};
-use crate::shared::{SharedClock, VARIABLE, WAKE_SIGNAL};
+use crate::shared::{FAR_FUTURE_S, SharedClock, VARIABLE, WAKE_SIGNAL};
 
 const LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/preload.so"));
+/// The environment variable with the path of the clock for `own_clock`.
+pub(crate) const OWN_VARIABLE: &str = "SIMULATED_EXCHANGE_CLOCK";
 /// What the monotonic clocks show at the start. Programs often take 0 for "long ago".
 const UPTIME_NS: i64 = 7 * 24 * 3_600 * 1_000_000_000;
 
@@ -26,9 +29,15 @@ pub struct VirtualClock {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Timer {
     pub deadline: u64,
-    thread: i32,
-    process: i32,
+    pub thread: i32,
+    pub process: i32,
     index: usize,
+}
+
+/// Whether this process runs on a virtual clock. Such a clock stands while any thread works.
+pub fn is_in_use() -> bool {
+    static IS_IN_USE: LazyLock<bool> = LazyLock::new(|| env::var_os(OWN_VARIABLE).is_some());
+    *IS_IN_USE
 }
 
 /// What the library has counted in all processes of the bot.
@@ -48,7 +57,7 @@ pub fn preloading(library: &Path) -> (&'static str, String) {
 
 impl VirtualClock {
     /// Writes the clock's file and the library into a folder.
-    pub fn create(folder: &Path, start: u64, exchange_port: u16) -> io::Result<VirtualClock> {
+    pub fn create(folder: &Path, start: u64) -> io::Result<VirtualClock> {
         let path = folder.canonicalize()?.join("clock");
         if path.to_str().is_none_or(|it| it.contains([' ', ':'])) {
             return Err(io::Error::other(
@@ -60,9 +69,21 @@ impl VirtualClock {
         let map = MmapRaw::map_raw(&File::options().read(true).write(true).open(&path)?)?;
         let clock = VirtualClock { map, file: path };
         clock.shared().boot.store(start.cast_signed() - UPTIME_NS, SeqCst);
-        clock.shared().exchange_port.store(exchange_port, SeqCst);
         clock.advance_to(start);
         Ok(clock)
+    }
+
+    /// The ports on which the bot reaches the exchange, up to four. Others belong to servers that keep the real clock.
+    pub fn set_exchange_ports(&self, ports: &[u16]) {
+        for (known, port) in self.shared().exchange_ports.iter().zip(ports) {
+            known.store(*port, SeqCst);
+        }
+    }
+
+    /// An empty tree that takes in the processes whose environment names this clock.
+    pub fn process_tree(&self) -> io::Result<ProcessTree> {
+        let [_, (name, file), _] = self.variables();
+        ProcessTree::with_variable(&format!("{name}={file}"))
     }
 
     fn shared(&self) -> &SharedClock {
@@ -78,6 +99,11 @@ impl VirtualClock {
             // With io_uring, Node would sleep while the kernel works for it.
             ("UV_USE_IO_URING", "0".to_owned()),
         ]
+    }
+
+    /// The environment variable with which this program uses this clock.
+    pub fn own_variable(&self) -> (&'static str, &Path) {
+        (OWN_VARIABLE, &self.file)
     }
 
     pub fn now(&self) -> u64 {
@@ -108,29 +134,38 @@ impl VirtualClock {
         tree.real_clock_processes(&self.file, except)
     }
 
-    /// Returns the first timer of a sleeping tree, and frees those of threads that were killed.
-    pub fn next_timer(&self, tree: &ProcessTree) -> Option<Timer> {
+    /// Returns the timers of a sleeping tree, and frees those of threads that were killed.
+    pub fn timers(&self, tree: &ProcessTree) -> impl Iterator<Item = Timer> {
         let used = self.shared().timers.iter().take(self.shared().timers_used.load(SeqCst));
-        let waiting = used.enumerate().filter_map(|(index, timer)| {
+        used.enumerate().filter_map(|(index, timer)| {
             let thread = Some(timer.thread.load(SeqCst)).filter(|it| *it != 0)?;
             let process = tree.process_of(thread);
             if process.is_none() && !Path::new(&format!("/proc/{thread}")).exists() {
                 let _ = timer.thread.compare_exchange(thread, 0, SeqCst, SeqCst);
             }
             let deadline = timer.deadline.load(SeqCst).cast_unsigned();
+            if deadline > self.now() {
+                // If several timers expire at once, one thread can wake another first, whose next timer is then hit.
+                timer.real_deadline[0].store(FAR_FUTURE_S, SeqCst);
+            }
             (timer.real_deadline[0].load(SeqCst) > 0).then_some(Timer {
                 deadline,
                 thread,
                 process: process?,
                 index,
             })
-        });
-        waiting.min()
+        })
     }
 
     /// Wakes the timer's thread. The clock must have reached its deadline.
     pub fn expire(&self, timer: Timer) {
-        self.shared().timers[timer.index].real_deadline[0].store(0, SeqCst);
+        let shared = &self.shared().timers[timer.index];
+        if shared.thread.load(SeqCst) != timer.thread
+            || shared.deadline.load(SeqCst).cast_unsigned() != timer.deadline
+        {
+            return;
+        }
+        shared.real_deadline[0].store(0, SeqCst);
         // The thread may have been killed just now.
         let _ = signal_thread(timer.process, timer.thread, WAKE_SIGNAL);
     }

@@ -111,12 +111,17 @@ impl Player {
             return self.sleep(IDLE);
         };
         let Run { speed, until, last_round, stops_at_book, stops_at_message, .. } = *run;
+        // When a virtual clock has jumped, the player catches up at full speed.
+        let jumped_to = platform::virtual_clock::is_in_use().then(|| run.time_due());
+        let jumped_to = jumped_to.filter(|due| due.0 > self.time.0 + SECOND_NS);
+        let speed = if jumped_to.is_some() { Speed::MAX } else { speed };
         let follower = self.status.follower.get().filter(|_| stops_at_message);
         let next_message = follower
             .and_then(|it| it.next_message(self.rounds.next_time().unwrap_or(Stamp::NEVER)));
         let due = self.mirrors.next_due().min(next_message.unwrap_or(Stamp::NEVER));
         self.mirrors.is_batching = speed == Speed::MAX;
         let limit = self.next_boundary(speed).min(due.max(self.time)).min(until);
+        let limit = limit.min(jumped_to.unwrap_or(Stamp::NEVER));
         let (ahead, timing) = match speed {
             Speed::MAX => self.play_ahead(limit)?,
             _ => (None, Timing::OnTime),
@@ -410,6 +415,14 @@ impl Run {
     fn time_until(&self, time: Stamp) -> Option<Duration> {
         let recorded = u128::from(time.0 - self.began.1.0) * u128::from(SCALE);
         let due = Duration::from_nanos_u128(recorded.checked_div(self.speed.0.into())?);
-        due.checked_sub(self.began.0.elapsed())
+        due.checked_sub(self.began.0.elapsed()).filter(|early| !early.is_zero())
+    }
+
+    /// The time of the recording that is due now, in whole ticks.
+    fn time_due(&self) -> Stamp {
+        let played = self.began.0.elapsed().as_nanos().saturating_mul(self.speed.0.into())
+            / u128::from(SCALE);
+        let time = self.began.1.0.saturating_add(u64::try_from(played).unwrap_or(u64::MAX));
+        Stamp(time - time % TICK_NS)
     }
 }

@@ -43,7 +43,7 @@ const ROWS: &[Row] = &[
     row("marketdata/generator", "generator", "protocol"),
     row("marketdata/views", "marketdata", "protocol history-files generator"),
     row("marketdata/feed", "feed", "protocol json-scan store bus marketdata"),
-    row("marketdata/mirror", "mirror", "protocol bus marketdata feed"),
+    row("marketdata/mirror", "mirror", "protocol platform bus marketdata feed"),
     row("marketdata/itch", "itch", "protocol platform cli-support tls status store bus marketdata"),
     row(
         "marketdata/recordings",

@@ -7,6 +7,8 @@ use core::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, AtomicU16, AtomicU64,
 pub(crate) const VARIABLE: &CStr = c"SKIP_IDLE_CLOCK";
 /// The real-time signal that interrupts a wait whose timer has expired. Java uses 62.
 pub(crate) const WAKE_SIGNAL: i32 = 61;
+/// The real timeout of a wait whose timer has not expired.
+pub(crate) const FAR_FUTURE_S: i64 = 1 << 33;
 /// The number of threads that can wait with a timeout at once.
 const TIMERS_MAX: usize = 32_768;
 
@@ -17,7 +19,8 @@ pub(crate) struct SharedClock {
     pub(crate) boot: AtomicI64,
     /// How often the bot has read a clock.
     pub(crate) reads: AtomicU64,
-    pub(crate) exchange_port: AtomicU16,
+    /// For HTTP and FIX. The unused ones are 0.
+    pub(crate) exchange_ports: [AtomicU16; 4],
     /// The number of responses that the bot awaits from servers other than the exchange.
     pub(crate) awaited: AtomicI32,
     /// The bot has made timers that the kernel runs on real time.

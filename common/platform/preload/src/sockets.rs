@@ -58,7 +58,7 @@ unsafe extern "C" fn connect(file: i32, address: *const Address, length: u32) ->
         setsockopt(file, IPPROTO_TCP, TCP_NODELAY, 1_i32.to_ne_bytes().as_ptr(), 4);
         setsockopt(file, IPPROTO_TCP, TCP_CONGESTION, b"reno".as_ptr(), 4);
         let port = u16::from_be_bytes((*address).port);
-        is_exchange = port == shared().exchange_port.load(SeqCst)
+        is_exchange = shared().exchange_ports.iter().any(|known| known.load(SeqCst) == port)
             || (*address).ip == [127, 0, 0, 1] && BINANCE_PORTS.contains(&port);
     }
     forget(file);

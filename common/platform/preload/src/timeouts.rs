@@ -6,14 +6,13 @@ use core::sync::atomic::Ordering::SeqCst;
 
 use crate::c_library::*;
 use crate::clocks::{MONOTONIC, REALTIME, SECOND, epoch, now, shared, timespec};
-use crate::shared::WAKE_SIGNAL;
+use crate::shared::{FAR_FUTURE_S, WAKE_SIGNAL};
 use crate::sockets;
 
 type Timeout<'a> = Option<&'a Timespec>;
 type Mask<'a> = Option<&'a SignalSet>;
 
 const NEVER: i64 = i64::MAX;
-const FAR_FUTURE_S: i64 = 1 << 33;
 const WAKE_BIT: u64 = 1 << (WAKE_SIGNAL - 1);
 const SIG_UNBLOCK: i32 = 1;
 const TIMER_ABSTIME: i32 = 1;

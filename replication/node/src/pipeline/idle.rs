@@ -104,7 +104,10 @@ impl IdleWaiter {
 
     /// Returns the current time if the stage should poll once more, and `None` if it should park.
     fn try_spin(&mut self, clock: impl FnOnce() -> Instant) -> Option<Instant> {
-        let now = (!self.has_parked && self.is_worth_spinning()).then(clock);
+        // On a virtual clock, the time of the spin would never end.
+        let may_spin =
+            !self.has_parked && self.is_worth_spinning() && !platform::virtual_clock::is_in_use();
+        let now = may_spin.then(clock);
         let now = now.filter(|now| self.contended_until.is_none_or(|until| *now >= until));
         let has_timed_out = now.is_some_and(|now| now - *self.since.get_or_insert(now) >= SPIN);
         if has_timed_out {
