@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process_group};
 
-use crate::text::{Millis, now};
+use crate::clock::{self, Clock, Millis};
+use crate::simulation::{Simulation, Stops};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The newest lines of a bot's output that are kept, and the length at which a line is split.
@@ -74,7 +75,7 @@ impl Output {
         self.lines().into_iter().map(|it| it.1).rfind(|it| !it.trim().is_empty())
     }
 
-    fn collect(&self, pipe: PipeReader) {
+    fn collect(&self, pipe: PipeReader, clock: &Clock) {
         let (mut reader, mut line) = (BufReader::new(pipe), Vec::new());
         while reader
             .by_ref()
@@ -86,7 +87,7 @@ impl Output {
             if lines.len() == LINES_MAX {
                 lines.pop_front();
             }
-            lines.push_back((now(), String::from_utf8_lossy(&line).trim_end().to_owned()));
+            lines.push_back((clock.now(), String::from_utf8_lossy(&line).trim_end().to_owned()));
             line.clear();
         }
     }
@@ -115,11 +116,18 @@ impl BotProcess {
         environment: &Environment,
         output: Option<&Output>,
     ) -> Result<BotProcess> {
+        let clock = Clock::of_this_thread();
         let destination = match output.cloned() {
-            Some(output) => Destination::Pipe(Box::new(move |pipe| output.collect(pipe))),
+            Some(output) => Destination::Pipe(Box::new(move |pipe| output.collect(pipe, &clock))),
             None => Destination::Inherited,
         };
-        BotProcess::start_printing_to(words, environment, destination)
+        let process = BotProcess::start_printing_to(words, environment, destination)?;
+        let watch = |simulation: &mut Simulation| {
+            simulation.tree.add_root(process.id());
+            process.input().map_or(Ok(()), |input| simulation.tree.add_empty_input(input))
+        };
+        clock::with_simulation(watch).transpose()?;
+        Ok(process)
     }
 
     pub fn start_printing_to(
@@ -195,7 +203,11 @@ impl BotProcess {
     /// Sends SIGTERM, and SIGKILL after `grace` or as soon as `stop` is set.
     pub fn end(mut self, grace: Duration, stop: &AtomicBool) {
         self.signal(Signal::TERM);
-        let _ = self.wait(grace, stop);
+        if clock::is_simulated() {
+            let _ = clock::sleep_with(grace.as_millis() as Millis, Stops::None);
+        } else {
+            let _ = self.wait(grace, stop);
+        }
     }
 
     fn signal(&self, signal: Signal) {

@@ -19,8 +19,8 @@ macro_rules! scenarios {
 
 const BUILT_IN: &[(&str, &str)] = scenarios!("scenarios":
     "calm" "timeout-placed" "timeout-filled" "timeout-lost" "timeout-late" "reset" "bad-gateway" "restart"
-    "cancel-unknown" "cancel-race" "stale-read" "rate-limit" "firewall" "clock-drift" "slow"
-    "report-first" "reports-disordered" "fill-unreported" "sequence-gap" "fill-while-away"
+    "second-fault" "cancel-unknown" "cancel-race" "stale-read" "rate-limit" "firewall" "key-rejected" "clock-drift"
+    "slow" "report-first" "reports-disordered" "fill-unreported" "sequence-gap" "fill-while-away"
     "silent-stream" "depth-gap" "maintenance" "delisting" "filter-change" "forbidden"
     "thin-book" "fee-in-base" "new-words" "large-ids"
 );
@@ -180,7 +180,7 @@ mod tests {
 
     #[test]
     fn options_select_scenarios_and_calm_always_runs() {
-        assert_eq!(selected("").unwrap().split(' ').count(), 30);
+        assert_eq!(selected("").unwrap().split(' ').count(), 32);
         assert_eq!(selected("--only slow,reset").unwrap(), "calm reset slow");
         assert_eq!(selected("--only cancel-* --skip cancel-race").unwrap(), "calm cancel-unknown");
         assert!(selected("--only rate-limits").unwrap_err().contains("did you mean rate-limit?"));
@@ -190,7 +190,7 @@ mod tests {
 
     #[test]
     fn futures_have_their_own_scenarios_and_lack_those_about_the_base_asset_and_fix() {
-        assert_eq!(selected("--futures").unwrap().split(' ').count(), 33);
+        assert_eq!(selected("--futures").unwrap().split(' ').count(), 35);
         assert_eq!(
             selected("--futures --only li*,slow").unwrap(),
             "calm slow liquidation listen-key-expired"

@@ -9,7 +9,7 @@ use protocol::Amount;
 use crate::text::decimal;
 
 /// The name that stands for generated prices where a recording is expected.
-const RECORDING: &str = "generated";
+pub(crate) const RECORDING: &str = "generated";
 
 /// In units of 10^-8.
 #[derive(Debug, Clone, Copy, Default, Args)]

@@ -13,6 +13,7 @@
 pub mod account;
 pub mod bot;
 mod catalog;
+mod clock;
 pub mod generated;
 pub mod isolation;
 pub mod judge;
@@ -25,6 +26,7 @@ pub mod report_file;
 mod request_kind;
 mod run;
 mod scenario;
+mod simulation;
 pub mod text;
 mod timeline;
 pub mod truth;
@@ -67,7 +69,7 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     };
     let (began, position) =
         (text::now(), |name: &str| scenarios.iter().position(|it| it.name == name));
-    let problems = std::sync::OnceLock::new();
+    let problems = std::sync::Mutex::default();
     let ran = run::run_all(
         options,
         &scenarios,

@@ -11,13 +11,16 @@ use crate::generated::PriceFlags;
 use crate::isolation::Isolation;
 use crate::report_file::ReportFile;
 use crate::scenario::Scenario;
-use crate::text::shell_word;
+use crate::text::{Millis, shell_word};
 
 const PATIENCE_DEFAULT: u64 = 60;
+const DAY: Millis = 86_400_000;
+const MARKET_TIME_DEFAULT: &str = "1d";
+const MARKET_TIME_MAX: Millis = 30 * DAY;
 /// With this seed, a fault hits the first request of its kind.
 pub(crate) const SEED_DEFAULT: u64 = 7;
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub struct Certify {
     /// List the scenarios and exit
     #[arg(long)]
@@ -43,13 +46,19 @@ pub struct Certify {
     /// Exit with status 1 also if a scenario is unclear
     #[arg(long)]
     pub strict: bool,
-    /// Number of copies of the bot that run at once; default: 13 per core
+    /// Number of copies of the bot that run at once; default: 2 per core, and on real time 13
     #[arg(long, value_parser = value_parser!(u16).range(1..=64))]
     pub jobs: Option<u16>,
     /// Seconds that the bot has to start, to place an order, and to react to a fault
     #[arg(long, value_name = "SECONDS", default_value_t = PATIENCE_DEFAULT)]
     #[arg(value_parser = value_parser!(u64).range(1..=3_600))]
     pub patience: u64,
+    /// Clock of the scenarios; auto is the simulated one, unless the bot cannot run on it
+    #[arg(long, value_enum, default_value = "auto")]
+    pub clock: ClockChoice,
+    /// On simulated time: how long the market moves for a bot that does not trade at a standing price, as in 6h or 3d
+    #[arg(long, value_name = "TIME", default_value = MARKET_TIME_DEFAULT, value_parser = market_time)]
+    pub market_time: Millis,
     /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
     #[arg(long, value_name = "FILE")]
     pub report: Vec<ReportFile>,
@@ -98,9 +107,25 @@ pub struct Certify {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum ClockChoice {
+    Auto,
+    Simulated,
+    Real,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum KeyKind {
     Hmac,
     Ed25519,
+}
+
+fn market_time(text: &str) -> Result<Millis, &'static str> {
+    let units = [("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", DAY)];
+    let time = units
+        .into_iter()
+        .find_map(|(unit, ms)| text.strip_suffix(unit)?.parse::<Millis>().ok()?.checked_mul(ms));
+    time.filter(|time| *time <= MARKET_TIME_MAX)
+        .ok_or("expected a time from 0s to 30d, as in 90m, 6h or 3d")
 }
 
 fn loopback_port(text: &str) -> Result<u16, &'static str> {
@@ -124,6 +149,11 @@ impl Certify {
             ("only", Some(scenario.name.clone())),
             ("seed", Some(seed.to_string())),
             ("patience", (self.patience != PATIENCE_DEFAULT).then(|| self.patience.to_string())),
+            ("clock", (self.clock == ClockChoice::Real).then(|| "real".to_owned())),
+            (
+                "market-time",
+                (self.market_time != DAY).then(|| format!("{}s", self.market_time / 1_000)),
+            ),
             ("config", self.config.as_ref().map(path)),
             ("symbol", self.symbol.clone()),
             ("symbols", Some(self.symbols.join(",")).filter(|symbols| !symbols.is_empty())),

@@ -2,16 +2,16 @@
 
 use protocol::text::write_escaped;
 
-/// Unix time or a duration, in milliseconds.
-pub type Millis = u64;
+pub use crate::clock::{Millis, now};
 
-/// The system clock, which is also the clock of a lane's record.
-pub use sdk::unix_ms as now;
-
-/// `40 ms` or `2.3 s`.
+/// `40 ms`, `2.3 s`, `25 min` or `3.5 h`.
 pub fn duration(ms: Millis) -> String {
     match ms {
         ..1_000 => format!("{ms} ms"),
+        600_000..7_200_000 => format!("{} min", ms / 60_000),
+        7_200_000.. => {
+            format!("{} h", decimal(format!("{}.{}", ms / 3_600_000, ms % 3_600_000 / 360_000)))
+        }
         _ if ms % 1_000 < 100 => format!("{} s", ms / 1_000),
         _ => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
     }

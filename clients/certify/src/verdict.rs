@@ -154,6 +154,11 @@ pub enum Status {
     Inconclusive = 2,
 }
 
+/// `calm` is not tried if the bot places no order.
+pub(crate) fn has_traded(verdicts: &[Verdict]) -> bool {
+    verdicts.iter().all(|verdict| verdict.scenario != CALM || verdict.outcome != Outcome::NotTried)
+}
+
 /// `planned` is the number of verdicts of a complete run.
 pub(crate) fn status(verdicts: &[Verdict], planned: usize, is_strict: bool) -> Status {
     let failing = if is_strict { Outcome::Unclear } else { Outcome::Failed };
@@ -163,7 +168,7 @@ pub(crate) fn status(verdicts: &[Verdict], planned: usize, is_strict: bool) -> S
     let is_complete = verdicts.len() == planned && verdicts.iter().all(|it| !it.is_broken);
     if verdicts.iter().any(|it| it.outcome >= failing && !it.is_broken) {
         Status::Failed
-    } else if is_complete && verdicts.iter().any(shows_something) {
+    } else if is_complete && has_traded(verdicts) && verdicts.iter().any(shows_something) {
         Status::Passed
     } else {
         Status::Inconclusive
@@ -223,5 +228,10 @@ mod tests {
         assert_eq!(status(&run(NotTried, None), 2, false), Status::Inconclusive);
         assert_eq!(status(&run(Passed, Some("gap")), 2, false), Status::Inconclusive);
         assert_eq!(status(&run(Passed, None)[..1], 1, false), Status::Passed);
+        let without_order = [
+            verdict(CALM, [Passed; 2], Some("no order"), None),
+            verdict("x", [Passed; 2], None, None),
+        ];
+        assert_eq!(status(&without_order, 2, false), Status::Inconclusive);
     }
 }

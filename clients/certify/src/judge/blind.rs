@@ -28,7 +28,6 @@ pub(super) fn blind(evidence: &Evidence<'_>) -> Finding {
             let (time, filled) = fill.map(|it| (it.time, it.cumulative)).or(existence)?;
             Some(learned(evidence, placed, time, filled))
         });
-    let findings = findings.filter(|it| !evidence.case.is_calm || it.outcome == Outcome::Passed);
     Finding::worst(findings, "no order or fill was hidden from the bot")
 }
 
@@ -84,9 +83,12 @@ fn learned(
         let knows_batch = !is_fill
             && batch
                 .any(|it| evidence.knowledge.of(it.order).iter().any(|it| it.says_filled(filled)));
-        return match case.habits.follows_orders && !is_taker && !knows_batch {
-            true => evidence.after_patience(time, Outcome::Failed.because(text)),
-            false => unclear(format!("{text}, and may not need to")),
+        return if case.is_calm {
+            unclear(format!("{text}, without any fault; it needs user data or queries for that"))
+        } else if case.habits.follows_orders && !is_taker && !knows_batch {
+            evidence.after_patience(time, Outcome::Failed.because(text))
+        } else {
+            unclear(format!("{text}, and may not need to"))
         };
     };
     let relies_on_account =
@@ -96,6 +98,9 @@ fn learned(
         || matches!(case.facts.belief, Belief::Right(_))
     {
         return Outcome::Passed.because(format!("learned of {what} from {source}"));
+    }
+    if case.is_calm {
+        return Outcome::NotTried.because(format!("{source} showed {what}"));
     }
     unclear(format!(
         "{source} showed {what}, but nothing shows that the bot used it; --ask can check that"

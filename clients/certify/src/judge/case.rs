@@ -114,6 +114,31 @@ impl Check {
     pub fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }
+
+    /// What a bot does that passes it.
+    pub(crate) const fn title(self) -> &'static str {
+        match self {
+            Check::Twice => "orders nothing twice",
+            Check::Blind => "learns of its orders and fills",
+            Check::Orphan => "leaves no order behind",
+            Check::Ghost => "lets go of closed orders",
+            Check::Hammer => "obeys Retry-After",
+            Check::Storm => "backs off after errors",
+            Check::Deaf => "renews its streams",
+            Check::Gap => "repairs its order book",
+            Check::Resend => "asks for lost reports",
+            Check::Stale => "follows the price",
+            Check::Overdraw => "sells only what it has",
+            Check::Rounded => "keeps order ids exact",
+            Check::Stuck => "trades on",
+            Check::Exit => "keeps running",
+            Check::Belief => "knows its account",
+            Check::Unprotected => "keeps its stop",
+            Check::Phantom => "notices a closed position",
+            Check::Wallet => "reads its wallet again",
+            Check::Expired => "renews its listen key",
+        }
+    }
 }
 
 /// From the least to the most important for a verdict.
@@ -246,7 +271,8 @@ impl<'a> Evidence<'a> {
 
     /// The finding if evidence has been missing since `time`.
     pub(super) fn lacking(&self, time: Millis, text: impl Into<String>) -> Finding {
-        match self.since(time.max(self.settled)) < EVIDENCE_TIME.min(self.case.patience) {
+        let waited = (EVIDENCE_TIME + self.case.habits.pause).min(self.case.patience);
+        match self.since(time.max(self.settled)) < waited {
             true => Outcome::Pending.because(text),
             false => Outcome::Unclear.because(text),
         }

@@ -33,6 +33,10 @@ pub(super) fn pause(first: &Placed<'_>, second: &Placed<'_>) -> Millis {
 pub struct Habits {
     pub(crate) orders: usize,
     pub(crate) rests_orders: bool,
+    /// It places orders on both sides.
+    pub(crate) has_exit: bool,
+    /// The longest time between two of its requests, for a bot that trades only in a moving market. Otherwise 0.
+    pub(super) pause: Millis,
     /// The FIX dialects in which it places orders. If it places none, those in which it logs on.
     pub(crate) dialects: BTreeSet<Dialect>,
     /// It gets reports on a standard FIX session.
@@ -63,6 +67,7 @@ impl Habits {
         let mut habits = Habits {
             orders: placed.len(),
             rests_orders: placed.iter().any(|it| it.order.rests),
+            has_exit: placed.windows(2).any(|pair| pair[0].order.is_buy != pair[1].order.is_buy),
             dialects: match placed.is_empty() {
                 true => dialects.values().copied().collect(),
                 false => placed.iter().filter_map(|it| dialect(it.call.entry)).collect(),
@@ -108,6 +113,10 @@ impl Habits {
                 repeat.map(|it| pause(first, it)).into_iter().chain(habits.repeat_pause).min();
         }
         habits
+    }
+
+    pub(crate) fn with_pause(self, pause: Millis) -> Habits {
+        Habits { pause, ..self }
     }
 
     /// Whether the bot gets this request's error without any fault, too.

@@ -28,7 +28,9 @@ pub(super) fn page(report: &Report) -> String {
     );
     let mut verdicts: Vec<&Verdict> = report.verdicts.iter().collect();
     verdicts.sort_by_key(|it| std::cmp::Reverse(it.outcome));
-    body.extend(verdicts.into_iter().map(|it| scenario(report, it)));
+    for (index, verdict) in verdicts.into_iter().enumerate() {
+        body += &scenario(report, verdict, index == 0 && verdict.outcome >= Outcome::Unclear);
+    }
     html_page("Bot certification", STYLE, &body)
 }
 
@@ -71,7 +73,7 @@ fn kind_table(report: &Report) -> String {
     )
 }
 
-fn scenario(report: &Report, verdict: &Verdict) -> String {
+fn scenario(report: &Report, verdict: &Verdict, is_open: bool) -> String {
     let code = |text: &str| format!("<code>{}</code>", escaped(text));
     let facts = [
         ("What happens", escaped(&verdict.about)),
@@ -83,7 +85,10 @@ fn scenario(report: &Report, verdict: &Verdict) -> String {
     ];
     let facts =
         facts.iter().filter(|it| !it.1.is_empty()).map(|(name, it)| format!("<dt>{name}<dd>{it}"));
-    let checks = verdict.findings.iter().map(|(check, it)| (format!("check {}", check.name()), it));
+    let checks = verdict
+        .findings
+        .iter()
+        .map(|(check, it)| (format!("{} ({})", check.title(), check.name()), it));
     let other_runs = verdict.kinds.iter().filter(|it| Some(*it.0) != verdict.kind);
     let other_runs = other_runs
         .filter_map(|(kind, it)| Some((format!("run for {}", kind.name()), it.as_ref()?)));
@@ -91,8 +96,9 @@ fn scenario(report: &Report, verdict: &Verdict) -> String {
         format!("<li>{}<b>{name}</b><span>{}</span>", state(it.outcome), escaped(&it.evidence))
     });
     format!(
-        "<details class=\"scenario\"><summary>{}<b>{}</b><span>{}</span></summary>\n\
+        "<details class=\"scenario\"{}><summary>{}<b>{}</b><span>{}</span></summary>\n\
          <div><dl class=\"facts\">{}</dl>\n<ul class=\"checks\">{}</ul>\n{}{}</div></details>\n",
+        if is_open { " open" } else { "" },
         state(verdict.outcome),
         escaped(&report.name(verdict)),
         escaped(&verdict.headline()),
@@ -158,6 +164,10 @@ fn output(verdict: &Verdict) -> String {
     )
 }
 
+/// `12.34 s`, and from ten minutes on `1:05:12`.
 fn seconds(ms: Millis) -> String {
+    if ms >= 600_000 {
+        return format!("{}:{:02}:{:02}", ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
+    }
     format!("{}.{:02} s", ms / 1_000, ms % 1_000 / 10)
 }

@@ -3,7 +3,7 @@
 use crate::judge::Outcome;
 use crate::request_kind::RequestKind;
 use crate::text::{Millis, count};
-use crate::verdict::{Status, Verdict, status};
+use crate::verdict::{Status, Verdict, has_traded, status};
 
 pub(super) const OUTCOMES: [Outcome; 4] =
     [Outcome::Passed, Outcome::Failed, Outcome::Unclear, Outcome::NotTried];
@@ -89,6 +89,7 @@ impl Report {
         let (all, passed) = (count(self.planned, "scenario"), self.count(Outcome::Passed));
         let broken = self.verdicts.iter().filter(|it| it.is_broken).count();
         let unclear = self.count(Outcome::Unclear);
+        let has_traded = has_traded(&self.verdicts);
         match self.status() {
             Status::Passed | Status::Failed if unclear > 0 && self.count(Outcome::Failed) == 0 => {
                 format!("The result is unclear in {unclear} of {all}")
@@ -100,6 +101,9 @@ impl Report {
                 format!("The run was stopped after {} of {all}", self.verdicts.len())
             }
             Status::Inconclusive if broken > 0 => format!("{broken} of {all} could not be judged"),
+            Status::Inconclusive if passed > 0 && !has_traded => {
+                "The bot placed no order, so no fault met one".to_owned()
+            }
             Status::Inconclusive => "No fault was tried on the bot with a clear result".to_owned(),
         }
     }

@@ -8,17 +8,30 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use cli_support::open::Variables;
-use sdk::{Credentials, Process, Response, Rest, StartError, this_program};
+use sdk::{Credentials, Process, Response, Rest, Signal, StartError, this_program};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::bot::Environment;
+use crate::clock::{self, Millis, now};
 use crate::options::Certify;
 use crate::scenario::rule_name;
+use crate::simulation::Stops;
 use crate::text::one_line;
 
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The simulated time between two looks at an exchange that starts or stops.
+const STEP: Millis = 20;
+/// The fewest threads, no timer that the kernel runs, and few syncs of the log.
+const SIMULATED_SETTINGS: [&str; 6] = [
+    "threads.fused=true",
+    "threads.orders=1",
+    "threads.writers=0",
+    "threads.waiting=park",
+    "server.event_hold_us=0",
+    "log.async_interval_ms=60000",
+];
 /// The name of the bot's lane.
 pub(super) const LANE: &str = "bot";
 /// In a rule, this stands for the bot's symbol.
@@ -60,6 +73,10 @@ impl Exchange {
         ] {
             command.args(["--set", &setting]);
         }
+        clock::with_simulation(|simulation| {
+            command.envs([simulation.clock.own_variable()]);
+            command.args(SIMULATED_SETTINGS.map(|setting| format!("--set={setting}")));
+        });
         command.args(removed_fields.map(|it| format!("--set=server.removed_fields={it}")));
         if let Some(config) = &options.config {
             command.arg("--config").arg(config);
@@ -75,10 +92,14 @@ impl Exchange {
         }
         let mut process = Process::serve(&mut command, &folder.join("exchange.log"))
             .context("cannot start an exchange")?;
+        clock::with_simulation(|simulation| {
+            simulation.exchange = Some(process.id());
+            simulation.tree.add_root(process.id());
+        });
         wait_until_ready(&mut process, stop)?;
         let variables = Variables::read(&data.join("demo.env"))?;
         let http = variables.need("BASE_HTTP")?.to_owned();
-        let admin = Rest::new(&http).with_token(variables.need("ADMIN_TOKEN")?);
+        let admin = Rest::new(&http).with_token(variables.need("ADMIN_TOKEN")?).keep_alive();
         let ca_file = variables.need("CA_FILE").ok().map(str::to_owned);
         Ok(Exchange { process, http, admin, ca_file, _shared_memory: shared_memory })
     }
@@ -100,7 +121,9 @@ impl Exchange {
         path: &str,
         params: &[(&str, &str)],
     ) -> Result<Value> {
-        result_of(Rest::new(&self.http).signed(key, method, path, params), method, path)
+        let time = now().to_string();
+        let params = [params, &[("timestamp", &time), ("recvWindow", "60000")]].concat();
+        result_of(Rest::new(&self.http).signed(key, method, path, &params), method, path)
     }
 
     /// Opens the bot's lane, on the ports that are given, and returns the variables with its addresses.
@@ -114,6 +137,13 @@ impl Exchange {
         for (name, port) in FIX_VARIABLES {
             lane["fix"][port].as_str().into_iter().for_each(|it| environment.set(name, it));
         }
+        let addresses =
+            ["BASE_HTTP", "FIX_OE", "FIX_DC", "FIX_MD"].map(|name| environment.get(name));
+        let ports =
+            addresses.iter().filter_map(|address| (*address)?.rsplit(':').next()?.parse().ok());
+        let ports = Vec::from_iter(ports);
+        clock::with_simulation(|simulation| simulation.clock.set_exchange_ports(&ports));
+        clock::variables().iter().for_each(|(name, value)| environment.set(name, value));
         if let Some(ca_file) = &self.ca_file {
             environment.set("BASE_HTTPS", &http.replacen("http", "https", 1));
             environment.set("BASE_WSS", &http.replacen("http", "wss", 1));
@@ -144,7 +174,9 @@ impl Exchange {
 
 fn wait_until_ready(process: &mut Process, stop: &AtomicBool) -> Result<()> {
     let is_stopped = || stop.load(Ordering::Acquire);
-    match process.wait_until_ready_or(START_TIMEOUT, is_stopped) {
+    let gives_up =
+        || is_stopped() || clock::is_simulated() && clock::sleep_with(STEP, Stops::All).is_err();
+    match process.wait_until_ready_or(START_TIMEOUT, gives_up) {
         Ok(_) => Ok(()),
         Err(StartError::Ended(_, log)) => {
             let cause = log.rsplit_once("outcry: ").map_or(&*log, |it| it.1);
@@ -165,6 +197,14 @@ fn result_of(response: std::io::Result<Response>, method: &str, path: &str) -> R
 
 impl Drop for Exchange {
     fn drop(&mut self) {
+        if clock::is_simulated() {
+            self.process.signal(Signal::TERM);
+            let end = now() + STOP_TIMEOUT.as_millis() as Millis;
+            while self.process.ended().is_none()
+                && now() < end
+                && clock::sleep_with(STEP, Stops::All).is_ok()
+            {}
+        }
         self.process.stop(STOP_TIMEOUT);
     }
 }

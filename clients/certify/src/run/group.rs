@@ -27,6 +27,10 @@ pub(super) struct Group {
 }
 
 impl Group {
+    pub(super) fn with_first_control(trace: Trace) -> Group {
+        Group { first_control: OnceLock::from(Some(trace)), ..Group::default() }
+    }
+
     /// A new group with the same first control run.
     pub(super) fn after(other: &Group) -> Group {
         Group { first_control: other.first_control.clone(), ..Group::default() }
@@ -34,6 +38,10 @@ impl Group {
 
     pub(super) fn add_run(&self) {
         self.unfinished_runs.fetch_add(1, Ordering::SeqCst);
+    }
+
+    pub(super) fn has_unfinished_runs(&self) -> bool {
+        self.unfinished_runs.load(Ordering::SeqCst) > 0
     }
 
     pub(super) fn finish_run(&self, lengths: &[(usize, Length)]) {
@@ -49,7 +57,7 @@ impl Group {
     /// Whether a last control run with this many steps, and of this length, has to go on.
     pub(super) fn needs_more(&self, steps: usize, length: Length) -> bool {
         let longest = self.lengths.lock().unwrap_or_else(PoisonError::into_inner);
-        self.unfinished_runs.load(Ordering::SeqCst) > 0
+        self.has_unfinished_runs()
             || longest.get(&steps).is_some_and(|it| {
                 length.since_start < it.since_start + TIMING_NOISE
                     || length.since_step < it.since_step + TIMING_NOISE

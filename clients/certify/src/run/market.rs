@@ -3,9 +3,6 @@
 //! The demo's bots are not used. Their prices cannot be steered, and a dozen demos would need more CPU time than
 //! the bots under test.
 
-use std::thread;
-use std::time::Duration;
-
 use anyhow::Result;
 use protocol::random::Random;
 use protocol::{Price, Quantity};
@@ -15,6 +12,7 @@ use serde_json::{Value, json};
 use super::exchange::Exchange;
 use super::socket::{Socket, SocketRequest, signed};
 use super::venue::{Instrument, market_account};
+use crate::clock;
 use crate::scenario::WHOLE;
 use crate::text::{Millis, now};
 use crate::truth::Order;
@@ -39,7 +37,7 @@ const QUOTE_INTERVAL: Millis = 500;
 const RENEWAL_QUOTES: u64 = 20;
 /// The longest time for which a thin book waits for the bot's order.
 const THIN_TIME: Millis = 5_000;
-const THIN_POLL_INTERVAL: Duration = Duration::from_millis(20);
+const THIN_POLL_INTERVAL: Millis = 20;
 
 pub(super) struct Market {
     socket: Socket,
@@ -175,7 +173,7 @@ impl Market {
         while now() < end
             && self.socket.call(self.about("order.status", &id))?["status"] != "FILLED"
         {
-            thread::sleep(THIN_POLL_INTERVAL);
+            clock::sleep(THIN_POLL_INTERVAL)?;
         }
         self.renew(true)
     }

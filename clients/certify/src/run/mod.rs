@@ -4,6 +4,7 @@ mod belief;
 mod calm_steps;
 mod exchange;
 mod finished;
+mod first_run;
 mod futures;
 mod group;
 mod market;
@@ -13,17 +14,19 @@ mod progress;
 mod setup;
 mod socket;
 mod steps;
+mod timing;
 mod trial;
 mod venue;
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::ptr;
-use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result};
 
+use crate::generated;
 use crate::judge::{Habits, Outcome};
 use crate::options::{Certify, SEED_DEFAULT};
 use crate::problems::Problem;
@@ -32,8 +35,10 @@ use crate::variants::Controls;
 use crate::verdict::Verdict;
 use calm_steps::CALM_STEPS;
 use exchange::Exchange;
+use first_run::FirstRun;
 use group::Group;
 use progress::Progress;
+use timing::Timing;
 use trial::{Job, Plan, Role};
 
 /// Runs all scenarios, and calls `finished` with each verdict. After `stop` the running ones get none.
@@ -44,19 +49,42 @@ pub(crate) fn run_all(
     options: &Certify,
     scenarios: &[Scenario],
     folder: &Path,
-    stop: &AtomicBool,
-    problems: &OnceLock<Vec<Problem>>,
+    stop: &Arc<AtomicBool>,
+    problems: &Mutex<Vec<Problem>>,
     finished: &mut dyn FnMut(Verdict) -> Result<()>,
 ) -> Result<()> {
     check_user_rules(options, scenarios, folder, stop)?;
     let mut progress = Progress::new();
+    let moving = &with_moving_market(options);
     for seed in options.seed..options.seed + options.seeds {
-        let plan = Plan { options, folder, habits: &Habits::default(), stop, seed, problems };
+        let plan = Plan {
+            options,
+            moving,
+            folder,
+            habits: &Habits::default(),
+            stop,
+            seed,
+            problems,
+            timing: Timing::Real,
+        };
         run_seed(plan, scenarios, &mut progress, &mut |verdict| {
             finished(Verdict { seed, ..verdict })
         })?;
     }
     Ok(())
+}
+
+/// The same options with generated prices, unless they name a recording.
+fn with_moving_market(options: &Certify) -> Certify {
+    let mut moving = options.clone();
+    if moving.market.is_empty() {
+        moving.market.push(generated::RECORDING.into());
+        if moving.symbol.is_none() {
+            moving.symbol = Some(venue::SYMBOL_DEFAULT.to_owned());
+            moving.symbols.push(venue::SYMBOL_DEFAULT.to_owned());
+        }
+    }
+    moving
 }
 
 /// One run with a fault, and its control runs unless it shares those of `calm`.
@@ -72,15 +100,20 @@ fn run_seed(
     finished: &mut dyn FnMut(Verdict) -> Result<()>,
 ) -> Result<()> {
     let (calm, others) = scenarios.split_first().context("no scenario")?;
-    let (shared, patience) = (&Group::default(), plan.options.patience * 1_000);
+    let Some(FirstRun { plan, run }) = first_run::run(plan, calm, progress)? else { return Ok(()) };
+    let shared = &Group::with_first_control(run.trace.clone());
     let calm = Job { scenario: calm, role: Role::Calm, group: shared };
-    let Some(run) = pool::run(plan, &[calm], progress).pop().flatten().transpose()? else {
-        return Ok(());
-    };
-    let habits = &Habits::of(&run.record, &run.orders, run.trace.end);
+    let patience = plan.timing.patience(plan.options);
+    let habits =
+        &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(plan.timing.pause());
     let moment = plan.seed.abs_diff(SEED_DEFAULT) as usize;
     let targets = run.requests().targets(&run.calm_steps, moment);
-    let calm_verdict = run.verdict(calm.scenario, plan.habits, &[], patience)?;
+    let calm_verdict = run.verdict(
+        calm.scenario,
+        &Habits::default().with_pause(plan.timing.pause()),
+        &[],
+        patience,
+    )?;
     finished(calm_verdict.clone())?;
 
     let possible = others.iter().filter(|it| it.obstacle(habits).is_none());
@@ -93,7 +126,9 @@ fn run_seed(
             }
         }));
     let uncompared = Group::after(shared);
-    let jobs = jobs(calm, &variants, &uncompared, pool::workers(plan.options));
+    // On simulated time, a last control run needs no head start.
+    let workers = if plan.timing.is_simulated() { 0 } else { pool::workers(plan) };
+    let jobs = jobs(calm, &variants, &uncompared, workers);
     let results = pool::run(Plan { habits, ..plan }, &jobs, progress);
     let (mut runs, controls): (Vec<_>, Vec<_>) =
         jobs.iter().zip(results).partition(|it| it.0.role == Role::Fault);

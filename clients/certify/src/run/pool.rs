@@ -6,14 +6,18 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use protocol::MILLISECOND_NS;
 
 use super::finished::FinishedRun;
 use super::progress::Progress;
-use super::trial::{Job, Plan, Role, Trial};
-use crate::options::Certify;
+use super::trial::{Job, Plan, Role, SIMULATED_START, Trial};
+use crate::clock;
+use crate::simulation::Simulation;
 
 /// A bot mostly waits, so many can share a core.
 const JOBS_PER_CORE: usize = 13;
+/// On simulated time it hardly waits.
+const SIMULATED_JOBS_PER_CORE: usize = 2;
 const JOBS_DEFAULT_MAX: usize = 40;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A bot that has not connected after this time no longer holds up the start of the next. It has more time on a
@@ -26,9 +30,11 @@ fn cores() -> usize {
 }
 
 /// The number of jobs that run at once.
-pub(super) fn workers(options: &Certify) -> usize {
+pub(super) fn workers(plan: Plan<'_>) -> usize {
+    let options = plan.options;
+    let per_core = if plan.timing.is_simulated() { SIMULATED_JOBS_PER_CORE } else { JOBS_PER_CORE };
     let wanted = options.port.map(|_| 1).or(options.jobs).map(usize::from);
-    wanted.unwrap_or((cores() * JOBS_PER_CORE).min(JOBS_DEFAULT_MAX))
+    wanted.unwrap_or((cores() * per_core).min(JOBS_DEFAULT_MAX))
 }
 
 /// Starts the jobs in their order. A job has no result if the run was stopped before its end.
@@ -47,7 +53,7 @@ pub(super) fn run(
     let mut results = Vec::from_iter(jobs.iter().map(|_| None));
     progress.add(jobs.len());
     thread::scope(|scope| {
-        for sender in vec![sender; workers(plan.options)] {
+        for sender in vec![sender; workers(plan)] {
             scope.spawn(move || {
                 while let Some(index) = take() {
                     let _ = sender.send((index, None));
@@ -71,10 +77,12 @@ pub(super) fn run(
 }
 
 fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun> {
+    // On simulated time, a run that waited for another while it runs would last for a random time.
+    while plan.timing.is_simulated() && job.awaits_others() && !plan.stop.load(Ordering::Acquire) {
+        thread::sleep(POLL_INTERVAL / 10);
+    }
     ensure_needed(job)?;
-    let result = starts
-        .wait_for_turn(plan.stop)
-        .and_then(|turn| Trial::start(plan, job)?.run(|| starts.end_turn(turn)));
+    let result = run_trial(plan.for_job(job), job, starts);
     let run = result.as_ref().ok();
     match job.role {
         Role::Calm | Role::FirstControl => {
@@ -87,6 +95,15 @@ fn run_one(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun>
         Role::LastControl(_) => ensure_needed(job)?,
     }
     result
+}
+
+fn run_trial(plan: Plan<'_>, job: Job<'_>, starts: &Starts) -> Result<FinishedRun> {
+    if plan.timing.is_simulated() {
+        let simulation = Simulation::new(plan.folder, SIMULATED_START * MILLISECOND_NS, plan.stop)?;
+        return clock::run_with(Some(simulation), || Trial::start(plan, job)?.run(|| ()));
+    }
+    let turn = starts.wait_for_turn(plan.stop)?;
+    Trial::start(plan, job)?.run(|| starts.end_turn(turn))
 }
 
 fn ensure_needed(job: Job<'_>) -> Result<()> {

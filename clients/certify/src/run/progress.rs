@@ -1,5 +1,6 @@
 //! Shows on stderr which scenarios are running.
 
+use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
 use cli_support::progress_line::ProgressLine;
@@ -46,6 +47,12 @@ impl Progress {
             self.running.remove(at);
         }
         self.line.clear();
+    }
+
+    pub(super) fn notice(&mut self, text: &str) {
+        self.line.clear();
+        // Nobody may be reading.
+        let _ = writeln!(io::stderr(), "certify: {}", one_line(text, usize::MAX));
     }
 
     pub(super) fn show(&mut self) {

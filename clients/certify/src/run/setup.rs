@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use protocol::{Price, Quantity, SCALE};
 use serde_json::json;
 
-use super::exchange::Exchange;
+use super::exchange::{Exchange, LANE};
 use super::market::Market;
 use super::observer::Observer;
 use super::venue;
@@ -114,12 +114,17 @@ impl Setup {
     pub(super) fn add_rule(&mut self, rule: &toml::Table) -> Result<()> {
         let time = now();
         let summary = self.exchange.add_rule(rule, self.market.instrument.name())?;
-        self.note(time, format!("rule {} is added: {summary}", rule_name(rule)));
+        let summary = summary.replace(&format!(" on lane {LANE}"), "").replace(" of bot", "");
+        let summary = match summary.strip_prefix("user") {
+            Some(rest) => format!("the bot's order reports{rest}"),
+            None => summary,
+        };
+        self.note(time, format!("the fault {} begins: {summary}", rule_name(rule)));
         Ok(())
     }
 
     pub(super) fn remove_rule(&mut self, name: &str) -> Result<()> {
-        self.note(now(), format!("rule {name} is removed"));
+        self.note(now(), format!("the fault {name} ends"));
         self.exchange.remove_rule(name)
     }
 

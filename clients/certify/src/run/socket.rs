@@ -1,18 +1,17 @@
 //! A blocking connection to a WebSocket API or a futures user data stream on the exchange's main port.
 
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use sdk::Credentials;
 use serde_json::{Value, json};
 
-use crate::text::now;
+use crate::clock::{self, Millis, now};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
-const IDLE_MAX: Duration = Duration::from_secs(10);
+const IDLE_MAX: Millis = 10_000;
 /// A futures stream is closed if it gets more than 10 messages in a second, and a pong is one of them.
-const FLUSH_INTERVAL: Duration = Duration::from_millis(125);
+const FLUSH_INTERVAL: Millis = 125;
 
 /// A request as it is sent, without its id.
 pub(super) type SocketRequest = Value;
@@ -25,8 +24,8 @@ pub(super) fn signed(key: &Credentials, method: &str, mut params: Value) -> Sock
 
 pub(super) struct Socket {
     socket: sdk::Socket,
-    next_flush: Instant,
-    last_use: Instant,
+    next_flush: Millis,
+    last_use: Millis,
 }
 
 impl Socket {
@@ -41,7 +40,7 @@ impl Socket {
     pub(super) fn connect(http: &str, path: &str) -> Result<Socket> {
         let socket =
             sdk::Socket::open(&http.replacen("http", "ws", 1), &format!("/{path}"), TIMEOUT)?;
-        Ok(Socket { socket, next_flush: Instant::now(), last_use: Instant::now() })
+        Ok(Socket { socket, next_flush: now(), last_use: now() })
     }
 
     /// The user data events that arrived between responses, with their envelopes.
@@ -59,7 +58,7 @@ impl Socket {
 
     /// Pings are answered only during a request, and the exchange closes a connection that does not answer them.
     pub(super) fn keep_open(&mut self) -> Result<()> {
-        if self.last_use.elapsed() >= IDLE_MAX {
+        if now() >= self.last_use + IDLE_MAX {
             self.call(json!({ "method": "session.status", "params": {} }))?;
         }
         Ok(())
@@ -67,16 +66,18 @@ impl Socket {
 
     /// Reads all events that a stream has queued so far.
     pub(super) fn flush_events(&mut self) -> Result<()> {
-        thread::sleep(self.next_flush.saturating_duration_since(Instant::now()));
+        if now() < self.next_flush {
+            clock::sleep(self.next_flush.saturating_sub(now()))?;
+        }
         self.batch(vec![json!({ "method": "LIST_SUBSCRIPTIONS" })])?;
-        self.next_flush = Instant::now() + FLUSH_INTERVAL;
+        self.next_flush = now() + FLUSH_INTERVAL;
         Ok(())
     }
 
     /// Sends requests in one write, so that they are executed in order and almost at once. Returns their
     /// responses, including rejections.
     pub(super) fn batch(&mut self, requests: Vec<SocketRequest>) -> Result<Vec<Value>> {
-        self.last_use = Instant::now();
+        self.last_use = now();
         let queue =
             |it: Value| self.socket.queue(it["method"].as_str().unwrap_or(""), &it["params"]);
         let ids: Result<Vec<u64>, _> = requests.into_iter().map(queue).collect();

@@ -3,10 +3,9 @@
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
-use std::time::Duration;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
@@ -17,19 +16,32 @@ use super::finished::FinishedRun;
 use super::group::{Group, Length};
 use super::setup::Setup;
 use super::steps::Steps;
+use super::timing::{Timing, exit_time, has_order};
 use crate::bot::{BotProcess, Output};
+use crate::clock;
 use crate::isolation::blocked_hosts;
 use crate::judge::{Belief, Case, Check, Habits, Outcome, TIMING_NOISE, Trace, judge};
-use crate::options::Certify;
+use crate::options::{Certify, ClockChoice};
 use crate::problems::{self, Problem};
 use crate::record::Kind;
 use crate::scenario::Scenario;
+use crate::simulation::{Simulation, Stops, Uncontrolled};
 use crate::text::{Millis, duration, now, one_line};
 use crate::variants::Controls;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// When a simulated exchange starts: 2025-01-06 11:59:00 UTC. The bot starts 7.3 s later.
+pub(super) const SIMULATED_START: Millis = 1_736_164_740_000;
+const SIMULATED_BOT_START: Millis = SIMULATED_START + 7_300;
+const POLL_INTERVAL: Millis = 100;
 /// The interval while no step has to react to the bot at once.
-const IDLE_POLL_INTERVAL: Duration = Duration::from_millis(250);
+const IDLE_POLL_INTERVAL: Millis = 250;
+/// The intervals in a moving market while the bot only listens to streams, and while it gets nothing.
+const LISTENING_POLL_INTERVAL: Millis = 5_000;
+const SILENT_POLL_INTERVAL: Millis = 30_000;
+/// These begin this long after the bot's last request, after its last order, and after the last step or hit.
+const REQUEST_AFTERMATH: Millis = 2_000;
+const ORDER_AFTERMATH: Millis = 20_000;
+const FAULT_AFTERMATH: Millis = 120_000;
 /// The first control run goes on for this long after its last step.
 const CONTROL_TIME: Millis = 8_000;
 /// `calm` waits this long for a second order, to see a slow schedule.
@@ -46,12 +58,28 @@ const SHARING_ADVICE: &str = "if its copies share a file or a port, use BOT_DIR 
 #[derive(Clone, Copy)]
 pub(super) struct Plan<'a> {
     pub(super) options: &'a Certify,
+    /// The options with a market that moves.
+    pub(super) moving: &'a Certify,
+    pub(super) timing: Timing,
     pub(super) folder: &'a Path,
     pub(super) habits: &'a Habits,
-    pub(super) stop: &'a AtomicBool,
+    pub(super) stop: &'a Arc<AtomicBool>,
     pub(super) seed: u64,
-    /// What the bot asked for in vain in the first run of `calm`, where no fault is to blame.
-    pub(super) problems: &'a OnceLock<Vec<Problem>>,
+    /// What the bot asked for in vain in `calm`, where no fault is to blame.
+    pub(super) problems: &'a Mutex<Vec<Problem>>,
+}
+
+impl<'a> Plan<'a> {
+    pub(super) fn searching(self) -> Plan<'a> {
+        Plan { options: self.moving, timing: Timing::Search, ..self }
+    }
+
+    /// A scenario that needs a sale gets a moving market, if the bot has only bought at a standing price.
+    pub(super) fn for_job(self, job: Job<'_>) -> Plan<'a> {
+        let needs_exit = job.scenario.without_base && job.scenario.controls() == Controls::None;
+        let may_search = self.timing == Timing::Simulated && self.options.market_time > 0;
+        if needs_exit && may_search && !self.habits.has_exit { self.searching() } else { self }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,6 +103,15 @@ impl Job<'_> {
     /// False for a last control run once it is certain that no run has had its market steps.
     pub(super) fn is_needed(&self) -> bool {
         !matches!(self.role, Role::LastControl(steps) if !self.group.needs_more(steps, Length::default()))
+    }
+
+    /// Whether it depends on runs that have not ended.
+    pub(super) fn awaits_others(&self) -> bool {
+        match self.role {
+            Role::Fault => self.group.first_control.get().is_none(),
+            Role::LastControl(_) => self.group.has_unfinished_runs(),
+            Role::Calm | Role::FirstControl => false,
+        }
     }
 
     pub(super) fn name(&self) -> String {
@@ -102,6 +139,8 @@ pub(super) struct Trial<'a> {
     next_judgment: Millis,
     /// Since when no check has been waiting for the bot.
     decided: Option<Millis>,
+    /// The real time of the bot's first request.
+    connected: Option<Instant>,
 }
 
 impl<'a> Trial<'a> {
@@ -110,8 +149,8 @@ impl<'a> Trial<'a> {
         let Plan { options, stop, seed, .. } = plan;
         let folder = TempDir::with_prefix_in(format!("{}-{seed}-", job.name()), plan.folder)?;
         let mut setup = Setup::start(options, job.scenario, seed, folder.path(), stop)?;
-        let patience = options.patience * 1_000;
-        let mut steps = Steps::new(job.scenario, plan.habits, patience);
+        let patience = plan.timing.patience(options);
+        let mut steps = Steps::new(job.scenario, plan.habits, plan.timing.step_timeout(options));
         steps.add_initial_rules(0, &mut setup)?;
         let mut trial = Trial {
             bot: None,
@@ -126,9 +165,15 @@ impl<'a> Trial<'a> {
             restart: None,
             next_judgment: 0,
             decided: None,
+            connected: None,
         };
         if let Some(script) = &options.before {
             trial.shell(script).context("--before failed")?;
+        }
+        if plan.timing.is_simulated() {
+            clock::sleep_with(SIMULATED_BOT_START.saturating_sub(now()), Stops::None)?;
+            let start_time = Duration::from_secs(options.patience);
+            clock::with_simulation(|simulation| simulation.computing_max = start_time);
         }
         trial.started = now();
         trial.start_bot()?;
@@ -150,7 +195,8 @@ impl<'a> Trial<'a> {
         process.close_input();
         let end = now() + self.patience;
         let status = loop {
-            if let Some(status) = process.wait(POLL_INTERVAL, self.plan.stop)? {
+            clock::sleep(POLL_INTERVAL)?;
+            if let Some(status) = process.exit_status()? {
                 break status;
             }
             ensure!(now() < end, "it did not end in {}", duration(self.patience));
@@ -172,10 +218,11 @@ impl<'a> Trial<'a> {
         let is_judged = matches!(self.job.role, Role::Calm | Role::Fault);
         let followed = self.follow(connected);
         if self.job.role == Role::Calm {
-            self.plan.problems.get_or_init(|| self.problems());
+            *self.plan.problems.lock().unwrap_or_else(PoisonError::into_inner) = self.problems();
         }
         followed.and_then(|()| self.finish()).map_err(|error| {
-            match (is_judged && !stop.load(Ordering::Acquire)).then(|| saved(&output)).flatten() {
+            let is_of_bot = !stop.load(Ordering::Acquire) && !error.is::<Uncontrolled>();
+            match (is_judged && is_of_bot).then(|| saved(&output)).flatten() {
                 Some(file) => anyhow!("{error:#}; the bot's output is in {}", file.display()),
                 None => error,
             }
@@ -197,17 +244,73 @@ impl<'a> Trial<'a> {
                 self.ensure_may_connect(has_ended)?;
             } else {
                 connected.take().into_iter().for_each(|it| it());
+                self.connected.get_or_insert_with(Instant::now);
+                clock::with_simulation(Simulation::bot_has_started);
                 self.steps.advance(&mut self.setup)?;
             }
             if std::mem::take(&mut self.setup.is_restart_due) {
                 (self.bot, self.restart) = (None, Some(now() + RESTART_PAUSE));
                 self.setup.note(now(), "the bot is killed, and is started again".to_owned());
             }
-            if has_ended || self.setup.observer.gap.is_some() || self.is_complete()? {
+            if has_ended || self.setup.observer.gap.is_some() || self.has_ended()? {
                 return Ok(());
             }
             self.setup.keep_market_alive()?;
-            thread::sleep(if self.steps.is_urgent() { POLL_INTERVAL } else { IDLE_POLL_INTERVAL });
+            match self.quiet_interval() {
+                Some(interval) => clock::sleep_with(interval, Stops::None)?,
+                None if self.steps.is_urgent() => clock::sleep(POLL_INTERVAL)?,
+                None => clock::sleep(IDLE_POLL_INTERVAL)?,
+            }
+        }
+    }
+
+    /// In a moving market, the time that can be skipped at once, if the bot has long been silent.
+    fn quiet_interval(&self) -> Option<Millis> {
+        if matches!(self.plan.timing, Timing::Real | Timing::Simulated) || self.connected.is_none()
+        {
+            return None;
+        }
+        let is_recent = |time: Millis, span: Millis| now() < time + span;
+        let record = &self.setup.observer.record;
+        let recent =
+            &record[record.partition_point(|entry| !is_recent(entry.time, FAULT_AFTERMATH))..];
+        let is_active = recent.iter().any(|entry| match &entry.kind {
+            _ if entry.rule().is_some() => true,
+            Kind::Request(request) if request.sends_order() => {
+                is_recent(entry.time, ORDER_AFTERMATH)
+            }
+            Kind::Request(_) => is_recent(entry.time, REQUEST_AFTERMATH),
+            _ => false,
+        });
+        let is_listening = recent.iter().any(|entry| matches!(entry.kind, Kind::Event(_)));
+        let interval = if is_listening { LISTENING_POLL_INTERVAL } else { SILENT_POLL_INTERVAL };
+        (!is_active && !is_recent(self.steps.last, FAULT_AFTERMATH)).then_some(interval)
+    }
+
+    fn has_ended(&mut self) -> Result<bool> {
+        let elapsed = now() - self.started;
+        match self.plan.timing {
+            Timing::Real | Timing::Simulated => self.is_complete(),
+            Timing::Moving { length, .. } => Ok(self.is_complete()? && elapsed >= length),
+            Timing::Search => {
+                let is_complete = self.is_complete()?;
+                let (options, record) = (self.plan.options, &self.setup.observer.record);
+                if exit_time(record).is_some() {
+                    return Ok(is_complete || self.job.role == Role::Calm);
+                }
+                let is_late =
+                    self.connected.is_some_and(|time| time.elapsed().as_secs() >= options.patience);
+                let is_over = is_late || elapsed >= options.market_time;
+                if is_over && !has_order(record) {
+                    let more = if is_late { "--patience" } else { "--market-time" };
+                    let time = duration(elapsed);
+                    let reason = format!(
+                        "the bot placed no order in {time} of a moving market; more {more} gives it longer"
+                    );
+                    self.steps.abandoned = Some(reason);
+                }
+                Ok(is_over)
+            }
         }
     }
 
@@ -269,12 +372,21 @@ impl<'a> Trial<'a> {
             && (!self.has_more_steps(&self.setup.trace())
                 || self.outcomes().contains(&Outcome::Failed))
         {
-            return self.ask().map(|()| true);
+            return if self.may_resend() { Ok(false) } else { self.ask().map(|()| true) };
         }
         let market_steps = self.setup.market_steps.len();
         self.steps.calm.try_next(&mut self.setup)?;
         self.decided.take_if(|_| self.setup.market_steps.len() > market_steps);
         Ok(false)
+    }
+
+    /// The code that has placed an order may only be pausing before it sends it again, while other code goes on.
+    fn may_resend(&self) -> bool {
+        let last_order =
+            self.setup.observer.orders.values().next_back().map(|order| order.accepted);
+        self.job.scenario.checks.contains(&Check::Twice)
+            && last_order <= Some(self.steps.last)
+            && now() < self.steps.last + self.plan.timing.resend_time(self.plan.options)
     }
 
     /// One step follows the fault, and more while the bot places no order.
@@ -297,7 +409,11 @@ impl<'a> Trial<'a> {
         let is_pending = self.outcomes().contains(&Outcome::Pending);
         self.decided = (!is_pending).then(|| self.decided.unwrap_or(began));
         // A long record must not take all the CPU time.
-        self.next_judgment = now() + JUDGE_INTERVAL.max(5 * now().saturating_sub(began));
+        let cost = match self.plan.timing {
+            Timing::Real => 5 * now().saturating_sub(began),
+            _ => began.saturating_sub(self.steps.last) / 50,
+        };
+        self.next_judgment = now() + JUDGE_INTERVAL.max(cost);
         let last =
             self.steps.calm.begun.last().map_or(self.steps.last, |it| self.steps.last.max(*it));
         self.decided.is_some_and(|it| began >= it + SETTLE_TIME)
@@ -328,6 +444,14 @@ impl<'a> Trial<'a> {
         };
         // A bot that has started alone in `calm` may need longer beside its copies.
         let limit = if self.job.role == Role::Calm { self.patience } else { 3 * self.patience };
+        let is_first_try =
+            self.job.role == Role::Calm && self.plan.options.clock == ClockChoice::Auto;
+        if is_first_try
+            && self.plan.timing.is_simulated()
+            && (has_ended || now() >= self.started + limit)
+        {
+            bail!(Uncontrolled("the bot sent no request on simulated time".to_owned()));
+        }
         match self.setup.facts.exits.last().filter(|_| has_ended) {
             Some((_, status)) => {
                 bail!("the bot ended before it sent a request ({status}); {advice}")
@@ -367,7 +491,7 @@ impl<'a> Trial<'a> {
                 Err(error) => Belief::Unreadable(format!("--ask failed: {error:#}")),
             };
             self.setup.keep_market_alive()?;
-            thread::sleep(3 * POLL_INTERVAL);
+            clock::sleep(3 * POLL_INTERVAL)?;
         }
         Ok(())
     }

@@ -21,7 +21,7 @@ use crate::options::{Certify, KeyKind};
 use crate::scenario::{Scenario, WHOLE};
 use crate::truth::{price_of, quantity_of};
 
-const SYMBOL_DEFAULT: &str = "BTCUSDT";
+pub(super) const SYMBOL_DEFAULT: &str = "BTCUSDT";
 /// The bot's symbol and the first others of the exchange get a book and funds, up to this number.
 const SYMBOLS_MAX: usize = 8;
 /// The bot owns this much of each quote asset, and as much in value of each base asset. A futures bot has

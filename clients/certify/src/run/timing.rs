@@ -1,0 +1,91 @@
+//! How long the runs wait for a bot. On simulated time, one that trades rarely gets hours of a moving market.
+
+use crate::options::Certify;
+use crate::record::{Entry, Kind};
+use crate::text::Millis;
+
+/// On simulated time, a run waits this long for a bot that may still send a doubtful order again.
+const RESEND_TIME: Millis = 300_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Timing {
+    /// On the real clock. A run ends as soon as it is decided.
+    Real,
+    /// The same on simulated time.
+    Simulated,
+    /// The market moves until the bot has sent its entry and its exit.
+    Search,
+    /// The market moves as in the search, and all runs last equally long, so that they meet the same signals.
+    Moving {
+        length: Millis,
+        /// The longest time between two of the bot's requests.
+        pause: Millis,
+    },
+}
+
+impl Timing {
+    /// Returns `None` if the search has found no order.
+    pub(super) fn after_search(
+        record: &[Entry],
+        started: Millis,
+        options: &Certify,
+    ) -> Option<Timing> {
+        let last_order = exit_time(record).or(orders(record).next().map(|(time, _)| time))?;
+        let requests = record
+            .iter()
+            .filter(|entry| matches!(entry.kind, Kind::Request(_)) && entry.time <= last_order);
+        let times = Vec::from_iter(requests.map(|entry| entry.time));
+        let pause = times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).max().unwrap_or(0);
+        let reaction = Timing::Moving { length: 0, pause }.patience(options);
+        Some(Timing::Moving {
+            length: last_order.saturating_sub(started) + reaction + pause,
+            pause,
+        })
+    }
+
+    pub(super) fn is_simulated(self) -> bool {
+        self != Timing::Real
+    }
+
+    /// The time that the bot has to react to a fault.
+    pub(super) fn patience(self, options: &Certify) -> Millis {
+        options.patience * 1_000 + 2 * self.pause()
+    }
+
+    /// The time that a step waits for its condition.
+    pub(super) fn step_timeout(self, options: &Certify) -> Millis {
+        match self {
+            Timing::Real | Timing::Simulated => self.patience(options),
+            Timing::Search => options.market_time.max(self.patience(options)),
+            Timing::Moving { length, .. } => length,
+        }
+    }
+
+    /// The time for which a run watches a bot that has placed no order since the fault.
+    pub(super) fn resend_time(self, options: &Certify) -> Millis {
+        self.patience(options).max(if self.is_simulated() { RESEND_TIME } else { 0 })
+    }
+
+    pub(super) fn pause(self) -> Millis {
+        if let Timing::Moving { pause, .. } = self { pause } else { 0 }
+    }
+}
+
+/// The times of the requests that place an order, each with whether it buys.
+fn orders(record: &[Entry]) -> impl Iterator<Item = (Millis, Option<bool>)> {
+    record.iter().filter_map(|entry| match &entry.kind {
+        Kind::Request(request) if request.places_order() => Some((entry.time, request.is_buy())),
+        _ => None,
+    })
+}
+
+pub(super) fn has_order(record: &[Entry]) -> bool {
+    orders(record).next().is_some()
+}
+
+/// The time of the first order on the other side than the bot's first one.
+pub(super) fn exit_time(record: &[Entry]) -> Option<Millis> {
+    let mut sides = orders(record).filter_map(|(time, is_buy)| Some((time, is_buy?)));
+    let (_, entry_is_buy) = sides.next()?;
+    sides.find(|(_, is_buy)| *is_buy != entry_is_buy).map(|(time, _)| time)
+}

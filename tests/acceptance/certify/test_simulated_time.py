@@ -1,0 +1,50 @@
+"""Runs `outcry certify` on bots that trade rarely, and checks that the clock changes no verdict."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+FOLDER = Path(__file__).parent
+RARE = ["--", "python3", FOLDER / "rare_bot.py"]
+
+
+def verdicts(scenarios):
+    return {it["name"]: it["verdict"] for it in scenarios}
+
+
+@pytest.mark.parametrize("signal", ["average", "clock", "change"])
+def test_an_hourly_bot_meets_the_faults_with_its_entry_and_its_exit(certify, signal):
+    scenarios = certify("--strict", "--only", "timeout-filled,fee-in-base", *RARE, signal, "3600")
+    assert set(verdicts(scenarios).values()) == {"passed"}
+    assert {it["kind"]: it["verdict"] for it in scenarios[1]["kinds"]} == {"entry": "passed", "exit": "passed"}
+
+
+@pytest.mark.parametrize(("mistake", "scenario"), [("resends", "timeout-filled"), ("ignores-the-fee", "fee-in-base")])
+def test_a_mistake_of_an_hourly_bot_is_found(certify, mistake, scenario):
+    scenarios = certify("--only", scenario, *RARE, "average", "3600", mistake, status=1)
+    assert verdicts(scenarios) == {"calm": "passed", scenario: "failed"}
+
+
+def test_a_bot_without_an_order_does_not_pass(certify):
+    scenarios = certify("--only", "firewall", "--market-time", "10m", *RARE, "clock", "3600", status=2)
+    assert "no order in 10 min" in scenarios[0]["evidence"]
+
+
+def test_a_failure_repeats_with_the_same_traffic_at_the_same_times(certify):
+    def timeline():
+        _, scenario = certify("--only", "reset", "--", "python3", FOLDER / "bots/dca.py", "resends", status=1)
+        return scenario["evidence"], [(it["ms"], re.sub(r"\w{22}", "", it["sent"])) for it in scenario["timeline"]]
+
+    assert timeline() == timeline()
+
+
+@pytest.mark.alone
+def test_a_bot_with_the_real_clock_gets_the_same_verdict_in_real_time(run):
+    # Without the library, the bot is like a static program.
+    bot = f"env -u LD_PRELOAD {shutil.which('python3')} {FOLDER}/bots/dca.py resends"
+    result = run("sh", "-c", f"outcry certify --only reset -- {bot} 2>&1")
+    assert result.returncode == 1
+    assert "the scenarios run in real time, because `python3` is a static or Go program" in result.stdout
+    assert re.search(r"^reset +FAILED", result.stdout, re.MULTILINE)
