@@ -207,7 +207,7 @@ impl RequestLog {
 }
 
 impl LoggedRequest {
-    pub fn finish(mut self: Box<Self>, result: Result<&str, &ApiError>) {
+    pub fn finish(mut self, result: Result<&str, &ApiError>) {
         let mut state = self.log.state.lock();
         if self.symbol.is_some() {
             state.unused_lists = 0;
