@@ -137,7 +137,7 @@ impl Simulation {
                 let punctual = of_exchange.iter().filter(|(_, delay)| *delay == 0);
                 let mut next = punctual.map(|(timer, _)| timer.deadline).min().unwrap_or(u64::MAX);
                 if stops == Stops::None {
-                    next = next.max(wakes.min(end).saturating_sub(CATCH_UP_NS));
+                    next = next.max(wakes.saturating_sub(CATCH_UP_NS));
                 }
                 self.clock.advance_to(next.min(wakes).min(end).next_multiple_of(MILLISECOND_NS));
                 may_work = false;

@@ -8,22 +8,25 @@ import pytest
 
 FOLDER = Path(__file__).parent
 RARE = ["--", "python3", FOLDER / "rare_bot.py"]
+SOAK = pytest.mark.soak
 
 
 def verdicts(scenarios):
     return {it["name"]: it["verdict"] for it in scenarios}
 
 
-@pytest.mark.parametrize("signal", ["average", "clock", "change"])
+@pytest.mark.parametrize("signal", ["change", *(pytest.param(it, marks=SOAK) for it in ["average", "clock"])])
 def test_an_hourly_bot_meets_the_faults_with_its_entry_and_its_exit(certify, signal):
     scenarios = certify("--strict", "--only", "timeout-filled,fee-in-base", *RARE, signal, "3600")
     assert set(verdicts(scenarios).values()) == {"passed"}
     assert {it["kind"]: it["verdict"] for it in scenarios[1]["kinds"]} == {"entry": "passed", "exit": "passed"}
 
 
-@pytest.mark.parametrize(("mistake", "scenario"), [("resends", "timeout-filled"), ("ignores-the-fee", "fee-in-base")])
+@pytest.mark.parametrize(
+    ("mistake", "scenario"), [pytest.param("resends", "timeout-filled", marks=SOAK), ("ignores-the-fee", "fee-in-base")]
+)
 def test_a_mistake_of_an_hourly_bot_is_found(certify, mistake, scenario):
-    scenarios = certify("--only", scenario, *RARE, "average", "3600", mistake, status=1)
+    scenarios = certify("--only", scenario, *RARE, "change", "3600", mistake, status=1)
     assert verdicts(scenarios) == {"calm": "passed", scenario: "failed"}
 
 
