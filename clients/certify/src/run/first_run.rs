@@ -4,10 +4,10 @@ use anyhow::Result;
 
 use super::finished::FinishedRun;
 use super::group::Group;
+use super::job::{Job, Plan, Role};
 use super::pool;
 use super::progress::Progress;
 use super::timing::{Timing, has_order};
-use super::trial::{Job, Plan, Role};
 use crate::options::ClockChoice;
 use crate::scenario::Scenario;
 use crate::simulation::Uncontrolled;

@@ -7,6 +7,7 @@ mod finished;
 mod first_run;
 mod futures;
 mod group;
+mod job;
 mod market;
 mod observer;
 mod pool;
@@ -37,9 +38,9 @@ use calm_steps::CALM_STEPS;
 use exchange::Exchange;
 use first_run::FirstRun;
 use group::Group;
+use job::{Job, Plan, Role};
 use progress::Progress;
 use timing::Timing;
-use trial::{Job, Plan, Role};
 
 /// Runs all scenarios, and calls `finished` with each verdict. After `stop` the running ones get none.
 /// `problems` gets what the bot asked for in vain.

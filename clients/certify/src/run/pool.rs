@@ -9,8 +9,9 @@ use anyhow::{Result, ensure};
 use protocol::MILLISECOND_NS;
 
 use super::finished::FinishedRun;
+use super::job::{Job, Plan, Role};
 use super::progress::Progress;
-use super::trial::{Job, Plan, Role, SIMULATED_START, Trial};
+use super::trial::{SIMULATED_START, Trial};
 use crate::clock;
 use crate::simulation::Simulation;
 

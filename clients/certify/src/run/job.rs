@@ -1,0 +1,81 @@
+//! What a run is for, and what all runs have in common.
+
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
+
+use super::group::{Group, Length};
+use super::timing::Timing;
+use crate::judge::Habits;
+use crate::options::Certify;
+use crate::problems::Problem;
+use crate::scenario::Scenario;
+use crate::variants::Controls;
+
+#[derive(Clone, Copy)]
+pub(super) struct Plan<'a> {
+    pub(super) options: &'a Certify,
+    /// The options with a market that moves.
+    pub(super) moving: &'a Certify,
+    pub(super) timing: Timing,
+    pub(super) folder: &'a Path,
+    pub(super) habits: &'a Habits,
+    pub(super) stop: &'a Arc<AtomicBool>,
+    pub(super) seed: u64,
+    /// What the bot asked for in vain in `calm`, where no fault is to blame.
+    pub(super) problems: &'a Mutex<Vec<Problem>>,
+}
+
+impl<'a> Plan<'a> {
+    pub(super) fn searching(self) -> Plan<'a> {
+        Plan { options: self.moving, timing: Timing::Search, ..self }
+    }
+
+    /// A scenario that needs a sale gets a moving market, if the bot has only bought at a standing price.
+    pub(super) fn for_job(self, job: Job<'_>) -> Plan<'a> {
+        let needs_exit = job.scenario.without_base && job.scenario.controls() == Controls::None;
+        let may_search = self.timing == Timing::Simulated && self.options.market_time > 0;
+        if needs_exit && may_search && !self.habits.has_exit { self.searching() } else { self }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    /// It is judged, and is also the first control run of most scenarios.
+    Calm,
+    Fault,
+    FirstControl,
+    /// It takes this many steps of `calm` after those of its scenario.
+    LastControl(usize),
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Job<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) role: Role,
+    pub(super) group: &'a Group,
+}
+
+impl Job<'_> {
+    /// False for a last control run once it is certain that no run has had its market steps.
+    pub(super) fn is_needed(&self) -> bool {
+        !matches!(self.role, Role::LastControl(steps) if !self.group.needs_more(steps, Length::default()))
+    }
+
+    /// Whether it depends on runs that have not ended.
+    pub(super) fn awaits_others(&self) -> bool {
+        match self.role {
+            Role::Fault => self.group.first_control.get().is_none(),
+            Role::LastControl(_) => self.group.has_unfinished_runs(),
+            Role::Calm | Role::FirstControl => false,
+        }
+    }
+
+    pub(super) fn name(&self) -> String {
+        match (self.role, &self.scenario.target) {
+            (Role::FirstControl | Role::LastControl(_), _) => "control".to_owned(),
+            (_, Some(target)) => format!("{}-{}", self.scenario.name, target.kind.name()),
+            (_, None) => self.scenario.name.clone(),
+        }
+    }
+}
