@@ -7,7 +7,7 @@ use super::group::Group;
 use super::job::{Job, Plan, Role};
 use super::pool;
 use super::progress::Progress;
-use super::timing::{Timing, has_order};
+use super::timing::{Timing, exit_time, has_order, has_shown_little};
 use crate::options::ClockChoice;
 use crate::scenario::Scenario;
 use crate::simulation::Uncontrolled;
@@ -45,15 +45,22 @@ fn run_simulated<'a>(
     let mut standing = None;
     if plan.options.market.is_empty() {
         let Some(run) = run_calm(plan, calm, progress)? else { return Ok(None) };
-        if has_order(&run.record) || !run.facts.exits.is_empty() || plan.options.market_time == 0 {
+        if !has_shown_little(&run.record)
+            || !run.facts.exits.is_empty()
+            || plan.options.market_time == 0
+        {
             return Ok(Some(FirstRun { plan, run }));
         }
-        progress.notice(
-            "the bot placed no order at a standing price, so the market moves until it does",
-        );
+        progress
+            .notice("the bot hardly trades at a standing price, so the market moves until it does");
         standing = Some(run);
     }
     let Some(search) = run_calm(plan.searching(), calm, progress)? else { return Ok(None) };
+    if exit_time(&search.record).is_none()
+        && let Some(run) = standing.take_if(|run| has_order(&run.record))
+    {
+        return Ok(Some(FirstRun { plan, run }));
+    }
     let Some(timing) = Timing::after_search(&search.record, search.started, plan.options) else {
         let run = match standing {
             Some(run) => Some(run),

@@ -1,5 +1,6 @@
 //! How long the runs wait for a bot. On simulated time, one that trades rarely gets hours of a moving market.
 
+use crate::judge::TIMING_NOISE;
 use crate::options::Certify;
 use crate::record::{Entry, Kind};
 use crate::text::Millis;
@@ -81,6 +82,12 @@ fn orders(record: &[Entry]) -> impl Iterator<Item = (Millis, Option<bool>)> {
 
 pub(super) fn has_order(record: &[Entry]) -> bool {
     orders(record).next().is_some()
+}
+
+/// Whether the bot has placed no order, or has only entered once. Time and a moving market may then show more.
+pub(super) fn has_shown_little(record: &[Entry]) -> bool {
+    let first = orders(record).next().map_or(0, |(time, _)| time);
+    exit_time(record).is_none() && orders(record).all(|(time, _)| time <= first + TIMING_NOISE)
 }
 
 /// The time of the first order on the other side than the bot's first one.
