@@ -1,4 +1,4 @@
-//! What a bot asked for in vain, as `exec`, `backtest` and `certify` list it at their end.
+//! The list of a bot's failed requests and blocked hosts that `exec`, `backtest` and `certify` print at their end.
 
 use std::collections::BTreeMap;
 use std::fmt;

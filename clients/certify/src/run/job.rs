@@ -1,4 +1,4 @@
-//! What a run is for, and what all runs have in common.
+//! The description of one run of a scenario (`Job`), and the settings that all runs share (`Plan`).
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;

@@ -1,4 +1,4 @@
-//! How long the runs wait for a bot. On simulated time, one that trades rarely gets hours of a moving market.
+//! The timeouts and the length of a run: on the real clock, on simulated time, and in a market that moves.
 
 use crate::judge::TIMING_NOISE;
 use crate::options::Certify;

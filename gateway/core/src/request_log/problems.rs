@@ -1,4 +1,4 @@
-//! What bots asked for in vain, counted.
+//! Counters for the problems of clients, such as unknown routes, wrong keys and repeated rejections.
 
 use tracing::warn;
 
