@@ -189,7 +189,8 @@ fn the_maker_uses_every_kind_of_request_and_keeps_its_ladder() {
 
 #[test]
 fn the_maker_keeps_deep_orders_and_replaces_them_after_a_large_market_order() {
-    let (mut venue, mut maker) = (venue(3), maker(3));
+    let mut venue = venue(3);
+    let mut maker = maker(3);
     maker.deep_levels = 12;
     let symbol = symbols().swap_remove(0);
     for _ in 0..3 {
@@ -205,7 +206,8 @@ fn the_maker_keeps_deep_orders_and_replaces_them_after_a_large_market_order() {
 
 #[test]
 fn filters_that_change_the_size_of_orders_do_not_change_their_number() {
-    let (mut venue, mut maker) = (venue(3), maker(3));
+    let mut venue = venue(3);
+    let mut maker = maker(3);
     maker.deep_levels = 12;
     // The minimum notional makes the orders of the second symbol far larger than its usual quantity.
     venue.state.symbols[0].max_quantity = Quantity(symbols()[0].order_quantity.0 * 50);

@@ -184,7 +184,8 @@ pub(crate) fn futex_wait(word: &AtomicU32, value: u32, longest: Duration) {
         tv_sec: longest.as_secs().cast_signed(),
         tv_nsec: longest.subsec_nanos().into(),
     };
-    let (operation, value) = (i64::from(libc::FUTEX_WAIT), i64::from(value));
+    let operation = i64::from(libc::FUTEX_WAIT);
+    let value = i64::from(value);
     // SAFETY: both pointers are valid during the call.
     unsafe { libc::syscall(libc::SYS_futex, word.as_ptr(), operation, value, &raw const timeout) };
 }

@@ -225,7 +225,8 @@ impl<'a> Trial<'a> {
             Timing::Moving { length, .. } => Ok(self.is_complete()? && elapsed >= length),
             Timing::Search => {
                 let is_complete = self.is_complete()?;
-                let (options, record) = (self.plan.options, &self.setup.observer.record);
+                let options = self.plan.options;
+                let record = &self.setup.observer.record;
                 if exit_time(record).is_some() {
                     return Ok(is_complete || self.job.role == Role::Calm);
                 }
