@@ -13,7 +13,7 @@ use gateway_core::state::host::{
     NodeStatus, PerformanceQuery, ReportState, Secrets, StageTimer,
 };
 use inspect::explain;
-use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity};
+use marketdata::mirror::{ClockCallback, ClockRequest, InlineReader, ClockState, Fidelity};
 use mirror::MirrorStatus;
 use node::seal::Sealer;
 use node::{NodeHandle, StageTimes};
@@ -312,6 +312,10 @@ impl MirrorControl for MirrorThread {
 
     fn served(&self, sequence: Sequence) {
         self.0.set_served(sequence);
+    }
+
+    fn set_inline_reader(&self, reader: InlineReader) {
+        let _ = self.0.inline_reader.set(reader);
     }
 }
 

@@ -17,13 +17,12 @@ use gateway_core::Gateway;
 use gateway_core::wire::pacing::Pacing;
 use marketdata::mirror::ClockRequest;
 use mirror::{ClockFollower, MirrorStatus};
+use platform::idle_polls::{IdlePolls, PAUSE_MAX};
 use platform::process_tree::ProcessTree;
 use platform::virtual_clock::VirtualClock;
 use protocol::{MILLISECOND_NS, Stamp};
 
 const GATEWAY_THREADS: &[&str] = &["orders", "views", "writer"];
-/// A working bot is checked again after a quarter of the time that it has worked, within these limits.
-const POLL_INTERVALS: (Duration, Duration) = (Duration::from_micros(50), Duration::from_millis(5));
 /// How long the clock may stand before a bot counts as one that cannot be controlled.
 const VERDICT_TIME: Duration = Duration::from_secs(3);
 /// A bot that only computes may be starting or training, so it gets a notice and all of `--patience`.
@@ -139,22 +138,28 @@ impl Controller {
         let _ = sender.send((problem, std::mem::take(&mut self.warnings)));
         drop(sender);
         while !self.flags.is_dropped.load(Ordering::Acquire) {
-            thread::sleep(POLL_INTERVALS.1);
+            thread::sleep(PAUSE_MAX);
             if self.flags.is_market_stopped.load(Ordering::Acquire) {
-                self.clock.advance_to(self.clock.now() + POLL_INTERVALS.1.as_nanos() as u64);
+                self.clock.advance_to(self.clock.now() + PAUSE_MAX.as_nanos() as u64);
                 let _ = self.tree.is_asleep() && (self.deliver_messages() || self.expire_timer());
             }
         }
     }
 
     fn play(&mut self, ids: (u32, Option<u32>)) -> Option<Problem> {
-        let (mut standstill, mut last_step, mut first_try) =
-            (self.standstill(), Instant::now(), None);
+        let mut standstill = self.standstill();
+        let mut last_step = Instant::now();
+        let mut first_try = None;
+        let mut polls = IdlePolls::default();
         while !self.flags.is_market_stopped.load(Ordering::Acquire) {
-            thread::sleep((last_step.elapsed() / 4).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1));
+            thread::sleep(polls.next_pause(last_step.elapsed()));
             if self.is_idle() {
                 match self.step(ids, first_try.get_or_insert_with(Instant::now).elapsed()) {
-                    Step::Done => (last_step, first_try) = (Instant::now(), None),
+                    Step::Done => {
+                        polls.ended();
+                        last_step = Instant::now();
+                        first_try = None;
+                    }
                     Step::Postponed => {}
                     Step::End(problem) => return problem,
                 }
@@ -239,7 +244,7 @@ impl Controller {
             ClockRequest::until_message(until_ms),
             Box::new(move |it| drop(sender.send(it))),
         );
-        while response.recv_timeout(POLL_INTERVALS.1).is_err()
+        while response.recv_timeout(PAUSE_MAX).is_err()
             && !self.flags.is_market_stopped.load(Ordering::Acquire)
         {}
     }

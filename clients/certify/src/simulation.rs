@@ -10,14 +10,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use platform::idle_polls::{IdlePolls, PAUSE_MAX};
 use platform::process_tree::{ProcessTree, name_of};
 use platform::virtual_clock::{Timer, VirtualClock};
 use protocol::{MILLISECOND_NS, SECOND_NS};
 use tempfile::TempDir;
 
-/// A working process is checked again after a quarter of the time that it has worked, within these limits.
-const POLL_INTERVAL_MIN: Duration = Duration::from_micros(20);
-const POLL_INTERVAL_MAX: Duration = Duration::from_millis(5);
 /// A bot counts as one that never waits once the clock was read this often at one time, as by a loop of requests, or
 /// once it has computed for this long. Its start may take longer.
 const CLOCK_READS_MAX: u64 = 50_000;
@@ -69,6 +67,7 @@ pub(crate) struct Simulation {
     delays: HashMap<i32, u64>,
     /// Set while some thread has not slept since.
     work: Option<Work>,
+    polls: IdlePolls,
     /// The responses of other servers that are no longer waited for.
     abandoned_responses: i32,
     _folder: TempDir,
@@ -99,6 +98,7 @@ impl Simulation {
             stop: Arc::clone(stop),
             delays: HashMap::new(),
             work: None,
+            polls: IdlePolls::default(),
             abandoned_responses: 0,
             _folder: folder,
         })
@@ -168,10 +168,11 @@ impl Simulation {
         loop {
             ensure!(stops == Stops::All || !self.stop.load(Ordering::Acquire), "stopped");
             let paused = Instant::now();
-            thread::sleep((began.elapsed() / 4).clamp(POLL_INTERVAL_MIN, POLL_INTERVAL_MAX));
+            thread::sleep(self.polls.next_pause(began.elapsed()));
             if self.tree.is_asleep() {
                 if stops == Stops::All || self.may_go_on(began.elapsed())? {
                     self.work = None;
+                    self.polls.ended();
                     return Ok(true);
                 }
             } else if self.never_waits() {
@@ -193,7 +194,7 @@ impl Simulation {
 
     fn never_waits(&mut self) -> bool {
         let Some(work) =
-            self.work.as_mut().filter(|work| work.began.elapsed() > 4 * POLL_INTERVAL_MAX)
+            self.work.as_mut().filter(|work| work.began.elapsed() > 4 * PAUSE_MAX)
         else {
             return false;
         };

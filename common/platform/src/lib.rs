@@ -5,6 +5,7 @@
 
 pub mod detach;
 pub mod faketime;
+pub mod idle_polls;
 #[cfg_attr(not(target_os = "linux"), path = "not_linux.rs")]
 pub mod linux;
 pub mod neighbors;
@@ -20,5 +21,5 @@ pub mod virtual_clock;
 pub mod wake;
 
 pub use system::{
-    boot_id, check_choice, is_portable, load_average, memory_folder, require_linux, shared_memory,
+    boot_id, check_choice, closed_by_peer, is_portable, load_average, memory_folder, require_linux, shared_memory,
 };

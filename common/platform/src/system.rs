@@ -1,6 +1,7 @@
 //! The choice between Linux and POSIX, and facts about the machine.
 #![allow(unsafe_code)]
 
+use std::os::fd::RawFd;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::{env, io};
@@ -54,6 +55,18 @@ pub fn load_average() -> usize {
     // SAFETY: it writes at most one value.
     unsafe { libc::getloadavg(&mut load, 1) };
     load as usize
+}
+
+/// Returns the TCP sockets whose other end has closed the connection, even if input is still unread.
+pub fn closed_by_peer(sockets: impl Iterator<Item = RawFd>) -> Vec<RawFd> {
+    #[cfg(target_os = "linux")]
+    const CLOSED: libc::c_short = libc::POLLRDHUP | libc::POLLHUP;
+    #[cfg(not(target_os = "linux"))]
+    const CLOSED: libc::c_short = libc::POLLHUP;
+    let mut polled = Vec::from_iter(sockets.map(|fd| libc::pollfd { fd, events: CLOSED, revents: 0 }));
+    // SAFETY: it writes only to the entries of the vector.
+    unsafe { libc::poll(polled.as_mut_ptr(), polled.len() as libc::nfds_t, 0) };
+    polled.iter().filter(|socket| socket.revents & CLOSED != 0).map(|socket| socket.fd).collect()
 }
 
 /// Returns the id of this boot of the machine, or 0 if the system provides none.

@@ -122,6 +122,23 @@ impl Gateway {
         Ok(views)
     }
 
+    /// Calls `execute`, and applies its events on this thread. For a few events that is quicker than waking the order
+    /// threads and then the view thread. The caller must hold no lock.
+    pub fn apply_inline(&self, execute: impl FnOnce()) {
+        WakeSignal::muted(|| {
+            execute();
+            // If the log cannot be read, the gateway stops.
+            drop(self.current_views());
+            self.order_threads.iter().for_each(|thread| thread.lock().wake_view_thread());
+        });
+        for thread in self.order_threads.iter().filter(|thread| thread.lock().has_work()) {
+            thread.wake_signal.wake();
+        }
+        if self.views().has_work() {
+            self.view_queue.events.wake();
+        }
+    }
+
     /// Returns the number of requests that wait for their command. The caller must hold no lock.
     pub fn pending_count(&self) -> usize {
         self.order_threads.iter().map(|thread| thread.lock().pending.len()).sum()

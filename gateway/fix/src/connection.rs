@@ -20,6 +20,7 @@ use gateway_core::wire::fairness::{Fairness, Fault};
 use gateway_core::wire::intercept::{Forwarded, forward_with};
 use gateway_core::wire::listener::{Accepted, Connection, Peer, Port, Security};
 use gateway_core::wire::outbox::Close;
+use gateway_core::wire::protected::ProtectedConnection;
 use gateway_core::wire::socket::{CLOSE_TIMEOUT, EndReason, ReadProgress};
 use gateway_core::wire::threads::{Placement, Thread};
 use gateway_faults::{Faults, FixInterceptor};
@@ -76,6 +77,8 @@ struct Task<'a> {
     placement: &'a Placement,
     fairness: &'a Fairness,
     client: Client,
+    /// Set while the session has cancel on disconnect. It is dropped before the socket.
+    protected: Option<ProtectedConnection>,
     socket: Connection,
     input: Input,
     /// The bytes that were taken from the outbox, and how many of them are written.
@@ -132,6 +135,7 @@ impl<'a> Task<'a> {
                 is_tls: matches!(peer.security, Security::Tls(_)),
                 outbox,
             },
+            protected: None,
             socket,
             input: Input::new(gateway.options.request_bytes_max),
             output: Vec::new(),
@@ -164,6 +168,7 @@ impl<'a> Task<'a> {
             session.closed(&mut core, reason);
             counts.closed.increment();
         }
+        self.protected = None;
         self.client.outbox.close(reason.unwrap_or(Close::LoggedOut));
         if reason.is_some() {
             self.take_output(true);
@@ -262,6 +267,11 @@ impl<'a> Task<'a> {
             return Err(Some(Close::NoRoom));
         }
         self.track_incomplete(messages, began);
+        if self.protected.is_none()
+            && self.session.as_ref().is_some_and(|(session, _)| session.cancels_on_disconnect())
+        {
+            self.protected = self.fairness.protect();
+        }
         core.end_slice(self.fairness, self.client.peer.connection, messages, began);
         if self.progress == ReadProgress::Paused && self.is_reading(&core) {
             self.progress = ReadProgress::Some;

@@ -101,6 +101,10 @@ pub trait Session: Send {
         true
     }
 
+    fn cancels_on_disconnect(&self) -> bool {
+        false
+    }
+
     /// Whether it has output that waits for [`Session::handle_written`].
     fn has_more_to_send(&self) -> bool {
         false

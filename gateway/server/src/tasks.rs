@@ -9,6 +9,7 @@ use gateway_core::state::venues::LogState;
 use gateway_core::wire::fairness::TIME_SLICE;
 use gateway_core::{EventLogError, Gateway};
 use protocol::ids::SECOND_NS;
+use tokio::runtime::Handle;
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -57,6 +58,7 @@ pub(crate) async fn pump_orders(gateway: Arc<Gateway>, index: usize) -> EventLog
 
 /// Reads the event log and runs queries on the view thread. Returns only if reading fails.
 pub(crate) async fn pump_views(gateway: Arc<Gateway>) -> EventLogError {
+    offer_inline_reading(&gateway);
     let (queue, mut position, mut moved_at) = (&gateway.view_queue, 0, Instant::now());
     loop {
         match run_view_slice(&gateway) {
@@ -78,6 +80,20 @@ pub(crate) async fn pump_views(gateway: Arc<Gateway>) -> EventLogError {
             () = sleep(batch.unwrap_or(SWEEP_INTERVAL)) => {}
         }
     }
+}
+
+fn offer_inline_reading(gateway: &Arc<Gateway>) {
+    let Some(mirrors) = &gateway.host.mirrors else { return };
+    let gateway = Arc::downgrade(gateway);
+    let runtime = Handle::current();
+    mirrors.set_inline_reader(Box::new(move |execute| {
+        // A query that is due runs too, and may start a task.
+        let _runtime = runtime.enter();
+        match gateway.upgrade() {
+            Some(gateway) => gateway.apply_inline(execute),
+            None => execute(),
+        }
+    }));
 }
 
 /// Returns whether work is left.

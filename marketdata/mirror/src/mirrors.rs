@@ -515,8 +515,11 @@ impl Mirrors {
 
     /// Waits until all sent commands are executed and the gateway has seen them.
     pub(crate) fn drain(&mut self) -> Result<()> {
-        if self.is_batching {
-            self.deliver();
+        if self.is_batching && self.sent > self.delivered {
+            match Arc::clone(self.status()).inline_reader.get() {
+                Some(read_after) => read_after(&mut || _ = self.deliver()),
+                None => _ = self.deliver(),
+            }
         }
         while !self.poll()? {
             self.wait()?;

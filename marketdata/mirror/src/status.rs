@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use feed::update::Listing;
-use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity};
+use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity, InlineReader};
 use protocol::instrument::Symbol;
 use protocol::{Sequence, Stamp};
 
@@ -41,6 +41,7 @@ pub struct MirrorStatus {
     /// The length of the longest candle of the sources.
     pub(crate) candle_ns: u64,
     pub follower: OnceLock<Box<dyn ClockFollower>>,
+    pub inline_reader: OnceLock<InlineReader>,
     served: AtomicU64,
     /// The time since `began` at which the node last published awaited events.
     published_ns: AtomicU64,
@@ -63,6 +64,7 @@ impl MirrorStatus {
             clock_requests: Mutex::new((!is_live).then(VecDeque::new)),
             candle_ns: listed.iter().map(|it| it.1.candle_ns).max().unwrap_or(0),
             follower: OnceLock::new(),
+            inline_reader: OnceLock::new(),
             served: AtomicU64::new(u64::MAX),
             published_ns: AtomicU64::new(0),
             began: Instant::now(),

@@ -183,3 +183,6 @@ impl ClockRequest {
 
 /// Called once: when the clock has completed the request, or with the reason why it cannot.
 pub type ClockCallback = Box<dyn FnOnce(Result<ClockState, String>) + Send>;
+
+/// Calls a function that executes commands, and then has the gateway apply their events on the calling thread.
+pub type InlineReader = Box<dyn Fn(&mut dyn FnMut()) + Send + Sync>;

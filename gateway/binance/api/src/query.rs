@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
+use gateway_core::options::Time;
 use gateway_core::state::limits::RateLimitUsage;
 use gateway_core::state::{OrderCore, OrderState, SharedState, ViewCore, Views};
 use gateway_core::wire::fairness::TIME_SLICE;
@@ -108,7 +109,11 @@ fn prepare(core: &mut OrderCore) -> Result<(), ApiError> {
 
 impl Query {
     fn may_run_inline(&self, core: &OrderCore, api: &Api) -> bool {
-        let is_trading = || core.last_sent.is_some_and(|it| it.elapsed() < TRADING_FOR);
+        // In a recorded market no order is in a hurry.
+        let is_trading = || {
+            api.gateway.options.time == Time::Machine
+                && core.last_sent.is_some_and(|sent| sent.elapsed() < TRADING_FOR)
+        };
         !matches!(self.endpoint.handler, Handler::Snapshot(_))
             && (self.caller.is_some() || !is_trading())
             && !api.gateway.scheduler.is_under_load()

@@ -104,8 +104,13 @@ pub async fn serve(
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
     sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe));
+    let mut protected = None;
     let read = |codec: &mut Codec, liveness: &mut Liveness, now| {
-        read(gateway, codec, &mut session, liveness, now)
+        let progress = read(gateway, codec, &mut session, liveness, now);
+        if protected.is_none() && session.protection.is_enabled() {
+            protected = fairness.protect();
+        }
+        progress
     };
     let ended = run_connection(&mut socket, &outbox, &gateway.options, fairness, read).await;
     // Clean up first, because the close handshake takes time.
@@ -118,6 +123,7 @@ pub async fn serve(
         }
         sessions.lock().connections.remove(&connection);
     }
+    drop(protected);
     close_handshake(&mut socket, &outbox, ended).await;
     drop(admitted);
 }

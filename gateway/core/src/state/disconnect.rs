@@ -53,6 +53,10 @@ impl DisconnectProtection {
         self.covers_all
     }
 
+    pub fn is_enabled(&self) -> bool {
+        self.covers_all || !self.accounts.is_empty()
+    }
+
     pub fn covers(&self, account: AccountId) -> bool {
         self.accounts.contains(&account)
     }

@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-use marketdata::mirror::{ClockCallback, ClockRequest, ClockState, Fidelity};
+use marketdata::mirror::{ClockCallback, ClockRequest, InlineReader, ClockState, Fidelity};
 use protocol::instrument::AssetName;
 use protocol::{ApiKey, Sequence};
 use status::{ClusterState, CommandTimes, FanoutState, ItchState};
@@ -190,6 +190,9 @@ pub trait MirrorControl: Send + Sync {
 
     /// Reports that all commands up to this one were published to clients.
     fn served(&self, sequence: Sequence);
+
+    /// Lets the player of a recording pass its events to the gateway without waking a thread.
+    fn set_inline_reader(&self, reader: InlineReader);
 }
 
 /// The progress of publishing events to other machines.

@@ -1,5 +1,6 @@
 //! The traits through which the gateway reaches the node's logs. `app` implements them.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering, fence};
 
 use accounts::{Fill, Order, OrderList, Owner, Page};
@@ -188,6 +189,10 @@ pub struct RingFull;
 #[error("{0}")]
 pub struct EventLogError(pub String);
 
+thread_local! {
+    static IS_MUTED: Cell<bool> = const { Cell::new(false) };
+}
+
 /// Wakes a thread of the gateway when it has events to read.
 #[derive(Default)]
 pub struct WakeSignal {
@@ -203,11 +208,20 @@ impl WakeSignal {
         WakeSignal { request_wake: Some(Box::new(request_wake)), ..WakeSignal::default() }
     }
 
+    /// Drops the signals that this thread gives during `work`. The caller must then wake the threads that have work left.
+    pub(crate) fn muted(work: impl FnOnce()) {
+        IS_MUTED.set(true);
+        work();
+        IS_MUTED.set(false);
+    }
+
     /// Signals that events were published. Costs a fence and a load unless the gateway sleeps.
     #[inline]
     pub fn wake(&self) {
         fence(Ordering::SeqCst);
-        if self.is_waiting.load(Ordering::Relaxed) && self.is_waiting.swap(false, Ordering::AcqRel)
+        if self.is_waiting.load(Ordering::Relaxed)
+            && !IS_MUTED.get()
+            && self.is_waiting.swap(false, Ordering::AcqRel)
         {
             self.notify.notify_one();
         }

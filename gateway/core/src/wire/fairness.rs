@@ -1,6 +1,7 @@
 //! Fairness between connections: time slices, a limit on invalid requests, and timeouts for receiving a
 //! request.
 
+use std::os::fd::RawFd;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
@@ -19,6 +20,7 @@ use crate::wire::intercept::Interceptor;
 use crate::wire::load::LoadMeter;
 use crate::wire::outbox::{Close, Outbox};
 use crate::wire::pool::{Pool, Share};
+use crate::wire::protected::{ProtectedConnection, ProtectedConnections};
 
 /// How long a connection may run before it yields. A single request may take longer.
 pub const TIME_SLICE: Duration = Duration::from_micros(250);
@@ -56,6 +58,7 @@ pub struct Scheduler {
     pub sockets: Arc<SocketCounter>,
     pub activity: Activity,
     pub pacer: Pacer,
+    protected: Arc<ProtectedConnections>,
     pub latency: Arc<Latency>,
 }
 
@@ -118,6 +121,7 @@ impl Scheduler {
             sockets: Arc::default(),
             activity: Activity::default(),
             pacer: Pacer::new(options.time != Time::Machine),
+            protected: Arc::default(),
             latency,
         }
     }
@@ -163,6 +167,7 @@ pub struct Fairness {
     interceptor: OnceLock<Arc<dyn Interceptor>>,
     /// The send queue of a WebSocket.
     outbox: OnceLock<Weak<Outbox>>,
+    socket: OnceLock<RawFd>,
 }
 
 impl Fairness {
@@ -195,6 +200,7 @@ impl Fairness {
             resets_on_close: AtomicBool::new(false),
             interceptor: OnceLock::new(),
             outbox: OnceLock::new(),
+            socket: OnceLock::new(),
         }
     }
 
@@ -213,6 +219,17 @@ impl Fairness {
     #[inline]
     pub fn engaged_interceptor(&self) -> Option<&dyn Interceptor> {
         self.interceptor().filter(|it| it.is_engaged())
+    }
+
+    /// Called before the first request of a connection is read.
+    pub(super) async fn on_open(&self, socket: RawFd) {
+        let _ = self.socket.set(socket);
+        self.scheduler.protected.wait_for_closed().await;
+    }
+
+    /// Registers the connection as one with cancel on disconnect.
+    pub fn protect(&self) -> Option<ProtectedConnection> {
+        self.socket.get().map(|socket| self.scheduler.protected.add(*socket))
     }
 
     pub fn set_outbox(&self, outbox: &Arc<Outbox>) {

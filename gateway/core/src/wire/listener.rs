@@ -6,6 +6,7 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::os::fd::AsRawFd;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -194,6 +195,7 @@ impl Accepted {
         let mut session = None;
         let first_byte_timeout = if peer.is_spare { SPARE_TIME } else { idle_timeout };
         let first = timeout(first_byte_timeout, first_byte(&stream, framing)).await.ok()??;
+        peer.fairness.on_open(stream.as_raw_fd()).await;
         match tls.choose(first, peer.is_local()) {
             Transport::Plain => {}
             Transport::Forbidden => peer.security = Security::Forbidden,

@@ -16,8 +16,8 @@ pub mod origin;
 pub mod outbox;
 pub mod pacing;
 pub mod pool;
+pub mod protected;
 mod quotes;
-
 pub mod socket;
 pub mod threads;
 mod transport;

@@ -326,6 +326,10 @@ impl Session for BinanceSession {
         self.active.as_ref().is_none_or(|it| !it.is_logging_out)
     }
 
+    fn cancels_on_disconnect(&self) -> bool {
+        self.active.as_ref().is_some_and(|active| active.logon.cancels_on_disconnect)
+    }
+
     fn last_seq_num(&self) -> Option<u32> {
         Some(self.sender.last_number())
     }

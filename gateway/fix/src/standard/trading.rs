@@ -248,6 +248,10 @@ impl Session for TradingSession {
         Thread::Views
     }
 
+    fn cancels_on_disconnect(&self) -> bool {
+        self.protection.is_enabled()
+    }
+
     fn handle_message(
         &mut self,
         core: &mut OrderGuard<'_>,

@@ -56,6 +56,7 @@ mod neighbours;
 mod nodes;
 mod operations;
 mod order_stream;
+mod ordering;
 mod orders;
 mod performance;
 mod price_moves;
