@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use backtest::progress::ProgressBar;
 use backtest::{DataKind, Outcome, Problem};
-use certify::text::shell_word;
+use certify::text::command_line;
 use feed::update::{Detail, Listing};
 use mirror::MirrorStatus;
 use protocol::{MILLISECOND_NS, Stamp};
@@ -140,9 +140,8 @@ impl Run<'_> {
         let (mut warnings, too_slow) = watch.finish();
         let (summary, history, liquidations) = results.finish(exchange, &mut warnings)?;
         let damage = clock.next.is_none().then(|| damage(&exchange.player)).transpose()?.flatten();
-        let words = options.command.iter().map(|it| shell_word(&it.to_string_lossy()));
         let outcome = Outcome {
-            command: Vec::from_iter(words).join(" "),
+            command: command_line(&options.command),
             recordings: options.markets.market.iter().map(|it| it.display().to_string()).collect(),
             kinds: Vec::from_iter(BTreeSet::from_iter(exchange.listings.iter().map(kind))),
             mode: plan.mode(),

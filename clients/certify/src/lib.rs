@@ -14,6 +14,7 @@ pub mod account;
 pub mod bot;
 mod catalog;
 mod clock;
+pub mod drill_report;
 pub mod generated;
 pub mod isolation;
 pub mod judge;
@@ -61,11 +62,10 @@ pub fn certify(options: &Certify, signals: &Signals, out: &mut dyn Write) -> Res
     let mut folder = folder.context("cannot make a temporary folder: set TMPDIR")?;
     let mut report = Report {
         command: options.command_line(),
-        verdicts: Vec::new(),
         planned: scenarios.len() * options.seeds as usize,
         has_several_seeds: options.seeds > 1,
         is_strict: options.strict,
-        duration: 0,
+        ..Report::default()
     };
     let (began, position) =
         (text::now(), |name: &str| scenarios.iter().position(|it| it.name == name));

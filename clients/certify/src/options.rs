@@ -11,7 +11,7 @@ use crate::generated::PriceFlags;
 use crate::isolation::Isolation;
 use crate::report_file::ReportFile;
 use crate::scenario::Scenario;
-use crate::text::{Millis, shell_word};
+use crate::text::{Millis, command_line, shell_word};
 
 const PATIENCE_DEFAULT: u64 = 60;
 const DAY: Millis = 86_400_000;
@@ -40,7 +40,7 @@ pub struct Certify {
     /// Random seed of the market and the faults
     #[arg(long, default_value_t = SEED_DEFAULT, value_parser = value_parser!(u64).range(..=u64::from(u32::MAX)))]
     pub seed: u64,
-    /// Repeat the run with this many consecutive seeds, each with its faults at other moments
+    /// Repeat the run with this many consecutive seeds, each with other generated prices, and its faults at other moments
     #[arg(long, alias = "runs", default_value_t = 1, value_parser = value_parser!(u64).range(1..=100))]
     pub seeds: u64,
     /// Exit with status 1 also if a scenario is unclear
@@ -137,8 +137,7 @@ fn loopback_port(text: &str) -> Result<u16, &'static str> {
 impl Certify {
     /// The bot's command, as one would type it.
     pub(crate) fn command_line(&self) -> String {
-        let words = self.command.iter().map(|it| shell_word(&it.to_string_lossy()));
-        words.collect::<Vec<_>>().join(" ")
+        command_line(&self.command)
     }
 
     /// The command line that repeats one run of a scenario.

@@ -36,7 +36,7 @@ impl FromStr for ReportFile {
 
 impl ReportFile {
     /// Fails now if the file cannot be written after a long run.
-    pub(crate) fn check(&self) -> Result<()> {
+    pub fn check(&self) -> Result<()> {
         check_writable(&self.path)
     }
 

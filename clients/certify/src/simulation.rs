@@ -193,8 +193,7 @@ impl Simulation {
     }
 
     fn never_waits(&mut self) -> bool {
-        let Some(work) =
-            self.work.as_mut().filter(|work| work.began.elapsed() > 4 * PAUSE_MAX)
+        let Some(work) = self.work.as_mut().filter(|work| work.began.elapsed() > 4 * PAUSE_MAX)
         else {
             return false;
         };

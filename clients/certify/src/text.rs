@@ -1,5 +1,7 @@
 //! Times and numbers as they appear in verdicts and reports, and text that is safe to print.
 
+use std::ffi::OsString;
+
 use protocol::text::write_escaped;
 
 pub use crate::clock::{Millis, now};
@@ -52,4 +54,9 @@ pub fn shell_word(word: &str) -> String {
         true => word.to_owned(),
         false => format!("'{}'", word.replace('\'', r"'\''")),
     }
+}
+
+/// A command, as one would type it.
+pub fn command_line(words: &[OsString]) -> String {
+    Vec::from_iter(words.iter().map(|word| shell_word(&word.to_string_lossy()))).join(" ")
 }

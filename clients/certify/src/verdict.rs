@@ -31,6 +31,8 @@ pub(crate) struct Verdict {
     pub(crate) folder: Option<PathBuf>,
     /// The command that repeats this run.
     pub(crate) again: String,
+    /// The bot has placed other orders in two equal runs.
+    pub(crate) is_random: bool,
     /// The kind of request that met the fault in this run.
     pub(crate) kind: Option<RequestKind>,
     /// For each kind that the scenario applies to, the result of its runs. `None` if the bot does not use it.

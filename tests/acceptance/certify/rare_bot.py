@@ -1,5 +1,6 @@
 """Bots that trade rarely or by the clock: `rare_bot.py SIGNAL SECONDS [MISTAKE]`. It looks at its signal that often."""
 
+import random
 import sys
 import time
 from pathlib import Path
@@ -10,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).with_name("bots")))
 from exchange_client import MISTAKE, SYMBOL, ApiError, Client, Stored, new_name, retry  # noqa: E402
 
 api, state = Client(), Stored()
-AMOUNT = 0.01
+AMOUNT = random.uniform(0.01, 0.1) if MISTAKE == "random-size" else 0.01
 # What remains of a purchase after the commission.
 KEPT = 1 if MISTAKE == "ignores-the-fee" else 0.998
 

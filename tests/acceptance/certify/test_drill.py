@@ -1,5 +1,6 @@
 """Runs `outcry drill bot` on three small bots."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -18,7 +19,11 @@ BOT = Path(__file__).with_name("drill_bot.py")
     ids=["patient", "resending", "rejected"],
 )
 @pytest.mark.xdist_group("one cluster at a time")
-def test_the_drill_judges_a_bot(run, bot, options, status, verdict):
-    result = run("outcry", "drill", "bot", "--every", "3", *options.split(), "--", "python3", BOT, bot)
+def test_the_drill_judges_a_bot(run, tmp_path, bot, options, status, verdict):
+    result = run("outcry", "drill", "bot", "--every=3", "--report=a.json", *options.split(), "--", "python3", BOT, bot)
     assert result.returncode == status
     assert verdict in result.stdout + result.stderr
+    if bot != "rejected":
+        report = json.loads((tmp_path / "a.json").read_text())
+        assert (report["exitStatus"], report["isPassed"]) == (status, status == 0)
+        assert report["scenarios"][0]["timeline"]

@@ -43,6 +43,12 @@ def test_a_failure_repeats_with_the_same_traffic_at_the_same_times(certify):
     assert timeline() == timeline()
 
 
+@pytest.mark.parametrize("variant", [[], ["random-size"]], ids=["fixed", "random"])
+def test_only_a_bot_with_random_numbers_is_said_to_differ_by_itself(run, variant):
+    result = run("outcry", "certify", "--only", "reset", *RARE, "clock", "2", *variant)
+    assert ("The bot differs by itself" in result.stdout) == bool(variant)
+
+
 @pytest.mark.alone
 def test_a_bot_with_the_real_clock_gets_the_same_verdict_in_real_time(run):
     # Without the library, the bot is like a static program.

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use certify::Status;
 use certify::bot::{BotProcess, Environment};
+use certify::report_file::ReportFile;
 use certify::text::now;
 use cli_support::Signals;
 
@@ -44,6 +45,7 @@ pub fn bot(
     out: &mut dyn Write,
 ) -> Result<Status> {
     args.isolation.check(&args.command)?;
+    args.report.iter().try_for_each(ReportFile::check)?;
     let FaultPlan { faults, faketime, left_out } =
         choose(&args.fault, NODES, FakeClock::library())?;
     left_out.iter().for_each(|line| eprintln!("drill: {line}"));
@@ -59,7 +61,7 @@ pub fn bot(
         }
         interrupt_check(signals)()?;
     }
-    history.print(&Vec::from_iter(&controls), args.strict, out)
+    history.report(&Vec::from_iter(&controls), args, out)
 }
 
 #[derive(Clone, Copy)]

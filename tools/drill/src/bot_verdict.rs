@@ -6,15 +6,17 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use certify::Status;
+use certify::drill_report::{DrillFinding, DrillReport};
 use certify::judge::{
     Case, Check, Facts, Finding, Habits, Outcome, TIMING_NOISE, Trace, is_back, judge, rejections,
 };
 use certify::positions::ConditionalOrders;
 use certify::record::{Entry, Kind};
-use certify::text::{Millis, count, one_line};
+use certify::text::{Millis, command_line, count, one_line};
 use certify::truth::Orders;
 
 use crate::fault::Fault;
+use crate::options::DrillBot;
 
 /// Orders in this time before the end are not expected to have a response.
 const LAST_ORDERS_MS: Millis = 2_000;
@@ -116,27 +118,18 @@ impl History {
         !has_stopped && self.outages.iter().all(|it| self.comeback(it).outcome != Outcome::Failed)
     }
 
-    pub(crate) fn print(
+    /// Prints the verdict, and writes the report files.
+    pub(crate) fn report(
         &self,
         controls: &[&Trace],
-        is_strict: bool,
+        args: &DrillBot,
         out: &mut dyn Write,
     ) -> Result<Status> {
-        let (orders, cut_short) = (&self.orders, self.cut_short);
+        let orders = &self.orders;
         let errors = rejections(&self.record);
         ensure!(!orders.is_empty(), "{}", self.reason_for_no_order(&errors));
-        let comebacks =
-            self.outages.iter().map(|it| (it.fault.title().to_owned(), self.comeback(it)));
-        let mut findings: Vec<(String, Finding)> = comebacks.collect();
-        let is_tried = findings.iter().any(|it| it.1.outcome == Outcome::Passed);
-        findings.extend(self.checks(controls).into_iter().map(|(check, it)| (check.name(), it)));
-        for (name, finding) in &mut findings {
-            // The bot had less time than it should have.
-            let is_rushed =
-                cut_short.is_some() && finding.outcome == Outcome::Failed && name != "twice";
-            if is_rushed {
-                finding.outcome = Outcome::Unclear;
-            }
+        let findings = self.findings(controls);
+        for DrillFinding { name, finding, .. } in &findings {
             writeln!(out, "{name:<20}{:<11}{}", finding.outcome.name(), finding.evidence)?;
         }
         let open = orders.values().filter(|it| it.closed.is_none()).count();
@@ -149,12 +142,55 @@ impl History {
                 one_line(id, 64)
             )?;
         }
-        let with = |outcome| findings.iter().find(|it| it.1.outcome == outcome);
-        for (name, finding) in findings.iter().filter(|it| it.1.outcome == Outcome::Unclear) {
-            writeln!(out, "! {name}: {}", finding.evidence)?;
+        for row in findings.iter().filter(|row| row.finding.outcome == Outcome::Unclear) {
+            writeln!(out, "! {}: {}", row.name, row.finding.evidence)?;
         }
-        let (status, conclusion) = match (with(Outcome::Failed), cut_short) {
-            (Some((name, it)), _) => (Status::Failed, format!("failed: {name}: {}", it.evidence)),
+        let (status, conclusion) = self.conclusion(&findings, args.strict);
+        writeln!(out, "{conclusion}")?;
+        let report = DrillReport {
+            command: command_line(&args.command),
+            status,
+            conclusion: conclusion[..1].to_uppercase() + &conclusion[1..],
+            is_strict: args.strict,
+            findings: &findings,
+            record: &self.record,
+            orders,
+            exits: &self.facts.exits,
+        };
+        report.write(&args.report)?;
+        Ok(status)
+    }
+
+    fn findings(&self, controls: &[&Trace]) -> Vec<DrillFinding> {
+        let faults = self.outages.iter().map(|outage| DrillFinding {
+            name: outage.fault.title().to_owned(),
+            finding: self.comeback(outage),
+            began: Some(outage.began),
+        });
+        let checks = self.checks(controls).into_iter();
+        let checks = checks.map(|(check, finding)| DrillFinding {
+            name: check.name(),
+            finding,
+            began: None,
+        });
+        let mut findings = Vec::from_iter(faults.chain(checks));
+        for DrillFinding { name, finding, .. } in &mut findings {
+            // The bot had less time than it should have.
+            if self.cut_short.is_some() && finding.outcome == Outcome::Failed && name != "twice" {
+                finding.outcome = Outcome::Unclear;
+            }
+        }
+        findings
+    }
+
+    fn conclusion(&self, findings: &[DrillFinding], is_strict: bool) -> (Status, String) {
+        let with = |outcome| findings.iter().find(|row| row.finding.outcome == outcome);
+        let mut faults = findings.iter().filter(|row| row.began.is_some());
+        let is_tried = faults.any(|row| row.finding.outcome == Outcome::Passed);
+        match (with(Outcome::Failed), self.cut_short) {
+            (Some(row), _) => {
+                (Status::Failed, format!("failed: {}: {}", row.name, row.finding.evidence))
+            }
             (None, Some(reason)) => (Status::Inconclusive, format!("incomplete: {reason}")),
             (None, None) if !is_tried => {
                 (Status::Inconclusive, "not tried: no fault affected the bot".to_owned())
@@ -167,9 +203,7 @@ impl History {
                 Status::Passed,
                 "passed: the bot kept running and came back, and no check failed".to_owned(),
             ),
-        };
-        writeln!(out, "{conclusion}")?;
-        Ok(status)
+        }
     }
 
     /// The time before the first fault shows the bot's habits.

@@ -32,6 +32,9 @@ pub struct DrillBot {
     /// Exit with status 1 also if a check is unclear
     #[arg(long)]
     pub strict: bool,
+    /// Write a report: HTML (.html), JSON (.json) or JUnit (.xml); may be repeated
+    #[arg(long, value_name = "FILE")]
+    pub report: Vec<ReportFile>,
     #[command(flatten)]
     pub mirrors: MirrorFlags,
     #[command(flatten)]

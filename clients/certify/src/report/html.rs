@@ -17,10 +17,17 @@ pub(super) fn page(report: &Report) -> String {
         Status::Inconclusive => ("late", "Inconclusive"),
     };
     let total = |it: Outcome| format!("<div><dt>{}<dd>{}</div>", label(it), report.count(it));
+    let remarks = String::from_iter(
+        report.remarks().iter().map(|text| format!("<p>{}</p>\n", escaped(text))),
+    );
+    let (title, list) = match report.of_drill {
+        Some(_) => ("Failover drill of a bot", "Faults and checks"),
+        None => ("Bot certification", "Scenarios"),
+    };
     let mut body = format!(
         "<p class=\"state {class}\">{word}</p>\n<h1>{}.</h1>\n<p class=\"command\"><code>{}</code></p>\n\
-         <dl class=\"totals\">{}<div><dt>Duration<dd>{} s</div></dl>\n{}<h2>Scenarios</h2>\n",
-        report.conclusion(),
+         <dl class=\"totals\">{}<div><dt>Duration<dd>{} s</div></dl>\n{remarks}{}<h2>{list}</h2>\n",
+        escaped(&report.conclusion()),
         escaped(&report.command),
         OUTCOMES.map(total).concat(),
         report.duration / 1_000,
@@ -31,7 +38,7 @@ pub(super) fn page(report: &Report) -> String {
     for (index, verdict) in verdicts.into_iter().enumerate() {
         body += &scenario(report, verdict, index == 0 && verdict.outcome >= Outcome::Unclear);
     }
-    html_page("Bot certification", STYLE, &body)
+    html_page(title, STYLE, &body)
 }
 
 const fn label(outcome: Outcome) -> &'static str {
@@ -80,7 +87,10 @@ fn scenario(report: &Report, verdict: &Verdict, is_open: bool) -> String {
         ("A correct bot", escaped(&verdict.correct)),
         ("Request", verdict.kind.iter().map(|it| it.name()).collect()),
         ("Traffic", verdict.notes.iter().map(|it| escaped(it)).collect::<Vec<_>>().join("<br>")),
-        ("Run it again", code(&verdict.again)),
+        (
+            "Run it again",
+            if verdict.again.is_empty() { String::new() } else { code(&verdict.again) },
+        ),
         ("Kept folder", verdict.folder.iter().map(|it| code(&it.to_string_lossy())).collect()),
     ];
     let facts =

@@ -10,6 +10,7 @@ pub(super) fn document(report: &Report) -> String {
         "isPassed": report.is_clean(),
         "exitStatus": report.status() as u8,
         "conclusion": report.conclusion(),
+        "remarks": report.remarks(),
         "command": report.command,
         "durationMs": report.duration,
         "scenarios": report.verdicts.iter().map(scenario).collect::<Vec<_>>(),

@@ -8,8 +8,13 @@ use crate::verdict::{Status, Verdict, has_traded, status};
 pub(super) const OUTCOMES: [Outcome; 4] =
     [Outcome::Passed, Outcome::Failed, Outcome::Unclear, Outcome::NotTried];
 
-#[derive(Debug, Clone)]
+const RANDOM_BOT: &str = "The bot differs by itself: it placed other orders in two equal runs, as with \
+    random numbers. Another run may give other verdicts, unless you give its generator a fixed seed.";
+
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Report {
+    /// The status and the conclusion of a drill, which has its own rules for them.
+    pub(crate) of_drill: Option<(Status, String)>,
     /// The bot's command line.
     pub(crate) command: String,
     pub(crate) verdicts: Vec<Verdict>,
@@ -24,7 +29,10 @@ pub(crate) struct Report {
 
 impl Report {
     pub(crate) fn status(&self) -> Status {
-        status(&self.verdicts, self.planned, self.is_strict)
+        match self.of_drill {
+            Some((status, _)) => status,
+            None => status(&self.verdicts, self.planned, self.is_strict),
+        }
     }
 
     /// Whether the run has passed and nothing is unclear.
@@ -38,6 +46,39 @@ impl Report {
             self.verdicts.iter().filter(|it| it.outcome == outcome).min_by_key(|it| it.seed)
         };
         first(Outcome::Failed).or(first(Outcome::Unclear).filter(|_| self.is_strict))
+    }
+
+    /// The scenarios that have failed with several seeds, grouped by the checks that failed.
+    fn equal_failures(&self) -> Vec<String> {
+        let mut groups: Vec<(&Verdict, Vec<String>)> = Vec::new();
+        for verdict in self.verdicts.iter().filter(|verdict| verdict.outcome == Outcome::Failed) {
+            let is_equal = |first: &Verdict| {
+                first.scenario == verdict.scenario && failed_checks(first) == failed_checks(verdict)
+            };
+            match groups.iter_mut().find(|(first, _)| is_equal(first)) {
+                Some((_, seeds)) => seeds.push(verdict.seed.to_string()),
+                None => groups.push((verdict, vec![verdict.seed.to_string()])),
+            }
+        }
+        let line = |(first, seeds): &(&Verdict, Vec<String>)| {
+            let noun = if seeds.len() > 1 { "seeds" } else { "seed" };
+            let checks = failed_checks(first).join(", ");
+            format!(
+                "With {noun} {}, {} fails the check: {checks}.",
+                seeds.join(", "),
+                first.scenario
+            )
+        };
+        groups.iter().map(line).collect()
+    }
+
+    /// Sentences about the run as a whole.
+    pub(super) fn remarks(&self) -> Vec<String> {
+        let mut remarks = if self.has_several_seeds { self.equal_failures() } else { Vec::new() };
+        if self.verdicts.iter().any(|verdict| verdict.is_random) {
+            remarks.push(RANDOM_BOT.to_owned());
+        }
+        remarks
     }
 
     /// The columns of the table of kinds against faults: the kinds of request that the bot has sent.
@@ -86,6 +127,9 @@ impl Report {
 
     /// The result as one sentence, without a full stop.
     pub(super) fn conclusion(&self) -> String {
+        if let Some((_, conclusion)) = &self.of_drill {
+            return conclusion.clone();
+        }
         let (all, passed) = (count(self.planned, "scenario"), self.count(Outcome::Passed));
         let broken = self.verdicts.iter().filter(|it| it.is_broken).count();
         let unclear = self.count(Outcome::Unclear);
@@ -107,4 +151,9 @@ impl Report {
             Status::Inconclusive => "No fault was tried on the bot with a clear result".to_owned(),
         }
     }
+}
+
+fn failed_checks(verdict: &Verdict) -> Vec<String> {
+    let failed = verdict.findings.iter().filter(|(_, finding)| finding.outcome == Outcome::Failed);
+    failed.map(|(check, _)| format!("{} ({})", check.title(), check.name())).collect()
 }

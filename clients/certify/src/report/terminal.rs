@@ -52,8 +52,9 @@ pub(crate) fn summary(report: &Report) -> String {
     let again =
         failure.map(|it| format!("first failure: {}\n", one_line(&it.again, LINE_LENGTH_MAX)));
     format!(
-        "\n{}{} ({}; {time})\n{}",
+        "\n{}{}{} ({}; {time})\n{}",
         kind_table(report),
+        String::from_iter(report.remarks().into_iter().map(|remark| remark + "\n")),
         report.conclusion(),
         counts.join(", "),
         again.unwrap_or_default()

@@ -28,9 +28,8 @@ fn report(outcomes: &[Outcome]) -> Report {
         command: text(),
         verdicts,
         planned: outcomes.len(),
-        has_several_seeds: false,
-        is_strict: false,
         duration: 1_500,
+        ..Report::default()
     }
 }
 
@@ -84,4 +83,16 @@ fn an_unclear_scenario_is_never_a_clean_result_and_fails_a_strict_run() {
         assert!(html::page(&report).contains(&format!("\">{word}</p>")));
         assert!(junit::suite(&report).contains(&format!("failures=\"{failures}\"")));
     }
+}
+
+#[test]
+fn equal_failures_of_several_seeds_are_one_line() {
+    let mut report = Report { has_several_seeds: true, ..report(&[Outcome::Failed; 3]) };
+    report.verdicts.iter_mut().zip(7..).for_each(|(verdict, seed)| verdict.seed = seed);
+    report.verdicts[1].findings[0].0 = Check::Hammer;
+    let expected = [
+        "With seeds 7, 9, slow fails the check: orders nothing twice (twice).",
+        "With seed 8, slow fails the check: obeys Retry-After (hammer).",
+    ];
+    assert_eq!(report.remarks(), expected);
 }

@@ -7,14 +7,14 @@ use tempfile::TempDir;
 
 use super::group::Length;
 use crate::catalog::CALM;
-use crate::judge::{Case, Facts, Habits, Outcome, Trace, judge, rejections};
+use crate::judge::{Case, Facts, Habits, Outcome, TIMING_NOISE, Trace, judge, rejections};
 use crate::positions::ConditionalOrders;
 use crate::record::{Entry, Kind};
 use crate::request_kind::Requests;
 use crate::scenario::{Scenario, rule_name};
 use crate::text::{Millis, count};
 use crate::timeline;
-use crate::truth::Orders;
+use crate::truth::{Order, Orders};
 use crate::variants::Controls;
 use crate::verdict::Verdict;
 
@@ -42,6 +42,21 @@ pub(super) struct FinishedRun {
 impl FinishedRun {
     pub(super) fn requests(&self) -> Requests<'_> {
         Requests::new(&self.record, &self.orders, &self.conditional_orders)
+    }
+
+    /// Whether two runs without a fault have other orders, although the exchange has treated the bot alike.
+    pub(super) fn differs_from(&self, trace: &Trace, orders: &Orders) -> bool {
+        let own_steps = &self.trace.steps;
+        let common =
+            own_steps.iter().zip(&trace.steps).take_while(|(own, other)| own == other).count();
+        let end = self.trace.stage(common).end.min(trace.stage(common).end);
+        let mut pairs = self.orders.values().zip(orders.values());
+        let terms = |order: &Order| (order.is_buy, order.price, order.quantity);
+        pairs.any(|(own, other)| {
+            own.accepted.min(other.accepted) + TIMING_NOISE < end
+                && (terms(own) != terms(other)
+                    || own.accepted.abs_diff(other.accepted) > TIMING_NOISE)
+        })
     }
 
     /// How long its last control runs must last, by their number of steps.

@@ -109,6 +109,8 @@ fn run_seed(
         &Habits::of(&run.record, &run.orders, run.trace.end).with_pause(plan.timing.pause());
     let moment = plan.seed.abs_diff(SEED_DEFAULT) as usize;
     let targets = run.requests().targets(&run.calm_steps, moment);
+    let calm_trace = run.trace.clone();
+    let calm_orders = run.orders.clone();
     let calm_verdict = run.verdict(
         calm.scenario,
         &Habits::default().with_pause(plan.timing.pause()),
@@ -140,6 +142,10 @@ fn run_seed(
         used.extend(run.requests().kinds().map(|it| it.1));
     }
 
+    let mut of_calm = controls.iter().filter(|(job, _)| ptr::eq(job.group, shared));
+    let is_random = plan.timing.is_simulated()
+        && of_calm.any(|(_, run)| run.differs_from(&calm_trace, &calm_orders));
+
     for scenario in others {
         let own =
             runs.extract_if(.., |it| it.0.scenario.name == scenario.name).map(|(job, run)| {
@@ -162,7 +168,7 @@ fn run_seed(
                 .obstacle(habits)
                 .map(|it| Verdict::without_run(scenario, Outcome::NotTried, &it)),
         );
-        finished(Verdict::merged(verdicts, scenario, &used))?;
+        finished(Verdict { is_random, ..Verdict::merged(verdicts, scenario, &used) })?;
     }
     Ok(())
 }

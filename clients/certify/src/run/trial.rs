@@ -5,6 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -52,6 +53,8 @@ const SETTLE_TIME: Millis = 4_000;
 const RESTART_PAUSE: Millis = 1_000;
 /// The time that a bot has to exit after SIGTERM.
 const END_TIMEOUT: Duration = Duration::from_secs(3);
+/// Runnable threads per core.
+const OVERLOAD: usize = 8;
 const SHARING_ADVICE: &str = "if its copies share a file or a port, use BOT_DIR or --jobs 1";
 
 pub(super) struct Trial<'a> {
@@ -367,7 +370,11 @@ impl<'a> Trial<'a> {
     }
 
     fn ensure_may_connect(&self, has_ended: bool) -> Result<()> {
-        let advice = if self.job.role != Role::Calm {
+        let is_overloaded = platform::load_average()
+            > OVERLOAD * thread::available_parallelism().map_or(1, usize::from);
+        let advice = if is_overloaded && !has_ended && !self.plan.timing.is_simulated() {
+            "this machine is overloaded: use fewer --jobs, or stop other work"
+        } else if self.job.role != Role::Calm {
             SHARING_ADVICE
         } else if self.plan.options.isolation.isolate {
             "try it with `outcry exec` first, which shows its whole output"
