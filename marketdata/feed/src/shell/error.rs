@@ -2,6 +2,8 @@
 
 use std::io;
 
+use tokio_rustls::rustls::{self, CertificateError};
+
 /// A network error, with a human-readable message.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -12,7 +14,7 @@ pub enum Error {
     #[error("no connection to {address}: {error}")]
     Connect { address: String, error: io::Error },
     /// The certificate is invalid, or the handshake failed.
-    #[error("no TLS with {host}: {error}")]
+    #[error("no TLS with {host}: {error}{}", certificate_advice(error))]
     Tls { host: String, error: io::Error },
     /// The proxy does not let us through.
     #[error("proxy: {response} (the proxy of {origin})")]
@@ -41,5 +43,14 @@ pub enum Error {
 impl From<hyper::Error> for Error {
     fn from(error: hyper::Error) -> Error {
         Error::Http(Box::new(error))
+    }
+}
+
+fn certificate_advice(error: &io::Error) -> &'static str {
+    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {
+            "; if your network inspects TLS, name its CA in SSL_CERT_FILE, feed.certificates or --certificates"
+        }
+        _ => "",
     }
 }

@@ -2,15 +2,17 @@
 
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use hyper::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -29,13 +31,23 @@ const PROXY_HEAD_LENGTH_MAX: usize = 16 << 10;
 /// The timeout for establishing a connection, including TLS.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// An address that has not responded after this long no longer holds up the next one (RFC 8305).
+const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
+
+/// Mozilla's CAs, and those of the system or of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+static USUAL_ROOTS: LazyLock<RootCertStore> = LazyLock::new(|| {
+    let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    roots
+});
+
 /// The proxy and TLS settings for reaching venues.
 #[derive(Debug, Clone, Default)]
 pub struct NetOptions {
     /// `http://[user:password@]host[:port]`: a proxy that all connections use through CONNECT. If `None`, the
     /// environment variables decide.
     pub proxy: Option<String>,
-    /// Certificates to trust (PEM) in addition to the usual web roots.
+    /// Certificates to trust (PEM) in addition to the usual ones.
     pub certificates: Option<PathBuf>,
 }
 
@@ -265,17 +277,30 @@ async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<Str
     Ok(String::from_utf8_lossy(&head).into_owned())
 }
 
+/// Tries the host's addresses in their order, and takes the first that connects.
 async fn tcp(target: &Target) -> std::io::Result<Box<dyn Duplex>> {
-    let stream = TcpStream::connect((target.host.as_str(), target.port)).await?;
-    stream.set_nodelay(true)?;
-    Ok(Box::new(stream))
+    let mut addresses = lookup_host((target.host.as_str(), target.port)).await?;
+    let mut attempts = FuturesUnordered::new();
+    let mut last_error = std::io::Error::other("the host has no address");
+    loop {
+        attempts.extend(addresses.next().map(TcpStream::connect));
+        match timeout(NEXT_ADDRESS_DELAY, attempts.next()).await {
+            Ok(Some(Ok(stream))) => {
+                stream.set_nodelay(true)?;
+                return Ok(Box::new(stream));
+            }
+            Ok(Some(Err(error))) => last_error = error,
+            Ok(None) => return Err(last_error),
+            Err(_still_connecting) => {}
+        }
+    }
 }
 
 /// Returns the TLS configuration with the trusted certificates. The proxy setting is ignored.
 ///
 /// Errors: the certificate file is invalid.
 pub fn tls_config(options: &NetOptions) -> Result<ClientConfig, Error> {
-    let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
+    let mut roots = USUAL_ROOTS.clone();
     if let Some(path) = &options.certificates {
         let wrong = |error: String| Error::Certificates { path: path.display().to_string(), error };
         let found = CertificateDer::pem_file_iter(path).map_err(|it| wrong(it.to_string()))?;
