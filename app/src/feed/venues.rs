@@ -31,8 +31,8 @@ pub struct Venues {
     /// Venue of the symbols that name none; may be repeated
     #[arg(long = "venue", value_name = "VENUE", hide = true)]
     pub(super) venues: Vec<String>,
-    /// Book to follow, as in binance:BTCUSDT; may be repeated. The venues are binance, binance-usdm, bitget,
-    /// bitget-usdt-futures, bitget-coin-futures and bitget-usdc-futures
+    /// Book to follow, as in binance:BTCUSDT; may be repeated. The venues are binance, binance-us, binance-usdm, bitget,
+    /// bitget-usdt-futures, bitget-coin-futures, bitget-usdc-futures, and without a network generated-a and generated-b
     #[arg(long = "symbol", value_name = "VENUE:SYMBOL", required = true)]
     pub(super) symbols: Vec<String>,
     /// WebSocket URL of the venue, `ws://…` or `wss://…`; with several venues, `VENUE=URL`
@@ -121,6 +121,7 @@ impl Venues {
             let settings = VenueSettings {
                 // A recording keeps all levels of its snapshots.
                 levels_kept: if self.refresh_ns > 0 { 0 } else { self.session().depth_max },
+                has_quotes: self.refresh_ns > 0,
                 books: symbols.len(),
                 ws_url: ws_urls.get(name.as_str()).cloned(),
                 rest_url: rest_urls.get(name.as_str()).cloned(),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, bail, ensure};
 use config::import::import_response;
 use config::{Changes, Deposit, Instrument, Source, Venue};
+use feed::adapter::{BINANCE_US, GENERATED_A};
 use feed::update::Listing;
 use node::venue::VenueState;
 use pnl::MIRROR_ACCOUNT;
@@ -29,8 +30,8 @@ pub(crate) const DEMO_WALLET_FUNDS: Amount = Amount(10_000 * SCALE as i128);
 /// The maximum price and quantity if the venue gives none. Clients would treat 0 as a real limit.
 const FILTER_MAX: u64 = 90_000_000_000 * SCALE;
 
-/// Binance Spot's symbols keep their names, as do symbols that occur only once in a recording. Others get
-/// their venue as a suffix. Contracts count apart from spot symbols.
+/// Binance Spot's symbols keep their names, or else those of another venue with its API, as do symbols that occur only
+/// once in a recording. Others get their venue as a suffix. Contracts count apart from spot symbols.
 pub(crate) fn define(
     listings: &[Listing],
     is_live: bool,
@@ -44,11 +45,20 @@ pub(crate) fn define(
     let listings = || listings.iter().zip(kinds.iter().copied());
     let (mut pairs, mut symbols) = (BTreeMap::<_, usize>::new(), BTreeSet::new());
     listings().for_each(|(it, kind)| *pairs.entry((&it.base, &it.quote, kind)).or_default() += 1);
+    let first_with_binances_api = |of: &Listing| {
+        let has_pair = |venue: &&str| {
+            listings().any(|(other, _)| {
+                [&other.base, &other.quote, &other.market] == [&of.base, &of.quote, &of.market]
+                    && other.venue == *venue
+            })
+        };
+        ["binance", BINANCE_US, GENERATED_A].into_iter().find(has_pair)
+    };
     for (listing, is_contract) in listings() {
         let Listing { venue, market, symbol, .. } = listing;
         let is_single = pairs.get(&(&listing.base, &listing.quote, is_contract)) == Some(&1);
         let suffix = match (venue.as_str(), market.as_str()) {
-            ("binance", "spot") => String::new(),
+            (venue, "spot") if first_with_binances_api(listing) == Some(venue) => String::new(),
             _ if (!is_live || is_contract) && is_single => String::new(),
             ("binance", other) | (other, "spot") => format!("_{other}"),
             _ => format!("_{venue}_{market}"),

@@ -18,7 +18,8 @@ pub use crate::message::{
     Symbol,
 };
 pub use crate::venue::{
-    Continuity, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
+    BINANCE_US, Continuity, GENERATED_A, GENERATED_B, KeepAlive, LastUpdate, Limits,
+    MetadataRequests, SnapshotMethod, Venue, api_of,
 };
 
 /// An I/O or timer event that the driver passes to a session.
@@ -29,6 +30,8 @@ pub enum Input<'a> {
     /// The WebSocket has closed, or could not be opened. The session responds with [`Action::Connect`]. The
     /// driver chooses the delay, because backoff with jitter needs random numbers.
     Closed { reason: &'a str },
+    /// Like [`Input::Closed`], but the venue has rejected our country or network.
+    Blocked { reason: &'a str },
     /// The WebSocket of [`Action::Renew`] has replaced the old one. It may repeat the old one's last
     /// messages.
     Renewed,

@@ -22,7 +22,8 @@ use crate::scan::ScanMarketData;
 use crate::time::event_ns;
 use crate::url::encoded;
 use crate::venue::{
-    Continuity, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
+    BINANCE_US, Continuity, GENERATED_A, KeepAlive, LastUpdate, Limits, MetadataRequests,
+    SnapshotMethod, Venue,
 };
 use json_scan::JsonScanner;
 use marketdata::Interval;
@@ -54,17 +55,22 @@ pub enum Market {
 /// One market of Binance, or of an exchange with the same API.
 #[derive(Debug, Clone)]
 pub struct Binance {
+    name: &'static str,
     market: Market,
     /// `wss://…`, without path.
     ws_url: String,
     /// `https://…`, without path.
     rest_url: String,
     snapshot_levels: u32,
+    /// Whether it subscribes to the best bid and ask too.
+    has_quotes: bool,
 }
 
 impl Binance {
     pub fn spot() -> Binance {
         Binance {
+            name: "binance",
+            has_quotes: true,
             market: Market::Spot,
             ws_url: "wss://data-stream.binance.vision".into(),
             rest_url: "https://data-api.binance.vision".into(),
@@ -78,7 +84,25 @@ impl Binance {
             ws_url: "wss://fstream.binance.com".into(),
             rest_url: "https://fapi.binance.com".into(),
             snapshot_levels: 1_000,
+            ..Binance::spot()
         }
+    }
+
+    pub fn us() -> Binance {
+        let hosts = Binance::spot()
+            .at(Some("wss://stream.binance.us:9443"), Some("https://api.binance.us"));
+        Binance { name: BINANCE_US, ..hosts }
+    }
+
+    /// The generated venue with this API. It has no address yet.
+    pub fn generated() -> Binance {
+        Binance { name: GENERATED_A, ..Binance::spot().at(Some(""), Some("")) }
+    }
+
+    /// Quotes are half of the traffic, and only recordings keep them.
+    #[must_use]
+    pub fn with_quotes(self, has_quotes: bool) -> Binance {
+        Binance { has_quotes, ..self }
     }
 
     /// Overrides the addresses, for another host, a testnet or our own exchange.
@@ -157,7 +181,7 @@ impl Binance {
 
 impl Venue for Binance {
     fn name(&self) -> &'static str {
-        "binance"
+        self.name
     }
 
     fn market(&self) -> &'static str {
@@ -169,6 +193,7 @@ impl Venue for Binance {
 
     fn limits(&self) -> Limits {
         let (weight, texts_per_second) = match self.market {
+            Market::Spot if self.name == BINANCE_US => (1_200, 5),
             Market::Spot => (6_000, 5),
             Market::UsdM => (2_400, 10),
         };
@@ -177,6 +202,7 @@ impl Venue for Binance {
             connection_age_ns: CONNECTION_AGE_NS,
             weight,
             weight_window_ns: 60 * SECOND_NS,
+            requests_per_second: None,
             texts_per_second,
             subscriptions: 0,
             subscriptions_window_ns: 0,
@@ -184,13 +210,27 @@ impl Venue for Binance {
         }
     }
 
-    fn connect_url(&self, symbols: &[String]) -> String {
+    fn regional_alternative(&self) -> &'static str {
         match self.market {
+            Market::Spot if self.name == BINANCE_US => "Outside the USA, follow binance",
             Market::Spot => {
-                self.streams_url("", symbols, &["@depth@100ms", "@aggTrade", "@bookTicker"])
+                "Use the default hosts, data-stream.binance.vision and data-api.binance.vision, which serve market \
+                 data where binance.com does not. In the USA you can also follow binance-us (stream.binance.us)"
             }
-            Market::UsdM => self.streams_url(PUBLIC, symbols, &["@depth@100ms", "@bookTicker"]),
+            Market::UsdM => {
+                "Futures have no other hosts: follow binance (data-stream.binance.vision), binance-us or \
+                 bitget-usdt-futures"
+            }
         }
+    }
+
+    fn connect_url(&self, symbols: &[String]) -> String {
+        let (path, mut streams) = match self.market {
+            Market::Spot => ("", vec!["@depth@100ms", "@aggTrade"]),
+            Market::UsdM => (PUBLIC, vec!["@depth@100ms"]),
+        };
+        streams.extend(self.has_quotes.then_some("@bookTicker"));
+        self.streams_url(path, symbols, &streams)
     }
 
     fn secondary_url(&self, symbols: &[String]) -> Option<String> {

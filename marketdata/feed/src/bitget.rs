@@ -12,7 +12,7 @@ use crate::scan::ScanMarketData;
 use crate::time::event_ns;
 use crate::url::encoded;
 use crate::venue::{
-    Continuity, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
+    Continuity, GENERATED_B, KeepAlive, LastUpdate, Limits, MetadataRequests, SnapshotMethod, Venue,
 };
 use json_scan::JsonScanner;
 use marketdata::Interval;
@@ -76,6 +76,7 @@ impl Channel {
 /// One product line of Bitget.
 #[derive(Debug, Clone)]
 pub struct Bitget {
+    name: &'static str,
     version: Version,
     product: Product,
     channel: Channel,
@@ -91,7 +92,13 @@ impl Bitget {
         };
         let ws_url = format!("wss://ws.bitget.com/{path}/ws/public");
         let rest_url = Some("https://api.bitget.com".to_owned());
-        Bitget { version, product, channel, ws_url, rest_url }
+        Bitget { name: "bitget", version, product, channel, ws_url, rest_url }
+    }
+
+    /// The generated venue with this API. It has no address yet.
+    pub fn generated() -> Bitget {
+        let spot = Bitget::new(Version::V2, Product::Spot, Channel::Books);
+        Bitget { name: GENERATED_B, ws_url: String::new(), rest_url: None, ..spot }
     }
 
     /// Overrides the WebSocket URL, including its path. Bitget's own REST API does not describe the
@@ -142,7 +149,7 @@ fn operation(name: &str, arguments: &[String]) -> String {
 
 impl Venue for Bitget {
     fn name(&self) -> &'static str {
-        "bitget"
+        self.name
     }
 
     fn market(&self) -> &'static str {
@@ -159,11 +166,17 @@ impl Venue for Bitget {
             // Snapshots come in the stream.
             weight: 600,
             weight_window_ns: 60 * SECOND_NS,
+            // Bitget allows 20. The rest is room for requests that are delayed on their way.
+            requests_per_second: Some(15),
             texts_per_second: 10,
             subscriptions: SUBSCRIPTIONS_PER_HOUR,
             subscriptions_window_ns: 3_600 * SECOND_NS,
             subscriptions_per_symbol: 2,
         }
+    }
+
+    fn regional_alternative(&self) -> &'static str {
+        "Bitget has no other hosts: follow binance or binance-us"
     }
 
     fn connect_url(&self, _symbols: &[String]) -> String {

@@ -25,6 +25,11 @@ pub fn is_ip_block(status: u16) -> bool {
     matches!(status, 403 | 418 | 451)
 }
 
+/// Whether it does so because of where the address is, so that waiting does not help.
+pub fn is_regional_block(status: u16) -> bool {
+    matches!(status, 403 | 451)
+}
+
 /// The remaining request weight of one IP address.
 ///
 /// **Invariants:** `spent` is in order of time.

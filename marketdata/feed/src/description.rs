@@ -3,11 +3,13 @@
 
 use protocol::feed::FEED_SCALE_MAX;
 use protocol::{Amount, InstrumentStatus};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::decimal::Decimal;
 use crate::multiplier;
 use crate::update::{ContractCoverage, Detail, Listing};
+use crate::venue::api_of;
 
 /// 10^-8: the tick and the lot of a symbol whose venue sets none.
 pub const FINEST: u128 = 10_000;
@@ -15,7 +17,7 @@ pub const FINEST: u128 = 10_000;
 const MULTIPLIER_EXPONENT_MAX: u32 = 12;
 
 /// The metadata of one symbol.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Description {
     pub venue: String,
     pub market: String,
@@ -26,6 +28,7 @@ pub struct Description {
     pub lot: u128,
     pub notional_min: u128,
     /// The status of a symbol that the venue does not trade at present.
+    #[serde(skip)]
     pub halt: Option<InstrumentStatus>,
     /// For Binance only: the exchangeInfo response, reduced to this symbol.
     pub exchange_info: Option<String>,
@@ -114,7 +117,8 @@ impl Catalog {
 
     /// Returns the description of one of [`Catalog::names`]. The error names the invalid field.
     pub fn find(&self, name: [&str; 3]) -> Result<Option<Description>, String> {
-        let Some((_, entry)) = self.names().zip(&self.entries).find(|(it, _)| *it == name) else {
+        let wanted = [api_of(name[0]), name[1], name[2]];
+        let Some((_, entry)) = self.names().zip(&self.entries).find(|(it, _)| *it == wanted) else {
             return Ok(None);
         };
         let [venue, market, symbol] = name.map(str::to_owned);

@@ -19,7 +19,7 @@ use crate::book::LevelChange;
 use crate::budget::{BLOCKED_S, is_ip_block};
 use crate::idle::IdleCheck;
 use crate::message::{Item, ParsedMessage, Symbol};
-use crate::venue::Venue;
+use crate::venue::{Venue, regional_advice};
 use protocol::SECOND_NS;
 use protocol::feed::{FeedChannel, FeedChannelChanged, FeedEvent, FeedState};
 use rustc_hash::FxHashMap;
@@ -147,7 +147,8 @@ impl Session {
     pub fn input<S: Sink>(&mut self, now: u64, input: Input<'_>, sink: &mut S) {
         match input {
             Input::Opened => self.opened(now, sink),
-            Input::Closed { reason } => self.closed(reason, sink),
+            Input::Closed { reason } => self.closed(FeedState::Connecting, reason, sink),
+            Input::Blocked { reason } => self.closed(FeedState::Down, reason, sink),
             Input::Renewed => self.renewed(now, sink),
             Input::Text(bytes) => {
                 self.mark_alive(now, sink);
@@ -246,7 +247,7 @@ impl Session {
         }
     }
 
-    fn closed<S: Sink>(&mut self, reason: &str, sink: &mut S) {
+    fn closed<S: Sink>(&mut self, state: FeedState, reason: &str, sink: &mut S) {
         self.connection.is_open = false;
         self.connection.closing = false;
         (self.connection.renewal_reason, self.connection.is_renewing) = (None, false);
@@ -261,7 +262,7 @@ impl Session {
             if let Some(id) = source.request.take() {
                 sink.action(Action::CancelRequest { id });
             }
-            set_state(source, FeedState::Connecting, reason, sink);
+            set_state(source, state, reason, sink);
         }
         sink.action(self.connection.connect(&self.sources));
     }
@@ -475,8 +476,15 @@ impl Session {
         }
         let text = String::from_utf8_lossy(body.get(..body.len().min(80)).unwrap_or(&[]));
         let reason = format!("HTTP {status} {text}");
-        sink.note(self.sources.get(index).map(|it| it.id), Note::Rejected { reason: &reason });
+        let advice = regional_advice(&*self.connection.venue, status);
+        let note =
+            advice.as_ref().map_or(reason.clone(), |advice| format!("HTTP {status}: {advice}"));
+        sink.note(self.sources.get(index).map(|it| it.id), Note::Rejected { reason: &note });
         self.retry_later(index, now, &reason, sink);
+        let unsynced = self.sources.get_mut(index).filter(|source| !source.is_synced());
+        if let Some(source) = unsynced.filter(|_| advice.is_some()) {
+            set_state(source, FeedState::Down, &reason, sink);
+        }
         if let (true, Some(source)) = (is_permanent, self.sources.get_mut(index)) {
             // The response will be the same next time, so retry rarely.
             source.retry_at = Some(now.saturating_add(self.connection.options.retry_max_ns));

@@ -1,19 +1,38 @@
 //! The interface that each venue implements: URLs, limits, parsing and the rule of its update ids.
 
+use crate::budget::is_regional_block;
 use crate::candles::CandleRequest;
 use crate::message::{Depth, ParseError, ParsedMessage};
 use marketdata::Interval;
 use std::fmt;
 
+/// The venue of Binance's US company.
+pub const BINANCE_US: &str = "binance-us";
+/// The two generated venues. The first has Binance's API, and the second Bitget's.
+pub const GENERATED_A: &str = "generated-a";
+pub const GENERATED_B: &str = "generated-b";
+
+/// Returns the venue whose API this one has.
+pub fn api_of(venue: &str) -> &str {
+    match venue {
+        BINANCE_US | GENERATED_A => "binance",
+        GENERATED_B => "bitget",
+        other => other,
+    }
+}
+
 /// The protocol of one market of a venue. It has no state and does no I/O.
 pub trait Venue: fmt::Debug + Send + Sync {
-    /// `binance`, `bitget`.
+    /// `binance`, `binance-us`, `bitget`.
     fn name(&self) -> &'static str;
 
     /// `spot`, `usdm`, `mix`.
     fn market(&self) -> &'static str;
 
     fn limits(&self) -> Limits;
+
+    /// What a user can do whose country the venue does not serve, besides using a proxy.
+    fn regional_alternative(&self) -> &'static str;
 
     /// Returns the WebSocket URL for these symbols, which may include the subscription.
     fn connect_url(&self, symbols: &[String]) -> String;
@@ -63,6 +82,16 @@ pub trait Venue: fmt::Debug + Send + Sync {
     fn continuity(&self, last: LastUpdate, depth: &Depth) -> Continuity;
 }
 
+/// Explains an HTTP status with which a venue rejects a whole country or network.
+pub(crate) fn regional_advice(venue: &dyn Venue, status: u16) -> Option<String> {
+    let alternative = venue.regional_alternative();
+    is_regional_block(status).then(|| {
+        format!(
+            "the venue does not serve your country or network. {alternative}, or set feed.proxy or --proxy"
+        )
+    })
+}
+
 /// The URL and weight of the two requests whose responses [`crate::description`] parses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MetadataRequests {
@@ -98,6 +127,8 @@ pub struct Limits {
     /// Weight of requests that may be spent in `weight_window_ns`, over all connections.
     pub weight: u32,
     pub weight_window_ns: u64,
+    /// Requests that may be sent in a second, if the venue limits them.
+    pub requests_per_second: Option<u32>,
     /// Messages a client may send in a second.
     pub texts_per_second: u32,
     /// The subscriptions allowed per connection in `subscriptions_window_ns`, and the number that each symbol

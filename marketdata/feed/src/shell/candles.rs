@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use marketdata::{Bar, Interval, Past};
 use protocol::{MILLISECOND_NS, MINUTE_NS, Stamp};
 
 use super::clock::now_ns;
+use super::http::Response;
 use super::net::Net;
 use super::options::FeedOptions;
 use super::rest::{BlockedHosts, RestClient};
@@ -21,6 +23,11 @@ const CANDLES: usize = 1_000;
 const MINUTES: usize = 7 * 24 * 60 + 2;
 /// The most requests for one interval of one symbol.
 const PAGES_MAX: usize = 12;
+/// A page that fails is requested this often in all.
+const PAGE_TRIES: u32 = 3;
+/// If the venue asks for a longer pause, the start does not wait for it.
+const RETRY_AFTER_MAX_S: u64 = 5;
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// Up to this age, one request for seconds and one for minutes bring a history up to date.
 const UPDATE_AGE_MAX_NS: u64 = 10 * MINUTE_NS;
 
@@ -50,7 +57,7 @@ impl CandleClient {
         clients.collect()
     }
 
-    /// Downloads the candles that `history` lacks. The first error ends it, and nothing is retried.
+    /// Downloads the candles that `history` lacks. A page that keeps failing ends it.
     pub async fn update(
         &self,
         listing: &Listing,
@@ -124,7 +131,19 @@ impl CandleClient {
     ) -> Result<Vec<Bar>, String> {
         let end = end.map(|end| format!("&endTime={}", end.0 / MILLISECOND_NS));
         let url = format!("{}{}", request.url, end.unwrap_or_default());
-        let response = self.rest.get(&url, request.weight).await;
+        let mut response = self.rest.get(&url, request.weight).await;
+        for _ in 1..PAGE_TRIES {
+            let is_final = |response: &Response| {
+                let is_temporary = matches!(response.status, 408 | 429 | 500..);
+                !is_temporary || response.retry_after_s > Some(RETRY_AFTER_MAX_S)
+            };
+            if response.as_ref().is_ok_and(is_final) {
+                break;
+            }
+            // After a 429 the client itself waits as long as the venue asks.
+            tokio::time::sleep(RETRY_PAUSE).await;
+            response = self.rest.get(&url, request.weight).await;
+        }
         let response = response.map_err(|error| format!("{url}: {error}"))?;
         match response.status {
             200 => parse(&response.body, multiplier).map_err(|cause| format!("{url}: {cause}")),

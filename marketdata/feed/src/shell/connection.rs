@@ -23,6 +23,7 @@ use super::socket::{Incoming, Socket};
 use crate::adapter::{Action, Input, Mark, Note, Sink, Trade};
 use crate::description::server_time;
 use crate::session::Session;
+use crate::venue::regional_advice;
 use protocol::FeedEvent;
 
 /// The maximum number of queued outgoing messages: the subscriptions of one connection and a keep-alive.
@@ -245,8 +246,17 @@ impl Driver {
     /// Reports the whole error in a note, because a status keeps only its first 64 bytes.
     fn failed_to_open(&mut self, now: u64, error: &Error) -> Result<(), Failure> {
         let (venue, market) = (self.parts.venue, self.parts.market);
-        self.out.notes.push((None, format!("{venue} {market}: {error}")));
-        self.lost(now, &error.to_string())
+        let advice = match error {
+            Error::Rejected { status, .. } => regional_advice(self.parts.session.venue(), *status),
+            _ => None,
+        };
+        let Some(advice) = advice else {
+            self.out.notes.push((None, format!("{venue} {market}: {error}")));
+            return self.lost(now, &error.to_string());
+        };
+        self.out.notes.push((None, format!("{venue} {market}: {error}: {advice}")));
+        let reason = format!("{error}: not served in this region");
+        self.end_link(now, &reason, Input::Blocked { reason: &reason })
     }
 
     /// Replaces the connection that is open, or has just closed, with the new one.
@@ -319,6 +329,10 @@ impl Driver {
 
     /// Handles a link that has closed or failed to open.
     fn lost(&mut self, now: u64, reason: &str) -> Result<(), Failure> {
+        self.end_link(now, reason, Input::Closed { reason })
+    }
+
+    fn end_link(&mut self, now: u64, reason: &str, input: Input<'_>) -> Result<(), Failure> {
         self.link = Link::Idle;
         if let Some(next) = self.renewal.take().and_then(Renewal::take_open) {
             return self.renewed(now, next);
@@ -326,7 +340,7 @@ impl Driver {
         self.texts.clear();
         let line = RecordingLine::Close { connection: self.parts.number, reason };
         self.parts.listener.borrow_mut().line(now, &line)?;
-        self.input(now, Input::Closed { reason });
+        self.input(now, input);
         Ok(())
     }
 

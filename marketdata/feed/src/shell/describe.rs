@@ -16,7 +16,7 @@ use super::rest::{BlockedHosts, RestClient};
 use crate::description::{Catalog, Description, last_price};
 use crate::escaped::Escaped;
 use crate::update::Listing;
-use crate::venue::{MetadataRequests, Venue};
+use crate::venue::{MetadataRequests, Venue, regional_advice};
 
 /// At this price, 0.0001, the largest quantity is worth nine million. A cheaper symbol gets a multiplier.
 const PRICE_MIN: Price = Price(10_000);
@@ -184,11 +184,12 @@ impl<'a> MetadataClient<'a> {
         let response = response
             .map_err(|error| format!("{url}: {error}; check the address and the network"))?;
         self.received_bytes.update(|it| it + response.body.len() as u64);
+        let regional = regional_advice(self.venue, response.status);
         let advice = match response.status {
             200 => return Ok(response.body),
             400 => "write the symbol as the venue does",
             418 | 429 | 500.. => "try again later",
-            _ => "check the address, and whether the venue serves yours",
+            _ => regional.as_deref().unwrap_or("check the address"),
         };
         let words = quoted(&String::from_utf8_lossy(&response.body));
         Err(format!("{url} responds with HTTP {} {words}; {advice}", response.status))

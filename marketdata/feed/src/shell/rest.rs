@@ -34,6 +34,8 @@ pub(crate) type BlockedHosts = Rc<RefCell<BTreeMap<String, u64>>>;
 struct Weights {
     own: Budget,
     address: Budget,
+    /// The requests of the last second.
+    second: Budget,
 }
 
 /// By host and market. A venue counts by IP address, so the threads for books, rules and candles share these.
@@ -115,6 +117,7 @@ impl RestClient {
         let unused = || Weights {
             own: budget(self.limits.own_weight()),
             address: budget(self.limits.weight),
+            second: Budget::new(self.limits.requests_per_second.unwrap_or(u32::MAX), SECOND_NS),
         };
         let mut all = WEIGHTS.lock().unwrap_or_else(PoisonError::into_inner);
         work(all.entry((host.to_owned(), self.market)).or_insert_with(unused))
@@ -122,7 +125,9 @@ impl RestClient {
 
     /// The error is the time at which to retry.
     fn spend(&self, host: &str, now: u64, weight: u32) -> Result<(), u64> {
-        let spent = self.with_weights(host, |Weights { own, address }| {
+        // A short pause for the limit per second is not worth a change of status.
+        self.with_weights(host, |weights| weights.second.spend(now, 1))?;
+        let spent = self.with_weights(host, |Weights { own, address, .. }| {
             if own.remaining(now) < (weight + self.reserve).min(self.limits.own_weight()) {
                 return Err(now + SECOND_NS / 4);
             }

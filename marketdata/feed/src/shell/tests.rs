@@ -352,7 +352,7 @@ fn a_host_that_blocks_our_address_gets_no_more_requests() {
         );
         let output = output.borrow();
         assert!(
-            output.statuses.iter().all(|it| it.state != FeedState::Down),
+            output.statuses.iter().any(|status| status.state == FeedState::Down),
             "{:?}",
             output.statuses
         );

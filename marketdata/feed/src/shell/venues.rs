@@ -4,16 +4,19 @@ use std::sync::Arc;
 
 use crate::binance::Binance;
 use crate::bitget::{Bitget, Channel, Product, Version};
-use crate::venue::Venue;
+use crate::venue::{BINANCE_US, GENERATED_A, GENERATED_B, Venue};
 
 /// The known names. A name without a market means the venue's spot market.
-pub const VENUE_NAMES: [&str; 6] = [
+pub const VENUE_NAMES: [&str; 9] = [
     "binance",
+    BINANCE_US,
     "binance-usdm",
     "bitget",
     "bitget-usdt-futures",
     "bitget-coin-futures",
     "bitget-usdc-futures",
+    GENERATED_A,
+    GENERATED_B,
 ];
 
 /// Bitget's depth channels, of both versions.
@@ -29,6 +32,8 @@ pub struct VenueSettings {
     /// The levels that are kept per side (0 is all), and the number of books. They decide its default.
     pub levels_kept: usize,
     pub books: usize,
+    /// Binance: also subscribe to the best bid and ask.
+    pub has_quotes: bool,
     /// Bitget: `v2` or `v3`.
     pub version: Option<String>,
     /// Bitget: one of [`BITGET_CHANNELS`].
@@ -48,6 +53,7 @@ pub struct UnknownVenue {
 pub fn venue(name: &str, settings: &VenueSettings) -> Result<Arc<dyn Venue>, UnknownVenue> {
     let binance = |market: Binance| -> Result<Arc<dyn Venue>, UnknownVenue> {
         let market = market.at(settings.ws_url.as_deref(), settings.rest_url.as_deref());
+        let market = market.with_quotes(settings.has_quotes);
         Ok(match settings.snapshot_levels {
             Some(levels) => Arc::new(market.with_snapshot_levels(levels)),
             None => Arc::new(market.with_snapshots_for(settings.levels_kept, settings.books)),
@@ -55,11 +61,17 @@ pub fn venue(name: &str, settings: &VenueSettings) -> Result<Arc<dyn Venue>, Unk
     };
     match name {
         "binance" => binance(Binance::spot()),
+        BINANCE_US => binance(Binance::us()),
         "binance-usdm" => binance(Binance::usdm()),
         "bitget" => bitget(Product::Spot, settings),
         "bitget-usdt-futures" => bitget(Product::UsdtFutures, settings),
         "bitget-coin-futures" => bitget(Product::CoinFutures, settings),
         "bitget-usdc-futures" => bitget(Product::UsdcFutures, settings),
+        GENERATED_A => binance(Binance::generated()),
+        GENERATED_B => {
+            let venue = Bitget::generated().at(settings.ws_url.as_deref());
+            Ok(Arc::new(venue.with_rest_url(settings.rest_url.as_deref())))
+        }
         _ => Err(unknown("venue", name, &VENUE_NAMES)),
     }
 }
@@ -100,7 +112,7 @@ mod tests {
     fn every_name_is_a_venue_and_another_is_rejected() {
         for name in VENUE_NAMES {
             let venue = venue(name, &VenueSettings::default()).unwrap();
-            assert_eq!(name.split('-').next(), Some(venue.name()));
+            assert!(name.starts_with(venue.name()));
         }
         let wrong = |name, settings: &VenueSettings| venue(name, settings).unwrap_err().to_string();
         let none = VenueSettings::default();

@@ -341,7 +341,7 @@ fn a_rejection_of_the_address_is_not_the_symbols() {
     for (status, seconds) in [(403, 300), (451, 300)] {
         let mut harness = Harness::spot();
         harness.respond(status, None, "<html>\u{1b}[2J");
-        assert_eq!(harness.state(), FeedState::Buffering);
+        assert_eq!(harness.state(), FeedState::Down);
         assert!(harness.source().reason().starts_with(&format!("HTTP {status}")));
         harness.later(seconds - 1);
         assert_eq!(harness.requests(), 1);

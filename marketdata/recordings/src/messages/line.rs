@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use feed::adapter::{self, Venue};
+use feed::adapter::{self, BINANCE_US, GENERATED_A, GENERATED_B, Venue};
 use feed::binance::Binance;
 use feed::bitget::{Bitget, Channel, Product, Version};
 use feed::time::{SECOND_NS, unit_ns};
@@ -164,6 +164,9 @@ pub(super) fn bitget_market(text: &[u8]) -> Option<&'static str> {
 pub(super) fn named(venue: &str, market: &str) -> Option<Arc<dyn Venue>> {
     Some(match (venue, market) {
         ("binance", "spot") => Arc::new(Binance::spot()),
+        (BINANCE_US, "spot") => Arc::new(Binance::us()),
+        (GENERATED_A, "spot") => Arc::new(Binance::generated()),
+        (GENERATED_B, "spot") => Arc::new(Bitget::generated()),
         ("binance", "usdm") => Arc::new(Binance::usdm()),
         ("bitget", "spot") => Arc::new(Bitget::new(Version::V2, Product::Spot, Channel::Books)),
         ("bitget", "mix") => {

@@ -14,8 +14,8 @@ pub(super) const SETTINGS: &[Setting] = &[
         about: "Other venues' order books that `serve` [follows](feed.md#serve-a-feed). If the \
                 list is empty, `serve` shows the books of a separate feed process, if one runs.",
         value: Text(
-            "a list of VENUE:SYMBOL, as in `binance:BTCUSDT`; VENUE is binance, binance-usdm, \
-             bitget, bitget-usdt-futures, bitget-coin-futures or bitget-usdc-futures",
+            "a list of VENUE:SYMBOL, as in `binance:BTCUSDT`; VENUE is binance, binance-us, binance-usdm, \
+             bitget, bitget-usdt-futures, bitget-coin-futures, bitget-usdc-futures, generated-a or generated-b",
             |local, text| feed_list(text, ':').map(|list| local.feed.sources = list),
         ),
     },
