@@ -68,6 +68,8 @@ pub struct Source {
     pub(crate) snapshot_due: Option<u64>,
     /// The depth that the last snapshot declared.
     pub(crate) snapshot_levels: Option<usize>,
+    /// The length at which it seems to have been cut, if that is less than the venue states.
+    pub(crate) snapshot_cut: Option<usize>,
     /// Updates in a row whose ids were not above the book's, though their times were not older.
     pub(crate) repeats: u32,
     /// Set if the book may have missed an update: the deadline for an update that shows whether it has.
@@ -126,6 +128,7 @@ impl Source {
             retry_at: None,
             snapshot_due: None,
             snapshot_levels: None,
+            snapshot_cut: None,
             repeats: 0,
             suspect_until: None,
             attempts: 0,

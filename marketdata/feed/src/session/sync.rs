@@ -23,6 +23,9 @@ const REPEATS_MAX: u32 = 5;
 const BUFFERED_MAX: usize = 10_000;
 const BUFFERED_BYTES_MAX: usize = 32 << 20;
 
+/// No venue is assumed to cut a snapshot shorter than this without saying so.
+const CUT_LEVELS_MIN: usize = 20;
+
 /// A snapshot that has not completed the deeper levels by then is requested again.
 const REFILL_RETRY_NS: u64 = 10 * SECOND_NS;
 
@@ -276,13 +279,13 @@ impl SyncContext<'_> {
             self.connection.resync(source, self.now, "the snapshot's checksum is wrong", sink);
             return false;
         }
+        let cut = self.undeclared_cut(depth);
+        let levels_max = cut.or(depth.levels_max).unwrap_or(self.connection.snapshot_levels);
         for side in [Side::Buy, Side::Sell] {
-            book.ends_at_snapshot(
-                side,
-                depth.levels_max.unwrap_or(self.connection.snapshot_levels),
-            );
+            book.ends_at_snapshot(side, levels_max);
         }
         source.snapshot_levels = depth.levels_max;
+        source.snapshot_cut = cut;
         book.trim(self.changes);
         source.counts.checksums += u64::from(depth.checksum.is_some());
         source.counts.snapshots += 1;
@@ -304,6 +307,22 @@ impl SyncContext<'_> {
         self.publish_book(source, depth, parsed, sink);
         set_state(source, FeedState::Synced, "", sink);
         true
+    }
+
+    /// Returns the length from which a side of a live snapshot counts as cut, if that is less than the venue states.
+    fn undeclared_cut(&self, depth: &Depth) -> Option<usize> {
+        if !self.connection.options.refills || depth.levels_max.is_some() {
+            return None;
+        }
+        let lengths = [depth.bids.len(), depth.asks.len()];
+        let cut = if self.connection.streams_snapshots {
+            // Bitget cuts at lengths that vary by symbol, so no long side can be taken as complete.
+            lengths.into_iter().filter(|length| *length >= CUT_LEVELS_MIN).min()
+        } else {
+            // A server that caps the requested depth does so at a round number.
+            lengths.into_iter().max().filter(|length| *length > 0 && length.is_multiple_of(100))
+        };
+        cut.filter(|length| *length < self.connection.snapshot_levels)
     }
 
     /// Publishes the full book.
@@ -503,7 +522,8 @@ impl SyncContext<'_> {
     /// Requests a new snapshot if too few levels are known to be correct.
     fn check_known<S: Sink>(&mut self, source: &mut Source, sink: &mut S) {
         // A shallow book must not count as used up at its first update.
-        let half = self.connection.levels_kept(source).div_ceil(2);
+        let sent = source.snapshot_cut.unwrap_or(usize::MAX);
+        let half = self.connection.levels_kept(source).min(sent).div_ceil(2);
         let least = self.connection.options.known_levels_min.min(half);
         if least == 0 {
             return;
