@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 
 use marketdata::mirror::{ClockCallback, ClockRequest, ClockState};
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
 use crate::options::{Options, Time};
@@ -100,6 +100,13 @@ impl Gateway {
             let _ = core.catch_up();
         }
         core
+    }
+
+    /// In a cluster, waits until this order thread knows everything that any node has acknowledged.
+    pub async fn catch_up_with_cluster(&self, thread: usize) {
+        let (guard, dropped) = oneshot::channel::<()>();
+        self.orders(thread).hold_until_caught_up(guard);
+        let _ = dropped.await;
     }
 
     /// Locks the views as they are.

@@ -189,6 +189,8 @@ impl<'a> Task<'a> {
             if has_input && self.session.is_none() {
                 // Checking a Logon's signature is slow, so it waits its turn among the busy connections.
                 self.fairness.yield_now().await;
+                // Another node may have just added its key.
+                self.gateway.catch_up_with_cluster(self.placement.order_thread).await;
             }
             let now = Instant::now();
             if has_input {

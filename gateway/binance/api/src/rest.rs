@@ -12,7 +12,6 @@ use gateway_core::Gateway;
 use gateway_core::error::ApiError;
 use gateway_core::json::TimeUnit;
 use gateway_core::request_log::{Received, Via};
-use gateway_core::state::host::Cluster;
 use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::Fault;
@@ -22,7 +21,6 @@ use gateway_core::wire::origin::is_of_web_ui;
 use protocol::ApiKey;
 use protocol::Stamp;
 use tokio::sync::oneshot;
-use tokio::time::{Duration, Instant};
 
 use crate::api::Api;
 pub use crate::api_response::to_http;
@@ -41,8 +39,6 @@ pub const KEY_HEADER: &str = "x-mbx-apikey";
 const TIME_UNIT_HEADER: &str = "x-mbx-time-unit";
 /// The beginning of the `User-Agent` of outcry's own commands.
 const OWN_AGENT: &[u8] = b"outcry/";
-/// How long to wait for this node to catch up when an API key is unknown.
-const KEY_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The maximum number of characters of an unknown path that are echoed.
 const PATH_SHOWN_MAX: usize = 200;
 
@@ -158,9 +154,10 @@ impl RestRequest<'_> {
         let signed = payload_of_rest(self.query, body);
         let key = self.key();
         if endpoint.security != Security::None
-            && let Some(cluster) = &gateway.host.cluster
+            && gateway.host.cluster.is_some()
+            && gateway.orders(self.thread).may_lack_key(key)
         {
-            self.wait_for_key(gateway, cluster.as_ref(), key).await;
+            gateway.catch_up_with_cluster(self.thread).await;
         }
         if endpoint.is_command() {
             self.wait_for_views(gateway).await;
@@ -263,21 +260,6 @@ impl RestRequest<'_> {
         if let Some(released) = released {
             let _ = released.await;
         }
-    }
-
-    /// Waits for this node to catch up if the key is unknown, because another node may have just added it.
-    async fn wait_for_key(&self, gateway: &Gateway, cluster: &dyn Cluster, key: Option<&str>) {
-        let Some(key) = key.and_then(|key| ApiKey::new(key).ok()) else { return };
-        if gateway.orders(self.thread).state.accounts.keys.contains_key(&key) {
-            return;
-        }
-        let read_id = cluster.request_read_index();
-        let began = Instant::now();
-        while !cluster.is_caught_up(read_id) && began.elapsed() < KEY_WAIT_MAX {
-            tokio::time::sleep(KEY_WAIT_MAX / 1_000).await;
-        }
-        // If this fails, the request itself gets the same error.
-        let _ = gateway.orders(self.thread).catch_up();
     }
 
     /// Charges the minimum weight of 1 to an unauthenticated client. Returns the exchange's time, or an error if that is

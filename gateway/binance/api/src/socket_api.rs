@@ -18,7 +18,7 @@ use gateway_core::state::limits::{ClientId, LimitScope, PeerId, RateLimitUsage};
 use gateway_core::state::stale::RequestFaults;
 use gateway_core::wire::fairness::{Fairness, Fault};
 use gateway_core::wire::intercept::Interceptor;
-use gateway_core::wire::outbox::{Close, Outbox, PendingResponse};
+use gateway_core::wire::outbox::{Close, Outbox, PendingResponse, ReadPause};
 use gateway_core::wire::socket::{
     EndReason, Liveness, ReadProgress, close_handshake, run_connection,
 };
@@ -101,6 +101,8 @@ pub async fn serve(
         logged_on: None,
         logged: Cell::new(None),
         next_subscription: 0,
+        awaiting_key: None,
+        has_awaited_key: false,
         protection: DisconnectProtection::new(connect_params.cancel_on_disconnect),
     };
     sessions.lock().connections.insert(connection, (Arc::clone(&outbox), sbe));
@@ -152,7 +154,11 @@ fn read(
                 return Err(session.end);
             }
         }
-        if let Some((text, faults)) = interceptor.and_then(Interceptor::next_request) {
+        let awaiting_key = session.awaiting_key.take();
+        session.has_awaited_key = awaiting_key.is_some();
+        if let Some((text, faults)) =
+            awaiting_key.or_else(|| interceptor.and_then(Interceptor::next_request))
+        {
             core.request_faults = faults;
             session.run(&mut core, &text, began);
             core.request_faults = RequestFaults::default();
@@ -348,6 +354,9 @@ struct Session<'a> {
     /// The current request, until it has its response or a [`Reply`].
     logged: Cell<Option<Box<LoggedRequest>>>,
     next_subscription: u32,
+    /// A request whose key is unknown here. It runs when this node has caught up with the cluster.
+    awaiting_key: Option<(String, RequestFaults)>,
+    has_awaited_key: bool,
     protection: DisconnectProtection,
 }
 
@@ -464,6 +473,13 @@ impl Session<'_> {
         let Some(name) = frame.method.as_deref() else {
             return self.reject(core, id, ApiError::mandatory("method"));
         };
+        if core.state.shared.host.cluster.is_some()
+            && !self.has_awaited_key
+            && core.may_lack_key(params.get("apiKey"))
+        {
+            self.awaiting_key = Some((text.to_owned(), core.request_faults.clone()));
+            return core.hold_until_caught_up(ReadPause::of(&self.outbox));
+        }
         let table = self.api.table;
         let name = table.without_version(name);
         let endpoint = table.of_name(name);

@@ -7,12 +7,13 @@ use parking_lot::Mutex;
 use protocol::command::{AcknowledgeKeys, MassCancel, SetRules};
 use protocol::event::CommandBegan;
 use protocol::rules::RULES_OPERATIONS;
-use protocol::{AccountId, Command, Event, OrderId, Origin, Record, RejectReason, Stamp};
+use protocol::{AccountId, ApiKey, Command, Event, OrderId, Origin, Record, RejectReason, Stamp};
 use tracing::warn;
 
 use super::apis::{ActiveApis, Apis, ClientApi};
 use super::disconnect::{DisconnectCancels, DisconnectProtection};
 use super::failure::Failure;
+use super::host::Host;
 use super::job_queue::Job;
 use super::limits::{Statuses, TooManyOrders};
 use super::link::{EventLogError, Link, RingFull, with_commands};
@@ -249,6 +250,21 @@ impl OrderCore {
     /// Calls `reader` once this node has applied everything that the read index request with this id covers.
     pub fn read_later(&mut self, request: u64, reader: Reader<OrderCore>) {
         self.reads.push(request, reader);
+    }
+
+    /// Returns `true` in a cluster if the key is unknown here, because another node may have just added it.
+    pub fn may_lack_key(&self, key: Option<&str>) -> bool {
+        let is_unknown = |key| !self.state.accounts.keys.contains_key(&key);
+        self.state.shared.host.cluster.is_some()
+            && key.and_then(|key| ApiKey::new(key).ok()).is_some_and(is_unknown)
+    }
+
+    /// Keeps the guard until this node has applied everything that any node has acknowledged, or cannot find that out.
+    pub fn hold_until_caught_up(&mut self, guard: impl Send + 'static) {
+        let Host { cluster, node, .. } = &*self.state.shared.host;
+        if let Some(cluster) = cluster.as_ref().filter(|_| !node.is_leaderless()) {
+            self.reads.push(cluster.request_read_index(), Box::new(|_| drop(guard)));
+        }
     }
 
     /// Cancels the orders that a closed connection protects. It does nothing while the exchange stops,
