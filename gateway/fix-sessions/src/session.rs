@@ -131,9 +131,15 @@ impl Session {
             self.logout(&format!("-1015 Too many messages; the limit is {limit} in {seconds} s."));
             return None;
         }
-        let number = sequence_number(message, tag::MSG_SEQ_NUM);
-        let number = number.inspect_err(|reject| self.logout(&reject.text)).ok()?;
         let kind = message.msg_type();
+        let is_reset =
+            kind == msg_type::SEQUENCE_RESET && message.flag(tag::GAP_FILL_FLAG) != Ok(Some(true));
+        let number = match message.number(tag::MSG_SEQ_NUM) {
+            // The number of a reset is ignored, and some engines send 0.
+            Ok(Some(0)) if is_reset => Ok(self.expected),
+            _ => sequence_number(message, tag::MSG_SEQ_NUM),
+        };
+        let number = number.inspect_err(|reject| self.logout(&reject.text)).ok()?;
         if kind == msg_type::LOGON
             && number == 1
             && message.flag(tag::RESET_SEQ_NUM_FLAG) == Ok(Some(true))
@@ -144,8 +150,6 @@ impl Session {
             }
             return None;
         }
-        let is_reset =
-            kind == msg_type::SEQUENCE_RESET && message.flag(tag::GAP_FILL_FLAG) != Ok(Some(true));
         if !is_reset && number != self.expected {
             self.handle_out_of_sequence(number, message, clocks.instant);
             return None;
