@@ -29,7 +29,7 @@ use protocol::rules::{RULES_FIX, RULES_OPERATIONS};
 use protocol::*;
 
 /// The newest version of the rules that this build implements: a new log begins with it.
-pub const RULES_VERSION: u32 = 12;
+pub const RULES_VERSION: u32 = 13;
 
 /// The oldest version of the rules that this build implements. Such logs continue unchanged.
 pub const RULES_VERSION_OLDEST: u32 = 2;
@@ -425,6 +425,7 @@ impl Engine {
             Command::SetPriceModel(set) => self.set_price_model(set, out),
             Command::DefineAsset(define) => self.define_unlisted_asset(define, out),
             Command::PlayTrades(play) => self.play_trades(play, out),
+            Command::SetSourcePosition(set) => self.set_source_position(set, out),
             Command::SkipTradeIds(skip) => self.skip_trade_ids(skip, out),
             Command::ModifyOrder(modify) => self.modify_order(modify, out),
             Command::UpdateFixSession(update) => self.update_fix_session(update, out),

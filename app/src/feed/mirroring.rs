@@ -12,7 +12,8 @@ use feed::shell::clock::now_ns;
 use feed::shell::venues::VENUE_NAMES;
 use feed::update::{Listing, MarketUpdate};
 use mirror::LiveMirrors;
-use protocol::FeedEvent;
+use protocol::mirror::SourceMessage;
+use protocol::{FeedEvent, Stamp};
 use tracing::info;
 
 use super::venues::{Venues, is_symbol};
@@ -68,24 +69,36 @@ impl MirrorFeed {
 
     pub(super) fn changes(&mut self, receive_ns: u64, changes: &[FeedEvent]) -> Result<()> {
         self.stepper.changes(receive_ns, changes, &mut self.updates);
-        self.send(receive_ns)
+        self.send(receive_ns, |update| {
+            let event_ns = changes.iter().rev().find_map(|change| match change {
+                FeedEvent::FeedBookCommitted(book) if book.update == update.update_id => {
+                    Some(book.event_ns)
+                }
+                _ => None,
+            });
+            SourceMessage { id: update.update_id, time: Stamp(event_ns.unwrap_or(0)) }
+        })
     }
 
     pub(super) fn trade(&mut self, trade: &Trade) -> Result<()> {
         self.stepper.trade(trade, &mut self.updates);
-        self.send(trade.receive_ns)
+        self.send(trade.receive_ns, |_| SourceMessage { id: trade.id, time: Stamp(trade.event_ns) })
     }
 
     pub(super) fn mark(&mut self, mark: &Mark) -> Result<()> {
         self.stepper.mark(mark, &mut self.updates);
-        self.send(mark.receive_ns)
+        self.send(mark.receive_ns, |_| SourceMessage::default())
     }
 
-    fn send(&mut self, receive_ns: u64) -> Result<()> {
+    fn send(
+        &mut self,
+        receive_ns: u64,
+        message_of: impl Fn(&MarketUpdate) -> SourceMessage,
+    ) -> Result<()> {
         if !self.updates.is_empty() {
             let (now, ago) = (Instant::now(), now_ns().saturating_sub(receive_ns));
             let received = now.checked_sub(Duration::from_nanos(ago)).unwrap_or(now);
-            self.live.follow(&self.updates, received)?;
+            self.live.follow(&self.updates, message_of, received)?;
             self.updates.clear();
         }
         Ok(())

@@ -147,7 +147,8 @@ impl JoinedMirrors {
         let thread = spawn("mirror", move || {
             let outcome = match self {
                 JoinedMirrors::Live(live, node) => {
-                    live.run(|| node.cluster_view().map(|it| it.status.is_leader))
+                    let leads = || node.cluster_view().map(|view| view.status.is_leader);
+                    live.run(leads, |count| node.set_missing_sources(count))
                 }
                 JoinedMirrors::Recorded(player) => player.run(is_held),
             };

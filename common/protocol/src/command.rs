@@ -5,7 +5,7 @@ use crate::fix_session::UpdateFixSession;
 use crate::futures::commands::*;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, Symbol, SyntheticHistory};
-use crate::mirror::{MoveClock, SetMirror, UpdateMirror, WithdrawMirror};
+use crate::mirror::{MoveClock, SetMirror, SetSourcePosition, UpdateMirror, WithdrawMirror};
 use crate::number::{Amount, Price, Quantity};
 use crate::price_model::SetPriceModel;
 pub use crate::request::{AccountName, ClientOrderId, OrderRequest};
@@ -653,6 +653,7 @@ record_sum! {
         SkipOrderIds,
         SetPriceModel in boxed,
         DefineAsset,
+        SetSourcePosition,
     }
 }
 
@@ -695,7 +696,7 @@ envelope_accessors! {
     PlayTrades SkipTradeIds ModifyOrder UpdateFixSession DefineContract SetContractPrices
     SettleFunding SetLeverage SetMarginType SetPositionMode MoveMargin MoveFunds NewContractOrder
     ModifyContractOrder NewAlgoOrder CancelAlgoOrder CancelAllAlgoOrders SetCountdown SetPosition
-    DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset;
+    DeleveragePosition RestorePosition SkipOrderIds SetPriceModel DefineAsset SetSourcePosition;
     ContractOrderWithOptions AlgoOrderWithOptions ModificationWithOptions RestoreOrder
 }
 

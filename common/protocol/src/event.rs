@@ -6,7 +6,9 @@ use crate::fix_session::FixSessionUpdated;
 use crate::futures::events::*;
 use crate::ids::*;
 use crate::instrument::{AssetName, InstrumentDefinition, SyntheticHistory};
-use crate::mirror::{ClockMoved, ImpactChanged, MirrorSet, MirrorWithdrawn, OrderRequeued};
+use crate::mirror::{
+    ClockMoved, ImpactChanged, MirrorSet, MirrorWithdrawn, OrderRequeued, SourcePositionSet,
+};
 use crate::number::{Amount, LevelQuantity, Price, Quantity};
 use crate::price_model::PriceModelSet;
 use crate::reject::RejectReason;
@@ -647,6 +649,7 @@ record_sum! {
         ModifyIdSet,
         OrderIdsSkipped,
         PriceModelSet in boxed,
+        SourcePositionSet,
     }
 }
 

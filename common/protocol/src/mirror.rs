@@ -262,3 +262,38 @@ record! { 0x0254, length 17,
         pub movement: ClockMove,
     }
 }
+
+part! {
+    /// The venue's own id and time of a book update or a trade. Each is 0 if the venue sends none.
+    #[derive(Default)]
+    pub struct SourceMessage {
+        pub id: u64,
+        pub time: Stamp,
+    }
+}
+
+part! {
+    /// The newest messages of a live source that a leader has passed to the engine.
+    #[derive(Default)]
+    pub struct SourcePosition {
+        pub book: SourceMessage,
+        pub trade: SourceMessage,
+    }
+}
+
+record! { 0x0145, length 66,
+    /// Records how far a mirror's source was read, so that the next leader repeats nothing. It precedes the update
+    /// that it names.
+    pub struct SetSourcePosition {
+        pub envelope: Envelope,
+        pub instrument: InstrumentId,
+        pub position: SourcePosition,
+    }
+}
+
+record! { 0x0267, length 36,
+    pub struct SourcePositionSet {
+        pub instrument: InstrumentId,
+        pub position: SourcePosition,
+    }
+}

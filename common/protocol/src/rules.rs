@@ -38,6 +38,9 @@ pub const RULES_STRICT_FUTURES: u32 = 11;
 /// (docs/internals/rules-venue.md §32).
 pub const RULES_PRICE_MODELS: u32 = 12;
 
+/// From this version on, the log knows how far the source of a mirror was read (docs/internals/rules-venue.md §33).
+pub const RULES_SOURCE_POSITION: u32 = 13;
+
 /// The highest order id that an operator can skip to. It leaves room below 2^63, where SQL and SBE end.
 pub const SKIPPED_ORDER_ID_MAX: u64 = 9_000_000_000_000_000_000;
 

@@ -60,6 +60,8 @@ pub struct MemberHealth {
     pub halted_at: Option<u64>,
     /// `full`, `stalled` or `missing`.
     pub disk_fault: Option<&'static str>,
+    /// The number of mirrored sources of which it has no book.
+    pub missing_sources: u8,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -103,6 +103,18 @@ impl Engine {
         Ok(())
     }
 
+    pub(crate) fn set_source_position(
+        &mut self,
+        set: &SetSourcePosition,
+        out: &mut EventBuffer,
+    ) -> CheckResult {
+        require(self.rules >= rules::RULES_SOURCE_POSITION, RejectReason::UnknownRules)?;
+        let SetSourcePosition { instrument, position, .. } = *set;
+        self.mirror_updater(instrument, out)?.mirror_mut().position = Some(position);
+        out.emit(SourcePositionSet { instrument, position });
+        Ok(())
+    }
+
     /// Restores the mirrored quantity whose market impact has expired.
     pub(crate) fn advance_mirror_time(&mut self, out: &mut EventBuffer) {
         for instrument in self.venue.mirrored.iter().copied().collect::<Vec<_>>() {

@@ -4,7 +4,7 @@ use crate::engine::Engine;
 use crate::mirror::mirrored::*;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
-use protocol::mirror::MirrorSet;
+use protocol::mirror::{MirrorSet, SourcePositionSet};
 use protocol::*;
 
 impl Engine {
@@ -14,6 +14,7 @@ impl Engine {
             || view.is::<StagedChangeState>()
             || view.is::<SyntheticState>()
             || view.is::<FillableVolumeState>()
+            || view.is::<SourcePositionSet>()
     }
 
     /// Returns `Ok(None)` if the record contradicts earlier ones.
@@ -29,6 +30,10 @@ impl Engine {
         if view.is::<FillableVolumeState>() {
             let FillableVolumeState { instrument, quantity } = view.decode()?;
             return Ok(self.loaded(instrument).map(|mirror| mirror.fillable = Some(quantity)));
+        }
+        if view.is::<SourcePositionSet>() {
+            let SourcePositionSet { instrument, position } = view.decode()?;
+            return Ok(self.loaded(instrument).map(|mirror| mirror.position = Some(position)));
         }
         if view.is::<SourceEntryState>() {
             let SourceEntryState { instrument, side, price, order, entry } = view.decode()?;

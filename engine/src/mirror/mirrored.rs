@@ -157,6 +157,7 @@ pub(crate) struct MirroredMarket {
     pub(crate) synthetic: Option<SyntheticState>,
     /// What resting orders can still get of the source's last trade or open candle. `None` is no limit.
     pub(crate) fillable: Option<Quantity>,
+    pub(crate) position: Option<SourcePosition>,
     entries: BTreeMap<SourceKey, SourceEntry>,
     unsettled: BTreeSet<SourceKey>,
 }
@@ -171,6 +172,7 @@ impl MirroredMarket {
             staged: None,
             synthetic: None,
             fillable: None,
+            position: None,
             entries: BTreeMap::new(),
             unsettled: BTreeSet::new(),
         }
@@ -227,6 +229,9 @@ impl MirroredMarket {
         self.synthetic.iter().for_each(|state| encode(state, out));
         if let Some(quantity) = self.fillable {
             encode(&FillableVolumeState { instrument, quantity }, out);
+        }
+        if let Some(position) = self.position {
+            encode(&SourcePositionSet { instrument, position }, out);
         }
     }
 

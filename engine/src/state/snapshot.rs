@@ -355,6 +355,7 @@ impl Engine {
         RecordLayout::of::<FillableVolumeState>(),
         RecordLayout::of::<futures::ContractOptionsSet>(),
         RecordLayout::of::<price_model::PriceModelSet>(),
+        RecordLayout::of::<mirror::SourcePositionSet>(),
     ];
 
     /// The oldest schema that describes this state. Under older rules it has none of the newer records, so a
@@ -369,6 +370,7 @@ impl Engine {
         const RULES_8_KINDS: usize = 42;
         const RULES_9_KINDS: usize = 43;
         const RULES_11_KINDS: usize = 44;
+        const RULES_12_KINDS: usize = 45;
         match self.rules {
             ..rules::RULES_OPERATIONS => schemas()[RULES_3_KINDS - 1],
             rules::RULES_OPERATIONS => schemas()[RULES_4_KINDS - 1],
@@ -378,6 +380,7 @@ impl Engine {
             rules::RULES_FUTURES => schemas()[RULES_8_KINDS - 1],
             rules::RULES_RECORDED_VOLUME | rules::RULES_LEADER_SLOT => schemas()[RULES_9_KINDS - 1],
             rules::RULES_STRICT_FUTURES => schemas()[RULES_11_KINDS - 1],
+            rules::RULES_PRICE_MODELS => schemas()[RULES_12_KINDS - 1],
             _ => Engine::STATE_SCHEMA,
         }
     }

@@ -421,6 +421,9 @@ impl Engine {
         self.describe_regulation(out);
         for market in &venue.markets {
             market.mirror.iter().for_each(|mirror| out.emit(mirror.definition(market.id)));
+            if let Some(position) = market.mirror.as_ref().and_then(|mirror| mirror.position) {
+                out.emit(mirror::SourcePositionSet { instrument: market.id, position });
+            }
             if let Some(state) = market.synthetic() {
                 let (instrument, update) = (market.id, market.counters.update);
                 out.emit(synthetic::SyntheticBookSet { instrument, update, book: state.book });

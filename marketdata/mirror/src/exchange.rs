@@ -22,6 +22,7 @@ use crate::contract::SourceContract;
 use crate::gauge::TopLevels;
 use crate::local_orders::LocalOrders;
 use crate::points::PointQueue;
+use crate::position::PositionTracker;
 use crate::source::SourceBook;
 use crate::status::{MirrorStatus, lock};
 
@@ -44,6 +45,8 @@ pub(crate) struct Mirror {
     pub(crate) is_in_gap: bool,
     /// The source's id of its newest update.
     pub(crate) update_id: u64,
+    /// Used only in a cluster.
+    pub(crate) position: PositionTracker,
 }
 
 /// A source message that has been submitted and not yet applied to the local book.
@@ -157,6 +160,10 @@ impl ExchangeState {
                     mirror.account == it.account && mirror.points.is_none()
                 };
                 self.incomplete.extend(listing(it.instrument).filter(is_mirrors));
+            }
+            Event::SourcePositionSet(set) => {
+                let Some(listing) = listing(set.instrument) else { return };
+                self.mirrors[listing].position.set_logged(set.position);
             }
             Event::RulesSet(it) => self.rules = it.rules,
             Event::ContractPricesSet(it) if self.is_standby => self

@@ -9,6 +9,7 @@ use anyhow::Result;
 use feed::shell::clock::now_ns;
 use feed::update::MarketUpdate;
 use protocol::Stamp;
+use protocol::mirror::SourceMessage;
 
 use crate::mirrors::{IDLE, Mirrors};
 use crate::status::lock;
@@ -25,11 +26,19 @@ impl LiveMirrors {
         LiveMirrors(Arc::new(Mutex::new(mirrors)))
     }
 
-    /// Submits the updates. Blocks while the node's queue is full.
-    pub fn follow(&self, updates: &[MarketUpdate], received: Instant) -> Result<()> {
+    /// Submits the updates of one message. Blocks while the node's queue is full. `message_of` returns the venue's id and
+    /// time of an update.
+    pub fn follow(
+        &self,
+        updates: &[MarketUpdate],
+        message_of: impl Fn(&MarketUpdate) -> SourceMessage,
+        received: Instant,
+    ) -> Result<()> {
         let mut mirrors = lock(&self.0);
         for (at, update) in updates.iter().enumerate() {
-            mirrors.follow(update, updates.get(at + 1), received)?;
+            if mirrors.read(update, message_of(update)) {
+                mirrors.follow(update, updates.get(at + 1), received)?;
+            }
         }
         pass_time(&mut mirrors)?;
         mirrors.wake();
@@ -45,14 +54,19 @@ impl LiveMirrors {
     }
 
     /// Runs until [`MirrorStatus::stop`](crate::MirrorStatus::stop) is called. `leads` returns whether this node
-    /// leads its cluster, or `None` on a single node.
-    pub fn run(&self, leads: impl Fn() -> Option<bool>) -> Result<()> {
+    /// leads its cluster, or `None` on a single node. `report_missing` gets the number of sources without a book.
+    pub fn run(
+        &self,
+        leads: impl Fn() -> Option<bool>,
+        report_missing: impl Fn(usize),
+    ) -> Result<()> {
         let status = Arc::clone(lock(&self.0).status());
         status.register_thread();
         let (mut waiting_since, mut timeout) = (Instant::now(), JOIN_AFTER);
         while !status.is_stopped() {
             let mut mirrors = lock(&self.0);
             mirrors.poll()?;
+            report_missing(mirrors.missing_sources());
             if !leads().is_some_and(|it| mirrors.follow_leader(it)) {
                 (waiting_since, timeout) = (Instant::now(), JOIN_AFTER);
             } else if waiting_since.elapsed() > timeout {

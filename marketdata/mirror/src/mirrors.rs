@@ -9,8 +9,10 @@ use anyhow::{Context, Result, ensure};
 use bus::Slot;
 use feed::update::{Change, MarketUpdate};
 use protocol::command::{DefineInstrument, Tick};
-use protocol::mirror::{UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason};
-use protocol::rules::{LEADER_SLOT, RULES_LEADER_SLOT};
+use protocol::mirror::{
+    SetSourcePosition, SourceMessage, UpdateMirror, UpdateScope, WithdrawMirror, WithdrawalReason,
+};
+use protocol::rules::{LEADER_SLOT, RULES_LEADER_SLOT, RULES_SOURCE_POSITION};
 use protocol::synthetic::{BookShape, PlayTrades, SkipTradeIds};
 use protocol::{Command, Envelope, Event, Origin, Record, Sequence, Stamp};
 use tracing::warn;
@@ -210,6 +212,21 @@ impl Mirrors {
         }
     }
 
+    fn is_in_cluster(&self) -> bool {
+        self.slot.origin().slot == LEADER_SLOT
+    }
+
+    /// Records an update of a live source. Returns `false` for a trade that an earlier leader may have sent.
+    pub(crate) fn read(&mut self, update: &MarketUpdate, message: SourceMessage) -> bool {
+        let mirror = self.exchange.mirrors.get_mut(update.listing);
+        mirror.is_none_or(|mirror| mirror.position.read(update, message))
+    }
+
+    /// The number of sources of which this node has no book.
+    pub(crate) fn missing_sources(&self) -> usize {
+        self.exchange.mirrors.iter().filter(|mirror| !mirror.book.is_trusted()).count()
+    }
+
     /// Sends the marks and funding payments that are due. Call it after the updates of the time `now`.
     pub(crate) fn pass_time(&mut self, now: Stamp) -> Result<()> {
         if self.exchange.contracts.is_empty() || self.has_ended {
@@ -347,13 +364,20 @@ impl Mirrors {
             return self.send_points(listing, received, false);
         }
         let is_interrupted = self.is_interrupted();
-        let Mirror { instrument, depth, ref mut book, is_in_gap, is_halted, policy, .. } =
-            self.exchange.mirrors[listing];
-        if is_interrupted || is_in_gap || is_halted || policy.is_none() {
+        let logs_position = self.is_in_cluster() && self.exchange.rules >= RULES_SOURCE_POSITION;
+        let mirror = &mut self.exchange.mirrors[listing];
+        let Mirror { instrument, depth, ref mut book, is_in_gap, is_halted, policy, .. } = *mirror;
+        let is_behind = logs_position && mirror.position.is_book_behind();
+        if is_interrupted || is_in_gap || is_halted || is_behind || policy.is_none() {
             book.resend_snapshot();
             return Ok(());
         }
         let Some((scope, changes)) = book.take_update(depth) else { return Ok(()) };
+        if logs_position && let Some(position) = mirror.position.take_position() {
+            self.send(
+                SetSourcePosition { envelope: Envelope::INTERNAL, instrument, position }.into(),
+            )?;
+        }
         UpdateMirror::parts(instrument, scope, &changes).try_for_each(|it| self.send(it.into()))?;
         self.track(listing, received, scope != UpdateScope::Trades);
         Ok(())

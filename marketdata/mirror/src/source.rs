@@ -133,7 +133,7 @@ impl SourceBook {
     }
 
     /// Makes the next update a full snapshot, and drops the pending changes.
-    pub(crate) fn resend_snapshot(&mut self) {
+    pub fn resend_snapshot(&mut self) {
         (self.known, self.scope) = ([0; 2], Some(UpdateScope::Whole));
         self.changes.clear();
         self.overrides = Default::default();

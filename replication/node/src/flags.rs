@@ -1,6 +1,6 @@
 //! The state of a running node that its threads share.
 
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering};
 
 use store::activity::DiskActivity;
 
@@ -18,6 +18,14 @@ pub(crate) struct Flags {
     pub(crate) is_disk_hung: AtomicBool,
     pub(crate) is_data_missing: AtomicBool,
     pub(crate) has_history_database: AtomicBool,
+    /// 1 + the number of mirrored sources of which this node has no book; 0 without live mirrors.
+    pub(crate) missing_sources: AtomicU8,
     pub(crate) lacks_descriptors: AtomicBool,
     pub(crate) disk: std::sync::Arc<DiskActivity>,
+}
+
+impl Flags {
+    pub(crate) fn missing_sources(&self) -> Option<u8> {
+        self.missing_sources.load(Ordering::Relaxed).checked_sub(1)
+    }
 }

@@ -71,6 +71,8 @@ fn of_mirrors() -> Samples {
         SourcePoint { stamp, price, quantity, taker: side, is_trade: true, is_continuous: true };
     commands.extend(PlayTrades::parts(instrument, shape, &[point]).map(Command::from));
     commands.push(SkipTradeIds { envelope, instrument, count: 9 }.into());
+    let position = protocol::mirror::SourcePosition::default();
+    commands.push(protocol::mirror::SetSourcePosition { envelope, instrument, position }.into());
     let trades = [SourceTrade { stamp, price, quantity, taker_side: side }; TRADES_PER_EVENT];
     let (first_trade, first_aggregate) = (TradeId(1), AggregateTradeId(1));
     let (taken, taken_before) = (quantity, Quantity::ZERO);
@@ -80,6 +82,7 @@ fn of_mirrors() -> Samples {
         ImpactChanged { instrument, side, price, order, taken, taken_before }.into(),
         OrderRequeued { order: OrderId(1), account, instrument }.into(),
         ClockMoved { movement }.into(),
+        protocol::mirror::SourcePositionSet { instrument, position }.into(),
         SourceTraded { instrument, first_trade, first_aggregate, trades }.into(),
         SyntheticBookSet {
             instrument,

@@ -279,7 +279,7 @@ enum DueEntry {
 }
 
 /// The versions of docs/internals/rules.md that this follows. (§2)
-const RULES: std::ops::RangeInclusive<u32> = 2..=12;
+const RULES: std::ops::RangeInclusive<u32> = 2..=13;
 /// Events of one command after which the trigger queue stops. (§8)
 const EVENTS_MAX: usize = 10_000;
 /// Commands between two `StateHashed` events. (§1)
@@ -415,6 +415,7 @@ impl Model {
             | Command::WithdrawMirror(_)
             | Command::PlayTrades(_)
             | Command::SkipTradeIds(_)
+            | Command::SetSourcePosition(_)
             | Command::MoveClock(_) => unreachable!("mirrors have a model of their own"),
             _ => self.execute_futures(command),
         }

@@ -6,6 +6,7 @@
 //! mirror BTCUSDT whole|changes|trades [...] [traded] buy 5 @ 100 [order 7] … [...]
 //! mirror BTCUSDT plays spread 0.0002 slippage 0.0001 depth 5 moves|jumps [traded] buy 5 @ 100 [time STAMP] … [...]
 //! mirror BTCUSDT skips 1000
+//! mirror BTCUSDT read BOOK_ID BOOK_TIME TRADE_ID TRADE_TIME
 //! mirror BTCUSDT lost|ended "reason"       clock pause|step|run|jump [speed=10] [until STAMP]
 //! ```
 //! `...` marks that an update has earlier or later parts.
@@ -21,7 +22,8 @@ const ENVELOPE: Envelope = Envelope::INTERNAL;
 /// Whether the words that follow `mirror` form a mirror command.
 pub(super) fn is_mirror_line(words: &Words<'_>) -> bool {
     let is_verb = |it: &&str| {
-        ["by", "lost", "ended", "plays", "skips"].contains(it) || UpdateScope::parse(it).is_some()
+        ["by", "lost", "ended", "plays", "skips", "read"].contains(it)
+            || UpdateScope::parse(it).is_some()
     };
     words.0.get(1).is_some_and(is_verb)
 }
@@ -39,6 +41,13 @@ pub(super) fn parse_mirror(
     if verb == "plays" {
         let instrument = next_instrument(words)?;
         return parse_points(instrument, words);
+    }
+    if verb == "read" {
+        let instrument = next_instrument(words)?;
+        let book = SourceMessage { id: next_number(words)?, time: Stamp(next_number(words)?) };
+        let trade = SourceMessage { id: next_number(words)?, time: Stamp(next_number(words)?) };
+        let position = SourcePosition { book, trade };
+        return Ok(SetSourcePosition { envelope: ENVELOPE, instrument, position }.into());
     }
     if verb == "skips" {
         let (instrument, count) = (next_instrument(words)?, next_number(words)?);

@@ -77,6 +77,7 @@ impl CommandFormatter<'_> {
             | Command::WithdrawMirror(_)
             | Command::PlayTrades(_)
             | Command::SkipTradeIds(_)
+            | Command::SetSourcePosition(_)
             | Command::MoveClock(_) => self.write_mirror_command(command, out),
             Command::UpdateFixSession(it) => self.write_fix_update(&it.update, out),
             Command::SetRiskLimits(it) => {

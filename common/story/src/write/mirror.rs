@@ -50,6 +50,11 @@ impl CommandFormatter<'_> {
                 it.used().try_for_each(|point| write_point(point, out))?;
                 out.write_str(if it.is_last { "" } else { " ..." })
             }
+            Command::SetSourcePosition(set) => {
+                let SourcePosition { book, trade } = set.position;
+                write!(out, "mirror {} read", self.symbol(set.instrument))?;
+                write!(out, " {} {} {} {}", book.id, book.time.0, trade.id, trade.time.0)
+            }
             Command::SkipTradeIds(it) => {
                 write!(out, "mirror {} skips {}", self.symbol(it.instrument), it.count)
             }
@@ -96,6 +101,15 @@ impl CommandFormatter<'_> {
                     }
                     None => out.write_str(" empty"),
                 })
+            }
+            Event::SourcePositionSet(set) => {
+                let SourcePosition { book, trade } = set.position;
+                let at = self.at(set.instrument);
+                write!(
+                    out,
+                    "the source{at} is read up to update {} and trade {}",
+                    book.id, trade.id
+                )
             }
             Event::TradeIdsSkipped(it) => {
                 write!(out, "{} trade ids{} are skipped", it.count, self.at(it.instrument))

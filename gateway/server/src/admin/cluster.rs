@@ -180,6 +180,9 @@ fn write_state(state: &ClusterState, json: &mut Json) {
                     if let Some(fault) = health.disk_fault {
                         json.text_field("disk", fault);
                     }
+                    if health.missing_sources > 0 {
+                        json.number_field("missingSources", health.missing_sources);
+                    }
                     if let Some(sequence) = health.halted_at {
                         json.number_field("haltedAt", sequence);
                     }

@@ -5,6 +5,9 @@ use std::collections::VecDeque;
 /// The number of state hashes to remember and send. Nodes reach each of them at different times.
 pub(super) const HASHES: usize = 8;
 
+/// A ping has three bits for this count.
+pub(crate) const MISSING_SOURCES_MAX: u8 = 6;
+
 /// The newest command of a state hash, and the hash.
 pub(crate) type StateHash = (u64, u64);
 
@@ -43,6 +46,8 @@ pub struct NodeStatus {
     pub is_data_missing: bool,
     pub has_leader: bool,
     pub has_history_database: bool,
+    /// The number of mirrored sources of which it has no book, up to [`MISSING_SOURCES_MAX`]. `None` if it does not say.
+    pub missing_sources: Option<u8>,
 }
 
 /// The range of frames that a node can send to others.

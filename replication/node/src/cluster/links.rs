@@ -212,6 +212,7 @@ impl Links {
             is_data_missing: flags.is_data_missing.load(Ordering::Relaxed),
             has_leader: leadership.leader.is_some(),
             has_history_database: flags.has_history_database.load(Ordering::Relaxed),
+            missing_sources: flags.missing_sources(),
         };
         let mut announcement = try_lock(&self.cluster_status.shared.announcement);
         if announcement.as_mut().is_some_and(|it| std::mem::take(&mut it.1)) {

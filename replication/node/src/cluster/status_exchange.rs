@@ -31,6 +31,8 @@ const DISK_HUNG: u8 = 2;
 const DATA_MISSING: u8 = 4;
 const HAS_LEADER: u8 = 8;
 const HAS_HISTORY_DATABASE: u8 = 16;
+/// The highest three bits are 1 + `missing_sources`, or 0.
+const MISSING_SOURCES_SHIFT: u8 = 5;
 
 #[derive(Default)]
 struct Peer {
@@ -84,7 +86,8 @@ impl StatusExchange {
             | (u8::from(own.is_disk_hung) * DISK_HUNG)
             | (u8::from(own.is_data_missing) * DATA_MISSING)
             | (u8::from(own.has_leader) * HAS_LEADER)
-            | (u8::from(own.has_history_database) * HAS_HISTORY_DATABASE);
+            | (u8::from(own.has_history_database) * HAS_HISTORY_DATABASE)
+            | (own.missing_sources.map_or(0, |count| count + 1) << MISSING_SOURCES_SHIFT);
         Some([&[PING][..], &words.map(u64::to_le_bytes).concat(), &[bits]].concat())
     }
 
@@ -123,6 +126,7 @@ impl StatusExchange {
             is_data_missing: bits & DATA_MISSING != 0,
             has_leader: bits & HAS_LEADER != 0,
             has_history_database: bits & HAS_HISTORY_DATABASE != 0,
+            missing_sources: (bits >> MISSING_SOURCES_SHIFT).checked_sub(1),
         });
         Some([&[ECHO][..], sent].concat())
     }
@@ -149,6 +153,7 @@ mod tests {
             is_data_missing: true,
             has_leader: false,
             has_history_database: true,
+            missing_sources: Some(6),
             rules: 4,
             executed: 5,
             halted_at: 6,

@@ -4,8 +4,10 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use replication::{NodeId, ReadIndex, Replication, Status};
+use tracing::warn;
 
 use super::config::ClusterConfig;
+use super::health::NodeStatus;
 use super::links::{Links, recover};
 use super::snapshot_transfer::LogGap;
 use super::status::{ClusterStatus, Request, lock, try_lock};
@@ -19,6 +21,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(50);
 /// timeouts.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(1);
 const ELECTIONS_PER_LEADERLESS: u32 = 3;
+/// Longer than a usual reconnect or resync of a feed, which is not worth a change of leader.
+const MISSING_SOURCE_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(crate) struct StatusPublisher {
     cluster_status: ClusterStatus,
@@ -27,6 +31,8 @@ pub(crate) struct StatusPublisher {
     requested: u64,
     refreshed_at: Instant,
     gap: Option<LogGap>,
+    /// Since when another node has had more mirrored sources than this leader.
+    outdone_since: Option<Instant>,
 }
 
 impl StatusPublisher {
@@ -40,7 +46,15 @@ impl StatusPublisher {
         };
         let logger = StatusLogger::new(config);
         let (read, gap) = (ReadIndex::default(), None);
-        StatusPublisher { cluster_status, logger, read, requested: 0, refreshed_at: now, gap }
+        StatusPublisher {
+            cluster_status,
+            logger,
+            read,
+            requested: 0,
+            refreshed_at: now,
+            gap,
+            outdone_since: None,
+        }
     }
 
     /// Passes read index requests and operators' requests on to the log.
@@ -68,23 +82,44 @@ impl StatusPublisher {
         Ok(())
     }
 
-    /// The node that should lead instead of this one, whose disk hangs, is full or has lost the data.
-    fn successor(&self, flags: &Flags) -> Option<NodeId> {
+    /// The node that should lead instead of this one: because this disk hangs, is full or has lost the data, or because
+    /// that node reaches more of the mirrored venues.
+    fn successor(&mut self, flags: &Flags) -> Option<NodeId> {
         let has_disk_fault = flags.is_disk_hung.load(Ordering::Relaxed)
             || flags.is_disk_full.load(Ordering::Relaxed)
             || flags.is_data_missing.load(Ordering::Relaxed);
-        let view = has_disk_fault.then(|| try_lock(&self.cluster_status.shared.view))??;
-        let is_healthy = |node| {
-            view.statuses
-                .get(&node)
-                .is_some_and(|it| !it.is_disk_full && !it.is_disk_hung && !it.is_data_missing)
+        let missing_sources = flags.missing_sources().unwrap_or(0);
+        if !has_disk_fault && missing_sources == 0 {
+            self.outdone_since = None;
+            return None;
+        }
+        let view = try_lock(&self.cluster_status.shared.view)?;
+        let is_better = |status: &NodeStatus| {
+            let is_healthy =
+                !status.is_disk_full && !status.is_disk_hung && !status.is_data_missing;
+            let has_more_sources = status.halted_at == 0
+                && status.missing_sources.is_some_and(|count| count < missing_sources);
+            is_healthy && (has_disk_fault || has_more_sources)
         };
-        let healthy =
-            view.members.iter().filter(|it| it.has_vote && it.is_linked && is_healthy(it.node));
-        healthy
-            .max_by_key(|it| it.matched_index)
-            .map(|it| it.node)
-            .filter(|_| view.status.is_leader)
+        let candidates = view.members.iter().filter(|member| {
+            member.has_vote
+                && member.is_linked
+                && view.statuses.get(&member.node).is_some_and(is_better)
+        });
+        let best = candidates.max_by_key(|member| member.matched_index);
+        let Some(best) = best.filter(|_| view.status.is_leader) else {
+            self.outdone_since = None;
+            return None;
+        };
+        if has_disk_fault {
+            return Some(best.node);
+        }
+        if self.outdone_since.get_or_insert_with(Instant::now).elapsed() < MISSING_SOURCE_TIMEOUT {
+            return None;
+        }
+        self.outdone_since = None;
+        warn!("this node has lost a mirrored venue, so node {} is asked to lead", best.node.0);
+        Some(best.node)
     }
 
     /// Checks whether the leader's log begins after the end of this one. If so, this node cannot follow it.

@@ -20,6 +20,7 @@ impl NodeHandle {
             is_disk_full: self.is_low_on_space(),
             is_disk_hung: self.is_disk_hung(),
             is_data_missing: self.is_data_missing(),
+            missing_sources: self.flags.missing_sources(),
             ..NodeStatus::default()
         };
         let status_of =
@@ -79,5 +80,6 @@ fn member_health(status: &NodeStatus) -> MemberHealth {
         executed: status.executed,
         halted_at: Some(status.halted_at).filter(|sequence| *sequence > 0),
         disk_fault,
+        missing_sources: status.missing_sources.unwrap_or(0),
     }
 }

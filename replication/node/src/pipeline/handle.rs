@@ -11,6 +11,7 @@ use store::{CursorKind, CursorsReader};
 
 use super::stage::{APPLY, FULL, HUNG, INGEST, MISSING, Requests};
 use crate::cluster::health::Health;
+use crate::cluster::health::MISSING_SOURCES_MAX;
 use crate::cluster::status::{ClusterStatus, Request};
 use crate::cluster::view::ClusterView;
 use crate::flags::Flags;
@@ -144,6 +145,12 @@ impl NodeHandle {
     /// Tells the other nodes that this one serves history from a database.
     pub fn announce_history_database(&self) {
         self.flags.has_history_database.store(true, Ordering::Relaxed);
+    }
+
+    /// Sets the number of mirrored sources of which this node has no book. A node with fewer takes the leadership.
+    pub fn set_missing_sources(&self, count: usize) {
+        let count = count.min(MISSING_SOURCES_MAX.into()) as u8;
+        self.flags.missing_sources.store(count + 1, Ordering::Relaxed);
     }
 
     pub fn is_disk_hung(&self) -> bool {

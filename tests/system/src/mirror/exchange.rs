@@ -119,7 +119,7 @@ impl Exchange {
         self.engine = Engine::load(&saved).unwrap();
     }
 
-    fn apply(&mut self, command: Command) {
+    pub(super) fn apply(&mut self, command: Command) {
         let (_, command) = self.slots.resolve(&story::Step::new(command));
         let (sequence, mut events) = (self.engine.last_sequence().next(), Vec::new());
         self.engine

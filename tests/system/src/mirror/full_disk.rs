@@ -68,11 +68,11 @@ fn a_mirror_is_withdrawn_while_the_disk_is_full_and_comes_back_with_what_it_miss
     );
     let watching = thread::spawn({
         let live = live.clone();
-        move || live.run(|| None)
+        move || live.run(|| None, drop)
     });
     let follow = |update, changes| {
         let step = MarketUpdate { update_id: update, changes, ..MarketUpdate::default() };
-        live.follow(&[step], std::time::Instant::now()).unwrap();
+        live.follow(&[step], |_| Default::default(), std::time::Instant::now()).unwrap();
     };
     let fidelity = || mirror_status.fidelity().remove(0);
 

@@ -2,6 +2,7 @@
 //! rule.
 
 mod exchange;
+mod failover;
 mod full_disk;
 mod itch_sizes;
 mod model;

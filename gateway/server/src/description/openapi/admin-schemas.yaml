@@ -117,6 +117,7 @@
         refusal: { type: string }
         lastFrame: { $ref: "#/components/schemas/LastFrame" }
         disk: { enum: [full, stalled, missing] }
+        missingSources: { type: integer }
         haltedAt: { type: integer }
         clockApartMs: { type: number }
         version: { type: string }

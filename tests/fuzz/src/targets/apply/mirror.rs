@@ -26,7 +26,12 @@ pub(super) fn command(choices: &mut Choices<'_>) -> Command {
             let (symbol, keeps_orders) = (symbol(choices), choices.byte() < 64);
             WithdrawMirror { envelope, symbol, reason: Text::EMPTY, keeps_orders }.into()
         }
-        56..60 => {
+        56 => {
+            let book = SourceMessage { id: choices.extreme(), time: Stamp(choices.extreme()) };
+            let position = SourcePosition { book, trade: book };
+            SetSourcePosition { envelope, instrument: instrument(choices), position }.into()
+        }
+        57..60 => {
             let count = choices.pick(&[0, 1, 1_000, u64::MAX]);
             SkipTradeIds { envelope, instrument: instrument(choices), count }.into()
         }
